@@ -47,7 +47,7 @@ class Dialect:
         clock: the database's own time in milliseconds; NULL where the queue's clock is asked.
         greatest: the function that returns the greatest of its arguments.
         position: the function that returns where a text has another one, 0 for nowhere.
-        lock_all: keeps everybody else from writing jobs until the end of this transaction.
+        lock_all: the statements that keep everybody else from writing jobs until this transaction ends.
         names: the rows of a JSON array of names.
         numbers: the rows of a JSON array of integers.
         next_ending: the number of the next job to finish.
@@ -68,7 +68,7 @@ class Dialect:
     clock: str
     greatest: str
     position: str
-    lock_all: str
+    lock_all: tuple[str, ...]
     names: str
     numbers: str
     next_ending: str
@@ -116,7 +116,7 @@ SQLITE = Dialect(
     clock="NULL",
     greatest="max",
     position="instr",
-    lock_all="",
+    lock_all=(),
     names="SELECT value FROM json_each(:{0})",
     numbers="SELECT value FROM json_each(:{0})",
     next_ending="(SELECT coalesce(max(finish_order), 0) + 1 FROM jobs WHERE finish_order IS NOT NULL)",
@@ -144,11 +144,11 @@ POSTGRES = Dialect(
     position="strpos",
     # Who comes after one who waits for this lock waits, too. So it waits only as long as most transactions
     # take, and until an autovacuum gives way.
-    lock_all="""
-        SELECT set_config('lock_timeout', CAST(CAST(setting AS integer) + 200 AS text), true) FROM pg_settings
-        WHERE name = 'deadlock_timeout';
-        LOCK TABLE jobs IN SHARE ROW EXCLUSIVE MODE
-    """,
+    lock_all=(
+        """SELECT set_config('lock_timeout', CAST(CAST(setting AS integer) + 200 AS text), true)
+        FROM pg_settings WHERE name = 'deadlock_timeout'""",
+        "LOCK TABLE jobs IN SHARE ROW EXCLUSIVE MODE",
+    ),
     names="SELECT jsonb_array_elements_text(CAST(:{0} AS jsonb))",
     numbers="SELECT CAST(jsonb_array_elements_text(CAST(:{0} AS jsonb)) AS bigint)",
     next_ending="nextval('endings')",

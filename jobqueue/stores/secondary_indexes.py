@@ -114,8 +114,8 @@ class SecondaryIndexes:
         try:
             database.lock("schema")
             if not database.read(dialect.sql("SELECT {has_index}"), {"name": last})[0][0]:
-                if dialect.lock_all:
-                    database.write(dialect.lock_all, {})
+                for text in dialect.lock_all:
+                    database.write(text, {})
                 for text in texts[dialect.name] if isinstance(texts, Mapping) else texts:
                     database.write(text.format(**WORDS[dialect.name]), {})
             database.commit()

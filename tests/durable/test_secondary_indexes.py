@@ -132,6 +132,24 @@ def test_a_long_transaction_of_somebody_else_stops_nobody(
     place.close()
 
 
+def test_each_index_is_made_behind_a_lock_with_a_short_wait(postgres: Place, clock: ManualClock) -> None:
+    """Others queue up behind a transaction that waits for the table, so it soon gives up: each time."""
+    place = Place(postgres.url, schema=f"fresh_{os.getpid()}_locks")
+    queue: Any = place.open(clock, POLICY)
+    waits = []
+
+    def before(statement: str) -> None:
+        if statement.startswith("LOCK TABLE"):
+            waits.append(queue._database._connection.execute("SHOW lock_timeout").fetchone()[0])
+
+    queue._database.trace(before)
+    queue.list_jobs()
+    queue.stats()
+    assert len(waits) == 2
+    assert "30s" not in waits
+    place.close()
+
+
 def test_without_room_for_an_index_a_look_is_slower_but_right(sqlite: Place, clock: ManualClock) -> None:
     """That is, lists, polls and figures."""
     queue: Any = sqlite.open(clock, POLICY)
