@@ -157,17 +157,17 @@ def renew_many(queue: Steps, items: Iterable[tuple[Any, ...]], lease_millis: int
         longer = queue._rules.renewed(job, now, lease_millis, None)
         return lease_of(queue._put(job, longer, now, EventKind.RENEWED, token=report.token))
 
-    return _report_each(queue, checked("items", items, holder_of), renew)
+    return _report_each(queue, checked("items", items, holder_of), renew, payload=True)
 
 
 # -- each item -------------------------------------------------------------------------------------------------
 
 
 def _report_each(
-    queue: Steps, reports: list[Report | ValueError], act: Callable[[Report, int], R]
+    queue: Steps, reports: list[Report | ValueError], act: Callable[[Report, int], R], *, payload: bool = False
 ) -> list[R | Refusal]:
     job_ids = {report.job_id for report in reports if isinstance(report, Report)}
-    return _each(queue, Access(job_ids=job_ids), reports, act)
+    return _each(queue, Access(job_ids=job_ids, payload=payload), reports, act)
 
 
 def _each(

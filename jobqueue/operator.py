@@ -199,7 +199,7 @@ assert set(_STORIES) == {RUNNING, DEAD, *FINISHED}  # noqa: S101 - each state bu
 def payload(queue: Steps, job_id: str) -> str:
     """Return the job's payload."""
     job_id = check_string("job_id", job_id)
-    with queue._store.transaction(Access(job_id, reads=True)):
+    with queue._store.transaction(Access(job_id, reads=True, payload=True)):
         queue._expire_due()
         return queue._find(job_id).payload
 

@@ -186,7 +186,7 @@ class JobQueue:
         if checkpoint is not None:
             checkpoint = check_text("checkpoint", checkpoint)
         job_id, token = check_string("job_id", job_id), check_string("token", token)
-        with self._store.transaction(Access(job_id)):
+        with self._store.transaction(Access(job_id, payload=True)):
             now = self._expire_due()
             job = self._held(job_id, token, "renew")
             longer = self._rules.renewed(job, now, lease_millis, checkpoint)

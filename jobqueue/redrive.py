@@ -89,7 +89,7 @@ def redrive_obstacle(
 def retry_dead(queue: Steps, job_id: str) -> None:
     """Bring a DEAD job back: PENDING and ready now, with a new set of attempts; its history stays."""
     job_id = check_string("job_id", job_id)
-    with queue._store.transaction(Access(job_id)):
+    with queue._store.transaction(Access(job_id, payload=True)):
         now = queue._expire_due()
         job = queue._find(job_id)
         _check_redrive(job, now, is_corrected=False, deadline=None, operation="retry_dead")
@@ -125,7 +125,7 @@ def redrive(
         payload = check_text("payload", payload)
     if deadline_millis is not None:
         deadline_millis = check_integer("deadline_millis", deadline_millis)
-    with queue._store.transaction(Access(job_id)):
+    with queue._store.transaction(Access(job_id, payload=True)):
         now = queue._expire_due()
         job = queue._find(job_id)
         if deadline_millis is not None and job.status is DEAD:

@@ -37,6 +37,7 @@ class Access(NamedTuple):
         job_ids: it is about all of these jobs, and may change them.
         needs: how else it looks for jobs, for which a store may have to get ready: by `types`, `lanes`, for
             `lists`, `figures`, or what has `finished`.
+        payload: it uses the payload or checkpoint of the jobs that it names; else a store can leave them out.
     """
 
     job_id: str = ""
@@ -50,6 +51,7 @@ class Access(NamedTuple):
     adds: int = 0
     job_ids: Collection[str] = ()
     needs: str = ""
+    payload: bool = False
 
     def details(self) -> dict[str, Any]:
         """Return what an event says of the poll that it answers."""

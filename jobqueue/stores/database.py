@@ -12,7 +12,7 @@ from jobqueue.errors import StoreError
 
 Row = tuple[Any, ...]
 
-_WORDS = ("lock", "skip", "materialized", "clock", "greatest", "position")
+_WORDS = ("lock", "skip", "materialized", "wanted_or_null", "clock", "greatest", "position")
 
 CHANGED_MEANWHILE = "the job was changed by somebody else meanwhile"
 
@@ -44,6 +44,7 @@ class Dialect:
         lock: keeps the rows that a statement reads for this transaction.
         skip: does so too, but leaves out rows that another transaction has.
         materialized: lets a part of a statement come first, as a whole; SQLite needs no such word.
+        wanted_or_null: the rows of `wanted`. If there are none, one of NULLs, where that saves a round trip.
         clock: the database's own time in milliseconds; NULL where the queue's clock is asked.
         greatest: the function that returns the greatest of its arguments.
         position: the function that returns where a text has another one, 0 for nowhere.
@@ -65,6 +66,7 @@ class Dialect:
     lock: str
     skip: str
     materialized: str
+    wanted_or_null: str
     clock: str
     greatest: str
     position: str
@@ -113,6 +115,7 @@ SQLITE = Dialect(
     lock="",
     skip="",
     materialized="",
+    wanted_or_null="wanted",  # for a join it would copy them into a table first
     clock="NULL",
     greatest="max",
     position="instr",
@@ -138,6 +141,7 @@ POSTGRES = Dialect(
     lock="FOR UPDATE",
     skip="FOR UPDATE SKIP LOCKED",
     materialized="MATERIALIZED",
+    wanted_or_null="(SELECT 1) AS once LEFT JOIN wanted ON true",
     # Not now(): that is when the transaction began, and it may have waited for a lock since.
     clock="CAST(floor(extract(epoch FROM clock_timestamp()) * 1000) AS bigint)",
     greatest="greatest",

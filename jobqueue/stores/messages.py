@@ -21,13 +21,10 @@ SETTINGS = (
     # Every statement is written for its index, and walks from few rows to few. What the planner knows of a
     # table is some minutes old, and a queue may have grown from empty to full since: plans for a small table
     # read it all.
-    *(
-        (name, "'off'")
-        for name in ("enable_seqscan", "enable_bitmapscan", "enable_hashjoin", "enable_mergejoin")
-    ),
-    ("jit", "'off'"),
+    *((name, "off") for name in ("enable_seqscan", "enable_bitmapscan", "enable_hashjoin", "enable_mergejoin")),
+    ("jit", "off"),
     # So a plan depends on no parameter, and need be made only once.
-    ("plan_cache_mode", "'force_generic_plan'"),
+    ("plan_cache_mode", "force_generic_plan"),
 )
 """For the transaction: a session may be shared, and what is set in it may be reset, or read by others."""
 

@@ -85,12 +85,13 @@ class PostgresDatabase:
         settings = (
             # Temporary tables last: those of somebody who shares the session could have our tables' names.
             ("search_path", f"{quoted}, pg_temp"),
-            ("lock_timeout", f"'{max(1, busy_timeout_millis)}'"),
+            ("lock_timeout", str(max(1, busy_timeout_millis))),
             *SETTINGS,
         )
-        self._opening = "; ".join([BEGIN, *(f"SET LOCAL {name} = {value}" for name, value in settings)])
+        calls = (composing.SQL("set_config({}, {}, true)").format(*setting) for setting in settings)
+        self._settings = f"SELECT {composing.SQL(', ').join(calls).as_string(None)}"
         self._notice = self._in_schema(NOTIFY)
-        self._prefix = ""  # of the names of our prepared statements; alone, that of one that marks our session
+        self._prefix = ""  # of the names of our prepared statements; alone, that of the settings
         self._names: dict[str, str] = {}  # of the statements that are prepared there
         self._unused = count()
         self._later: list[tuple[Write, Mapping[str, Any]]] = []  # what the next message begins with
@@ -134,11 +135,11 @@ class PostgresDatabase:
         self._trace(BEGIN)
         if self._connected() and self._prefix:
             with suppress(psycopg.errors.InvalidSqlStatementName):  # it is another session, or was made empty
-                self._send(self._opening, f"EXECUTE {self._prefix}")
+                self._send(BEGIN, f"EXECUTE {self._prefix}")
                 return
             self.rollback()
             self._prefix, self._names = "", {}
-        self._send(self._opening)
+        self._send(BEGIN, self._settings)
 
     begin_reading = begin  # one that only reads waits for no lock here, and has none
 
@@ -188,7 +189,7 @@ class PostgresDatabase:
             if self._begins and self._connection is not None and sql in self._names:
                 self._begins = False
                 try:
-                    rows = self._send(self._opening, self._call(sql, values)).fetchall()
+                    rows = self._send(BEGIN, f"EXECUTE {self._prefix}", self._call(sql, values)).fetchall()
                 except (psycopg.OperationalError, psycopg.errors.InvalidSqlStatementName) as error:
                     if isinstance(error, psycopg.OperationalError) and not self._is_lost():
                         raise
@@ -206,13 +207,12 @@ class PostgresDatabase:
 
     def write_last(self, write: Write, values: Mapping[str, Any]) -> None:
         """Write in the message of the next statement, or of the commit: many of a kind in one statement."""
-        with self._failing("write"):
-            self._begin_now()
-            if self._prefix:
-                self._trace(write.one)
-                self._later.append((write, values))
-            else:
-                self._run(write.one, values)
+        self._begin_now()
+        if self._prefix:
+            self._trace(write.one)
+            self._later.append((write, values))
+        else:
+            self.write(write.one, values)
 
     def lock(self, name: str) -> None:
         """Wait for the lock of this name in this schema; the end of the transaction lets it go."""
@@ -278,10 +278,10 @@ class PostgresDatabase:
     def _send(self, *texts: str) -> psycopg.Cursor[Row]:
         """Send what waits and these statements in one message; return the answer to the last of them."""
         self._sent += len(self._later) + len(texts)
-        later = [self._call(*call) for call in together(self._later)]
+        later = [self._call(*call) for call in together(self._later)] if self._later else []
         self._later.clear()
-        message = "; ".join((*later, *texts))
-        cursor = self._connected().execute(message, prepare=False)
+        self._connected()
+        cursor = self._cursor.execute("; ".join((*later, *texts)), prepare=False)
         while cursor.nextset():
             pass
         return cursor
@@ -322,7 +322,8 @@ class PostgresDatabase:
             prepare_threshold=None,
         )
         self._prefix, self._names = f"jobkit_{secrets.token_hex(8)}", {}
-        connection.execute(f"PREPARE {self._prefix} AS SELECT 1")
+        connection.execute(f"PREPARE {self._prefix} AS {self._settings}")
+        self._cursor = connection.cursor()  # one for all messages: a new one looks up its converters again
         return connection
 
     def open(self) -> None:

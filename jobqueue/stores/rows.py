@@ -5,11 +5,13 @@ instant at which time alone moves it. It follows from the job and the instant, b
 """
 
 from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+from operator import attrgetter
 from typing import Any, NamedTuple
 
 from jobqueue.arguments import number_of
 from jobqueue.lifecycle import Lifecycle
-from jobqueue.model import RUNNING, Job, JobStatus, Outcome
+from jobqueue.model import Job, JobStatus, Outcome
 from jobqueue.scheduling.bands import band_of, next_age_at
 from jobqueue.scheduling.schedule import ticket_for
 from jobqueue.stores.database import Row
@@ -17,7 +19,7 @@ from jobqueue.views import Attempt, Redrive
 
 
 class Position(NamedTuple):
-    """Where a job waits. Of a running job the lane is the one that it was handed out from."""
+    """Where a job waits. A job that isn't ready keeps its last lane: limits count running jobs by it."""
 
     is_ready: int = 0
     band: str | None = None
@@ -35,42 +37,36 @@ class Position(NamedTuple):
 FIELDS = Job.__slots__
 COLUMNS = (*FIELDS, *Position._fields)
 ATTEMPT_COLUMNS = ("number", *Attempt.__dataclass_fields__)
-_STATUS, _OUTCOME, _PAYLOAD = (FIELDS.index(name) for name in ("status", "outcome", "payload"))
+NOWHERE = Position()
+
+_FIELDS_OF = attrgetter(*FIELDS)
+_STATUSES = {status.value: status for status in JobStatus}
+_OUTCOMES = {None: None} | {outcome.value: outcome for outcome in Outcome}
 
 
 def position_of(
-    rules: Lifecycle,
-    job: Job,
-    now: int,
-    aging_millis: int | None,
-    before: Position = Position(),  # noqa: B008 - frozen
+    rules: Lifecycle, job: Job, now: int, aging_millis: int | None, before: Position = NOWHERE
 ) -> Position:
     """Return where a job waits at the instant `now`, given where it waited before."""
-    is_ready = rules.is_ready(job, now)
-    age_at = next_age_at(band_of(job.priority), job.ready_since, now, aging_millis) if is_ready else None
-    due_at = rules.due_at(job, age_at, is_ready=is_ready)
-    if is_ready:
-        return ready_position(job, now, aging_millis)._replace(due_at=due_at)
-    if job.status is RUNNING:
-        return before._replace(is_ready=0, due_at=due_at)
-    return Position(due_at=due_at)
+    if not rules.is_ready(job, now):
+        return Position(0, *before[1:-1], rules.due_at(job, None, is_ready=False))
+    age_at = next_age_at(band_of(job.priority), job.ready_since, now, aging_millis)
+    return ready_position(job, now, aging_millis, rules.due_at(job, age_at, is_ready=True))
 
 
-def ready_position(job: Job, now: int, aging_millis: int | None) -> Position:
-    """Return where a ready job waits at the instant `now`, without what time will do to it."""
+def ready_position(job: Job, now: int, aging_millis: int | None, due_at: int | None = None) -> Position:
+    """Return where a ready job waits at the instant `now`, until `due_at`."""
     ticket = ticket_for(job, now, aging_millis)
     rank0, rank1, rank2, _ = ticket.rank
-    return Position(1, ticket.group.band, int(ticket.group.is_retry), rank0, rank1, rank2)
+    return Position(1, ticket.group.band, int(ticket.group.is_retry), rank0, rank1, rank2, due_at)
 
 
 def values_of(job: Job, position: Position) -> dict[str, Any]:
-    """Return by column what the row of a new job has to say, in plain values that every driver takes."""
-    fields = FIELDS if job.number else FIELDS[1:]
-    values = {name: value for name in fields if (value := getattr(job, name)) is not None}
-    values["status"] = job.status.value
-    values.update(
-        (name, value) for name, value in zip(Position._fields, position, strict=True) if value is not None
-    )
+    """Return the columns of a new job that aren't empty."""
+    columns = zip(COLUMNS, _FIELDS_OF(job) + position, strict=True)
+    values = {name: value for name, value in columns if value is not None}
+    if not job.number:
+        del values["number"]
     return values
 
 
@@ -94,7 +90,8 @@ def redrive_from(job_id: str, row: Row) -> Redrive:
     return Redrive(job_id, era, at, run_at, actor, note, bool(has_new_payload), deadline, batch)
 
 
-class StoredJob(NamedTuple):
+@dataclass(slots=True)
+class StoredJob:
     """A job and its place, as they are in the database."""
 
     job: Job
@@ -103,10 +100,9 @@ class StoredJob(NamedTuple):
 
 def stored_job_from(row: Row) -> StoredJob:
     """Return the job and the place that a row of `COLUMNS` is of."""
-    values = list(row[: len(FIELDS)])
-    values[_STATUS] = JobStatus(values[_STATUS])
-    values[_OUTCOME] = values[_OUTCOME] and Outcome(values[_OUTCOME])
-    return StoredJob(Job(*values), Position(*row[len(FIELDS) :]))
+    job = Job(*row[: len(FIELDS)])
+    job.status, job.outcome = _STATUSES[job.status], _OUTCOMES[job.outcome]
+    return StoredJob(job, Position._make(row[len(FIELDS) :]))
 
 
 def numbers_of(job_ids: Iterable[str]) -> Iterator[int]:
@@ -116,4 +112,4 @@ def numbers_of(job_ids: Iterable[str]) -> Iterator[int]:
 
 def identity_of(job: Job) -> dict[str, object]:
     """Return what a row must still be when it is written."""
-    return {"was_number": job.number, "was_generation": job.generation, "was_status": job.status.value}
+    return {"was_number": job.number, "was_generation": job.generation, "was_status": job.status}

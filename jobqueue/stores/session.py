@@ -24,6 +24,7 @@ from jobqueue.stores.job_counts import COUNTING
 from jobqueue.stores.notifications import DatabaseNotifier, WaitingDispatcher
 from jobqueue.stores.rows import StoredJob, numbers_of, stored_job_from
 from jobqueue.stores.secondary_indexes import SecondaryIndexes
+from jobqueue.stores.statements import WITHOUT_PAYLOAD
 
 _BEFORE_JOB = 3
 """So many values come before the job in a row of the first statement."""
@@ -192,7 +193,7 @@ class Session:
         (self.database.begin if writes else self.database.begin_reading)()
         self.is_open = True
         try:
-            for name in self._locks() if writes else ():
+            for name in self._locks() if writes and self.database.dialect.lock else ():
                 self.database.lock(name)
         except BaseException:
             self._give_up()
@@ -264,10 +265,11 @@ class Session:
         database then undoes somebody: if that is this transaction, it starts again.
         """
         for _ in range(TRIES_AGAINST_DEADLOCK):
-            with suppress(DeadlockError):
+            try:
                 return self._read_first(text, **values)
-            self._give_up()
-            self._begin()
+            except DeadlockError:
+                self._give_up()
+                self._begin()
         return self._read_first(text, **values)
 
     def keep(self, stored: StoredJob) -> Job:
@@ -300,46 +302,43 @@ class Session:
 
     def look(self) -> None:
         """Read what is due next, the database's time, and what the transaction is about, in one statement."""
-        rows = self._first_rows()
+        rows = self._first_rows() or self._read_first(statements.LOOK)
         self.has_looked, self.next_due = True, rows[0][0]
         if self._asks_database_for_time:
             # Of several rows the last one was read when all were locked.
             self.newest = rows[-1][1] if self.newest is None else max(self.newest, rows[-1][1])
-        found = [
-            stored_job_from(row[3:]) for row in rows if len(row) > _BEFORE_JOB and row[_BEFORE_JOB] is not None
-        ]
-        for stored in found:
-            self.keep(stored)
+        has_jobs = len(rows[0]) > _BEFORE_JOB and rows[0][_BEFORE_JOB] is not None
+        ranks = []
+        for row in rows if has_jobs else ():
+            stored = stored_job_from(row[_BEFORE_JOB:])
+            _, _, _, rank0, rank1, rank2, due_at = stored.position
+            ranks.append((rank0, rank1, rank2, self.keep(stored).number))
+            # Waiting for the lock may have shown a newer version of this job than of the others.
+            if due_at is not None and (self.next_due is None or due_at < self.next_due):
+                self.next_due = due_at
         if self._access.polls:
-            in_line = sorted(
-                found, key=lambda stored: (*stored.position.rank(stored.job.number).values(),), reverse=True
-            )
-            self.candidates = [stored.job.number for stored in in_line]
-            self.may_be_more, self.is_paused = len(found) == self._access.most, bool(rows[0][2])
+            self.candidates = [rank[-1] for rank in sorted(ranks, reverse=True)]
+            self.may_be_more, self.is_paused = len(ranks) == self._access.most, bool(rows[0][2])
             if self.is_paused:
                 self.indexes.ask_for("types")
-        elif rows[0][2] is not None:
-            self.numbers = [row[2] for row in reversed(rows)]
-        # Waiting for the lock may have shown newer versions of these jobs than of the others.
-        known = (self.next_due, *[stored.position.due_at for stored in found])
-        self.next_due = min((due_at for due_at in known if due_at is not None), default=None)
 
     def _first_rows(self) -> list[Row]:
         """Return the rows of the first statement; those that can be changed are locked, in their order."""
         access = self._access
-        number = number_of(access.job_id)
-        if number is not None:
+        if access.job_id and (number := number_of(access.job_id)):
             text = statements.LOOK_AT_JOB if self._writes else statements.READ_JOB
-            return self._read_locked(text, number=number)
+            return self._read_locked(text if access.payload else WITHOUT_PAYLOAD[text], number=number)
         if access.job_ids:
-            numbers = json.dumps(sorted(numbers_of(access.job_ids)))
-            return self._read_locked(statements.LOOK_AT_JOBS, numbers=numbers)
+            text, numbers = statements.LOOK_AT_JOBS, json.dumps(sorted(numbers_of(access.job_ids)))
+            return self._read_locked(text if access.payload else WITHOUT_PAYLOAD[text], numbers=numbers)
         if access.adds and not self._limits_submits and not self.numbers:
-            return self._read_first(statements.LOOK_TO_ADD, jobs=access.adds)
+            rows = self._read_first(statements.LOOK_TO_ADD, jobs=access.adds)
+            self.numbers = [row[2] for row in reversed(rows) if row[2] is not None]
+            return rows
         asks_for_any = access.polls and access.types is None and access.tenants is None
         if asks_for_any and not isinstance(self.schedule, LaneSchedule):
             return self._read_first(statements.LOOK_AT_NEXT, most=access.most)
-        return self._read_first(statements.LOOK)
+        return []
 
     def _read_first(self, text: str, /, **values: Any) -> list[Row]:
         return self.database.read_first(statements.in_words_of(self.database.dialect, text), values)

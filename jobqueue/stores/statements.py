@@ -24,8 +24,8 @@ def columns(prefix: str = "") -> str:
     return ", ".join(prefix + name for name in COLUMNS)
 
 
-_LISTED = ", ".join("'' AS payload" if name == "payload" else name for name in COLUMNS)
-"""The columns of a job but for its payload, which may be long."""
+_LISTED = columns().replace("payload", "'' AS payload").replace("checkpoint", "NULL AS checkpoint")
+"""The columns of a job without its payload and checkpoint, which can be long and are only for workers."""
 
 
 # -- the first statement of a transaction ------------------------------------------------------------------
@@ -33,15 +33,12 @@ _LISTED = ", ".join("'' AS payload" if name == "payload" else name for name in C
 # Is anything due? One look at the first entry of the index of what is.
 _NEXT_DUE = "(SELECT due_at FROM jobs WHERE due_at IS NOT NULL ORDER BY due_at, number LIMIT 1)"
 
-# Each row is: what is due next, the clock, something that only some turns ask for, and a job.
+# Each row is: what is due next, the clock, something that only some transactions ask for, and a job.
+# The clock is read after the job's lock was obtained.
 _LOOK = f"""
     WITH wanted AS {{materialized}} ({{wanted}})
-    SELECT {_NEXT_DUE}, {{clock}}, {{also}}, wanted.*
-    -- LEFT JOIN: an answer also where there is no such job. The clock is read after its lock was obtained.
-    FROM (SELECT 1) AS once LEFT JOIN wanted ON true
+    SELECT {_NEXT_DUE}, {{clock}}, {{also}}, wanted.* FROM {{wanted_or_null}}
 """
-
-_NOTHING = f"SELECT {columns()} FROM jobs WHERE number = 0"
 
 # The lock keeps the row as it is until the transaction has changed it: else two could report the same attempt.
 _JOB_TO_CHANGE = f"SELECT {columns()} FROM jobs WHERE number = :number {{lock}}"
@@ -68,7 +65,9 @@ def _look(wanted: str, also: str = "NULL") -> str:
     return _LOOK.replace("{wanted}", wanted.strip()).replace("{also}", also)
 
 
-LOOK, READ_JOB, LOOK_AT_JOB, LOOK_AT_JOBS = map(_look, (_NOTHING, JOB, _JOB_TO_CHANGE, LOCK_JOBS))
+LOOK = f"SELECT {_NEXT_DUE}, {{clock}}, {_IS_PAUSED}"
+READ_JOB, LOOK_AT_JOB, LOOK_AT_JOBS = map(_look, (JOB, _JOB_TO_CHANGE, LOCK_JOBS))
+WITHOUT_PAYLOAD = {text: text.replace(columns(), _LISTED) for text in (READ_JOB, LOOK_AT_JOB, LOOK_AT_JOBS)}
 LOOK_AT_NEXT = _look(_NEXT, _IS_PAUSED)
 
 # For a transaction that adds jobs which nothing can refuse: else a refusal would use up a number.

@@ -32,7 +32,7 @@ from jobqueue.stores.session import Session
 from jobqueue.transitions import Changes
 from jobqueue.views import Attempt, latest_attempt
 
-Values = Mapping[str, object]
+Values = dict[str, object]
 
 
 class DurableStore:
@@ -157,9 +157,11 @@ class DurableStore:
         # The row has the latest attempt. The one before it gets a record of its own when the next begins.
         has_past = job.worker_id is not None and ("started_at" in changes or before is DEAD)
         past = latest_attempt(job) if has_past else None
-        changed = {name: value for name, value in changes.items() if getattr(job, name) != value}
-        for name, value in changed.items():
-            setattr(job, name, value)
+        changed: Values = {}
+        for name, value in changes.items():
+            if getattr(job, name) != value:
+                setattr(job, name, value)
+                changed[name] = value
         position = position_of(self._rules, job, now, session.schedule.aging_millis, stored.position)
         self._write(stored, position, changed, was, past)
         if job.status is RUNNING and before is not RUNNING:
@@ -168,27 +170,28 @@ class DurableStore:
             self._picker.ended(job, job.outcome, permanent=job.dead_reason == PERMANENT)
 
     def _write(
-        self, stored: StoredJob, position: Position, changed: Values, was: Values, past: Attempt | None = None
+        self, stored: StoredJob, position: Position, values: Values, was: Values, past: Attempt | None = None
     ) -> None:
         """Write the columns that have changed of a job, and the attempt of which its row will know no more."""
         session, dialect = self._session, self._session.database.dialect
-        job, before = stored
-        places = zip(Position._fields, before, position, strict=True)
-        values: dict[str, object] = {name: now for name, then, now in places if now != then}
-        values |= {name: getattr(value, "value", value) for name, value in changed.items()}
+        job, before = stored.job, stored.position
+        for name, old, new in zip(Position._fields, before, position, strict=True):
+            if new != old:
+                values[name] = new
         if not values and past is None:
             return
-        finishes = "status" in changed and job.status in FINISHED
+        finishes = "status" in values and job.status in FINISHED
         write = statements.update(dialect, tuple(values), finishes=finishes, keeps_past=past is not None)
         values |= was
         if past is not None:
             values |= attempt_values(job.number, past)
         session.database.write_last(write, values)
-        session.keep(StoredJob(job, position))
+        stored.position = position
         if before.is_ready and (position.is_ready, position.band) != (1, before.band):
-            self._left.append((job.tenant, before))
-            if self._instant is None:  # else when that instant is over
-                self._tell_who_left()
+            if self._instant is None:
+                self._picker.left(job.tenant, before)
+            else:  # when that instant is over
+                self._left.append((job.tenant, before))
 
     def _tell_who_left(self) -> None:
         """Say which lanes jobs have left."""
@@ -253,7 +256,7 @@ class DurableStore:
         """Do what an instant does to a job, or yield the job if that is for the caller to do."""
         stored = self._session.stored(number)
         assert stored is not None, "it was read above"  # noqa: S101 - for the type checker
-        job, position = stored
+        job, position = stored.job, stored.position
         if job.status is RUNNING or job.deadline == instant:
             yield job, instant
         else:

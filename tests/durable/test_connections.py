@@ -107,12 +107,12 @@ def test_an_operation_is_two_messages_to_the_server(
 ) -> None:
     """And so is a batch, whatever its size, and its jobs are written by one statement beside the notice."""
     queue, sent = postgres.open(clock, POLICY), list[str]()
-    execute = psycopg.Connection.execute
+    execute = psycopg.Cursor.execute
     leases: list[Any] = []
 
-    def counting(connection: Any, query: Any, *values: Any, **more: Any) -> Any:
+    def counting(cursor: Any, query: Any, *values: Any, **more: Any) -> Any:
         sent.append(str(query))
-        return execute(connection, query, *values, **more)
+        return execute(cursor, query, *values, **more)
 
     def reports() -> list[tuple[str, str]]:
         return [(lease.job_id, lease.token) for lease in leases]
@@ -128,7 +128,7 @@ def test_an_operation_is_two_messages_to_the_server(
     }
     for call in calls.values():
         call()  # what it needs is prepared now
-    monkeypatch.setattr(psycopg.Connection, "execute", counting)
+    monkeypatch.setattr(psycopg.Cursor, "execute", counting)
     counts = {}
     for name, call in calls.items():
         sent.clear()
@@ -173,7 +173,7 @@ def losing_commits(queue: Any, *, after: Any) -> None:
             raise psycopg.OperationalError("the connection is lost")
 
     breaking = Breaking()
-    database._connected = lambda: breaking
+    database._connected, database._cursor = lambda: breaking, breaking
 
 
 @pytest.mark.parametrize("after", [False, True], ids=["before", "after"])

@@ -11,6 +11,7 @@ import pytest
 from jobqueue import (
     DeficitRoundRobin,
     DispatchLimit,
+    Lease,
     Limits,
     ManualClock,
     RetryBudget,
@@ -67,6 +68,22 @@ def test_a_turn_with_default_options_takes_few_statements(place: Place, clock: M
     counts["complete"] = len(statements_of(queue, lambda: queue.complete("J1", "J1:3", "done")))
     assert {name: count for name, count in counts.items() if count > most} == {}
     assert min(counts.values()) >= 1
+
+
+def test_a_report_or_a_view_reads_no_payload(place: Place, clock: ManualClock) -> None:
+    """Nor a checkpoint: both can be long, and they're still there for the next attempt."""
+    queue = place.open(clock, RetryPolicy(3, 0, 0))
+    queue.submit("mail", "long")
+    queue.poll("w", 1000)
+    queue.renew("J1", "J1:1", 1000, "half")
+    texts = statements_of(queue, lambda: queue.fail("J1", "J1:1"))
+    texts += statements_of(queue, lambda: queue.view("J1"))
+    queue.poll("w", 1000)
+    (lease,) = queue.renew_many([("J1", "J1:2")], 1000)
+    texts += statements_of(queue, lambda: queue.complete_many([("J1", "J1:2")]))
+    assert not re.search("(?<!AS )(payload|checkpoint)", " ".join(texts))
+    assert isinstance(lease, Lease)
+    assert (lease.payload, lease.checkpoint) == ("long", "half")
 
 
 OPTIONS = {
