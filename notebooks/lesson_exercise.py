@@ -12,7 +12,7 @@ from typing import Any
 
 from lesson_shown import Shown, card, not_in_browser
 
-from exercises.grader.errors import ExerciseError
+from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import AnswerFile, work_folder
 from exercises.grader.judging.catalogue import Exercise, find
 from jobqueue.simulation.svg import tag

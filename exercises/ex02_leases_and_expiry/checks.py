@@ -4,8 +4,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from exercises.grader import Case
-from exercises.grader.judging.case import Broken
+from exercises.grader.judging.case import Broken, Case
 from exercises.staging.oracle import Followed, Oracle
 from exercises.staging.queue_driver import DEAD_ALREADY, QueueDriver
 from exercises.staging.queue_stories import Kind, walk

@@ -3,7 +3,7 @@
 from functools import partial
 from pathlib import Path
 
-from exercises.grader import Case
+from exercises.grader.judging.case import Case
 from exercises.staging.oracle import Followed, Oracle
 from exercises.staging.queue_driver import QueueDriver
 from exercises.staging.queue_stories import Kind, walk

@@ -4,8 +4,7 @@ import random
 from collections.abc import Sequence
 from pathlib import Path
 
-from exercises.grader import Case
-from exercises.grader.judging.case import Broken, source_line
+from exercises.grader.judging.case import Broken, Case, source_line
 from exercises.grader.judging.records import SourceLine
 from exercises.grader.running.process import NoAnswer
 from exercises.staging.drawn_stories import tell_drawn

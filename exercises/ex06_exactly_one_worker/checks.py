@@ -3,7 +3,8 @@
 from functools import partial
 from pathlib import Path
 
-from exercises.grader import Case, check
+from exercises.grader.judging.case import Case
+from exercises.grader.judging.check import check
 from exercises.grader.judging.together import all_hold, none_waits, pairs_of
 from exercises.grader.running.threads.story import Call
 from exercises.staging.queue_stories import walk

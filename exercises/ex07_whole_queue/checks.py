@@ -6,8 +6,8 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from exercises.grader import Case, check
-from exercises.grader.judging.case import Broken
+from exercises.grader.judging.case import Broken, Case
+from exercises.grader.judging.check import check
 from exercises.staging.story_tables import TIMED, checks, retell
 from exercises.staging.whole_queue import Noted, WholeQueue, made_up, walk
 

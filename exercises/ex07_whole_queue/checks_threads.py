@@ -1,6 +1,7 @@
 """Two workers at the same time: what ex06 asked, asked of the whole queue."""
 
-from exercises.grader import Case, check
+from exercises.grader.judging.case import Case
+from exercises.grader.judging.check import check
 from exercises.grader.judging.records import How
 from exercises.grader.judging.together import holds, none_waits, pairs_of
 from exercises.grader.running.threads.play import AFTER

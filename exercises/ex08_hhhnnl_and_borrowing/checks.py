@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-from exercises.grader import Case
+from exercises.grader.judging.case import Case
 from exercises.staging.drawn_stories import tell_drawn
 from exercises.staging.driver import Driver
 from exercises.staging.story_tables import checks

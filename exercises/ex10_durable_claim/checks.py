@@ -5,8 +5,8 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from exercises.grader import Case, check
-from exercises.grader.judging.case import Broken
+from exercises.grader.judging.case import Broken, Case
+from exercises.grader.judging.check import check
 from exercises.staging.database_driver import BOTH, HALF, LOCKED, LOST, ONE_ID, DatabaseDriver, sqlite_queue
 from exercises.staging.database_steps import Hold, each_place, expires_in_its_claim
 from exercises.staging.interleaving import WAITS

@@ -3,7 +3,8 @@
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from exercises.grader import Case, check
+from exercises.grader.judging.case import Case
+from exercises.grader.judging.check import check
 from exercises.staging.database_driver import sqlite_queue
 from exercises.staging.database_steps import Action, Hold, each_place
 from exercises.staging.interleaving import WAITS

@@ -5,8 +5,8 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from exercises.grader import Case, check
-from exercises.grader.judging.case import Broken
+from exercises.grader.judging.case import Broken, Case
+from exercises.grader.judging.check import check
 from exercises.staging.database_driver import sqlite_queue
 from exercises.staging.database_steps import Hold
 from exercises.staging.oracle import Job, Oracle

@@ -4,7 +4,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from exercises.grader import Case, check
+from exercises.grader.judging.case import Case
+from exercises.grader.judging.check import check
 from exercises.staging.database_driver import HALF
 from exercises.staging.database_steps import Action, each_place, expires_in_its_claim
 from exercises.staging.interleaving import WAITS

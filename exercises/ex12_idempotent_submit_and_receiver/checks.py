@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from exercises.grader import Case
+from exercises.grader.judging.case import Case
 from exercises.staging.shop import Shop
 from exercises.staging.story_tables import checks
 

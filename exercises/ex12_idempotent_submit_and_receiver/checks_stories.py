@@ -4,7 +4,8 @@ import random
 from collections.abc import Sequence
 from typing import Any
 
-from exercises.grader import Case, check
+from exercises.grader.judging.case import Case
+from exercises.grader.judging.check import check
 from exercises.staging.drawn_stories import drawn, tell_drawn
 from exercises.staging.shop import Shop
 

@@ -2,7 +2,8 @@
 
 from pathlib import Path
 
-from exercises.grader import Case, Check, check
+from exercises.grader.judging.case import Case
+from exercises.grader.judging.check import Check, check
 from exercises.grader.judging.subjects import Flaw, subjects
 from exercises.grader.judging.trials import Trials
 

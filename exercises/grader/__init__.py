@@ -21,7 +21,16 @@ against accidents and lazy tricks. It is no sandbox: the answer runs with the ri
 check only code that you would also run yourself.
 """
 
-from exercises.grader.judging.case import Case
-from exercises.grader.judging.check import Check, check
+# Nothing is imported here: the process of every answer starts with this file.
 
-__all__ = ["Case", "Check", "check"]
+
+class ExerciseError(Exception):
+    """Something about an exercise that one line can say."""
+
+
+class UnknownExerciseError(ExerciseError):
+    """No exercise has this name."""
+
+
+class BadExerciseError(ExerciseError):
+    """An exercise folder lacks something or contradicts itself."""

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from itertools import count
 from typing import Any
 
-from exercises.grader import Case
+from exercises.grader.judging.case import Case
 from exercises.grader.running.wire import Handle
 from exercises.staging.interleaving import WAITS
 from exercises.staging.queue_driver import TOKEN_AGAIN

@@ -11,8 +11,7 @@ from dataclasses import dataclass
 from itertools import accumulate, combinations
 from typing import Any, Generic, TypeVar
 
-from exercises.grader import Case
-from exercises.grader.judging.case import Broken
+from exercises.grader.judging.case import Broken, Case
 
 LOG = logging.getLogger(__name__)
 MOST_TRIES = 200  # a shortest story is worth some hundredths of a second, not the learner's patience

@@ -9,8 +9,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
-from exercises.grader import Case
-from exercises.grader.judging.case import Broken
+from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.records import How
 from exercises.grader.running.wire import Record
 from exercises.staging.driver import Driver, broken_as, field_words, seconds, value_words

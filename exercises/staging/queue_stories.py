@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, Protocol
 
-from exercises.grader import Case
+from exercises.grader.judging.case import Case
 from exercises.staging.drawn_stories import Timed, tell_shortest
 from exercises.staging.oracle import Job, Oracle
 

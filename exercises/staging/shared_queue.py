@@ -4,7 +4,7 @@ from contextlib import AbstractContextManager, nullcontext
 from functools import partial
 from typing import Any
 
-from exercises.grader import Case
+from exercises.grader.judging.case import Case
 from exercises.grader.running.wire import Record
 from exercises.staging.driver import broken_as
 from exercises.staging.oracle import Followed, Oracle

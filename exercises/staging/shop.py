@@ -4,8 +4,7 @@ from contextlib import suppress
 from functools import cached_property
 from typing import Any
 
-from exercises.grader import Case
-from exercises.grader.judging.case import Broken
+from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.records import How
 from exercises.staging.driver import Driver
 from exercises.staging.queue_words import several

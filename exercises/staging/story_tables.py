@@ -22,9 +22,9 @@ from operator import itemgetter
 from pathlib import Path
 from typing import Any, NoReturn
 
-from exercises.grader import Case, Check, check
-from exercises.grader.judging.case import Broken
+from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.catalogue import stories
+from exercises.grader.judging.check import Check, check
 from exercises.staging.drawn_stories import Timed, shortest
 
 CONSTANTS = {"None": None, "True": True, "False": False}

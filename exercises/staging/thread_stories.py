@@ -8,8 +8,7 @@ from collections.abc import Iterator, Mapping
 from itertools import permutations
 from typing import Any
 
-from exercises.grader import Case
-from exercises.grader.judging.case import SLIPS_WHERE_ALL_IS_WELL
+from exercises.grader.judging.case import SLIPS_WHERE_ALL_IS_WELL, Case
 from exercises.grader.judging.records import How
 from exercises.grader.judging.together import holds
 from exercises.grader.running.threads.schedules import Bounds

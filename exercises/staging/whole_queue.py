@@ -9,8 +9,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
 from typing import Any
 
-from exercises.grader import Case
-from exercises.grader.judging.case import Broken
+from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.records import How
 from exercises.staging.driver import broken_as, field_words, seconds, value_words
 from exercises.staging.oracle import EXPIRED, PENDING, RUNNING, Job, Oracle

@@ -19,7 +19,7 @@ from tests.cases import one_in
 from webui.answers.recording import story_of_recording
 
 if TYPE_CHECKING:
-    from exercises.grader import Case
+    from exercises.grader.judging.case import Case
     from exercises.grader.judging.records import Result
     from exercises.playback.events import Recording
 

@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
+from exercises.grader import ExerciseError
 from exercises.grader.classroom.results import file_names
 from exercises.grader.classroom.submissions import Listing, files_below, keep, recognise, sort_out
-from exercises.grader.errors import ExerciseError
 
 IDS = {3: "ex03_tokens", 4: "ex04_backoff", 12: "ex12_idempotent_submit"}
 ALL = sorted(IDS.values())

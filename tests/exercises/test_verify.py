@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from exercises.grader.errors import BadExerciseError
+from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import Exercise, catalogue, load
 from exercises.grader.judging.misconceptions import read_verdicts
 from exercises.grader.proving import verify as verifying

@@ -23,7 +23,7 @@ from flask import (
 )
 from werkzeug.wrappers import Response as BaseResponse
 
-from exercises.grader.errors import ExerciseError
+from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise, find
 from exercises.playback.events import Recording

@@ -10,11 +10,11 @@ from pathlib import Path
 
 import click
 
+from exercises.grader import ExerciseError
 from exercises.grader.classroom.grading import Run, WorkerPool, missing_from
 from exercises.grader.classroom.notebook import write_notebook
 from exercises.grader.classroom.results import FORMATS, Results, file_names
 from exercises.grader.classroom.submissions import Sorted, files_below, keep, sort_out
-from exercises.grader.errors import ExerciseError
 from exercises.grader.explaining.page import Line
 from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.judging.runner import LARGEST_SEED

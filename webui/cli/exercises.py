@@ -9,7 +9,7 @@ from typing import ParamSpec, TypeVar
 
 import click
 
-from exercises.grader.errors import ExerciseError
+from exercises.grader import ExerciseError
 from exercises.grader.explaining import challenge, portable, report
 from exercises.grader.explaining.hints import shown_hints
 from exercises.grader.explaining.page import plain_text

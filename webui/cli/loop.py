@@ -10,7 +10,7 @@ from pathlib import Path
 
 import click
 
-from exercises.grader.errors import ExerciseError
+from exercises.grader import ExerciseError
 from exercises.grader.explaining.exercise_progress import ExerciseProgress
 from exercises.grader.explaining.page import Line, wrapped
 from exercises.grader.explaining.progress import Progress

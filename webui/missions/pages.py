@@ -9,7 +9,7 @@ from typing import Any
 from flask import Blueprint, Response, abort, current_app, redirect, render_template, request, url_for
 from werkzeug.wrappers import Response as BaseResponse
 
-from exercises.grader.errors import ExerciseError
+from exercises.grader import ExerciseError
 from exercises.grader.explaining.exercise_progress import note_win
 from exercises.grader.explaining.progress import Progress
 from jobqueue.simulation.missions import CHAPTERS, MISSIONS, Mission, Move, Play, find_mission

@@ -11,11 +11,11 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from exercises.grader import ExerciseError
 from exercises.grader.classroom.formats.autograders import as_output, github, gradescope
 from exercises.grader.classroom.formats.page import class_page, page
 from exercises.grader.classroom.formats.table import junit, table
 from exercises.grader.classroom.record import VERSION, Course, Record
-from exercises.grader.errors import ExerciseError
 
 SIGN = "grades.json"  # a folder that has it is ours
 RESERVED = re.compile(

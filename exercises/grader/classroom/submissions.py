@@ -12,8 +12,8 @@ from itertools import islice
 from pathlib import Path, PurePath, PurePosixPath
 from typing import NamedTuple
 
+from exercises.grader import ExerciseError
 from exercises.grader.classroom.notebook import LARGEST_NOTEBOOK_BYTES
-from exercises.grader.errors import ExerciseError
 from exercises.grader.judging.answers import read_regular
 
 MOST_FILES = 50_000

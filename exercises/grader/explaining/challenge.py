@@ -1,6 +1,6 @@
 """The clock of a timed challenge: started if wanted, never in the way. It counts and takes nothing away."""
 
-from exercises.grader.errors import ExerciseError
+from exercises.grader import ExerciseError
 from exercises.grader.explaining.exercise_progress import ExerciseProgress
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import Result

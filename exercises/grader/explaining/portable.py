@@ -7,7 +7,7 @@ import json
 from dataclasses import dataclass
 from pathlib import Path
 
-from exercises.grader.errors import ExerciseError
+from exercises.grader import ExerciseError
 from exercises.grader.explaining.exercise_progress import MOST_HINTED, ExerciseProgress, note_win
 from exercises.grader.explaining.progress import Progress
 from exercises.grader.judging.catalogue import FOLDER_NAME

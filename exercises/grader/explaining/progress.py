@@ -8,7 +8,7 @@ from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 from typing import Any, Self
 
-from exercises.grader.errors import ExerciseError
+from exercises.grader import ExerciseError
 from exercises.grader.explaining.exercise_progress import (
     ALL,
     SCORES,

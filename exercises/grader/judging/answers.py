@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Self
 
-from exercises.grader.errors import ExerciseError
+from exercises.grader import ExerciseError
 from exercises.grader.judging.catalogue import Exercise
 
 FOLDER = "answers"

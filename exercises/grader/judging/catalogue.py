@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from exercises.grader.errors import BadExerciseError, UnknownExerciseError
+from exercises.grader import BadExerciseError, UnknownExerciseError
 from exercises.grader.judging.check import Check
 from exercises.grader.judging.misconceptions import (
     SHARED,

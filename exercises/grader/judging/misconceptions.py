@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from exercises.grader.errors import BadExerciseError
+from exercises.grader import BadExerciseError
 
 FILE = "verdicts.toml"
 

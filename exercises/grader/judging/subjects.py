@@ -12,7 +12,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from exercises.grader.errors import BadExerciseError
+from exercises.grader import BadExerciseError
 from exercises.grader.judging.misconceptions import edited
 
 RIGHT = "right_queue.py"

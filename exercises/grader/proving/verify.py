@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import islice
 
-from exercises.grader.errors import BadExerciseError
+from exercises.grader import BadExerciseError
 from exercises.grader.explaining import report
 from exercises.grader.judging.catalogue import Exercise, check_files, folders
 from exercises.grader.judging.diagnosis import diagnose

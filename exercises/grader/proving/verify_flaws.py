@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from itertools import pairwise
 
-from exercises.grader.errors import BadExerciseError
+from exercises.grader import BadExerciseError
 from exercises.grader.judging import runner
 from exercises.grader.judging.case import Case
 from exercises.grader.judging.catalogue import Exercise

@@ -7,19 +7,20 @@ An answer may patch any module. So everything that is used after its first turn 
 """
 
 import builtins
+import dataclasses
 import gc
 import os
 import sys
 import types
 from _thread import _count as other_threads  # an answer can change what the threading module counts
-from functools import partial
+from functools import lru_cache, partial
 from importlib import import_module
 from os import _exit, chdir, getpid, makedirs, write
 from sys import _getframe, setprofile, setrecursionlimit, settrace
 from typing import Any
 
 import jobqueue
-from exercises.grader.running.process_tree import adopt_orphans, end_process_tree
+from exercises.grader.running.process_tree import adopt_orphans, end_process_tree, limit_resources
 from exercises.grader.running.remote_proxies import RemoteProxies
 from exercises.grader.running.wire import (
     CANNOT_REPLY,
@@ -302,7 +303,8 @@ def main() -> None:
     own_process = getpid()
     channel = Channel()
     opening = channel.opening
-    _limit_resources(opening["memory_bytes"], opening["cpu_seconds"])
+    vars(dataclasses)["exec"] = _execute_generated
+    limit_resources(opening["memory_bytes"], opening["cpu_seconds"])
     adopt_orphans()
     answer = Answer(opening["closed_folder"], RemoteProxies(channel.ask_back))
 
@@ -332,18 +334,12 @@ def serve(channel: Channel, answer: Answer, own_process: int) -> None:
     channel.reply({"number": command["number"], **reply})
 
 
-def _limit_resources(memory_bytes: int, cpu_seconds: int) -> None:
-    """Lower this process's own limits where the system has them; the grader's clock bounds it anyway."""
-    try:
-        import resource  # noqa: PLC0415  absent on Windows
-    except ImportError:
-        return
-    wanted = {"RLIMIT_AS": memory_bytes, "RLIMIT_CPU": cpu_seconds, "RLIMIT_CORE": 0}
-    for name, limit in wanted.items():
-        try:
-            resource.setrlimit(getattr(resource, name), (limit, limit))
-        except (ValueError, OSError):  # macOS refuses some of them
-            continue
+_compiled = lru_cache(maxsize=256)(partial(compile, filename="<string>", mode="exec"))
+
+
+def _execute_generated(text: str, *names: Any) -> None:
+    """Run what `dataclasses` generates, compiled only once: an answer is loaded again for every check."""
+    exec(_compiled(text), *names)  # noqa: S102  as `dataclasses` does
 
 
 if __name__ == "__main__":

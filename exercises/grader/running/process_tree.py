@@ -1,4 +1,4 @@
-"""Finds and ends the processes that an answer has started, also those that left its process group.
+"""Limits, finds and ends the processes that an answer has started, also those that left its process group.
 
 Linux shows every process in /proc. There a process belongs to the answer if it descends from the answer's
 process, or has the answer's mark in its environment. Elsewhere only the process group is known.
@@ -13,6 +13,20 @@ MARK = "JOBKIT_ANSWER"
 SHORTEST_MARK = 16
 LONGEST_HUNT_SECONDS = 1.0  # a fork bomb may breed as fast as it is hunted; the rest is left to its limits
 SET_CHILD_SUBREAPER = 36  # from <linux/prctl.h>
+
+
+def limit_resources(memory_bytes: int, cpu_seconds: int) -> None:
+    """Lower this process's own limits where the system has them; the grader's clock bounds it anyway."""
+    try:
+        import resource  # noqa: PLC0415  absent on Windows
+    except ImportError:
+        return
+    wanted = {"RLIMIT_AS": memory_bytes, "RLIMIT_CPU": cpu_seconds, "RLIMIT_CORE": 0}
+    for name, limit in wanted.items():
+        try:
+            resource.setrlimit(getattr(resource, name), (limit, limit))
+        except (ValueError, OSError):  # macOS refuses some of them
+            continue
 
 
 def adopt_orphans() -> None:

@@ -9,8 +9,10 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
+from typing import TYPE_CHECKING
 
-from exercises.grader.running.process import AnswerProcess
+if TYPE_CHECKING:
+    from exercises.grader.running.process import AnswerProcess
 
 ENDINGS = ("SIGTERM", "SIGHUP")  # Windows knows no SIGHUP
 
@@ -24,7 +26,7 @@ class Host:
     """
 
     folder: Path
-    process: AnswerProcess | None = None
+    process: "AnswerProcess | None" = None
 
     def end(self) -> None:
         """End the process; the next caller starts another one."""
