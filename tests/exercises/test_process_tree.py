@@ -4,11 +4,15 @@ import os
 import subprocess
 import sys
 import time
+from contextlib import closing
+from pathlib import Path
 from typing import Any
 
 import pytest
 
 from exercises.grader.running import process_tree, stopwatch
+from exercises.grader.running.interpreter import close_quietly
+from exercises.grader.running.process import AnswerProcess, Limits
 
 pytestmark = pytest.mark.skipif(not os.path.isdir("/proc/self"), reason="processes are found in /proc")  # noqa: PTH112
 
@@ -51,6 +55,21 @@ def test_a_root_that_is_no_answer_is_refused(ended: list[int], root: Any) -> Non
     with pytest.raises(ValueError, match="is not that of an answer"):
         process_tree.end_process_tree("a mark that nobody has", root)
     assert ended == []
+
+
+def test_an_answer_clears_up_when_its_grader_is_gone(tmp_path: Path) -> None:
+    """After `kill -9` of the grader only the pipe closes: what the answer started ends, and its folder goes."""
+    folder = tmp_path / "work"
+    folder.mkdir()
+    with closing(AnswerProcess(tmp_path / "closed", Limits(), folder)) as answer:
+        source = "import os, signal\nif not os.fork():\n    signal.pause()"
+        answer.ask({"do": "load", "source": source, "path": "answer.py", "threads": False}, 10)
+        mark = f"{process_tree.MARK}={answer._mark}".encode()
+        assert len(list(process_tree._members(mark, None))) == 2
+        close_quietly(answer._process.stdin)
+        answer._process.wait(30)
+        assert list(process_tree._members(mark, None)) == []
+        assert not folder.exists()
 
 
 def test_a_mark_that_others_could_have_is_refused(ended: list[int]) -> None:

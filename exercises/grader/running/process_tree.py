@@ -53,7 +53,8 @@ def end_process_tree(mark: str, root: int | None) -> None:
     """
     if len(mark) < SHORTEST_MARK:
         raise ValueError(f"the mark {mark!r} is too short to tell an answer's processes from others")
-    if root is not None and (root <= 1 or root == os.getpid()):
+    is_grader = root == os.getpid() and os.environ.get(MARK) != mark
+    if root is not None and (root <= 1 or is_grader):
         raise ValueError(f"process {root} is not that of an answer")
     spared = {root, os.getpid(), os.getppid()}
     until = time.monotonic() + LONGEST_HUNT_SECONDS
