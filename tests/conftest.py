@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import os
 import sys
 from collections import Counter
@@ -18,6 +19,16 @@ settings.register_profile(
     "steady", derandomize=True, deadline=None, suppress_health_check=[HealthCheck.too_slow]
 )
 settings.load_profile("steady")
+
+
+# With thousands of tests in memory, looking for garbage as often as Python usually does takes much of the time.
+gc.set_threshold(50_000)
+
+
+def pytest_collection_finish() -> None:
+    """Keep the garbage collector away from modules and tests, which stay until the end."""
+    gc.collect()
+    gc.freeze()
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

@@ -21,8 +21,8 @@ if TYPE_CHECKING:
 
     from playwright.sync_api import Browser, BrowserContext, ConsoleMessage, Page, Request, WebError
 
-NAMES = [os.environ.get("JOBKIT_CHROMIUM", ""), "chromium", "chromium-browser", "google-chrome"]
-CHROMIUM = next(filter(None, map(shutil.which, NAMES)), None)
+NAMES = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"]  # the lightest first
+CHROMIUM = next(filter(None, map(shutil.which, [os.environ.get("JOBKIT_CHROMIUM", ""), *NAMES])), None)
 MISSING = "no Chromium on this machine: install the package chromium to run the browser tests"
 HERE = Path(__file__).parent
 LONGEST_MILLIS = 30_000  # to wait for what a board does in a tenth of a second, if nothing else runs
@@ -37,13 +37,13 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 
 @pytest.fixture(scope="session")
 def browser_type_launch_args() -> dict[str, Any]:
-    """Launch the installed Chromium, able to run as root, and quiet on the network."""
+    """Launch the installed Chromium, quiet on the network."""
     if CHROMIUM is None:
         if os.environ.get("CI"):
             pytest.fail(MISSING)
         pytest.skip(MISSING)
     quiet = ["first-run", "background-networking", "component-update", "sync"]
-    flags = ["--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run"]
+    flags = ["--disable-gpu", "--disable-quic", "--no-first-run"]
     return {"executable_path": CHROMIUM, "args": flags + [f"--disable-{name}" for name in quiet[1:]]}
 
 

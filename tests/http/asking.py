@@ -53,6 +53,7 @@ class Api:
         self.service = Service(store, Given(), wall=clock, **({"tick_millis": 0} | options))
         if hasattr(self, "app"):
             self.app.extensions["service"] = self.service
+            self.client = self.app.test_client()
 
     def ask(self, method: str, path: str, token: str | None, **more: Any) -> TestResponse:
         """Return the answer; every answer of the API is strict JSON, and none is a fault."""

@@ -8,7 +8,7 @@ import pytest
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy, WeightedBands
 from tests.databases import sqlite_place
-from tests.http.asking import Api
+from tests.http.asking import Api, shared
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -60,4 +60,5 @@ def store(make_store: Callable[..., JobQueue], clock: ManualClock) -> JobQueue:
 
 @pytest.fixture
 def api(store: JobQueue, clock: ManualClock) -> Api:
-    return Api(store, clock)
+    shared().serve(store, clock)
+    return shared()

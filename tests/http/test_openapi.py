@@ -143,10 +143,13 @@ described = schemathesis.openapi.from_dict(DOCUMENT)
 
 
 @pytest.mark.parametrize(("method", "path", "operation"), OPERATIONS, ids=lambda value: str(value)[:40])
-def test_whatever_fits_the_description_is_answered_as_described(method: Any, path: Any, operation: Any) -> None:
+@pytest.mark.parametrize("examples", [6, pytest.param(60, marks=pytest.mark.long)])
+def test_whatever_fits_the_description_is_answered_as_described(
+    method: Any, path: Any, operation: Any, examples: int
+) -> None:
     """Drawn requests, right ones and wrong ones: never a fault, always a described answer."""
 
-    @settings(max_examples=20, suppress_health_check=list(HealthCheck))
+    @settings(max_examples=examples, suppress_health_check=list(HealthCheck))
     @given(
         case=described[path][method.upper()].as_strategy(generation_mode=schemathesis.GenerationMode.POSITIVE)
         | described[path][method.upper()].as_strategy(generation_mode=schemathesis.GenerationMode.NEGATIVE),

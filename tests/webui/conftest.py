@@ -1,37 +1,35 @@
-"""An application of its own for each test, asked without a network."""
+"""The application, asked without a network."""
 
 from __future__ import annotations
 
 import random
-from tempfile import TemporaryDirectory
+from copy import copy
 from typing import TYPE_CHECKING
 
 import pytest
-from jinja2 import FileSystemBytecodeCache
 
 from tests.webui.asking import BoardClient
 from webui import create_app
+from webui.answers.pages import Recordings
+from webui.missions.hints import Hints
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
-
     from flask import Flask
     from flask.testing import FlaskClient
 
 
 @pytest.fixture(scope="session")
-def compiled() -> Iterator[FileSystemBytecodeCache]:
-    """Return what templates were compiled to, for all applications: each would compile them anew."""
-    with TemporaryDirectory() as folder:
-        yield FileSystemBytecodeCache(folder)
+def shared_app() -> Flask:
+    """Return one application for all tests: compiling its routes and templates takes longer than a test."""
+    return create_app({"TESTING": True})
 
 
 @pytest.fixture
-def app(compiled: FileSystemBytecodeCache) -> Flask:
-    """Return a fresh application; what goes wrong in it is raised here and not made a page."""
-    app = create_app({"TESTING": True})
-    app.jinja_env.bytecode_cache = compiled
-    return app
+def app(shared_app: Flask, monkeypatch: pytest.MonkeyPatch) -> Flask:
+    """Return the application as if it were new; what goes wrong in it is raised here and not made a page."""
+    monkeypatch.setattr(shared_app, "config", copy(shared_app.config))
+    shared_app.extensions |= {"recordings": Recordings(), "hints": Hints()}
+    return shared_app
 
 
 @pytest.fixture
