@@ -71,7 +71,7 @@ class TokenQueue:
 
     def poll(self, worker_id: str, lease_millis: int) -> Lease | None:
         """Hand the first PENDING job to this worker, under a token that was never given before."""
-        self._settle()
+        self._expire_due()
         job = next((job for job in self._jobs.values() if job.status is Status.PENDING), None)
         if job is None:
             return None
@@ -105,10 +105,10 @@ class TokenQueue:
         return job
 
     def _job(self, job_id: str) -> _Job:
-        self._settle()
+        self._expire_due()
         return self._jobs[job_id]
 
-    def _settle(self) -> None:
+    def _expire_due(self) -> None:
         """End every lease whose time is over, before anybody looks."""
         now = self._clock.now()
         for job in self._jobs.values():

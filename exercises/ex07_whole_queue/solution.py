@@ -98,7 +98,7 @@ class JobQueue:
     def poll(self, worker_id: str, lease_millis: int) -> Lease | None:
         """Hand the best ready job to this worker."""
         with self._lock:
-            now = self._settle()
+            now = self._expire_due()
             ready = [job for job in self._jobs.values() if job.status == "PENDING" and job.run_at <= now]
             if not ready:
                 return None
@@ -150,12 +150,12 @@ class JobQueue:
     def dead_letters(self) -> list[JobView]:
         """Show all DEAD jobs, in the order of submission."""
         with self._lock:
-            self._settle()
+            self._expire_due()
             return [job.view() for job in self._jobs.values() if job.status == "DEAD"]
 
     # The callers of the methods below hold the lock.
 
-    def _settle(self) -> int:
+    def _expire_due(self) -> int:
         """End every lease that is over, as of the instant of its end; return now."""
         now = self._clock.now()
         for job in self._jobs.values():
@@ -172,7 +172,7 @@ class JobQueue:
         job.run_at = at + min(self._max_backoff, self._base_backoff * 2 ** (job.attempts - 1))
 
     def _find(self, job_id: str) -> _Job:
-        self._settle()
+        self._expire_due()
         if job_id not in self._jobs:
             raise UnknownJobError(f"no job has the id {job_id}")
         return self._jobs[job_id]

@@ -52,7 +52,7 @@ class _Model:
 
     def view(self, number: int) -> tuple[Any, ...]:
         """Look at a job."""
-        self._rules.settle(self._now)
+        self._rules.expire_due(self._now)
         job = self._rules.jobs[number]
         return job.status, job.attempts, job.run_at, job.last_error
 

@@ -38,14 +38,14 @@ class Followed:
 
     def submit(self, type: str, payload: str) -> Job:
         """Submit a job."""
-        self._settle()
+        self._expire_due()
         job = self._rules.submit(self._now)
         self._queue.submit(type, payload, gives=job.id, by=self._next())
         return job
 
     def poll(self, worker_id: str, lease_millis: int) -> Hold | None:
         """Let a worker claim; its generation must be new to the job."""
-        self._settle()
+        self._expire_due()
         job = self._rules.poll(self._now, lease_millis, "held")
         gives = job.id if job else None
         hold = self._queue.claim(worker_id, lease_millis, gives=gives)
@@ -62,7 +62,7 @@ class Followed:
 
     def report(self, method: str, hold: Hold | None, *args: Any, number: int) -> None:
         """Let somebody complete or fail a job; without a hold, with a generation that is still to come."""
-        self._settle()
+        self._expire_due()
         job, given = self._rules.jobs[number], self._given.get(number, [])
         shown = hold.generation if hold else max(given, default=0) + 1
         hold = replace(hold, job_id=job.id, generation=shown) if hold else Hold(job.id, shown, "somebody")
@@ -79,7 +79,7 @@ class Followed:
         if not len(due) <= got <= most:
             wanted = f"{len(due)}" if most == len(due) else f"{len(due)} to {most}"
             self._case.broken(f"{wanted} ended leases", f"{got} ended leases", "wrong ended leases")
-        self._rules.settle(self._now)
+        self._rules.expire_due(self._now)
         self._noticed.clear()
 
     def restart(self) -> None:
@@ -88,13 +88,13 @@ class Followed:
 
     def view(self, number: int) -> None:
         """Look at a job."""
-        self._settle()
+        self._expire_due()
         job = self._rules.jobs[number]
         self._queue.view(job.id, self._next(), **{name: getattr(job, name) for name in VIEW})
 
-    def _settle(self) -> None:
+    def _expire_due(self) -> None:
         self._noticed |= self._due()
-        self._rules.settle(self._now)
+        self._rules.expire_due(self._now)
 
     def _due(self) -> set[int]:
         jobs = self._rules.jobs.items()

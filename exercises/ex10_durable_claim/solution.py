@@ -71,7 +71,7 @@ class DurableQueue:
     def claim(self, worker_id: str, lease_millis: int) -> Lease | None:
         """Hand the best ready job to this worker; None if nothing is ready."""
         with self._transaction() as now:
-            self._settle(now)
+            self._expire_due(now)
             best = self._connection.execute(
                 """
                 SELECT number FROM jobs WHERE status = 'PENDING' AND run_at <= ?
@@ -97,7 +97,7 @@ class DurableQueue:
     def complete(self, job_id: str, generation: int) -> None:
         """Mark the job SUCCEEDED, for the worker that holds its current lease."""
         with self._transaction() as now:
-            self._settle(now)
+            self._expire_due(now)
             changed = self._connection.execute(
                 """
                 UPDATE jobs SET status = 'SUCCEEDED'
@@ -110,7 +110,7 @@ class DurableQueue:
     def fail(self, job_id: str, generation: int, error: str) -> None:
         """End the attempt, for the worker that holds the current lease; the job is ready again after a rest."""
         with self._transaction() as now:
-            self._settle(now)
+            self._expire_due(now)
             failed = self._connection.execute(
                 """
                 UPDATE jobs SET status = 'PENDING', run_at = ?, last_error = ?
@@ -123,12 +123,12 @@ class DurableQueue:
     def sweep(self) -> int:
         """Expire every lease that is due, and return how many there were."""
         with self._transaction() as now:
-            return self._settle(now)
+            return self._expire_due(now)
 
     def view(self, job_id: str) -> JobView:
         """Return a job as it is now."""
         with self._transaction() as now:
-            self._settle(now)
+            self._expire_due(now)
             row = self._connection.execute(
                 "SELECT status, attempts, run_at, last_error FROM jobs WHERE number = ?", (int(job_id[1:]),)
             ).fetchone()
@@ -145,7 +145,7 @@ class DurableQueue:
             raise
         self._connection.execute("COMMIT")
 
-    def _settle(self, now: int) -> int:
+    def _expire_due(self, now: int) -> int:
         due = self._connection.execute(
             "SELECT number, lease_until FROM jobs WHERE status = 'RUNNING' AND lease_until <= ?", (now,)
         ).fetchall()

@@ -78,7 +78,7 @@ class Queue:
 
     def poll(self, worker_id: str, lease_millis: int) -> Lease | None:
         """Hand the best ready job to this worker."""
-        now = self._settle()
+        now = self._expire_due()
         ready = [job for job in self._jobs.values() if job.status is Status.PENDING and job.next_run_at <= now]
         if not ready:
             return None
@@ -108,17 +108,17 @@ class Queue:
 
     def view(self, job_id: str) -> JobView:
         """Return a job as it is now."""
-        self._settle()
+        self._expire_due()
         return self._view(self._jobs[job_id])
 
     def dead_letters(self) -> list[JobView]:
         """Show all dead jobs in the order of submission."""
-        self._settle()
+        self._expire_due()
         return [self._view(job) for job in self._jobs.values() if job.status is Status.DEAD]
 
     def retry_dead(self, job_id: str) -> None:
         """Give a dead job a new set of attempts."""
-        now, job = self._settle(), self._jobs[job_id]
+        now, job = self._expire_due(), self._jobs[job_id]
         if job.status is not Status.DEAD:
             raise IllegalStateError(f"cannot retry {job_id}: it is {job.status}, not DEAD")
         job.status = Status.PENDING
@@ -127,13 +127,13 @@ class Queue:
 
     def _held(self, job_id: str, token: str) -> _Job:
         """Return the job if this token is the one of its current lease."""
-        self._settle()
+        self._expire_due()
         job = self._jobs[job_id]
         if job.status is not Status.RUNNING or token != job.token:
             raise StaleTokenError(f"{token} is not the token of a current lease on {job_id}")
         return job
 
-    def _settle(self) -> int:
+    def _expire_due(self) -> int:
         """End every lease whose time is over, before anybody looks. Return the present instant."""
         now = self._clock.now()
         for job in self._jobs.values():

@@ -50,7 +50,7 @@ class Listener:
                 self._told(command["method"], command["args"], reply)
             self._shown.frame(self._now, "", self._statuses)
 
-    def settle(self, case: Case) -> None:
+    def conclude(self, case: Case) -> None:
         """Choose the telling that the check has shown in the end, and give its frames their words."""
         fitting = [
             (len(steps), n) for n, (_, steps) in enumerate(self._recorders) if _ends_with(case.trace, steps)

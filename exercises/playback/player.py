@@ -164,7 +164,7 @@ def play_check(exercise: Exercise, source: str, name: str) -> Recording:
         except (Hole, Stop) as problem:
             return problem.reason
         finally:
-            listener.settle(case)
+            listener.conclude(case)
         return ""
 
     ending, printed = _run(exercise, source, play)

@@ -69,7 +69,7 @@ class Oracle:
         self, now: int, priority: int = 0, run_at: int | None = None, deadline: int | None = None
     ) -> Job:
         """A new job is PENDING; the numbers have no gaps."""
-        self.settle(now)
+        self.expire_due(now)
         job = Job(len(self.jobs) + 1, priority, now if run_at is None else run_at, deadline)
         self.jobs[job.number] = job
         return job
@@ -81,7 +81,7 @@ class Oracle:
 
     def poll(self, now: int, lease_millis: int = 0, hand_out: Any = None) -> Job | None:
         """The best job is handed out."""
-        self.settle(now)
+        self.expire_due(now)
         best = self.best(now)
         if best is not None:
             best.status, best.attempts = RUNNING, best.attempts + 1
@@ -89,7 +89,7 @@ class Oracle:
             best.history.append((best.attempts, len(best.history) + 1, None, None))
         return best
 
-    def settle(self, now: int) -> int:
+    def expire_due(self, now: int) -> int:
         """Every lease whose end has come has failed at that end, in the order of the ends. Return how many."""
         due = [job for job in self.jobs.values() if job.status == RUNNING and job.lease_until <= now]
         due = due if self._leases else []
@@ -99,7 +99,7 @@ class Oracle:
 
     def holds(self, now: int, number: int, shown: Any) -> bool:
         """Whether this hand-out holds the job now."""
-        self.settle(now)
+        self.expire_due(now)
         return shown is not None and self.jobs[number].hand_out == shown
 
     def complete(self, now: int, number: int, shown: Any) -> bool:
@@ -145,14 +145,14 @@ class Oracle:
 
     def dead(self, now: int) -> list[Job]:
         """The DEAD ones in the order of the numbers."""
-        self.settle(now)
+        self.expire_due(now)
         return [job for job in self.jobs.values() if job.status == DEAD]
 
     def _place(self, job: Job) -> tuple[int, ...]:
         return (job.number,) if self._keeps_place else (-job.priority, job.run_at, job.number)
 
     def _from(self, now: int, number: int, before: str, after: str) -> bool:
-        self.settle(now)
+        self.expire_due(now)
         job = self.jobs[number]
         if job.status != before:
             return False
@@ -233,13 +233,13 @@ class Followed:
 
     def job(self, number: int) -> Job:
         """What the rules say of a job by now, which the answer is about to be asked."""
-        self.oracle.settle(self.now)
+        self.oracle.expire_due(self.now)
         self._unclear = False
         return self.oracle.jobs[number]
 
     def submit(self, type: str = "mail", payload: str = "", **more: Any) -> Job:
         """Submit a job. A submit looks at no job, so it may expire leases, or leave that to the next call."""
-        self._unclear = self.oracle.settle(self.now) > 0 or self._unclear
+        self._unclear = self.oracle.expire_due(self.now) > 0 or self._unclear
         job = self.oracle.submit(self.now, **more)
         self.queue.submit(type, payload, gives=job.id, **more)
         self._told[job.number] = {"type": type, "payload": payload}
@@ -282,7 +282,7 @@ class Followed:
         """Sweep; it must count the leases that end by it."""
         if self._unclear:
             self.view(1)
-        self.queue.sweep(gives=self.oracle.settle(self.now))
+        self.queue.sweep(gives=self.oracle.expire_due(self.now))
 
     def view(self, number: int) -> None:
         """Look at a job."""

@@ -149,7 +149,7 @@ class WholeQueue:
 
     def view(self, *numbers: int) -> None:
         """View jobs."""
-        self.oracle.settle(self.now)
+        self.oracle.expire_due(self.now)
         for number in numbers:
             job = self.oracle.jobs[self._some(number)]
             seen: dict[str, object] = {"status": job.status, "attempts": job.attempts}
@@ -159,7 +159,7 @@ class WholeQueue:
 
     def view_run_at(self, number: int) -> None:
         """View when a PENDING job may run."""
-        self.oracle.settle(self.now)
+        self.oracle.expire_due(self.now)
         job = self.oracle.jobs[self._some(number)]
         wanted, tell = value_words("next_run_at", job.run_at), field_words("next_run_at")
         view = self.queue.call(f"view {job.id}", "view", job.id, expected=wanted, tell=tell)

@@ -108,7 +108,7 @@ class Playback:
                 kept = self._recipe.interventions[: self._applied]
                 self._recipe = replace(self._recipe, interventions=(*kept, made))
                 self._applied += 1
-                self.world.settle()
+                self.world.catch_up()
 
 
 def _entries_in(world: "World") -> int:

@@ -73,7 +73,7 @@ class Intervention:
         """Do it again. What was refused then is refused again, and is as much a part of what happened."""
         with suppress(JobQueueError, LookupError, ValueError):
             getattr(world, self.verb)(**dict(self.arguments))
-        world.settle()
+        world.catch_up()
 
 
 @dataclass(frozen=True, slots=True)

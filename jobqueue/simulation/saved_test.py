@@ -71,7 +71,7 @@ def _steps(recipe: Recipe, playback: Playback) -> Iterator[str]:
         arguments = "".join(f", {name}={_quoted(value)}" for name, value in made.arguments)
         yield f"world.advance_to({made.at})"
         yield f"do(world.{made.verb}{arguments})"
-        yield "world.settle()"
+        yield "world.catch_up()"
     yield f"world.advance_to({playback.world.now()})"
 
 

@@ -166,7 +166,7 @@ class World:
         self._arrive(at)
         return True
 
-    def settle(self) -> None:
+    def catch_up(self) -> None:
         """Let happen what is due now: what was just done by hand may have begun something at this instant."""
         self._arrive(self.now())
 

@@ -15,7 +15,7 @@ from jobqueue.stores.schema import VERSION_1
 ORDER = "rank0, rank1, rank2, number"
 LANE = "band, tenant, type, is_retry"
 
-SETTLED_AT_ONCE = 500
+SWEPT_AT_ONCE = 500
 """How many jobs one transaction settles: more would keep others waiting, and a crash would undo more."""
 
 
@@ -87,7 +87,7 @@ LISTED = f"SELECT {_LISTED} FROM jobs WHERE number IN ({{numbers:numbers}}) ORDE
 LOCK_READY = f"SELECT {columns()} FROM jobs WHERE number = :number AND is_ready = 1 {{skip}}"
 
 DUE = f"""
-    SELECT due_at, number FROM jobs WHERE due_at <= :now ORDER BY due_at, number LIMIT {SETTLED_AT_ONCE}
+    SELECT due_at, number FROM jobs WHERE due_at <= :now ORDER BY due_at, number LIMIT {SWEPT_AT_ONCE}
 """
 
 KEY = "SELECT number FROM jobs WHERE tenant = :tenant AND request_key = :request_key"

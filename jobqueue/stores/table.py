@@ -213,27 +213,27 @@ class DurableStore:
         return self._due(now)
 
     def _due(self, now: int) -> Iterator[tuple[Job, int]]:
-        session, has_settled = self._session, False
+        session, has_swept = self._session, False
         while True:
             if not session.has_looked:
                 session.look()
             now = max(now, session.newest or now)
             if session.next_due is None or session.next_due > now:
                 return
-            if has_settled and session.can_answer(now):
+            if has_swept and session.can_answer(now):
                 return
             if session.begin_to_write():
                 continue
             session.unlock()
             yield from self._due_at_once(now)
-            has_settled = True
+            has_swept = True
             session.renew()
 
     def _due_at_once(self, now: int) -> Iterator[tuple[Job, int]]:
         session = self._session
         due = [(instant, number) for instant, number in session.read(statements.DUE, now=now)]
         # What comes after the last of a full batch has to wait for others, which are not in it.
-        is_full = len(due) == statements.SETTLED_AT_ONCE
+        is_full = len(due) == statements.SWEPT_AT_ONCE
         numbers = sorted(number for _, number in due)
         session.lock_jobs(statements.LOCK_DUE, numbers=json.dumps(numbers), now=now)
         line: list[tuple[int, int]] = []
@@ -276,7 +276,7 @@ class DurableStore:
         """Yield the oldest finished jobs beyond the newest `keep`, 500 at most; the caller drops each."""
         old_enough = now - self._key_life_millis
         values = {"keep": keep, "newer": max(0, keep - 1), "old_enough": old_enough}
-        return iter(self._session.jobs(statements.SURPLUS, **values, most=statements.SETTLED_AT_ONCE))
+        return iter(self._session.jobs(statements.SURPLUS, **values, most=statements.SWEPT_AT_ONCE))
 
     def prunable(self, keep: int, now: int, *, dead: bool) -> Iterator[Job]:
         """Yield the surplus, and that of the DEAD jobs if asked, in transactions of 500 jobs at most."""
@@ -284,8 +284,8 @@ class DurableStore:
             yield from found
             self._session.renew()
         older = self._dead_surplus(keep, now) if dead else []
-        for first in range(0, len(older), statements.SETTLED_AT_ONCE):
-            may_go = {job.number: job for job in older[first : first + statements.SETTLED_AT_ONCE]}
+        for first in range(0, len(older), statements.SWEPT_AT_ONCE):
+            may_go = {job.number: job for job in older[first : first + statements.SWEPT_AT_ONCE]}
             locked = self._session.jobs(statements.LOCK_FREE, numbers=json.dumps(sorted(may_go)))
             # Found dead, and since then perhaps redriven: only what is still as it was found may be forgotten.
             yield from sorted((job for job in locked if job == may_go[job.number]), key=_death)

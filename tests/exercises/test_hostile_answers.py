@@ -277,7 +277,9 @@ def test_a_fork_speaks_with_one_voice() -> None:
     """Of an answer that forks only the first process is heard, and the other one ends."""
     assert grade(
         SOLUTION.replace(
-            "        self._settle()\n", "        import os\n        os.fork()\n        self._settle()\n", 1
+            "        self._expire_due()\n",
+            "        import os\n        os.fork()\n        self._expire_due()\n",
+            1,
         )
     ).passed
 

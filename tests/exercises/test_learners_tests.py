@@ -275,7 +275,7 @@ def test_a_loan_passes_values_and_names_of_errors() -> None:
     assert [number for number, _ in asks(remote, None, "make_queue")["remote"]] == [0, 1]
     assert asks(remote, 0, "submit", "mail", priority=1) == {"do": "answer", "value": "J1"}
     assert asks(remote, 0, "complete", "J1", "x")["error"] == "StaleTokenError"
-    assert asks(remote, 0, "_settle")["error"] == "AttributeError"
+    assert asks(remote, 0, "_expire_due")["error"] == "AttributeError"
     assert asks(remote, 7, "poll")["error"] == "IndexError"
     assert remote.asked[0] == Asked(0, "submit", ("mail", 1), "J1")
 

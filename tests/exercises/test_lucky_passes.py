@@ -39,7 +39,9 @@ UNSETTLED_FAIL = """        job = self._jobs[job_id]
             raise StaleTokenError(token)
         self._end_attempt(job, error)"""
 LATE_FAIL_AT_THE_INSTANT = UNSETTLED_FAIL.replace(
-    "        if", "        if self._clock.now() > job.lease_until:\n            self._settle()\n        if", 1
+    "        if",
+    "        if self._clock.now() > job.lease_until:\n            self._expire_due()\n        if",
+    1,
 )
 FAIL_REFUSES_ONE_TOKEN = UNSETTLED_FAIL.replace("self._jobs[job_id]", "self._job(job_id)").replace(
     "token != job.token", 'token == f"{job.id}:{job.generation - 1}"'
@@ -69,7 +71,7 @@ LUCKY = {
             "        job = self._job(job_id)\n        return JobView(",
             """        job = self._jobs[job_id]
         if self._clock.now() > job.lease_until:
-            self._settle()
+            self._expire_due()
         return JobView(""",
         ),
         "seen_at_the_instant",
@@ -176,9 +178,9 @@ def test_the_model_keeps_the_worked_example_of_the_task() -> None:
     model = Oracle(keeps_place=True)
     job = model.submit(0)
     assert model.poll(0, 10_000, 1) is job
-    model.settle(9_999)
+    model.expire_due(9_999)
     assert job.status == "RUNNING"
-    model.settle(10_000)
+    model.expire_due(10_000)
     assert (job.status, job.last_error) == ("PENDING", "lease expired")
     assert model.poll(12_000, 10_000, 2) is job
     assert [model.complete(13_000, 1, 1), model.complete(14_000, 1, 2), model.complete(15_000, 1, 2)] == [

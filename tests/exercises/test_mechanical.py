@@ -13,7 +13,7 @@ from exercises.grader.proving.mechanical import Mechanical, mechanical_mutants, 
 from tests.exercises.grading import EXERCISE, SOLUTION, need_server_for
 
 SAMPLE = """
-def settle(self, jobs):
+def expire_due(self, jobs):
     for job in jobs:
         if job.late < 1:
             self.end(job)
@@ -23,7 +23,7 @@ def settle(self, jobs):
 
 def test_each_rule_makes_its_change() -> None:
     """Every kind once, in the order of the source."""
-    assert [one.change.removeprefix("settle: ") for one in mechanical_mutants(SAMPLE)] == [
+    assert [one.change.removeprefix("expire_due: ") for one in mechanical_mutants(SAMPLE)] == [
         "for job in jobs: -> break",
         "if job.late < 1: -> if not job.late < 1:",
         "if job.late < 1: -> break",

@@ -45,14 +45,14 @@ class NaiveQueue(NaiveViews):
 
     def submit(self, now: int, run_at: int | None, deadline: int | None, **order: Any) -> str:
         """Append a job; no run_at means now."""
-        self.settle(now)
+        self.expire_due(now)
         return self.accept(now, run_at, deadline, order)
 
     def submit_once(
         self, now: int, key: str, run_at: int | None, deadline: int | None, **order: Any
     ) -> dict[str, Any]:
         """Find the job of a key, or append one."""
-        self.settle(now)
+        self.expire_due(now)
         content = {**order, "run_at": run_at, "deadline": deadline}
         for job in self.jobs:
             if (job.tenant, job.request_key) == (order["tenant"], key):
@@ -91,7 +91,7 @@ class NaiveQueue(NaiveViews):
 
     def poll(self, now: int, worker: str, lease_millis: int, types: set[str] | None) -> dict[str, Any] | None:
         """Hand out the next job of those that are ready, open and asked for."""
-        self.settle(now)
+        self.expire_due(now)
         while True:
             ready = [job for job in self.jobs if job.band is not None]
             eligible = [job for job in ready if self.turns.may_run(job, self.jobs, types)]
@@ -183,7 +183,7 @@ class NaiveQueue(NaiveViews):
 
     def redrive_many(self, now: int, ids: list[str], spread: int) -> list[dict[str, Any]]:
         """Bring back each of these jobs once, spaced by `spread`, and say what became of each."""
-        self.settle(now)
+        self.expire_due(now)
         rows, run_at, batch = [], now, self.batches + 1
         known = [job for job in self.jobs if job.id in ids]
         for job in known:
@@ -221,7 +221,7 @@ class NaiveQueue(NaiveViews):
 
     def prune(self, now: int, keep: int, *, dead: bool) -> int:
         """Forget finished jobs beyond the newest, and dead ones too if asked."""
-        self.settle(now)
+        self.expire_due(now)
         before = len(self.jobs)
         self.forget_finished(now, keep)
         if dead:
@@ -239,7 +239,7 @@ class NaiveQueue(NaiveViews):
 
     # -- what time does -----------------------------------------------------------------------------------
 
-    def settle(self, now: int) -> int:
+    def expire_due(self, now: int) -> int:
         """Take one step after the other, by instant, then by submission order; count what ended."""
         ended = 0
         while True:
@@ -334,7 +334,7 @@ class NaiveQueue(NaiveViews):
 
     def found(self, now: int, job_id: str) -> NaiveJob:
         """Settle, then look the job up."""
-        self.settle(now)
+        self.expire_due(now)
         for job in self.jobs:
             if job.id == job_id:
                 return job

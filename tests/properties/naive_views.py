@@ -74,7 +74,7 @@ class NaiveViews:
     counts: Counter[str]
     submitted: int
 
-    def settle(self, now: int) -> int:
+    def expire_due(self, now: int) -> int:
         """Do what time has decided."""
         raise NotImplementedError
 
@@ -112,7 +112,7 @@ class NaiveViews:
 
     def everything(self, now: int) -> dict[str, Any]:
         """Return all that there is to see; None for jobs that are forgotten."""
-        self.settle(now)
+        self.expire_due(now)
         state: dict[str, Any] = {f"J{number}": None for number in range(1, self.submitted + 1)}
         for job in self.jobs:
             history, redrives = [dict(row) for row in job.history], [dict(row) for row in job.redrives]

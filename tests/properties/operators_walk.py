@@ -19,7 +19,7 @@ class OperatorsWalk(RandomWalk):
     def pause_or_resume(self, wait: Any, type_: Any, is_pause: Any) -> None:
         """Pause a type, or resume it; both may be so already."""
         now = self.wait(wait)
-        self.model.settle(now)
+        self.model.expire_due(now)
         (self.queue.pause if is_pause else self.queue.resume)(type_)
         (self.model.turns.paused.add if is_pause else self.model.turns.paused.discard)(type_)
         self.met["pause" if is_pause else "resume"] += 1
@@ -67,7 +67,7 @@ class OperatorsWalk(RandomWalk):
         """Allow one attempt less, as a queue that is opened with another policy does."""
         now = self.wait(wait)
         # What is due ends by the old policy in both: whoever looks at the queue alone would settle it there.
-        self.compare("sweep", self.queue.sweep, lambda: self.model.settle(now))
+        self.compare("sweep", self.queue.sweep, lambda: self.model.expire_due(now))
         rules = self.model.rules
         if rules.max_attempts > 1:
             rules.max_attempts -= 1

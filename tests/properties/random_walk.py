@@ -290,7 +290,7 @@ class RandomWalk(RuleBasedStateMachine):
     def sweep(self, wait: Any) -> None:
         """Settle what is due and count it."""
         now = self.wait(wait)
-        self.compare("sweep", self.queue.sweep, lambda: self.model.settle(now))
+        self.compare("sweep", self.queue.sweep, lambda: self.model.expire_due(now))
 
     @rule(wait=WAITS)
     def bad_hour(self, wait: Any) -> None:

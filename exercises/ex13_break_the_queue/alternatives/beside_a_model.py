@@ -18,7 +18,7 @@ class Model:
         self.status, self.attempts, self.run_at, self.error, self.until = "PENDING", 0, now, None, 0
         self.token = None
 
-    def settle(self, now):
+    def expire_due(self, now):
         if self.status == "RUNNING" and now >= self.until:
             self.end(self.until, "lease expired")
 
@@ -71,7 +71,7 @@ class Walk:
 
     def settled(self):
         for job in self.jobs:
-            job.settle(self.clock.now())
+            job.expire_due(self.clock.now())
         return self.jobs
 
     def look(self):

@@ -117,7 +117,7 @@ class Case:
         if library and (reply := self._ask({**command, "args": packed}))["kind"] != "value":
             raise RuntimeError(f"the kit's own {name} cannot be made: {reply.get('message')}")
         if not library:
-            self._settle({**command, "args": packed}, expected=f"{name} can be created")
+            self._outcome_of({**command, "args": packed}, expected=f"{name} can be created")
         return handle
 
     def call(
@@ -147,7 +147,7 @@ class Case:
         """
         command = self._step(words, target, method, args, options)
         self._gave_none = False
-        value = self._settle(command, expected=expected)
+        value = self._outcome_of(command, expected=expected)
         self._gave_none = value is None
         self._end_step(tell(value))
         return value
@@ -260,7 +260,7 @@ class Case:
     def _end_step(self, outcome: str) -> None:
         self._trace[-1] = self._trace[-1].removesuffix(NO_REPLY) + outcome
 
-    def _settle(self, command: dict[str, Any], expected: str) -> Any:
+    def _outcome_of(self, command: dict[str, Any], expected: str) -> Any:
         reply = self._ask(command)
         self._note(reply)
         if reply["kind"] == "value":
