@@ -145,14 +145,14 @@ def error_text(error: object) -> str:
     """
     if error is None:
         return "failed"
-    text = _UNSTORABLE.sub("\N{REPLACEMENT CHARACTER}", _told(error))
+    text = _UNSTORABLE.sub("\N{REPLACEMENT CHARACTER}", _described(error))
     if len(text) <= LONGEST_ERROR:
         return text
     note = f" [cut: {len(text)} characters in total]"
     return text[: LONGEST_ERROR - len(note)] + note
 
 
-def _told(error: object) -> str:
+def _described(error: object) -> str:
     """Return an error's own words, even when its `__str__` is broken."""
     try:
         text = str.__str__(str(error))

@@ -327,7 +327,7 @@ class MemoryStore(Indexes):
     def _spent(self, most_attempts: int) -> Callable[[int], bool]:
         return lambda number: self._jobs[f"J{number}"].attempts >= most_attempts
 
-    def hold_of(self, job: Job, now: int) -> str | None:
+    def blocked_by(self, job: Job, now: int) -> str | None:
         """Return what holds this one ready job back: its type's retry budget."""
         return "budget" if self._rules.is_ready(job, now) and self.schedule.holds_for_budget(job) else None
 

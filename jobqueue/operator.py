@@ -156,7 +156,7 @@ def list_jobs(
     )
     with queue._store.transaction(LISTING):
         now = queue._expire_due()
-        return [view_of(job, queue._store.hold_of(job, now)) for job in queue._store.search(wanted)]
+        return [view_of(job, queue._store.blocked_by(job, now)) for job in queue._store.search(wanted)]
 
 
 def prune(queue: Steps, *, keep: int, dead: bool = False) -> int:

@@ -208,7 +208,7 @@ class JobQueue:
         with self._store.transaction(Access(job_id, reads=True)):
             now = self._expire_due()
             job = self._find(job_id)
-            return view_of(job, self._store.hold_of(job, now))
+            return view_of(job, self._store.blocked_by(job, now))
 
     def subscribe(self, subscriber: Subscriber) -> Callable[[], None]:
         """Hand every later event to `subscriber`, outside the lock; return a function that ends that."""

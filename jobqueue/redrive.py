@@ -237,7 +237,7 @@ def dead_letters(queue: Steps) -> list[JobView]:
     """Return all DEAD jobs in submission order; `retry_dead` and `redrive` give them another try."""
     with queue._store.transaction(LISTING):
         now = queue._expire_due()
-        return [view_of(job, queue._store.hold_of(job, now)) for job in queue._store.dead()]
+        return [view_of(job, queue._store.blocked_by(job, now)) for job in queue._store.dead()]
 
 
 def _check_redrive(

@@ -282,7 +282,7 @@ class Store(Protocol):
         """Return what holds a ready job back; None if nothing does."""
         ...
 
-    def hold_of(self, job: Job, now: int) -> str | None:
+    def blocked_by(self, job: Job, now: int) -> str | None:
         """Return what holds this one ready job back."""
         ...
 

@@ -45,7 +45,7 @@ TIMES = 3
 ABOUT_TOKENS = {"tokens", "anything"}  # only there a repeated token breaks the promise
 
 
-def told_hidden(
+def run_hidden(
     case: Case, family: str, story: Callable[[WholeQueue, random.Random], None], **limits: int
 ) -> None:
     """Tell a story of this family some times, each time with other numbers."""
@@ -77,7 +77,7 @@ def order(case: Case) -> None:
         for _ in range(3):
             queue.poll("B", 60_000)
 
-    told_hidden(case, "order", story)
+    run_hidden(case, "order", story)
 
 
 @check(
@@ -113,7 +113,7 @@ def ends(case: Case) -> None:
             if (rest := queue.poll("B", 60_000)).job_id:
                 queue.report(rest)
 
-    told_hidden(case, "ends", story)
+    run_hidden(case, "ends", story)
 
 
 @check(
@@ -142,7 +142,7 @@ def backoff(case: Case) -> None:
         queue.view(1)
 
     case_limits = {"most": 50, "base": 300, "cap": 20_000}
-    told_hidden(case, "backoff", story, **case_limits)
+    run_hidden(case, "backoff", story, **case_limits)
 
 
 @check(
@@ -173,7 +173,7 @@ def tokens(case: Case) -> None:
         queue.report(third)
         queue.report(third)
 
-    told_hidden(case, "tokens", story, most=2, base=0)
+    run_hidden(case, "tokens", story, most=2, base=0)
 
 
 @check(
@@ -198,7 +198,7 @@ def renewals(case: Case) -> None:
         queue.renew(hold, 1_000)
         queue.view(1)
 
-    told_hidden(case, "renewals", story)
+    run_hidden(case, "renewals", story)
 
 
 @check(
@@ -232,7 +232,7 @@ def dead_letters(case: Case) -> None:
         queue.retry_dead(back[0])
         queue.retry_dead(back[0])
 
-    told_hidden(case, "dead letters", story, most=1)
+    run_hidden(case, "dead letters", story, most=1)
 
 
 @check(
@@ -265,7 +265,7 @@ def cancelling(case: Case) -> None:
             queue.passes(chance.randint(1_000, 5_000))
         queue.cancel(dead)
 
-    told_hidden(case, "cancelling", story, most=2)
+    run_hidden(case, "cancelling", story, most=2)
 
 
 @check(

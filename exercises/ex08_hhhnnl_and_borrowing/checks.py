@@ -50,7 +50,7 @@ class Bands(Driver):
         """Poll once for each letter; the first job of that band must come. "-" stands for None."""
         for band in gives:
             wanted = "None" if band == "-" else f"a job of band {band}"
-            got = self.call("poll", "poll", expected=wanted, tell=self._told)
+            got = self.call("poll", "poll", expected=wanted, tell=self._described)
             found = "-" if got is None else self._band(got)
             if not found:
                 self.case.broken(wanted, f"{got!r}, which does not wait", "no job that waits")
@@ -81,7 +81,7 @@ class Bands(Driver):
         """The band in which this job waits; none if it does not."""
         return next((band for band in BANDS for _, number in self.waiting[band] if got == f"J{number}"), "")
 
-    def _told(self, got: Any) -> str:
+    def _described(self, got: Any) -> str:
         return f"{got!r} of band {self._band(got)}" if self._band(got) else repr(got)
 
 

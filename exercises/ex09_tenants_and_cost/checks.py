@@ -49,11 +49,11 @@ class Tenants(Driver):
             expected = "None" if tenant == "-" else f"a job of {tenant}"
             words = "poll" if band == "N" else f"poll {band}"
             bands = () if band == "N" else (band,)
-            got = self.call(words, "poll", *bands, expected=expected, tell=self._told)
+            got = self.call(words, "poll", *bands, expected=expected, tell=self._described)
             found = "-" if got is None else self._owner(got, band)
             if found != tenant:
                 how = "nothing" if found == "-" else "a job" if tenant == "-" else "another tenant"
-                self.case.broken(expected, self._told(got), how if found else "no job that waits")
+                self.case.broken(expected, self._described(got), how if found else "no job that waits")
             if tenant != "-":
                 self._hand_out(tenant, band, got)
 
@@ -62,13 +62,13 @@ class Tenants(Driver):
         expected = f"jobs of {' '.join(gives)}" if gives else "no jobs"
         words = f"poll_many {limit}" if band == "N" else f"poll_many {limit} {band}"
         bands = () if band == "N" else (band,)
-        got = self.call(words, "poll_many", limit, *bands, expected=expected, tell=self._told_many)
+        got = self.call(words, "poll_many", limit, *bands, expected=expected, tell=self._described_many)
         if not isinstance(got, list):
             self.case.broken("a list of ids", repr(got), "no list")
         owners = [self._owner(one, band) for one in got]
         if owners != [*gives]:
             how_many = "too many" if len(got) > len(gives) else "other jobs"
-            self.case.broken(expected, self._told_many(got), how_many)
+            self.case.broken(expected, self._described_many(got), how_many)
         for tenant, job_id in zip(gives, got, strict=True):
             self._hand_out(tenant, band, job_id)
 
@@ -86,11 +86,11 @@ class Tenants(Driver):
         tenant = self.tenants.get(got, "") if isinstance(got, str) else ""
         return tenant if got in self._waiting.get((band, tenant), ()) else ""
 
-    def _told(self, got: Any) -> str:
+    def _described(self, got: Any) -> str:
         return f"{got!r} of {self.tenants[got]}" if isinstance(got, str) and got in self.tenants else repr(got)
 
-    def _told_many(self, got: Any) -> str:
-        return ", ".join(map(self._told, got)) or "no jobs" if isinstance(got, list) else repr(got)
+    def _described_many(self, got: Any) -> str:
+        return ", ".join(map(self._described, got)) or "no jobs" if isinstance(got, list) else repr(got)
 
 
 class Rules:

@@ -47,7 +47,7 @@ class Listener:
             if command["method"] == "advance_to":
                 self._now = command["args"][0]
             else:
-                self._told(command["method"], command["args"], reply)
+                self._record_call(command["method"], command["args"], reply)
             self._shown.frame(self._now, "", self._statuses)
 
     def conclude(self, case: Case) -> None:
@@ -79,7 +79,7 @@ class Listener:
         self._shown.add(event)
         self._shown.watch.see(event)
 
-    def _told(self, method: str, args: list[Any], reply: dict[str, Any]) -> None:
+    def _record_call(self, method: str, args: list[Any], reply: dict[str, Any]) -> None:
         if reply["kind"] == "raised" and self._interface.error in reply["ancestors"] and method in _REPORTS:
             self._writer.refused(self._now, method, args[0], args[1], reply["message"])
         if (

@@ -217,7 +217,7 @@ class Followed:
         """
         self.queue, self.oracle = queue, oracle
         self.holds: list[Hold] = []
-        self._told: dict[int, dict[str, str]] = {}
+        self._reported: dict[int, dict[str, str]] = {}
         self._unclear = False  # whether leases that a submit may have expired were looked at by no other call
         self._view, self._lease, self._token_is_text = view, lease, token_is_text
 
@@ -242,7 +242,7 @@ class Followed:
         self._unclear = self.oracle.expire_due(self.now) > 0 or self._unclear
         job = self.oracle.submit(self.now, **more)
         self.queue.submit(type, payload, gives=job.id, **more)
-        self._told[job.number] = {"type": type, "payload": payload}
+        self._reported[job.number] = {"type": type, "payload": payload}
         return job
 
     def poll(self, worker_id: str, lease_millis: int) -> Hold | None:
@@ -255,7 +255,7 @@ class Followed:
         self.holds.append(hold)
         if not self._token_is_text:
             self.queue.differ(*self.holds)
-        fields = {"attempt": job.attempts, "lease_until": job.lease_until, **self._told[job.number]}
+        fields = {"attempt": job.attempts, "lease_until": job.lease_until, **self._reported[job.number]}
         fields |= {"worker_id": worker_id, "token": job.hand_out}
         self.queue.has(hold.record, {name: fields[name] for name in self._lease})
         return hold

@@ -111,10 +111,10 @@ def _read_event(event: Event, bars: Bars, marks: list[Mark]) -> None:
         token, until = str(event.detail["token"]), event.detail["lease_until"]
         bars[key] = Bar(event.worker_id, str(event.job_id), event.attempt, token, event.at, lease_until=until)
     elif key in bars:
-        bars[key] = _told(event, bars[key], marks)
+        bars[key] = _bar_after(event, bars[key], marks)
 
 
-def _told(event: Event, bar: Bar, marks: list[Mark]) -> Bar:
+def _bar_after(event: Event, bar: Bar, marks: list[Mark]) -> Bar:
     """Return the bar of an attempt after one more event about it."""
     if event.kind is EventKind.RENEWED:
         until, renewed = event.detail["lease_until"], (*bar.renewed, event.at)

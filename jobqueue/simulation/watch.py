@@ -44,7 +44,7 @@ class Watch:
         self.ledger = Ledger()
         self._watched = [one for one in INVARIANTS if one.promised(promises)]
         self._violations: list[Violation] = []
-        self._told: set[tuple[str, str]] = set()
+        self._reported: set[tuple[str, str]] = set()
 
     @property
     def violations(self) -> tuple[Violation, ...]:
@@ -73,8 +73,8 @@ class Watch:
         for invariant in self._watched:
             if invariant.look is None or (wrong := invariant.look(ledger, now, statuses)) is None:
                 continue
-            if (invariant.name, wrong) not in self._told:
-                self._told.add((invariant.name, wrong))
+            if (invariant.name, wrong) not in self._reported:
+                self._reported.add((invariant.name, wrong))
                 self._keep(Violation(invariant, self.ledger.last_seq, now, wrong))
 
     def lamps(self) -> list[Lamp]:

@@ -321,7 +321,7 @@ class DurableStore:
         """Return what keeps a ready job back."""
         return self._picker.why_not(job, now, most_attempts)
 
-    def hold_of(self, job: Job, now: int) -> str | None:
+    def blocked_by(self, job: Job, now: int) -> str | None:
         """Return what keeps a ready job back for a reason of its own: its type's retry budget."""
         return "budget" if self._rules.is_ready(job, now) and self._picker.holds_for_budget(job) else None
 

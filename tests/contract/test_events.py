@@ -208,9 +208,9 @@ def test_a_stale_call_is_recorded_as_refused(
     event = log.events[-1]
     assert (event.at, event.kind, event.job_id) == (2000, "refused", "J1")
     assert (event.worker_id, event.attempt, event.generation) == ("a", 1, 1)
-    told_why = {"operation": operation, "token": "J1:1", "reason": "stale_generation", "message": str(refusal)}
+    details = {"operation": operation, "token": "J1:1", "reason": "stale_generation", "message": str(refusal)}
     assert isinstance(refusal, StaleTokenError)
-    assert {name: event.detail[name] for name in told_why} == told_why
+    assert {name: event.detail[name] for name in details} == details
 
 
 @pytest.mark.parametrize("token", ["junk", "J1:7", "J2:1", "J1:01", ""])
@@ -236,8 +236,8 @@ def test_a_call_in_the_wrong_state_is_recorded_as_refused(
     event = log.events[-1]
     assert isinstance(refusal, IllegalStateError)
     assert (event.kind, event.job_id, event.worker_id) == ("refused", "J1", None)
-    told_why = {"operation": operation, "token": None, "reason": "wrong_state", "message": str(refusal)}
-    assert {name: event.detail.get(name, "missing") for name in told_why} == told_why
+    details = {"operation": operation, "token": None, "reason": "wrong_state", "message": str(refusal)}
+    assert {name: event.detail.get(name, "missing") for name in details} == details
 
 
 def test_bad_arguments_and_unknown_ids_are_no_events(queue: JobQueue, log: EventLog) -> None:

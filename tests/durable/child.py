@@ -93,7 +93,7 @@ def drain(queue: Any, reported: dict[str, Any]) -> None:
     tell("end", reported["name"])
 
 
-def sweep(queue: Any, _told: dict[str, Any]) -> None:
+def sweep(queue: Any, _details: dict[str, Any]) -> None:
     """Settle all that is due, and tell how much this process has settled."""
     tell("settled", queue.sweep())
 

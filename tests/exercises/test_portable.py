@@ -29,16 +29,16 @@ def jobkit(*words: str) -> Result:
     return CliRunner().invoke(main, words, catch_exceptions=False)
 
 
-def reached(last: str | None = None, **standings: ExerciseProgress) -> None:
+def reached(last: str | None = None, **exercises: ExerciseProgress) -> None:
     """Write down what was reached here."""
     progress = Progress.read(Path())
-    progress.last, progress.exercises = last, standings
+    progress.last, progress.exercises = last, exercises
     progress.write()
 
 
-def saved(**standings: Any) -> dict[str, Any]:
+def saved(**exercises: Any) -> dict[str, Any]:
     exercises = {
-        name: asdict(one) if isinstance(one, ExerciseProgress) else one for name, one in standings.items()
+        name: asdict(one) if isinstance(one, ExerciseProgress) else one for name, one in exercises.items()
     }
     return {"version": VERSION, "last": None, "exercises": exercises}
 

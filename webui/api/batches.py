@@ -70,7 +70,9 @@ def _answer(
     prepared = [_prepared(prepare, item) for item in items]
     acted = iter(act([one for one in prepared if not isinstance(one, Exception)]))
     found = [one if isinstance(one, Exception) else next(acted) for one in prepared]
-    rows = [BatchRow(None, problem=_told(one)) if isinstance(one, Exception) else one for one in found]
+    rows = [
+        BatchRow(None, problem=_problem_details(one)) if isinstance(one, Exception) else one for one in found
+    ]
     return answer(BatchRows(rows), 200 if all(row.problem is None for row in rows) else 207)
 
 
@@ -84,6 +86,6 @@ def _prepared(prepare: Callable[[Asked], Any], item: Asked | ValueError) -> Any:
         return refusal
 
 
-def _told(refusal: Exception) -> Problem:
+def _problem_details(refusal: Exception) -> Problem:
     """Return the body of the answer that a request of its own would get."""
     return Problem(problem_of(refusal).get_json())

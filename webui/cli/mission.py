@@ -50,8 +50,8 @@ def _list(wins: dict[str, int]) -> Iterator[Line]:
     for title, chapter in CHAPTERS.items():
         yield Line(title, "strong")
         for one in chapter:
-            standing = won_words(one, wins.get(one.name))
-            yield Line(f"  {one.name:<{width}}{one.goal}  {standing}", "good" if one.name in wins else "plain")
+            summary = won_words(one, wins.get(one.name))
+            yield Line(f"  {one.name:<{width}}{one.goal}  {summary}", "good" if one.name in wins else "plain")
         yield Line()
     yield Line(f"{len(wins.keys() & MISSIONS.keys())} of {len(MISSIONS)} won. Play one: jobkit mission NAME")
 

@@ -60,7 +60,7 @@ class JobRow:
 
 def row_of(job: JobView, now: int) -> JobRow:
     """Return a job as a row at the instant `now`."""
-    words, at = _standing(job, now)
+    words, at = _summary(job, now)
     ready = job.status is JobStatus.PENDING and job.next_run_at <= now
     return JobRow(
         id=job.id,
@@ -79,7 +79,7 @@ def row_of(job: JobView, now: int) -> JobRow:
     )
 
 
-def _standing(job: JobView, now: int) -> tuple[str, int]:
+def _summary(job: JobView, now: int) -> tuple[str, int]:
     """Return how it stands with a job, and the instant that this is about."""
     match job.status:
         case JobStatus.RUNNING:
@@ -149,7 +149,7 @@ class Overview:
     types: list[Figure]
     more_types: int
     workers: list[WorkerRow]
-    standing: str
+    summary: str
     has_shares: bool
     attempts: list[tuple[str, str]]
     next_up: tuple[str, ...]
@@ -179,7 +179,7 @@ def overview_of(snapshot: Snapshot, seen: Mapping[str, Seen]) -> Overview:
         types=types[:MOST_ROWS],
         more_types=max(0, len(types) - MOST_ROWS),
         workers=(workers := _workers(snapshot, seen)),
-        standing=_counts(workers),
+        summary=_counts(workers),
         has_shares=bool(stats.actual_share),
         attempts=_attempts(stats),
         next_up=snapshot.next_up,

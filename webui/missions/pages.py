@@ -129,8 +129,8 @@ def _shown(shown: StagedPlay, level: int) -> dict[str, Any]:
     """Return all that the template shows of a play."""
     play, story, mission = shown.play, shown.story, shown.play.mission
     made = tuple(step.move for step in play.steps)
-    standing = {job.id: job_words(play, job) for job in play.jobs()}
-    standing |= {f"Worker {worker}": worker_words(play, worker) for worker in play.hands}
+    summary = {job.id: job_words(play, job) for job in play.jobs()}
+    summary |= {f"Worker {worker}": worker_words(play, worker) for worker in play.hands}
     lamp = {"name": mission.invariant.name, "title": mission.invariant.title}
     leases = [
         move["until"]
@@ -148,7 +148,7 @@ def _shown(shown: StagedPlay, level: int) -> dict[str, Any]:
         | {
             "lamps": [lamp],
             "end": max([LEASE_MILLIS, story.end, *leases]),
-            "standing": standing,
+            "summary": summary,
             "fixed": True,
         },
         "steps": [
@@ -159,7 +159,7 @@ def _shown(shown: StagedPlay, level: int) -> dict[str, Any]:
         "offered": play.moves(),
         "now": seconds(play.now()),
         "said": story.steps[-1][0].text if story.steps and story.steps[-1][0] else story.ending,
-        "standing": standing,
+        "summary": summary,
         "undo": _address(play, made[:-1]) if made else None,
         "again": _address(play, ()),
         "ask": _address(play, made, hint=level + 1 if mission.nudge else 2),

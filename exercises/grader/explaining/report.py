@@ -50,9 +50,9 @@ def lines(result: Result, exercise: Exercise, watch: str | None = None, *, every
     """
     ends = [*_tasks(result, exercise, every=every), *_next(result, exercise, watch, every=every)]
     if result.passed:
-        return [_standing(result, exercise), Line(), *_passed(exercise), Line(), *ends]
+        return [_summary(result, exercise), Line(), *_passed(exercise), Line(), *ends]
     room = None if every else MOST_LINES - len(ends) - 3
-    return [_standing(result, exercise), Line(), *_not_passed(result, exercise, room), Line(), *ends]
+    return [_summary(result, exercise), Line(), *_not_passed(result, exercise, room), Line(), *ends]
 
 
 def replayed(result: Result) -> list[Line]:
@@ -115,7 +115,7 @@ def _met(exercises: list[Exercise], progress: Progress) -> Iterator[Line]:
         yield from (Line(f"  {words}") for words in mistakes)
 
 
-def _standing(result: Result, exercise: Exercise) -> Line:
+def _summary(result: Result, exercise: Exercise) -> Line:
     """Which exercise it is, at which task, and the points."""
     reported = result.reported_check
     at = f", task {reported.task} of {len(exercise.tasks)}" if reported and len(exercise.tasks) > 1 else ""

@@ -39,7 +39,7 @@ class How(StrEnum):
 
 WITHOUT_END = (How.WAITS, How.OWN_LOCK, How.DEADLOCK, How.LEFT_HELD, How.NEVER_WOKEN)
 
-TOLD_FIRST = {
+REPORTED_FIRST = {
     Verdict.GRADER_FAULT: 0,
     Verdict.FAIL: 1,
     Verdict.STOPPED: 1,
@@ -142,8 +142,8 @@ class Result:
         if self.diagnosis:
             return next(check for check in self.checks if check.name == self.diagnosis.check)
         return min(
-            (check for check in self.checks if check.verdict in TOLD_FIRST),
-            key=lambda c: (TOLD_FIRST[c.verdict], c.task, c.verdict is Verdict.STOPPED),
+            (check for check in self.checks if check.verdict in REPORTED_FIRST),
+            key=lambda c: (REPORTED_FIRST[c.verdict], c.task, c.verdict is Verdict.STOPPED),
             default=None,
         )
 

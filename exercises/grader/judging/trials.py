@@ -116,7 +116,7 @@ class Trials:
         self.demand_tried()
         if meeting:
             self._not_noticed(meeting[0], flaw)
-        self._retell(self._standing())
+        self._retell(self._summary())
         self._case.line = None
         got = "this queue answers every call of your tests just as the correct one does"
         self._case.broken("a test that fails on this queue", got, NOT_MET)
@@ -164,7 +164,7 @@ class Trials:
         self._survey.unsteady.add(name)
         return False
 
-    def _standing(self) -> Iterator[str]:
+    def _summary(self) -> Iterator[str]:
         sound = self._sound()
         for name, on in self._all().items():
             if name in sound:

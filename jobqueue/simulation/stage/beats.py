@@ -102,8 +102,8 @@ class BeatWriter:
             move |= {} if work is None else {"work": work}
         elif move["kind"] == "expire" and entry.at < now:  # it happened on time, and shows only now
             move["at"] = entry.at
-            told = sentence.text.replace(" expires:", f" expired at {seconds(entry.at)}:")
-            sentence = replace(sentence, text=told)
+            dated = sentence.text.replace(" expires:", f" expired at {seconds(entry.at)}:")
+            sentence = replace(sentence, text=dated)
         self._follow(move)
         last = self.beats[-1] if self.beats else None
         if last is None or (last.at, last.applied) != (now, applied) or not _belongs(move, last.moves):

@@ -139,11 +139,11 @@ def _paired(lists: Sequence[Sequence[Beat]]) -> tuple[list[Step], int | None]:
         matcher = SequenceMatcher(None, [*map(_action, here)], [*map(_action, there)], autojunk=False)
         for _, first, last, other_first, other_last in matcher.get_opcodes():
             steps += zip_longest(here[first:last], there[other_first:other_last])
-    alike = (here and there and _told(here) == _told(there) for here, there in steps)
+    alike = (here and there and _narrated(here) == _narrated(there) for here, there in steps)
     return steps, next((number for number, same in enumerate(alike) if not same), None)
 
 
-def _told(beat: Beat) -> list[dict[str, object]]:
+def _narrated(beat: Beat) -> list[dict[str, object]]:
     """Return what is seen of a beat at its instant: how long empty polls go on is known only later."""
     return [move if move["kind"] != "empty" else move | {"until": None} for move in beat.moves]
 

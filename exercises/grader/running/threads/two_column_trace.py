@@ -28,10 +28,10 @@ def two_column_trace(
     story: Story, seen: Seen, events: Sequence[Event], source: Sequence[str]
 ) -> tuple[Row, ...]:
     """Write the run down, from the first call to the last that came back or never will."""
-    return tuple(_Listing(story, seen, source).rows(events))
+    return tuple(_TwoColumns(story, seen, source).rows(events))
 
 
-class _Listing:
+class _TwoColumns:
     """The columns, and the stretch that is being collected."""
 
     def __init__(self, story: Story, seen: Seen, source: Sequence[str]) -> None:

@@ -130,7 +130,7 @@ document.addEventListener("click", (event) => {
     event.preventDefault();
     go(target.href);
   } else if (step) player.place(Number(step));
-  else narrator.say(`${name}: ${player.story.standing[name] ?? "no longer known to the queue"}.`);
+  else narrator.say(`${name}: ${player.story.summary[name] ?? "no longer known to the queue"}.`);
 });
 
 document.addEventListener("keydown", (event) => {
