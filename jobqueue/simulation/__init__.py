@@ -1,6 +1,15 @@
 """A world around the queue in which time is a number: producers, workers that crash, and a record of it all."""
 
-from jobqueue.simulation.scenario import Habits, Mishap, MishapKind, Outage, Poke, Rules, Scenario, Task
+from jobqueue.simulation.scenario import (
+    Habits,
+    Mishap,
+    MishapKind,
+    Outage,
+    Poke,
+    Scenario,
+    ScenarioOptions,
+    Task,
+)
 from jobqueue.simulation.scenarios import CHAPTERS, SCENARIOS, find_scenario
 from jobqueue.simulation.world import World, run
 
@@ -12,8 +21,8 @@ __all__ = [
     "MishapKind",
     "Outage",
     "Poke",
-    "Rules",
     "Scenario",
+    "ScenarioOptions",
     "Task",
     "World",
     "find_scenario",

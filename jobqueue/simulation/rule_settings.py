@@ -15,7 +15,7 @@ from jobqueue.scheduling import (
     WeightedBands,
 )
 from jobqueue.simulation.parameters import SOME_SEED, Parameter, Unit
-from jobqueue.simulation.scenario import Rules, Scenario
+from jobqueue.simulation.scenario import Scenario, ScenarioOptions
 
 MOST_SLOTS = 60
 _MOST_PLACES = 1000
@@ -116,10 +116,10 @@ class RuleSettings:
         """Return the retry policy."""
         return RetryPolicy(self.max_attempts, self.base_backoff_millis, self.max_backoff_millis)
 
-    def rules(self) -> Rules:
+    def rules(self) -> ScenarioOptions:
         """Return all other rules; what isn't set stays off."""
         budget, ceiling = self.retry_budget_percent, self.dispatch_ceiling
-        return Rules(
+        return ScenarioOptions(
             scheduler=self._scheduler(),
             limits=self._limits(),
             jitter=Jitter(JitterKind(self.jitter), self.jitter_seed) if self.jitter else None,

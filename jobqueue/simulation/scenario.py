@@ -119,7 +119,7 @@ class Poke:
 
 
 @dataclass(frozen=True, slots=True)
-class Rules:
+class ScenarioOptions:
     """What the queue of a scenario is asked to do beyond its retry policy; the defaults ask for nothing."""
 
     scheduler: StrictPriority | WeightedBands = field(default_factory=StrictPriority)
@@ -201,7 +201,7 @@ class Scenario:
     tasks: tuple[Task, ...]
     outages: tuple[Outage, ...] = ()
     pokes: tuple[Poke, ...] = ()
-    rules: Rules = field(default_factory=Rules)
+    rules: ScenarioOptions = field(default_factory=ScenarioOptions)
     work_millis: Mapping[str, int] = field(default_factory=dict)
     seed: int = 1
     teaser_at: int = 0

@@ -16,7 +16,7 @@ from tests.properties.naive_rules import NaiveTurns
 from tests.properties.naive_views import NaiveJob, NaiveViews
 
 if TYPE_CHECKING:
-    from tests.properties.naive_rules import Rules
+    from tests.properties.naive_rules import ModelOptions
 
 
 class RefusedError(Exception):
@@ -31,7 +31,7 @@ class RefusedError(Exception):
 class NaiveQueue(NaiveViews):
     """The rules of the queue, one after the other, over a plain list."""
 
-    def __init__(self, rules: Rules) -> None:
+    def __init__(self, rules: ModelOptions) -> None:
         self.rules = rules
         self.turns = NaiveTurns(rules)
         self.jobs: list[NaiveJob] = []

@@ -23,7 +23,7 @@ BANDS = ("H", "N", "L")
 
 
 @dataclass
-class Rules:
+class ModelOptions:
     """All options of a queue; None where it is off."""
 
     max_attempts: int = 3
@@ -97,7 +97,7 @@ class Rules:
 class NaiveTurns:
     """The place in the cycle, the turns and credits, and the lessons of the dispatch limit."""
 
-    def __init__(self, rules: Rules) -> None:
+    def __init__(self, rules: ModelOptions) -> None:
         self.rules = rules
         self.slot = 0
         self.last: dict[str, str] = {}  # the tenant that a band served last, or whose turn it is

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
-from tests.properties.naive_rules import BANDS, Rules
+from tests.properties.naive_rules import BANDS, ModelOptions
 
 if TYPE_CHECKING:
     from collections import Counter
@@ -68,7 +68,7 @@ class NaiveJob:
 class NaiveViews:
     """Answers that change nothing."""
 
-    rules: Rules
+    rules: ModelOptions
     turns: NaiveTurns
     jobs: list[NaiveJob]
     counts: Counter[str]

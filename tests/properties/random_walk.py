@@ -13,7 +13,7 @@ from hypothesis.stateful import RuleBasedStateMachine, initialize, rule
 
 from jobqueue import EventLog, JobQueue, JobQueueError, ManualClock, RetryPolicy, UnknownJobError
 from tests.properties.naive_model import NaiveQueue, RefusedError
-from tests.properties.naive_rules import Rules
+from tests.properties.naive_rules import ModelOptions
 
 # Waits before a call: durations, and the instants at which something changes, met or missed by one.
 INSTANTS = [
@@ -35,7 +35,7 @@ TYPES = st.sampled_from([None, None, None, {"a"}, {"b"}, {"a", "b"}, {"c"}])
 TENANTS = st.sampled_from("xyz")
 
 RULES = st.builds(
-    Rules,
+    ModelOptions,
     max_attempts=st.integers(1, 3),
     jitter=st.sampled_from([None, None, "full", "equal", "decorrelated"]),
     budget=st.sampled_from([None, None, (20, 1), (50, 1), (0, 2)]),
@@ -102,7 +102,7 @@ class RandomWalk(RuleBasedStateMachine):
     def begin(self, rules: Any, is_plain: Any, backoff: Any, jobs: Any) -> None:
         """Start with a queue of some rules, often with more jobs than have one digit."""
         if is_plain:  # the defaults deserve their share of the walks
-            rules = Rules(rules.max_attempts, keep_finished=rules.keep_finished)
+            rules = ModelOptions(rules.max_attempts, keep_finished=rules.keep_finished)
         rules.base, rules.cap = backoff
         self.clock = ManualClock()
         self.log = EventLog()

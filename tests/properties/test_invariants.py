@@ -16,7 +16,7 @@ from jobqueue.simulation import SCENARIOS, run
 from jobqueue.simulation.invariants import INVARIANTS
 from jobqueue.simulation.promises import Promises
 from jobqueue.simulation.watch import Watch
-from tests.properties.naive_rules import Rules
+from tests.properties.naive_rules import ModelOptions
 from tests.properties.operators_walk import OperatorsWalk
 from tests.properties.test_against_model import STEADY
 
@@ -80,7 +80,7 @@ class TurnsUnderWatch(UnderWatch):
     )
     def begin(self, cycle: Any, quantum: Any) -> None:
         """Start with bands and many jobs."""
-        rules, backoff = Rules(cycle=cycle, quantum=quantum), (500, 500)
+        rules, backoff = ModelOptions(cycle=cycle, quantum=quantum), (500, 500)
         super().begin(rules=rules, is_plain=False, backoff=backoff, jobs=24)
 
 

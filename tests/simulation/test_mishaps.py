@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from jobqueue import Limits
-from jobqueue.simulation import SCENARIOS, Habits, Mishap, MishapKind, Rules, Task, World
+from jobqueue.simulation import SCENARIOS, Habits, Mishap, MishapKind, ScenarioOptions, Task, World
 from jobqueue.simulation.scenario import Outage
 from jobqueue.simulation.worker import WorkerState
 from tests.simulation.worlds import REST, at, mails, reported, state, world
@@ -141,7 +141,11 @@ def test_a_task_may_come_several_times() -> None:
 
 def test_a_refused_submit_of_a_story_is_reported_and_the_story_goes_on() -> None:
     """With room for two, the third mail is refused, and uses up no id."""
-    w = world(A, tasks=(Task(0, "mail", times=3), Task(5000, "mail")), rules=Rules(limits=Limits(max_queued=2)))
+    w = world(
+        A,
+        tasks=(Task(0, "mail", times=3), Task(5000, "mail")),
+        rules=ScenarioOptions(limits=Limits(max_queued=2)),
+    )
     w.advance_to(5000)
     assert [kind for _, kind, _ in reported(w, "refused")] == ["refused"]
     assert [job.id for job in w.jobs()] == ["J1", "J2", "J3"]
@@ -161,7 +165,7 @@ def test_polls_that_a_pause_leaves_empty_are_no_steps() -> None:
 def test_polls_that_a_limit_leaves_empty_are_no_steps() -> None:
     """While one report runs, B asks each second and gets nothing: the next instant is the end of the report."""
     limits = Limits(max_running_per_tenant=1)
-    w = world(A, Habits("B"), tasks=mails(2), rules=Rules(limits=limits))
+    w = world(A, Habits("B"), tasks=mails(2), rules=ScenarioOptions(limits=limits))
     w.advance_to(500)
     assert w.next_at() == 3000
 

@@ -1,7 +1,7 @@
 """Everything that decides how a story goes, in words: so that no number that matters is hidden."""
 
 from jobqueue import DeficitRoundRobin, StrictPriority
-from jobqueue.simulation import Mishap, MishapKind, Rules, Scenario, Task
+from jobqueue.simulation import Mishap, MishapKind, Scenario, ScenarioOptions, Task
 from jobqueue.simulation.free_lab import FREE
 from jobqueue.simulation.recipe import Recipe
 from jobqueue.simulation.units import seconds
@@ -73,7 +73,7 @@ def _mishap_words(mishap: Mishap) -> str:
     return f"{what} {which}{lasts}"
 
 
-def _rule_rows(rules: Rules) -> list[tuple[str, str]]:
+def _rule_rows(rules: ScenarioOptions) -> list[tuple[str, str]]:
     """Return what the queue is asked to do beyond its policy, as (what, how much)."""
     rows: list[tuple[str, str]] = []
     scheduler = rules.scheduler

@@ -5,7 +5,7 @@ from jobqueue.scheduling import Limits, WeightedBands
 from jobqueue.simulation import flawed
 from jobqueue.simulation.flawed import retries, turns
 from jobqueue.simulation.missions.mission import ForgetfulReceiver, Mission, Move
-from jobqueue.simulation.scenario import Flaw, Rules, Task
+from jobqueue.simulation.scenario import Flaw, ScenarioOptions, Task
 
 _TEN_SECONDS = Move("passes", millis=10_000)
 _FAIRNESS = "07_priorities_and_fairness"
@@ -40,7 +40,7 @@ NOISY_NEIGHBOUR = Mission(
     ),
     lesson=_FAIRNESS,
     exercise="ex09",
-    rules=Rules(scheduler=WeightedBands("N")),
+    rules=ScenarioOptions(scheduler=WeightedBands("N")),
     bound=5,
 )
 
@@ -74,7 +74,7 @@ WRONG_TURN = Mission(
     ),
     lesson=_FAIRNESS,
     exercise="ex09",
-    rules=Rules(scheduler=WeightedBands("HN")),
+    rules=ScenarioOptions(scheduler=WeightedBands("HN")),
     bound=5,
 )
 
@@ -105,7 +105,7 @@ BATCH = Mission(
     ),
     lesson=_FAIRNESS,
     exercise="ex09",
-    rules=Rules(limits=Limits(max_running_per_tenant=3)),
+    rules=ScenarioOptions(limits=Limits(max_running_per_tenant=3)),
     bound=5,
 )
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from jobqueue.retry import RetryPolicy
 from jobqueue.simulation.invariants import INVARIANTS, Invariant
-from jobqueue.simulation.scenario import Flaw, Habits, Rules, Scenario, Task
+from jobqueue.simulation.scenario import Flaw, Habits, Scenario, ScenarioOptions, Task
 
 ONE_EFFECT = Invariant(
     "one_effect",
@@ -45,7 +45,7 @@ LEASE_MILLIS = 10_000
 THREE_TRIES = RetryPolicy(3, 0, 0)
 """Three attempts without a backoff: fewer moves in which nothing happens."""
 
-NO_RULES = Rules()
+NO_RULES = ScenarioOptions()
 
 LAMPS = {lamp.name: lamp for lamp in (*INVARIANTS, ONE_EFFECT)}
 """What a mission can be about: every guarantee by name."""
@@ -139,7 +139,7 @@ class Mission:
     lesson: str
     exercise: str
     policy: RetryPolicy = THREE_TRIES
-    rules: Rules = NO_RULES
+    rules: ScenarioOptions = NO_RULES
     bound: int = 6
     part: str = "queue"
 

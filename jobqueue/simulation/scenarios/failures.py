@@ -1,7 +1,7 @@
 """Scenarios about failures: redrives, deadlines, jitter and a retry storm."""
 
 from jobqueue.retry import Jitter, RetryBudget, RetryPolicy
-from jobqueue.simulation.scenario import Habits, Outage, Poke, Rules, Scenario, Task
+from jobqueue.simulation.scenario import Habits, Outage, Poke, Scenario, ScenarioOptions, Task
 from jobqueue.simulation.scenarios.basics import THREE_TRIES
 
 REDRIVE = Scenario(
@@ -80,7 +80,7 @@ JITTER = Scenario(
     workers=tuple(Habits(name, work_millis=1000, poll_millis=500) for name in "ABCDEF"),
     tasks=(Task(0, "payment", times=6),),
     outages=(Outage("payment", 0, 2500, "connection reset"),),
-    rules=Rules(jitter=Jitter.full(seed=4)),
+    rules=ScenarioOptions(jitter=Jitter.full(seed=4)),
     teaser_at=3500,
     lesson="04_backoff_and_jitter",
     exercise="ex04",
@@ -138,7 +138,7 @@ RETRY_STORM_BUDGET = Scenario(
     tasks=_STORM_TASKS,
     outages=_STORM_OUTAGE,
     work_millis=_STORM_LENGTHS,
-    rules=Rules(retry_budget=RetryBudget(percent=20, floor=1)),
+    rules=ScenarioOptions(retry_budget=RetryBudget(percent=20, floor=1)),
     teaser_at=9000,
     lesson="10_capacity_and_overload",
     exercise="ex04",

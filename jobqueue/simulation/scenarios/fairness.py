@@ -1,7 +1,7 @@
 """Scenarios about fairness: bands that lend their slots, tenants that take turns, aging, cost, limits."""
 
 from jobqueue.scheduling import DeficitRoundRobin, Limits, WeightedBands
-from jobqueue.simulation.scenario import Habits, Rules, Scenario, Task
+from jobqueue.simulation.scenario import Habits, Scenario, ScenarioOptions, Task
 from jobqueue.simulation.scenarios.basics import THREE_TRIES
 
 _LESSON = "07_priorities_and_fairness"
@@ -26,7 +26,7 @@ HHHNNL = Scenario(
         Task(0, "mail", times=5),
         Task(0, "payment", priority=1, times=7),
     ),
-    rules=Rules(scheduler=WeightedBands("HHHNNL")),
+    rules=ScenarioOptions(scheduler=WeightedBands("HHHNNL")),
     teaser_at=4500,
     lesson=_LESSON,
     exercise="ex08",
@@ -58,7 +58,7 @@ BORROWING = Scenario(
         Task(0, "report", priority=-1, times=4),
         Task(10_500, "payment", "late", priority=1),
     ),
-    rules=Rules(scheduler=WeightedBands("HHHNNL")),
+    rules=ScenarioOptions(scheduler=WeightedBands("HHHNNL")),
     teaser_at=5500,
     lesson=_LESSON,
     exercise="ex08",
@@ -112,7 +112,7 @@ FAIR_NEIGHBOURS = Scenario(
     policy=THREE_TRIES,
     workers=_QUICK,
     tasks=_NEIGHBOURS,
-    rules=Rules(scheduler=WeightedBands()),
+    rules=ScenarioOptions(scheduler=WeightedBands()),
     teaser_at=2500,
     lesson=_LESSON,
     exercise="ex09",
@@ -160,7 +160,7 @@ AGING = Scenario(
     policy=THREE_TRIES,
     workers=(Habits("A", work_millis=1000, poll_millis=1000),),
     tasks=_FLOOD,
-    rules=Rules(scheduler=WeightedBands("H", aging_millis=6000)),
+    rules=ScenarioOptions(scheduler=WeightedBands("H", aging_millis=6000)),
     teaser_at=11_000,
     lesson=_LESSON,
     exercise="ex09",
@@ -188,7 +188,7 @@ LONG_JOBS = Scenario(
     policy=THREE_TRIES,
     workers=_LONG_WORKERS,
     tasks=_LONG_TASKS,
-    rules=Rules(scheduler=WeightedBands()),
+    rules=ScenarioOptions(scheduler=WeightedBands()),
     work_millis=_LONG_WORK,
     teaser_at=20_000,
     lesson=_LESSON,
@@ -214,7 +214,7 @@ LONG_JOBS_BY_COST = Scenario(
     policy=THREE_TRIES,
     workers=_LONG_WORKERS,
     tasks=_LONG_TASKS,
-    rules=Rules(scheduler=WeightedBands(tenants=DeficitRoundRobin(quantum=10))),
+    rules=ScenarioOptions(scheduler=WeightedBands(tenants=DeficitRoundRobin(quantum=10))),
     work_millis=_LONG_WORK,
     teaser_at=10_000,
     lesson=_LESSON,
@@ -238,7 +238,7 @@ BAND_LIMIT = Scenario(
     policy=THREE_TRIES,
     workers=tuple(Habits(name, lease_millis=60_000, poll_millis=1000) for name in ("A", "B", "C")),
     tasks=(Task(0, "report", priority=-1, times=3), Task(3500, "payment", priority=1, times=2)),
-    rules=Rules(scheduler=WeightedBands(), limits=Limits(max_running_per_band={"L": 1})),
+    rules=ScenarioOptions(scheduler=WeightedBands(), limits=Limits(max_running_per_band={"L": 1})),
     work_millis={"report": 20_000, "payment": 2000},
     teaser_at=4500,
     lesson=_LESSON,

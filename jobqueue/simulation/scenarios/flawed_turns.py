@@ -3,7 +3,7 @@
 from jobqueue.scheduling import DeficitRoundRobin, Limits, WeightedBands
 from jobqueue.simulation import flawed as queues
 from jobqueue.simulation.flawed import turns
-from jobqueue.simulation.scenario import Flaw, Habits, Rules, Task
+from jobqueue.simulation.scenario import Flaw, Habits, ScenarioOptions, Task
 from jobqueue.simulation.scenarios import fairness
 from jobqueue.simulation.scenarios.basics import flawed_story, scenario_of
 
@@ -32,7 +32,7 @@ MOVES_WHILE_IDLE = flawed_story(
             Task(4500, "mail"),
             Task(4500, "report", priority=-1),
         ),
-        rules=Rules(scheduler=WeightedBands("HHHNNL")),
+        rules=ScenarioOptions(scheduler=WeightedBands("HHHNNL")),
         teaser_at=5400,
         lesson="07_priorities_and_fairness",
         exercise="ex08",
@@ -74,7 +74,7 @@ KEEPS_CREDIT = flawed_story(
             Task(4100, "thumb", "all at once", tenant="acme", times=40),
         ),
         work_millis={"thumb": 50},
-        rules=Rules(scheduler=WeightedBands("N", tenants=DeficitRoundRobin(quantum=10))),
+        rules=ScenarioOptions(scheduler=WeightedBands("N", tenants=DeficitRoundRobin(quantum=10))),
         teaser_at=3900,
         lesson="07_priorities_and_fairness",
         exercise="ex09",
@@ -103,7 +103,7 @@ ONE_TURN_FOR_ALL_BANDS = flawed_story(
             for kind, priority in (("payment", 1), ("mail", 0))
             for tenant in ("acme", "bo")
         ),
-        rules=Rules(scheduler=WeightedBands("HN")),
+        rules=ScenarioOptions(scheduler=WeightedBands("HN")),
         teaser_at=2500,
         lesson="07_priorities_and_fairness",
         exercise="ex09",
@@ -127,7 +127,7 @@ LIMIT_ONCE_PER_BATCH = flawed_story(
         ),
         workers=(Habits("A", work_millis=1000, lease_millis=30_000, poll_millis=1000, batch=4),),
         tasks=(Task(0, "mail", tenant="acme", times=6),),
-        rules=Rules(limits=Limits(max_running_per_tenant=2)),
+        rules=ScenarioOptions(limits=Limits(max_running_per_tenant=2)),
         teaser_at=500,
         lesson="07_priorities_and_fairness",
         exercise="ex09",
