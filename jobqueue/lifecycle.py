@@ -198,7 +198,7 @@ class Lifecycle:
         return {
             "status": _follow("retry_dead", job),
             "attempts": 0,
-            "era": job.era + 1,
+            "redrive_count": job.redrive_count + 1,
             "worker_id": None,  # its old attempts are history
             "run_at": now if run_at is None else run_at,
             "pending_since": now,

@@ -38,9 +38,9 @@ class Job:
     """Everything that the queue stores about a job.
 
     Worker, start, lease, end and outcome are those of the latest attempt, also after it has ended: `outcome` is
-    None while it runs. `generation` counts hand-outs and never goes back; `attempts` does, at a redrive. `era`
-    counts redrives, `rest_millis` is the last backoff of this era, and `pending_since` the instant of the last
-    submit, retry or redrive.
+    None while it runs. `generation` counts hand-outs and never goes back; `attempts` does, at a redrive.
+    `rest_millis` is the last backoff since then, and `pending_since` the instant of the last submit, retry or
+    redrive.
     """
 
     number: int
@@ -54,7 +54,7 @@ class Job:
     status: JobStatus = PENDING
     attempts: int = 0
     generation: int = 0
-    era: int = 0
+    redrive_count: int = 0
     worker_id: str | None = None
     started_at: int | None = None
     lease_until: int | None = None

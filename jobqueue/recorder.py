@@ -134,7 +134,7 @@ def detail_of(kind: EventKind, job: Job) -> dict[str, Any]:  # noqa: PLR0911 - o
         case EventKind.DEAD_LETTERED:
             return {"reason": job.dead_reason}
         case EventKind.REDRIVEN:
-            return {"era": job.era, "run_at": job.run_at, "deadline": job.deadline}
+            return {"era": job.redrive_count, "run_at": job.run_at, "deadline": job.deadline}
         case _:
             return {}
 

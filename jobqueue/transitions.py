@@ -40,7 +40,7 @@ class Changes(TypedDict, total=False):
     payload: str
     attempts: int
     generation: int
-    era: int
+    redrive_count: int
     run_at: int
     pending_since: int
     rest_millis: int | None

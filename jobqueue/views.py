@@ -78,7 +78,7 @@ def latest_attempt(job: Job) -> Attempt:
         job.ended_at,
         job.outcome,
         job.last_error if job.outcome in {Outcome.FAILED, Outcome.EXPIRED} else None,
-        job.era,
+        job.redrive_count,
     )
 
 
@@ -122,7 +122,7 @@ def view_of(job: Job, hold: str | None = None) -> JobView:
         finished_at=job.finished_at,
         failed_at=job.failed_at,
         dead_reason=job.dead_reason,
-        redrive_generation=job.era,
+        redrive_generation=job.redrive_count,
         result=job.result,
         hold=hold,
     )

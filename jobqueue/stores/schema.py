@@ -125,6 +125,7 @@ VERSION_5 = {
         """,
         # A program of an older version that still runs can't report, and says so, instead of doing it twice.
         "ALTER TABLE attempts RENAME TO past_attempts",
+        "ALTER TABLE jobs RENAME COLUMN era TO redrive_count",
     )
     for name, tables in job_counts.TABLES.items()
 }

@@ -27,9 +27,9 @@ _FILL = {
 }
 _JOBS = """
     INSERT INTO jobs (
-        type, priority, tenant, cost, submitted_at, run_at, status, attempts, generation, era, worker_id,
-        started_at, lease_until, ended_at, outcome, finished_at, pending_since, is_ready, is_retry, rank0,
-        rank1, rank2, due_at, finish_order, payload)
+        type, priority, tenant, cost, submitted_at, run_at, status, attempts, generation, redrive_count,
+        worker_id, started_at, lease_until, ended_at, outcome, finished_at, pending_since, is_ready, is_retry,
+        rank0, rank1, rank2, due_at, finish_order, payload)
     {numbers}
     SELECT 'mail', n % 3 - 1, 'tenant-' || (n % 100), 1, 0, {run_at}, '{status}', {tried}, {tried}, 0,
         {worker}, {instant}, {instant}, {instant}, {outcome}, {instant}, 0, 0, 0, 0, 0, 0, {due_at}, {order},

@@ -199,11 +199,13 @@ def test_a_store_of_the_first_version_counts_its_jobs_from_then_on(
     """What it counts is what a queue in memory counts, before and after a job of each state has changed."""
     twin = JobQueue(clock, ONE_TRY)
     with monkeypatch.context() as patch:
-        patch.setattr(schema, "MIGRATIONS", schema.MIGRATIONS[:1])
+        renamed = "ALTER TABLE jobs RENAME COLUMN era TO redrive_count"  # while today's code fills it
+        patch.setattr(schema, "MIGRATIONS", [(*schema.VERSION_1, renamed)])
         with sqlite.open(clock, ONE_TRY) as queue:
             for each in (queue, twin):
                 for status in ("SUCCEEDED", "DEAD", "DEAD", "CANCELLED", "RUNNING", "PENDING"):
                     submit_as(each, status)
+    run_in(databases(sqlite)(), "ALTER TABLE jobs RENAME COLUMN redrive_count TO era")
     assert version_of(sqlite)[0] == 1
     again = sqlite.open(clock, ONE_TRY, limits=Limits(max_queued=2))
     assert version_of(sqlite)[0] == len(schema.MIGRATIONS)

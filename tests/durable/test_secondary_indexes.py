@@ -183,6 +183,7 @@ def test_a_store_of_version_3_keeps_its_histories(fresh: Place, clock: ManualClo
     database.begin()
     for text in (
         "ALTER TABLE past_attempts RENAME TO attempts",
+        "ALTER TABLE jobs RENAME COLUMN redrive_count TO era",
         old_report,
         "DROP INDEX jobs_in_vain",
         "PRAGMA user_version = 3" if is_sqlite else "UPDATE jobkit_version SET version = 3",

@@ -218,7 +218,7 @@ def filled(place: Any, clock: Any) -> Any:
     database.write(
         f"""
         INSERT INTO jobs (
-            type, priority, tenant, cost, submitted_at, run_at, status, attempts, generation, era,
+            type, priority, tenant, cost, submitted_at, run_at, status, attempts, generation, redrive_count,
             pending_since, is_ready, band, is_retry, rank0, rank1, rank2, due_at, finish_order, request_key,
             payload)
         {numbers}
