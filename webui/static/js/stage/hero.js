@@ -2,9 +2,8 @@
 
 import { Scene } from "./scene.js";
 import { isUpright } from "./places.js";
-import { Player } from "./player.js";
+import { Player, isSeen } from "./player.js";
 import { seconds } from "./pen.js";
-import { isSeen } from "./seen.js";
 
 const FIRST = 4,
   LAST = 11; // from the lease that expires to the report that is refused

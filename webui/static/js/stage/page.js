@@ -4,9 +4,8 @@ import { Drawers } from "./drawers.js";
 import { Narrator } from "./narrator.js";
 import { clamp, seconds } from "./pen.js";
 import { isUpright } from "./places.js";
-import { Player, SPEEDS } from "./player.js";
+import { Player, SPEEDS, setSeen } from "./player.js";
 import { Scene } from "./scene.js";
-import { setSeen } from "./seen.js";
 import { described } from "./states.js";
 import { Timeline } from "./timeline.js";
 
