@@ -1,5 +1,6 @@
 """B makes whole calls between two statements of A's. The result must be that of some order of the calls."""
 
+import re
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -14,6 +15,7 @@ from exercises.staging.queue_driver import TOO_LATE
 if TYPE_CHECKING:
     from collections.abc import Callable
 
+_LOCKS = re.compile(r"\s*(UPDATE|BEGIN\s+(IMMEDIATE|EXCLUSIVE))", re.IGNORECASE)
 NO_ORDER = "no order gives this"
 HELD, EXPIRED, READY = "held", "expired", "ready"
 MEETINGS = {
@@ -134,3 +136,32 @@ def any_meeting(case: Case) -> None:
     for begin, meetings in MEETINGS.items():
         for mine, theirs in meetings.items():
             each_place(case, partial(_meet, case, begin, mine, theirs))
+
+
+@check(
+    task=4,
+    points=1,
+    promise="A sweep or a view that has waited for the lock sees the leases that expired meanwhile.",
+    needs=("swept", "dated_at_the_end", "waited_and_late"),
+)
+def waited_and_swept(case: Case) -> None:
+    """A sweeps, or looks, at 9.0 s. Before the database is A's, it is 12.0 s, and another program writes."""
+
+    def story(place: int, *, sweeps: bool) -> bool:
+        queue = sqlite_queue(case)
+        queue.submit(gives="J1")
+        queue.claim("B", gives="J1")
+        queue.at(9_000)
+        got: list[Any] = []
+
+        def call() -> None:
+            got.append(queue.swept("A") if sweeps else queue.look("J1")["status"])
+
+        reached, others = queue.meets("A", place, call, queue.passing(12_000), queue.writing())
+        # A call that only reads waits for nobody, so its answer can be that of 9.0 s.
+        if reached and others[1] != WAITS and any(_LOCKS.match(text) for text in queue.after):
+            case.same("expired leases" if sweeps else "status", 1 if sweeps else "PENDING", got[0])
+        return reached
+
+    for sweeps in (True, False):
+        each_place(case, partial(story, sweeps=sweeps))
