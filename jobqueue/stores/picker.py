@@ -24,7 +24,7 @@ BEYOND_EVERY_NAME = "\U0010ffff" * (LONGEST_NAME + 1)
 class Picker(Protocol):
     """Chooses the next job to hand out. It is called when jobs start, end and stop being ready."""
 
-    def pick(self, types: Asked, tenants: Asked, most_attempts: int | None) -> Job | None:
+    def pick(self, types: Asked, tenants: Asked, most_attempts: int | None = None) -> Job | None:
         """Return the next job, locked, and take its turn, unless it has had that many attempts."""
         ...
 
@@ -60,7 +60,7 @@ class PlainPicker:
         self._session = session
         self._schedule = schedule
 
-    def pick(self, types: Asked, tenants: Asked, most_attempts: int | None) -> Job | None:  # noqa: ARG002 - no turns
+    def pick(self, types: Asked, tenants: Asked, most_attempts: int | None = None) -> Job | None:  # noqa: ARG002 - no turns
         """Return the best ready job of these types that are not paused, and of these tenants."""
         session = self._session
         if types is None and tenants is None:
@@ -141,7 +141,7 @@ class LanePicker:
         self._schedule = schedule
         self._order_of: dict[int, tuple[int, int]] = {}  # of what this object handed out: generation, order
 
-    def pick(self, types: Asked, tenants: Asked, most_attempts: int | None) -> Job | None:
+    def pick(self, types: Asked, tenants: Asked, most_attempts: int | None = None) -> Job | None:
         """Return the next job; with `polls` locked, only a cancel or a deadline can come in between."""
         while True:
             self._count_running()

@@ -12,7 +12,6 @@ from jobqueue.arguments import LARGEST_INTEGER, number_of
 from jobqueue.lifecycle import PERMANENT, Lifecycle
 from jobqueue.model import DEAD, FINISHED, RUNNING, Job
 from jobqueue.options import Retention
-from jobqueue.scheduling.lanes import Asked
 from jobqueue.statistics import Stats
 from jobqueue.store import Search
 from jobqueue.stores import figures, job_counts, selection, statements
@@ -62,6 +61,7 @@ class DurableStore:
         histories = Histories(session)
         self.attempts, self.attempt = histories.attempts, histories.attempt
         self.record, self.redrives = histories.record, histories.redrives
+        self.pick, self.why_not = picker.pick, picker.why_not
         self._session = session
         self._picker = picker
         self._rules = rules
@@ -305,10 +305,6 @@ class DurableStore:
 
     # -- who is next, and looking ------------------------------------------------------------------------
 
-    def pick(self, types: Asked, tenants: Asked, most_attempts: int | None = None) -> Job | None:
-        """Return the next job to hand out and take its turn."""
-        return self._picker.pick(types, tenants, most_attempts)
-
     def next_up(self, most: int, most_attempts: int) -> list[int]:
         """Return the numbers of what that many picks would hand out."""
         return self._picker.next_up(most, most_attempts) if most else []
@@ -316,10 +312,6 @@ class DurableStore:
     def waiting_until(self, most: int, now: int) -> list[int]:
         """Return the instants at which the next jobs become ready, as far as they are among the next 2000."""
         return [row[0] for row in self._session.read(selection.WAITING, most=most, now=now)]
-
-    def why_not(self, job: Job, now: int, most_attempts: int) -> str | None:
-        """Return what keeps a ready job back."""
-        return self._picker.why_not(job, now, most_attempts)
 
     def blocked_by(self, job: Job, now: int) -> str | None:
         """Return what keeps a ready job back for a reason of its own: its type's retry budget."""
