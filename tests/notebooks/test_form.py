@@ -56,14 +56,14 @@ def test_cell_ids_are_names(name: str) -> None:
 
 @pytest.mark.parametrize("name", NAMES)
 def test_the_first_code_cell_imports_the_queue_and_the_lesson(name: Any) -> None:
-    """The first code cell only imports jobqueue and lesson (or threading too); no later cell imports."""
+    """The first code cell only imports jobqueue and lesson (and what it teaches); no later cell imports."""
     first, *later = code_cells(name).values()
     imported: set[Any] = set()
     for statement in ast.parse(first).body:
         assert isinstance(statement, (ast.Import, ast.ImportFrom))
         is_from = isinstance(statement, ast.ImportFrom)
         imported |= {statement.module} if is_from else {alias.name for alias in statement.names}  # type: ignore[union-attr]
-    assert imported - {"threading"} == {"jobqueue", "lesson"}
+    assert imported - {"threading", "random", "simpy"} == {"jobqueue", "lesson"}
     assert not [s for s in later for n in ast.walk(ast.parse(s)) if isinstance(n, (ast.Import, ast.ImportFrom))]
 
 

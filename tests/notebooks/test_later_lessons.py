@@ -9,7 +9,7 @@ import pytest
 from jobqueue import RetryBudget
 from jobqueue.simulation import find_scenario
 from jobqueue.simulation import run as play
-from tests.notebooks.conftest import code_cells, run
+from tests.notebooks.conftest import code_cells, finished, run
 
 
 def own_cells(name: str) -> Any:
@@ -114,3 +114,9 @@ def test_a_budget_keeps_new_payments_from_waiting_longer_and_longer() -> None:
 
 def budgets() -> Any:
     return RetryBudget(percent=20, floor=1), RetryBudget(percent=20, floor=2)
+
+
+def test_random_arrivals_need_spare_workers() -> None:
+    """Lesson 10, on SimPy's clock: with 20 workers most jobs wait, with 25 most start at once."""
+    percent = finished("10_capacity_and_overload").names["percent"]
+    assert percent[20] > 50 > percent[25] > percent[30]

@@ -29,6 +29,7 @@ _RUNTIME = ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "python_stdlib
 _LOCK = "pyodide-lock.json"
 _KERNEL_NEEDS = ("micropip", "packaging", "ipython", "jedi")
 _WIDGETS = ("ipywidgets==8.1.9", "comm==0.2.3", "jupyterlab_widgets==3.0.17")
+_SIMPY = "simpy==4.1.2"
 _MADE_WITH = (
     "jupyterlite-core==0.8.6",
     "jupyterlite-pyodide-kernel==0.8.6",
@@ -110,7 +111,7 @@ def _write_python(folder: Path, npm_package: Path) -> None:
         ".".join(lock["info"]["python"].split(".")[:2]),
     ]
     pure += ["--implementation", "py", "--abi", "none", "--platform", "any", "--dest", str(folder)]
-    _run([sys.executable, "-m", "pip", "download", "--quiet", *pure, *wanted, *_WIDGETS], folder)
+    _run([sys.executable, "-m", "pip", "download", "--quiet", *pure, *wanted, *_WIDGETS, _SIMPY], folder)
     _write_kit(folder)
     lock["packages"] = dict(_listed(folder, known))
     (folder / _LOCK).write_text(json.dumps(lock), encoding="utf-8")
@@ -145,7 +146,7 @@ def _write_kit(folder: Path) -> None:
 
 def _listed(folder: Path, known: dict[str, Any]) -> Iterator[tuple[str, Any]]:
     """Describe each wheel as the kernel wants to have it described."""
-    needs = {"jobkit": ["ipywidgets"], "ipywidgets": ["comm", "jupyterlab-widgets", "ipython"]}
+    needs = {"jobkit": ["ipywidgets", "simpy"], "ipywidgets": ["comm", "jupyterlab-widgets", "ipython"]}
     for path in sorted(folder.glob("*.whl")):
         module, number = path.name.split("-")[:2]
         name = module.replace("_", "-")
