@@ -277,19 +277,17 @@ def test_every_statement_of_a_turn_finds_by_index(place: Place, clock: ManualClo
     assert wrong == {}
 
 
-@pytest.mark.parametrize(
-    "fields",
-    [
-        {"status": "DEAD"},
-        {"type": "fax"},
-        {"tenant": "nobody"},
-        {"status": "DEAD", "type": "mail"},
-        {"status": "DEAD", "tenant": "acme"},
-        {"status": "RUNNING", "tenant": "acme"},
-    ],
-    ids=", ".join,
-)
-def test_a_page_reads_no_jobs_that_do_not_fit(postgres: Any, clock: ManualClock, fields: Any) -> None:
+SEARCHES = [
+    {"status": "DEAD"},
+    {"type": "fax"},
+    {"tenant": "nobody"},
+    {"status": "DEAD", "type": "mail"},
+    {"status": "DEAD", "tenant": "acme"},
+    {"status": "RUNNING", "tenant": "acme"},
+]
+
+
+def test_a_page_reads_no_jobs_that_do_not_fit(postgres: Any, clock: ManualClock) -> None:
     """The planner knows 5,000 jobs, all of one kind; it must not walk past them in search of another kind."""
     database = filled(postgres, clock)
     same = "status = 'SUCCEEDED', type = 'mail', tenant = 'acme', request_key = NULL"
@@ -297,11 +295,12 @@ def test_a_page_reads_no_jobs_that_do_not_fit(postgres: Any, clock: ManualClock,
     database.write(f"UPDATE jobs SET {same}", {})
     database.commit()
     database.write("ANALYZE", {})
-    text = statements.search(database.dialect, fields)
-    values = {**fields, "before": LARGEST_INTEGER, "most": 50, "looked_at": 50}
-    lines = plan_of(database, text, values, "EXPLAIN ANALYZE")
-    assert "Removed by Filter" not in "\n".join(lines)
-    assert "Index Scan" in "\n".join(lines)
+    for fields in SEARCHES:
+        text = statements.search(database.dialect, fields)
+        values = {**fields, "before": LARGEST_INTEGER, "most": 50, "looked_at": 50}
+        plan = "\n".join(plan_of(database, text, values, "EXPLAIN ANALYZE"))
+        assert "Removed by Filter" not in plan, fields
+        assert "Index Scan" in plan, fields
 
 
 def test_a_table_that_has_just_grown_is_not_read_through(postgres: Any, clock: ManualClock) -> None:

@@ -231,13 +231,14 @@ def test_a_change_is_reported_at_the_next_tick(quick: Any) -> None:
         assert b"data: 1627824019000\n\n" in read
 
 
-def test_a_thousand_streams_that_are_dropped_leave_nothing(store: JobQueue, clock: ManualClock) -> None:
+@pytest.mark.parametrize("hundreds", [2, pytest.param(10, marks=pytest.mark.long)])
+def test_streams_that_are_dropped_leave_nothing(store: JobQueue, clock: ManualClock, hundreds: int) -> None:
     """No thread, no place taken: what is closed is noticed at the next beat, without any event."""
     with served(store, clock, 100) as (live, port):
         opened(port)[0].close()
         until(lambda: live.service.streams.open == 0)
         threads = threading.active_count()
-        for _ in range(10):
+        for _ in range(hundreds):
             connections = [opened(port) for _ in range(100)]
             assert all(b"200 OK" in head for _, head in connections)
             for connection, _ in connections:

@@ -225,9 +225,10 @@ def story(options: dict[str, Any], seed: int) -> Iterator[Any]:
 
 
 @pytest.mark.parametrize("name", OPTIONS)
-def test_summaries_change_no_answer(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Thirty random stories, each with summaries from the first type on, and without any."""
-    for seed in range(30):
+@pytest.mark.parametrize("stories", [5, pytest.param(100, marks=pytest.mark.long)])
+def test_summaries_change_no_answer(name: str, stories: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Random stories, each with summaries from the first type on, and without any."""
+    for seed in range(stories):
         answers = []
         for many in (0, 10**9):
             monkeypatch.setattr(lanes, "MANY_GROUPS", many)
