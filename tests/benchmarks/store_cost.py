@@ -2,6 +2,8 @@
 
 Prints how the cost of a claim, of the figures, of a list and of opening grows, with 100,000 jobs that are due
 later and 1,000,000 that have finished: as ratios to an empty store, which mean something on a noisy machine.
+
+With `limits` instead, it measures the known limits of BENCHMARKS.md beside hand-written SQL.
 """
 
 import statistics
@@ -12,8 +14,12 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+import psycopg
+
 from jobqueue import JobQueue, ManualClock, RetryPolicy, WeightedBands
 from jobqueue.stores.job_counts import ADD_UP
+from webui.bench import postgres, races, sqlite
+from webui.bench.race import Contestant, NewPlace
 
 sys.path.insert(0, str(Path(__file__).parents[2]))
 from tests.databases import PLACES, Place
@@ -110,6 +116,56 @@ def compare(kind: str, folder: Path) -> None:
     place.close()
 
 
+def ceiling(title: str, contestants: list[Contestant], place: NewPlace, batch: int) -> None:
+    """Print jobkit's speed beside hand-written SQL if only its calls to the database took time."""
+    spent, ratios = [0.0], []
+
+    def timed(call: Callable[..., Any]) -> Callable[..., Any]:
+        def timing(*args: Any) -> Any:
+            begin = time.perf_counter()
+            result = call(*args)
+            spent[0] += time.perf_counter() - begin
+            return result
+
+        return timing
+
+    ours: Any
+    with contestants[0].opens(place()) as ours, contestants[1].opens(place()) as theirs:
+        database = ours._queue._database
+        for name in ("begin", "read_first", "write_last", "commit"):
+            setattr(database, name, timed(getattr(database, name)))
+        for _ in range(9):
+            for subject in (ours, theirs):
+                subject.submit(["text"] * CYCLES, batch)
+            spent[0] = 0.0
+            ours.work(batch)
+            ratios.append(median_millis(lambda: theirs.work(batch), 1) / 1000 / spent[0])
+    print(f"{title}: {statistics.median(ratios):.2f} x without any time for rules and records")
+
+
+def old_snapshot(contestant: Contestant, place: str) -> None:
+    """Print how 50,000 jobs in batches of ten slow down while another transaction stays open."""
+    with contestant.opens(place) as subject, psycopg.connect(place) as backup:
+        backup.execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT 1")
+        fifths = []
+        for _ in range(5):
+            subject.submit(["text"] * 10_000, 100)
+            fifths.append(median_millis(lambda: subject.work(10), 1))
+    print(f"{contestant.name}, beside an old snapshot: last fifth {fifths[0] / fifths[-1]:.2f} x the first")
+
+
+def limits() -> None:
+    """Measure what less Python couldn't change."""
+    with tempfile.TemporaryDirectory() as folder, races.databases(races.new_server()) as new:
+        for synchronous in ("full", "normal"):
+            ceiling(f"SQLite, {synchronous}", sqlite.contestants(synchronous), races.new_files(Path(folder)), 1)
+        if new is not None:
+            for batch in (1, 10):
+                ceiling(f"PostgreSQL, batch {batch}", [*postgres.BY_SEVERAL], new, batch)
+            for contestant in postgres.BY_SEVERAL:
+                old_snapshot(contestant, new())
+
+
 def main() -> None:
     """Compare for each kind that was named, or all."""
     for kind in sys.argv[1:] or PLACES:
@@ -118,4 +174,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    limits() if sys.argv[1:] == ["limits"] else main()

@@ -1,7 +1,8 @@
-"""This kit alone: how its rate grows with batches and workers, and how soon an idle worker starts a job."""
+"""This kit alone: how its rate changes with batches, rows, workers and tenants, and how soon a job starts."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
+from functools import partial
 from queue import Queue
 from random import Random
 from statistics import median, quantiles
@@ -9,36 +10,64 @@ from threading import Event, Thread
 from time import perf_counter
 from typing import Any
 
-from jobqueue import RetryPolicy, SystemClock, Worker, open_queue
+from jobqueue import RetryPolicy, SystemClock, WeightedBands, Worker, open_queue
 from jobqueue.client import QueueClient
 from webui import create_app
 from webui.auth import Access, Grant, Role, hash_of
-from webui.bench.kit import kit
-from webui.bench.race import NewPlace, Race, run
+from webui.bench.kit import Kit, kit
+from webui.bench.race import Contestant, NewPlace, Race, run
 from webui.live.service import Service
 from webui.server import listen, serving
 
 BATCHES, WORKERS = (1, 5, 20, 100), (1, 2, 4)
+ROWS, TENANTS = (0, 1_000, 10_000, 100_000), (1, 100, 10_000)
 _WIDTH = 30
 
 
 def growth(
     new_file: NewPlace, new_database: NewPlace | None, jobs: int, rounds: int
 ) -> Iterator[tuple[str, dict[int, float]]]:
-    """Yield what is measured, and the jobs per second by size of the batch or number of workers."""
+    """Yield what is measured, and the jobs per second for each number of it."""
     places = {"SQLite": new_file} | ({} if new_database is None else {"PostgreSQL": new_database})
     for name, place in places.items():
         rates = {batch: _rate(Race("", [kit()], place, jobs, batch=batch), rounds) for batch in BATCHES}
         yield (f"{name}: jobs claimed and completed per second, by size of the batch", rates)
+        beside = [Contestant("", partial(_beside_rows, rows)) for rows in ROWS]
+        rates = dict(zip(ROWS, _rates(Race("", beside, place, jobs), rounds), strict=True))
+        yield (f"{name}: the same one by one, by the number of other jobs that are due later", rates)
     if new_database is not None:
         races = {workers: Race("", [kit()], new_database, jobs, workers=workers) for workers in WORKERS}
         rates = {workers: _rate(race, rounds) for workers, race in races.items()}
         yield ("PostgreSQL: jobs claimed and completed per second, by worker processes", rates)
+    fair = [Contestant("", partial(_with_tenants, tenants)) for tenants in TENANTS]
+    rates = dict(zip(TENANTS, _rates(Race("", fair, lambda: "memory:", max(TENANTS)), rounds), strict=True))
+    yield ("In memory, with fair scheduling: jobs claimed and completed per second, by tenants", rates)
+
+
+def _rates(race: Race, rounds: int) -> list[float]:
+    return [0.0 if result.fault else race.jobs / median(result.work) for result in run(race, rounds)]
 
 
 def _rate(race: Race, rounds: int) -> float:
-    (result,) = run(race, rounds)
-    return 0.0 if result.fault else race.jobs / median(result.work)
+    return _rates(race, rounds)[0]
+
+
+@contextmanager
+def _beside_rows(rows: int, place: str) -> Iterator[Kit]:
+    with open_queue(place, SystemClock(), POLICY) as queue:
+        for _ in range(rows // 1000):
+            queue.submit_many([{"type": "later", "run_at_millis": 10**15}] * 1000)
+        yield Kit(queue)
+
+
+@contextmanager
+def _with_tenants(tenants: int, place: str) -> Iterator[Kit]:
+    class Shared(Kit):
+        def submit(self, payloads: Sequence[str], batch: int) -> None:  # noqa: ARG002 - one by one
+            for number, payload in enumerate(payloads):
+                self._queue.submit("mail", payload, tenant=f"{number % tenants:05}")
+
+    yield Shared(open_queue(place, SystemClock(), POLICY, scheduler=WeightedBands()))
 
 
 def chart(title: str, rates: dict[int, float]) -> str:
@@ -47,13 +76,13 @@ def chart(title: str, rates: dict[int, float]) -> str:
     >>> print(chart("By batch", {1: 250.0, 10: 1000.0}))
     By batch
     <BLANKLINE>
-           1  #######                            250
-          10  ##############################   1,000
+              1  #######                            250
+             10  ##############################   1,000
     """
     most = max(*rates.values(), 1.0)
     bars = ((number, "#" * int(rate / most * _WIDTH), rate) for number, rate in rates.items())
     return "\n".join(
-        [title, "", *(f"    {number:>4}  {bar:<{_WIDTH}}  {rate:>6,.0f}" for number, bar, rate in bars)]
+        [title, "", *(f"    {number:>7,}  {bar:<{_WIDTH}}  {rate:>6,.0f}" for number, bar, rate in bars)]
     )
 
 

@@ -14,6 +14,7 @@ from typing import Any
 from exercises.grader.running import postgres_server
 from webui.bench import memory, sqlite
 from webui.bench.race import NewPlace, Race, Result
+from webui.bench.simulation import JOBS_A_MILLI
 
 BATCH_ON_SQLITE, BATCH_ON_POSTGRES, WORKERS = 50, 10, 4
 _MORE_IN_MEMORY = 10
@@ -123,8 +124,13 @@ def latency_table(found: Mapping[str, tuple[float, float]]) -> str:
 
 def speed_table(found: Mapping[str, float | str]) -> str:
     """Return how fast simulations are, as a table in Markdown."""
-    rows = [[name, each if isinstance(each, str) else f"{each:.1f} x"] for name, each in found.items()]
-    return _aligned([["10,000 jobs/s for 2,000 slots, simulated", "real time"], ["---", "--:"], *rows])
+    events = 3 * 1000 * JOBS_A_MILLI  # in a simulated second: each job arrives, starts and ends
+    rows = [
+        [name, each, ""] if isinstance(each, str) else [name, f"{each:.1f} x", f"{each * events:,.0f}"]
+        for name, each in found.items()
+    ]
+    heads = ["10,000 jobs/s for 2,000 slots, simulated", "real time", "events/s"]
+    return _aligned([heads, ["---", "--:", "--:"], *rows])
 
 
 def _aligned(rows: Sequence[Sequence[str]]) -> str:
