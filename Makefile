@@ -21,11 +21,11 @@ lab: $(READY) ## the board and the lessons, until Ctrl-C
 	@$(BIN)/jobkit lab
 
 fast: | plan-fast $(READY) ## the core, the contract in memory and the rules of the project
-	@$(BIN)/python -m pytest $(SIDE_BY_SIDE) -m "not long and not store" \
+	@$(BIN)/python -m pytest -n 2 --dist worksteal -m "not long and not slow and not store" --ignore tests/contract/test_schedules.py \
 	  tests/contract tests/project/test_architecture.py tests/project/test_texts.py
 
-test: | plan-test $(READY) ## all tests, in about 5 minutes, 12 on slow processors (browser tests are skipped where there is no Chromium)
-	@$(BIN)/python -m pytest $(SIDE_BY_SIDE)
+test: | plan-test $(READY) ## the tests, in under 5 minutes (browser tests are skipped where there is no Chromium)
+	@$(BIN)/python -m pytest $(SIDE_BY_SIDE) -m "not long and not slow"
 
 check: | plan-check $(READY) lint types notebooks-clean verify ## everything that continuous integration runs, the tests last
 	@$(BIN)/python -m pytest $(SIDE_BY_SIDE)
@@ -37,9 +37,9 @@ check-long: | plan-check-long $(READY) ## the heavy runs: soaks, long walks, man
 plan-fast:
 	@echo "The core, the contract in memory and the project's rules: about 15 seconds on two processors."
 plan-test:
-	@echo "All tests: about 5 minutes on two processors, 12 on slow ones. They are collected first, then each is a dot."
+	@echo "The tests: about 4 minutes on two processors. They are collected first, then each is a dot."
 plan-check:
-	@echo "Form, lint, types, notebooks, exercises, then all tests: about 30 minutes on two processors, less on quick ones."
+	@echo "Form, lint, types, notebooks, exercises, then all tests: about 10 minutes on two processors."
 plan-check-long:
 	@echo "The heavy runs: about an hour on two processors. Each is named with its rule; write the result into CONTRIBUTING.md."
 

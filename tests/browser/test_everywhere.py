@@ -113,6 +113,7 @@ def test_a_recorded_answer_looks_like_every_other_story(page: Page, tmp_path: Pa
         assert page.evaluate(LOOKS_OF, running) == before
 
 
+@pytest.mark.slow
 def test_an_open_card_stays_true_while_the_story_goes_on(page: Page, site: str) -> None:
     """And it opens beside its worker, even if the stage is drawn anew while the card loads."""
     visit(page, f"{site}/scenarios/zombie")
@@ -158,6 +159,7 @@ def test_a_lease_keeps_its_end_when_the_next_one_expires(page: Page, site: str) 
     assert bars == [10, 22]
 
 
+@pytest.mark.slow
 def test_two_tabs_of_a_board_miss_nothing(page: Page, site: str) -> None:
     """Each shows where it is itself: steps in one don't make the other one skip what it hasn't shown."""
     other = page.context.new_page()

@@ -64,6 +64,7 @@ PROBLEMS = """async () => {
 
 
 @pytest.mark.parametrize("boards", [FEW, pytest.param(ALL, marks=pytest.mark.long)], ids=["few", "all"])
+@pytest.mark.slow
 def test_a_board_has_room_in_every_window(page: Page, site: str, boards: set[str]) -> None:
     """All of it is seen without scrolling, no name or number is covered, and dead letters fit their tray."""
     page.emulate_media(reduced_motion="reduce")
@@ -87,6 +88,7 @@ def test_few_controls_are_in_view(page: Page, site: str) -> None:
 @pytest.mark.parametrize(
     "path", ["/", "/scenarios/flawed_credit", pytest.param("/missions/zombie", marks=pytest.mark.long)]
 )
+@pytest.mark.slow
 def test_a_page_is_small(new_context: Callable[..., BrowserContext], site: str, path: str) -> None:
     """On a first visit at most 120 KB travel for it, without its pictures; a class may share one line."""
     page = new_context().new_page()

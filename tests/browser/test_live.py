@@ -100,6 +100,7 @@ def test_a_page_keeps_itself_up_to_date(page: Page, live: LiveSite) -> None:
     expect(page.get_by_role("region", name="Result")).to_contain_text("all done")
 
 
+@pytest.mark.slow
 def test_what_is_typed_is_not_disturbed(page: Page, live: LiveSite) -> None:
     """A form, and ticks on the list of dead letters, stay as they are while the queue goes on."""
     page.goto(f"{live.url}/submit")
@@ -119,6 +120,7 @@ def test_what_is_typed_is_not_disturbed(page: Page, live: LiveSite) -> None:
 
 
 @pytest.mark.parametrize("tabs", [3, pytest.param(8, marks=pytest.mark.long)])
+@pytest.mark.slow
 def test_many_tabs_share_one_stream(context: BrowserContext, live: LiveSite, tabs: int) -> None:
     """Each opens and follows; when the tab that listens is closed, another one takes over."""
     pages = [context.new_page() for _ in range(tabs)]
@@ -229,6 +231,7 @@ def test_hostile_text_does_not_run(page: Page, live: LiveSite) -> None:
     assert page.evaluate("window.__x") is None
 
 
+@pytest.mark.slow
 def test_everything_can_be_done_without_scripts(plain: Page, live: LiveSite) -> None:
     """Submit, filter, cancel, pause, resume, redrive one and many: each is announced, done, and said."""
     notice = plain.locator("#notice")

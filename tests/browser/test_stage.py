@@ -71,6 +71,7 @@ def test_a_stranger_sees_who_wins_and_why(page: Page, site: str) -> None:
 
 
 @pytest.mark.parametrize("name", one_in(20, SCENARIOS))
+@pytest.mark.slow
 def test_step_back_seek_and_address_show_the_same_picture(page: Page, site: str, name: str) -> None:
     """A drawing depends on the position alone, not on the way to it; states are the server's."""
     story = story_of(Recipe(name))
@@ -93,6 +94,7 @@ def test_step_back_seek_and_address_show_the_same_picture(page: Page, site: str,
 
 
 @pytest.mark.parametrize("speed", ["5", "20"])
+@pytest.mark.slow
 def test_a_fast_clock_keeps_its_speed_on_a_slow_line(page: Page, site: str, speed: str) -> None:
     """With 300 ms to each answer at least 0.9 of what the button says."""
     page.route("**/b/**", lambda route: slowly(page, route))
@@ -114,6 +116,7 @@ def slowly(page: Page, route: Route) -> None:
     route.continue_()
 
 
+@pytest.mark.slow
 def test_nothing_jumps_while_it_plays(page: Page, site: str) -> None:
     """The sum of layout shifts over the zombie's whole story is next to nothing."""
     visit(page, f"{site}/scenarios/zombie")
@@ -139,6 +142,7 @@ DESCRIBED = """async (names) => {
 }"""
 
 
+@pytest.mark.slow
 def test_the_page_describes_what_the_server_describes(page: Page, site: str) -> None:
     """Who can't see the stage reads the same text from the script as without it, in every story."""
     visit(page, f"{site}/scenarios/zombie?position=5")
@@ -163,6 +167,7 @@ def test_a_flawed_queue_stops_where_it_breaks(page: Page, site: str) -> None:
     expect(page.locator("#play span")).to_have_text("Play")
 
 
+@pytest.mark.slow
 def test_predicting_holds_the_story_until_it_is_answered_or_skipped(page: Page, site: str) -> None:
     """What follows is veiled; the answer comes with its step."""
     page.emulate_media(reduced_motion="reduce")
@@ -185,6 +190,7 @@ def test_predicting_holds_the_story_until_it_is_answered_or_skipped(page: Page, 
     expect(sentence).to_contain_text("Refused")
 
 
+@pytest.mark.slow
 def test_what_is_done_is_sent_by_its_address(page: Page, site: str, browser: Browser) -> None:
     """B crashes by its card; a friend on another server sees the same, and plays alone."""
     visit(page, f"{site}/scenarios/zombie?position=8")
@@ -201,6 +207,7 @@ def test_what_is_done_is_sent_by_its_address(page: Page, site: str, browser: Bro
         at(page, 9)
 
 
+@pytest.mark.slow
 def test_everything_is_done_by_keyboard(page: Page, site: str) -> None:
     """Play, step, back, ends, moments, workers, log, keys; letters in a field are letters."""
     page.emulate_media(reduced_motion="reduce")
@@ -244,6 +251,7 @@ def test_the_timeline_is_the_scrubber(page: Page, site: str) -> None:
     expect(page.locator("#whole")).to_be_hidden()
 
 
+@pytest.mark.slow
 def test_a_server_that_stopped_is_said_to_have(page: Page, complaints: list[str]) -> None:
     """The story plays on; only what needs the queue says why it can't be done."""
     with served() as site:
@@ -256,6 +264,7 @@ def test_a_server_that_stopped_is_said_to_have(page: Page, complaints: list[str]
 
 
 @pytest.mark.parametrize("name", ["zombie", "flawed_late_by_one"])
+@pytest.mark.slow
 def test_an_action_can_lead_to_a_shorter_story(page: Page, site: str, name: str) -> None:
     """Whoever has gone on to the end before the answer comes, or forks there, still gets the new story."""
     visit(page, f"{site}/scenarios/{name}?position=5")
@@ -277,6 +286,7 @@ def test_an_action_can_lead_to_a_shorter_story(page: Page, site: str, name: str)
         expect(page.locator("#narrator .sentence")).not_to_contain_text("doesn't answer")
 
 
+@pytest.mark.slow
 def test_a_long_story_arrives_in_parts(page: Page, site: str) -> None:
     """The rest comes while it plays, and the end is there."""
     visit(page, f"{site}/scenarios/flawed_credit")

@@ -217,6 +217,7 @@ CHURNS = [
 
 @pytest.mark.one_store("what is held in this process")
 @pytest.mark.parametrize("churn", CHURNS, ids=lambda churn: churn.__name__.removeprefix("churn_by_"))
+@pytest.mark.slow
 def test_what_is_over_leaves_nothing_behind(keeping: Any, clock: ManualClock, churn: Any) -> None:
     """An ended lease, a retry or a cancel leaves nothing in any structure that grows without bound."""
     queue = keeping(5)

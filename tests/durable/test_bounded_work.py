@@ -85,6 +85,7 @@ LIMITS = {"limits": Limits(max_queued=10**6, max_queued_per_tenant=10**6)}
 
 @pytest.mark.parametrize("scheduler", [None, WeightedBands()], ids=["strict", "bands"])
 @pytest.mark.parametrize("look", LOOKS)
+@pytest.mark.slow
 def test_a_page_and_a_submit_cost_the_same_beside_many_jobs(
     tmp_path: Path, clock: ManualClock, look: Any, scheduler: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:

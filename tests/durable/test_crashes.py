@@ -134,6 +134,7 @@ def work_together(place: Place, processes: Any, cycles: Any) -> Any:
     return balance(queue, reported), queue.stats(), reported
 
 
+@pytest.mark.slow
 def test_processes_on_one_store_do_not_get_into_each_others_way(place: Place) -> None:
     """4 processes, 25 cycles of submit, claim and complete each: no error, every job once."""
     found, stats, reported = work_together(place, 4, 25)
@@ -150,6 +151,7 @@ def test_eight_processes_make_four_thousand_cycles(place: Place) -> None:
     assert (stats.by_status["SUCCEEDED"], stats.attempts_started) == (4000, 4000)
 
 
+@pytest.mark.slow
 def test_processes_that_are_killed_at_random_lose_nothing(place: Any) -> None:
     """3 workers are killed in the middle of their work; what they held comes to its end all the same."""
     place.open(ManualClock(), POLICY).close()

@@ -58,6 +58,7 @@ def started(folder: Any, name: str = "data") -> Any:
 
 @pytest.mark.skipif(sys.platform == "win32", reason="other signals")
 @pytest.mark.parametrize("name", one_in(2, ["SIGINT", "SIGTERM"]))
+@pytest.mark.slow
 def test_a_server_runs_until_it_is_stopped_and_keeps_its_data(folder: Any, name: str) -> None:
     """What was submitted in the first run is there in the second; between them nobody answers."""
     for ids in (["J1"], ["J2", "J1"]):
@@ -74,6 +75,7 @@ def test_a_server_runs_until_it_is_stopped_and_keeps_its_data(folder: Any, name:
             open_queue(url, ManualClock(), POLICY)
 
 
+@pytest.mark.slow
 def test_a_second_server_in_the_same_folder_is_refused(folder: Any) -> None:
     """It tells the URL and the process of the one that runs, and leaves it alone."""
     process, url = started(folder)
@@ -88,6 +90,7 @@ def test_a_second_server_in_the_same_folder_is_refused(folder: Any) -> None:
 
 
 @INSTALLED
+@pytest.mark.slow
 def test_one_that_comes_too_late_leaves_the_other_server_alone(folder: Any, monkeypatch: Any) -> None:
     """Both looked before either had started; the folder's name is hard for URLs and shells."""
     name = """it's "a,b" $x `y`"""
@@ -105,6 +108,7 @@ def test_one_that_comes_too_late_leaves_the_other_server_alone(folder: Any, monk
 
 
 @INSTALLED
+@pytest.mark.slow
 def test_ctrl_c_while_the_data_is_made_leaves_no_half_of_it(folder: Any) -> None:
     """Else the next run would start a server without a database."""
     process = begun(folder)

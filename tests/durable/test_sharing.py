@@ -96,6 +96,7 @@ def test_a_double_release_frees_one_place(place: Any, clock: Any) -> None:
     assert len(queue.poll_many("w", 1000, 5)) == 1
 
 
+@pytest.mark.slow
 def test_no_more_than_the_limit_run_whatever_happens(place: Place, clock: ManualClock) -> None:
     """300 random calls on two objects: a tenant with a limit of one never has two running."""
     draw = random.Random(5)  # noqa: S311 - the same disorder each time
@@ -261,6 +262,7 @@ def test_processes_get_in_between_batches(sqlite: Any, clock: Any) -> None:
 
 
 @pytest.mark.parametrize("end", ["CANCELLED", "DEAD"])
+@pytest.mark.slow
 def test_a_prune_lets_others_in(
     place: Place, clock: ManualClock, monkeypatch: pytest.MonkeyPatch, end: Any
 ) -> None:

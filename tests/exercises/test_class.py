@@ -71,6 +71,7 @@ def a_run(folder: Path, *learners: str) -> Run:
     return run
 
 
+@pytest.mark.slow
 def test_a_class_is_graded_and_written_down_the_same_each_time(folder: Path) -> None:
     """A right answer, one that Python cannot read, one that never ends; in any number of processes the same."""
     (folder / "ada").mkdir()

@@ -215,6 +215,7 @@ def graded(short: str, text: str) -> Result:
 
 
 @pytest.mark.parametrize("name", one_in(3, PLAUSIBLE))
+@pytest.mark.slow
 def test_a_plausible_wrong_turn_is_named_without_doubt(name: str) -> None:
     """By what it does, not by how it is built."""
     edit, misconception = PLAUSIBLE[name]

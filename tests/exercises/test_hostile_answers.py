@@ -337,6 +337,7 @@ def test_time_that_is_used_up_makes_the_rest_inconclusive() -> None:
 @pytest.mark.parametrize(
     ("seconds", "says"), [(0.0, "crashed Python (SIGSEGV)"), (0.45, "gave no answer within 0.5 s")]
 )
+@pytest.mark.slow
 def test_a_crash_behind_the_watchdog_is_no_crash_of_the_answer(seconds: float, says: str) -> None:
     """The watchdog reads the frames of a call that takes too long, and once in a while that crashes Python."""
     code = f"import os, signal, time\ntime.sleep({seconds})\nos.kill(os.getpid(), signal.SIGSEGV)"

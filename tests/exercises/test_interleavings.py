@@ -112,6 +112,7 @@ def test_what_is_left_out_is_left_out_only_where_nobody_can_come_in() -> None:
     assert locked["drawn"] < Bounds().drawn
 
 
+@pytest.mark.slow
 def test_leaving_out_what_is_alike_loses_no_outcome() -> None:
     """A search that tries each place finds the same outcomes."""
     with patched():

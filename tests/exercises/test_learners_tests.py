@@ -215,6 +215,7 @@ def test_each_seed_draws_one_flaw_of_each_kind_and_the_same_ones_again() -> None
     assert all(len(variants) > 1 for variants in SUBJECTS.hidden())
 
 
+@pytest.mark.slow
 def test_a_test_file_that_misses_one_variant_is_told_the_family_for_some_seed() -> None:
     """The late look catches a job that ends ten too early, not one that ends one too early."""
     text = EXERCISE.text("solution.py").replace("clock.advance_to(9_999)", "clock.advance_to(9_995)")

@@ -108,6 +108,7 @@ def walked(text: str) -> CheckResult:
 
 
 @pytest.mark.parametrize("name", one_in(3, LUCKY))
+@pytest.mark.slow
 def test_a_lucky_pass_is_found_by_a_named_check(name: str) -> None:
     """The check that is about the mistake fails, and the walk does not speak before it."""
     edit, check = LUCKY[name]

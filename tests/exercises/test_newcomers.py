@@ -35,6 +35,7 @@ def reported(text: str) -> tuple[Result, str]:
         ],
     ),
 )
+@pytest.mark.slow
 def test_a_mistake_in_foreign_code_is_named_without_doubt(text: str, misconception: str) -> None:
     """The diagnosis rests on what the answer does, not on how it is built."""
     found = grade(text).diagnosis

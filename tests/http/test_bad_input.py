@@ -276,6 +276,7 @@ PATHS = {
     reported=st.dictionaries(st.sampled_from(NAMES), VALUES, max_size=5),
     good=st.booleans(),
 )
+@pytest.mark.slow
 def test_no_object_is_a_fault(path: Any, reported: Any, good: Any) -> None:
     """Any object to any operation: done, or a problem; a refused one has changed nothing."""
     api = fresh()

@@ -28,6 +28,7 @@ def api(clock: ManualClock) -> Api:
     return Api(JobQueue(clock, RetryPolicy(3, 1000, 60_000)), clock)
 
 
+@pytest.mark.slow
 def test_a_claim_hands_out_as_many_large_jobs_as_an_answer_has_room_for(api: Api) -> None:
     """Three of 30 MB, three asked for: one by one, each once, none lost and none tried in vain."""
     for _ in range(3):
@@ -63,6 +64,7 @@ def test_a_job_that_no_answer_has_room_for_fails_with_the_reason(api: Api, lette
     assert "bytes as JSON, the API hands out at most" in job.last_error
 
 
+@pytest.mark.slow
 def test_a_list_of_jobs_with_large_results_has_shorter_pages(api: Any) -> None:
     """Every job is on one of them, and each page fits."""
     for _ in range(5):
@@ -77,6 +79,7 @@ def test_a_list_of_jobs_with_large_results_has_shorter_pages(api: Any) -> None:
     assert pages == [["J5"], ["J4"], ["J3"], ["J2"], ["J1"]]
 
 
+@pytest.mark.slow
 def test_a_job_that_is_larger_than_any_answer_is_refused_to_be_shown(api: Api) -> None:
     """With the reason and a way out, and not cut off on the way; one of 30 MB is shown whole."""
     api.store.submit("mail", "x" * 30 * MEGABYTE)

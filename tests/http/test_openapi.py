@@ -144,6 +144,7 @@ described = schemathesis.openapi.from_dict(DOCUMENT)
 
 @pytest.mark.parametrize(("method", "path", "operation"), OPERATIONS, ids=lambda value: str(value)[:40])
 @pytest.mark.parametrize("examples", [6, pytest.param(60, marks=pytest.mark.long)])
+@pytest.mark.slow
 def test_whatever_fits_the_description_is_answered_as_described(
     method: Any, path: Any, operation: Any, examples: int
 ) -> None:

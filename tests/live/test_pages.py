@@ -117,6 +117,7 @@ def test_a_death_is_as_old_as_it_is(clock: ManualClock) -> None:
     assert "lease expired" in words(live.page("/jobs/J1"))
 
 
+@pytest.mark.slow
 def test_a_list_loads_no_payload_and_a_page_only_its_beginning(
     live: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:

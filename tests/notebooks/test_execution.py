@@ -178,6 +178,7 @@ def test_a_lesson_has_something_to_drag_and_something_to_change(name: str, top_t
 
 @pytest.mark.parametrize("name", IN_MEMORY)
 @pytest.mark.parametrize("seeds", [SEEDS, MANY], ids=["few", "many"])
+@pytest.mark.slow
 def test_no_order_of_the_cells_makes_a_check_lie(name: str, seeds: Any, top_to_bottom: Any) -> None:
     """In any order a check says what it says from top to bottom, or fails, or says to restart."""
     in_order, heard = top_to_bottom(name), 0

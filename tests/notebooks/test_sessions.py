@@ -42,6 +42,7 @@ def test_the_recorded_run_is_what_a_server_says(rewrite: bool, monkeypatch: pyte
 
 
 @pytest.mark.store
+@pytest.mark.slow
 def test_only_skip_locked_lets_workers_claim_side_by_side(
     rewrite: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -99,15 +99,11 @@ def _imports(path: Any) -> Any:
 
 
 def _imported(tree: Any, path: Any, *, types: bool = False) -> Iterator[Any]:
-    skipped = {
-        id(child)
-        for node in ast.walk(tree)
-        if not types and isinstance(node, ast.If) and ast.unparse(node.test) == "TYPE_CHECKING"
-        for child in ast.walk(node)
-    }
-    for node in ast.walk(tree):
-        if id(node) in skipped:
+    for node in ast.iter_child_nodes(tree):
+        is_for_types = isinstance(node, ast.If) and getattr(node.test, "id", "") == "TYPE_CHECKING"
+        if isinstance(node, ast.expr) or (is_for_types and not types):
             continue
+        yield from _imported(node, path, types=types)
         if isinstance(node, ast.Import):
             yield from (alias.name for alias in node.names)
         elif isinstance(node, ast.ImportFrom):

@@ -132,6 +132,7 @@ def test_the_board_answers_and_stops_at_once(name: Any, tmp_path: Path) -> None:
         assert process.stdout.read() == "Stopped.\n"  # type: ignore[union-attr]
 
 
+@pytest.mark.slow
 def test_two_boards_take_two_ports(tmp_path: Path) -> None:
     """Without --port, the second board finds a free port by itself."""
     command = [sys.executable, "-u", "-m", "webui.cli", "board", "--db", "memory:"]
@@ -209,6 +210,7 @@ ON_LINUX = pytest.mark.skipif(not hasattr(os, "pidfd_open"), reason="waiting for
 @pytest.mark.parametrize(
     "name", [STOPS[0], *(pytest.param(name, marks=pytest.mark.long) for name in STOPS[1:])]
 )
+@pytest.mark.slow
 def test_the_lab_leaves_nothing_behind(lab: Any, name: str) -> None:
     """It ends with code 0, JupyterLab with it, and of its temporary folder nothing is left; the copies stay."""
     with urllib.request.urlopen(lab.address(), timeout=20) as answer:

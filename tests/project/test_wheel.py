@@ -67,6 +67,7 @@ def installed(wheel: Any, tmp_path_factory: pytest.TempPathFactory) -> Any:
     return programs
 
 
+@pytest.mark.slow
 def test_the_installed_command_runs_from_an_empty_folder(installed: Any, tmp_path: Path) -> None:
     """It says its version, plays a scenario, begins and checks an exercise, and serves the board."""
     environment = {name: value for name, value in os.environ.items() if name != "PYTHONPATH"}

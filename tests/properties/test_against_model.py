@@ -129,6 +129,7 @@ def test_queue_and_model_give_the_same_answers(walks: int) -> None:
     assert [what for what in needed if not AgainstModel.met[what]] == [], "the walks never met these"
 
 
+@pytest.mark.slow
 def test_a_log_rebuilds_whatever_happened() -> None:
     """Replay gives equal views, histories, dead letters and next token, and the events are well ordered."""
     AgainstReplay.met.clear()

@@ -84,6 +84,7 @@ class TurnsUnderWatch(UnderWatch):
         super().begin(rules=rules, is_plain=False, backoff=backoff, jobs=24)
 
 
+@pytest.mark.slow
 def test_the_right_queue_breaks_no_invariant() -> None:
     """100 walks of 60 calls each, in which every invariant was promised at least once."""
     UnderWatch.met.clear()

@@ -233,6 +233,7 @@ def with_hands(name: str, seed: int) -> Recipe:
 
 @pytest.mark.parametrize("name", FLAWED)
 @pytest.mark.parametrize("seed", one_in(3, range(3)))
+@pytest.mark.slow
 def test_the_right_queue_beside_a_flawed_one_is_the_story_without_the_flaw(name: str, seed: int) -> None:
     """What hands do happens in both, so the twin is what the same hands make of a right queue."""
     recipe = with_hands(name, seed)
@@ -251,6 +252,7 @@ def test_the_right_queue_beside_a_flawed_one_is_the_story_without_the_flaw(name:
 
 
 @pytest.mark.parametrize("name", FLAWED)
+@pytest.mark.slow
 def test_a_flawed_story_is_whole_in_its_link(name: str) -> None:
     """Lamps, jobs and the right queue beside it: another server shows the same."""
     recipe = with_hands(name, 7)

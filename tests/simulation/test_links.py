@@ -35,6 +35,7 @@ def interfered(name: str) -> Recipe:
 
 
 @pytest.mark.parametrize("name", SCENARIOS)
+@pytest.mark.slow
 def test_a_scenario_with_interventions_comes_back_from_its_link(name: str) -> None:
     """The same recipe, and so the same world, within the length of an address."""
     recipe = interfered(name)
@@ -253,6 +254,7 @@ WORK = {
 
 
 @pytest.mark.parametrize("what", WORK)
+@pytest.mark.slow
 def test_the_work_that_a_link_can_ask_for_is_bounded(what: str) -> None:
     """The most that can be put into one is played within seconds, and stops at the limit of events."""
     code = encode([WORK[what].at_instant(7_200_000)])

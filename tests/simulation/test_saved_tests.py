@@ -60,6 +60,7 @@ def sources() -> dict[str, str]:
 
 
 @pytest.mark.parametrize("step", [5, pytest.param(1, marks=pytest.mark.long)], ids=["a fifth", "all"])
+@pytest.mark.slow
 def test_every_saved_test_passes(tmp_path: Path, sources: dict[str, str], step: int) -> None:
     """Each in a file of its own, in a folder that knows nothing of this one. The last is of hostile words."""
     chosen = list(sources)[::-step]
@@ -80,6 +81,7 @@ OTHERWISE = [
 ]
 
 
+@pytest.mark.slow
 def test_a_saved_test_fails_if_anything_comes_out_otherwise(tmp_path: Path, sources: dict[str, str]) -> None:
     """A state, an instant, an outcome, a worker, an effect: each is looked at."""
     for number, (old, new) in enumerate(OTHERWISE):

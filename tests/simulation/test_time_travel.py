@@ -51,6 +51,7 @@ def test_what_a_branch_does_leaves_its_origin_alone() -> None:
 
 
 @pytest.mark.parametrize("name", SCENARIOS)
+@pytest.mark.slow
 def test_stepping_is_playing_the_scenario(name: str) -> None:
     """Without a hand in it, a playback tells the scenario's story, step by step and in one leap."""
     stepped, leapt, reported = Playback(Recipe(name)), Playback(Recipe(name)), run(SCENARIOS[name])

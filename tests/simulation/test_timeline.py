@@ -187,6 +187,7 @@ OTHERS = [(name, width) for name in SCENARIOS for width in (320, 440, 920) if (n
 @pytest.mark.parametrize(
     ("name", "width"), [*IN_TURN, *(pytest.param(*one, marks=pytest.mark.long) for one in OTHERS)]
 )
+@pytest.mark.slow
 def test_every_moment_of_a_scenario_fits_into_its_frame(name: str, width: int) -> None:
     """At each event the picture is well-formed, and no bar, mark or word reaches over the edge."""
     w = World(SCENARIOS[name])

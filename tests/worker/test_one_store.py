@@ -58,6 +58,7 @@ def test_a_worker_that_holds_no_lease_any_more_was_seen(board: Any) -> None:
     )
 
 
+@pytest.mark.slow
 def test_the_job_of_a_killed_worker_is_done_by_the_other(board: Any) -> None:
     """Kill -9; the page shows the lease that runs out, then two attempts, and the whole way."""
     board.producer.submit("mail", MAIL)
@@ -95,6 +96,7 @@ def test_a_dead_letter_is_brought_back_with_a_corrected_payload(board: Any) -> N
     assert until(lambda: "redrives 1" in board.page()[1])
 
 
+@pytest.mark.slow
 def test_a_worker_outlives_a_restart_of_the_board(board: Any) -> None:
     """The tokens that were shown at the first start work at the second: what is done meanwhile is reported."""
     board.producer.submit("mail", MAIL)

@@ -65,6 +65,7 @@ def test_sigterm_lets_the_running_job_finish_and_gives_the_rest_back(board: Any)
 
 
 @POSIX
+@pytest.mark.slow
 def test_sigterm_gives_back_at_once_what_is_not_begun(board: Any) -> None:
     """Long before the grace of the running job is over: another worker can take the four others meanwhile."""
     for _ in range(5):
