@@ -17,7 +17,6 @@ from typing import Any
 import psycopg
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy, WeightedBands
-from jobqueue.stores.job_counts import ADD_UP
 from webui.bench import postgres, races, sqlite
 from webui.bench.race import Contestant, NewPlace
 
@@ -26,6 +25,7 @@ from tests.databases import PLACES, Place
 
 FUTURE, FINISHED = 100_000, 1_000_000
 CYCLES = 300
+POLICY = RetryPolicy(3, 1000, 60_000)
 
 _FILL = {
     "sqlite": "WITH RECURSIVE numbers(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < {count})",
@@ -54,8 +54,6 @@ def fill(queue: Any, kind: str) -> None:
     database.begin()
     for count, values in ((FUTURE, _FUTURE), (FINISHED, _FINISHED)):
         database.write(_JOBS.format(numbers=_FILL[kind].format(count=count), **values), {})
-    if kind == "postgres":  # a queue does so after each hundred jobs
-        database.write(database._in_schema(ADD_UP), {})
     database.commit()
     if kind == "postgres":
         database.write("VACUUM ANALYZE", {})
@@ -71,8 +69,8 @@ def median_millis(call: Callable[[], object], times: int) -> float:
     return statistics.median(spent) * 1000
 
 
-def measured(place: Place, queues: dict[str, JobQueue]) -> dict[str, float]:
-    """Return the median cost in milliseconds of each thing that is done to a store."""
+def calls(place: Place) -> dict[str, Callable[[], object]]:
+    """Return each thing that is done to a store, by name."""
 
     def cycle(queue: JobQueue) -> None:
         queue.submit("mail")
@@ -80,40 +78,37 @@ def measured(place: Place, queues: dict[str, JobQueue]) -> dict[str, float]:
         assert lease is not None
         queue.complete(lease.job_id, lease.token)
 
-    found = {
-        f"submit, poll, complete ({name})": median_millis(lambda queue=queue: cycle(queue), CYCLES)  # type: ignore[misc]
-        for name, queue in queues.items()
-    }
-    queue = queues["strict"]
-    found["stats"] = median_millis(queue.stats, 5)
-    found["newest page"] = median_millis(queue.list_jobs, 20)
-    after = f"J{int(queue.submit('mail')[1:]) // 2}"
-    found["page half-way"] = median_millis(lambda: queue.list_jobs(after=after), 20)
-    found["page of a tenant and state"] = median_millis(
-        lambda: queue.list_jobs(tenant="tenant-7", status="SUCCEEDED"), 20
+    queue, fair = (
+        place.open(ManualClock(), POLICY),
+        place.open(ManualClock(), POLICY, scheduler=WeightedBands()),
     )
-    found["search by id"] = median_millis(lambda: queue.list_jobs(q=after), 20)
-    found["opening"] = median_millis(lambda: place.open(ManualClock(), RetryPolicy(3, 1000, 60_000)), 3)
-    return found
+    queue.stats(), queue.list_jobs()  # make all indexes, which cost as much beside no job
+    after = f"J{int(str(queue.submit_many(['mail'] * 100)[-1])[1:]) // 2}"
+    return {
+        "submit, poll, complete": lambda: cycle(queue),
+        "the same with bands and tenants": lambda: cycle(fair),
+        "stats": queue.stats,
+        "newest page": queue.list_jobs,
+        "page half-way": lambda: queue.list_jobs(after=after),
+        "page of a tenant and state": lambda: queue.list_jobs(tenant="tenant-7", status="SUCCEEDED"),
+        "search by id": lambda: queue.list_jobs(q=after),
+        "opening": lambda: place.open(ManualClock(), POLICY),
+    }
 
 
 def compare(kind: str, folder: Path) -> None:
-    """Print each cost in a full store beside that in an empty one."""
-    place = PLACES[kind](folder)
-    rules = RetryPolicy(3, 1000, 60_000)
-    queues = {
-        "strict": place.open(ManualClock(), rules),
-        "bands and tenants": place.open(ManualClock(), rules, scheduler=WeightedBands()),
-    }
-    measured(place, queues)  # makes all indexes, which cost as much beside no job
-    empty = measured(place, queues)
-    begin = time.perf_counter()
-    fill(queues["strict"], kind)
-    spent = time.perf_counter() - begin
-    print(f"{kind}: {FUTURE:,} later and {FINISHED:,} finished jobs, filled in {spent:.0f} s")
-    for name, millis in measured(place, queues).items():
-        print(f"  {name:<42} {millis:9.2f} ms, {millis / empty[name]:7.2f} times that of an empty store")
-    place.close()
+    """Print each cost in a full store beside that in an empty one; the two take turns."""
+    places = PLACES[kind](folder), PLACES[kind](folder)
+    fill(places[0].open(ManualClock(), POLICY), kind)
+    full, empty = map(calls, places)
+    print(f"{kind}: {FUTURE:,} later and {FINISHED:,} finished jobs")
+    for name in full:
+        times = 1 if name == "opening" else 30
+        rounds = [[median_millis(store[name], times) for store in (full, empty)] for _ in range(7)]
+        millis, ratio = statistics.median(one for one, _ in rounds), statistics.median(a / b for a, b in rounds)
+        print(f"  {name:<42} {millis:9.2f} ms, {ratio:7.2f} times that of an empty store")
+    for place in places:
+        place.close()
 
 
 def ceiling(title: str, contestants: list[Contestant], place: NewPlace, batch: int) -> None:
