@@ -90,4 +90,5 @@ $(READY): pyproject.toml constraints.txt
 	"$$python" -m venv $(VENV) && \
 	$(BIN)/python -m pip install --quiet --disable-pip-version-check --upgrade 'pip>=25.1' && \
 	$(BIN)/python -m pip install --quiet --disable-pip-version-check -e '.[postgres,jupyter,watch,demo]' --group dev -c constraints.txt
+	@$(BIN)/python -m compileall -qq jobqueue exercises webui   # an answer's process can't save what it compiles
 	@touch $(READY)
