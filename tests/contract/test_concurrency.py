@@ -208,6 +208,7 @@ APART = 29
 @pytest.mark.parametrize(
     "options", [{}, {"scheduler": WeightedBands(), "limits": Limits(50, max_running_per_tenant=2)}]
 )
+@pytest.mark.slow
 def test_ctrl_c_at_any_step_loses_no_job(
     make_queue: Callable[..., JobQueue], options: Any, call: str, first: int
 ) -> None:

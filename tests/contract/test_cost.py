@@ -263,6 +263,7 @@ class Walk:
 @pytest.mark.parametrize("few", [0, 10, 1000])
 @pytest.mark.parametrize("longest_walk", [0, 1, 32])
 @pytest.mark.parametrize("costliest", [10, 400])
+@pytest.mark.slow
 def test_working_turns_out_gives_the_order_of_walking_them(
     monkeypatch: pytest.MonkeyPatch, few: Any, longest_walk: Any, costliest: Any
 ) -> None:

@@ -257,6 +257,7 @@ def size_after(queue: JobQueue, jobs: Any, begun: Any = 0) -> Any:
 
 
 @pytest.mark.one_store("what is held in this process")
+@pytest.mark.slow
 def test_twenty_thousand_jobs_take_no_more_room_than_five_thousand(keeping: Any) -> None:
     """With a retention, size depends on what is kept, not on what has passed through."""
     queue = keeping(1000)
