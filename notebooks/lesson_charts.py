@@ -13,6 +13,7 @@ _FEW = 12
 """Up to so many bars each bears its number; beyond that only the tallest of a row does."""
 _ROOM_OF_A_LABEL = 44
 _WIDEST = 90
+_NARROW, _BARS_IN_NARROW, _LETTERS_IN_NARROW = 560, 4, 72
 
 _STYLE = """
 .ch-back{fill:#fffefb}.ch-line{stroke:#a9a597}.ch-bar{fill:#c3d2f5;stroke:#2456c7}
@@ -42,7 +43,7 @@ def bars(
     if any(len(row) != len(labels) for row in rows.values()):
         raise ValueError(f"bars: each row needs {len(labels)} numbers, one for each label")
     chart = _Chart(rows, labels, title, axis, words, full)
-    return Shown(picture(chart.svg()), chart.listing())
+    return Shown(picture(chart.svg(), chart.width / _WIDTH), chart.listing())
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,19 +57,25 @@ class _Chart:
     words: Callable[[int], str]
     full: int
 
+    @property
+    def width(self) -> int:
+        """A few bars stand close together, so that a narrow notebook shows them all."""
+        fits = len(self.labels) <= _BARS_IN_NARROW and len(self.title) <= _LETTERS_IN_NARROW
+        return _NARROW if fits else _WIDTH
+
     def svg(self) -> str:
         """Return the picture. It brings its own style sheet, as it stands alone."""
         height = _TOP + _ROW * len(self.rows) + _FOOT
         parts = [
             tag("title", self.summary()),
             tag("style", raw=_STYLE + AT_NIGHT),
-            tag("rect", cls="ch-back", width=_WIDTH, height=height, rx=8),
+            tag("rect", cls="ch-back", width=self.width, height=height, rx=8),
             _text(self.title, 16, 22, "start", "ch-text ch-name"),
             *(self._row(name, _TOP + _ROW * (place + 1)) for place, name in enumerate(self.rows)),
             *self._below(height - _FOOT + 16),
-            _text(self.axis, _WIDTH - _RIGHT, height - 8, "end"),
+            _text(self.axis, self.width - _RIGHT, height - 8, "end"),
         ]
-        box = {"viewBox": f"0 0 {_WIDTH} {height}", "width": "100%"}
+        box = {"viewBox": f"0 0 {self.width} {height}", "width": "100%"}
         return tag("svg", raw="".join(parts), xmlns="http://www.w3.org/2000/svg", role="img", **box)
 
     def summary(self) -> str:
@@ -89,7 +96,7 @@ class _Chart:
 
     def _row(self, name: str, floor: int) -> str:
         row = self.rows[name]
-        line = tag("line", cls="ch-line", x1=_LEFT, x2=_WIDTH - _RIGHT, y1=floor, y2=floor)
+        line = tag("line", cls="ch-line", x1=_LEFT, x2=self.width - _RIGHT, y1=floor, y2=floor)
         parts = [_text(name, 16, floor - 4, "start", "ch-text ch-name"), line]
         for place, number in enumerate(row):
             if number:
@@ -119,7 +126,7 @@ class _Chart:
         return _LEFT + self._room() * (place + 0.5)
 
     def _room(self) -> float:
-        return (_WIDTH - _LEFT - _RIGHT) / max(1, len(self.labels))
+        return (self.width - _LEFT - _RIGHT) / max(1, len(self.labels))
 
 
 def _text(words: str, x: float, y: float, anchor: str, cls: str = "ch-text") -> str:

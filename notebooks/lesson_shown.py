@@ -40,9 +40,9 @@ def card(parts: Iterable[str], *, right: bool | None = None) -> str:
     return tag("div", raw="".join(parts), style=f"{style}padding:8px 14px;margin:6px 0;max-width:800px")
 
 
-def picture(svg: str) -> str:
-    """Return a picture that scrolls where the notebook is narrow: shrunk further, it couldn't be read."""
-    wide = svg.replace("<svg ", '<svg style="min-width:640px" ', 1)
+def picture(svg: str, share: float = 1) -> str:
+    """Return a picture that takes a share of the width. In a narrow notebook it scrolls, to stay readable."""
+    wide = svg.replace("<svg ", f'<svg style="min-width:{640 * share:.0f}px;width:{share:.0%}" ', 1)
     return tag("div", raw=wide, style="overflow-x:auto;contain:inline-size")
 
 
