@@ -29,12 +29,12 @@ POLICY = RetryPolicy(3, 1000, 60_000)
 ALLOWED = 3.0
 
 
-def filled(*, costs: int = 1, **options: object) -> JobQueue:
+def filled(*, costs: int = 1, types: int = TYPES, **options: object) -> JobQueue:
     """Return a queue in which all jobs are ready; their costs go up to `costs`."""
     queue = JobQueue(ManualClock(), POLICY, **options)  # type: ignore[arg-type]
     for number in range(JOBS):
         queue.submit(
-            f"type {number % TYPES}",
+            f"type {number % types}",
             priority=number % 3 - 1,
             tenant=f"tenant {number * 7919 % TENANTS}",
             cost=number * 31 % costs + 1,
@@ -151,6 +151,9 @@ def main() -> None:
     for name, make, options in cases():
         spent = seconds_a_poll(make(), **options)
         print(f"{spent * 1e6:7.1f} µs  {spent / strict:4.2f}  {name}{' (!)' * (spent > ALLOWED * strict)}")
+    for name, scheduler in (("strict", None), ("bands", WeightedBands())):
+        few, many = (seconds_a_poll(filled(types=types, scheduler=scheduler)) for types in (10, 10_000))
+        print(f"{many / few:4.2f} times as long with 10,000 types as with 10: {name}")
     if len(sys.argv) > 1:
         old = package_in(Path(sys.argv[1]).resolve())
         print(f"{cycle_ratio(old):4.2f} times the older cycle with default options")
