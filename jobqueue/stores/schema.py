@@ -190,6 +190,8 @@ def open_schema(database: Database, schema: str, quoted: str) -> None:
         schema: the name of the schema, which is made if it is not there.
         quoted: the same as SQL has it.
     """
+    if ":" in schema or schema == "$user":  # they would be read as a parameter, or as the user's name
+        raise ValueError(f"schema: {schema!r} can't be used; choose a name without ':' that isn't '$user'")
     database.begin()
     try:
         database.lock("schema")

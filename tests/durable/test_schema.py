@@ -272,3 +272,12 @@ def test_a_full_disk_is_a_store_error_and_nothing_is_lost(sqlite: Any) -> None:
     queue._database.read("PRAGMA max_page_count = 100000", {})
     assert queue.submit("mail") == f"J{len(accepted) + 1}"
     assert sqlite.open(ManualClock(), POLICY).payload("J1") == "first"
+
+
+@pytest.mark.parametrize("name", ["a:b", "$user"])
+def test_a_schema_name_that_sql_would_misread_is_refused(
+    postgres: Place, clock: ManualClock, name: str
+) -> None:
+    """Before anything is made."""
+    with pytest.raises(ValueError, match="choose a name without"):
+        open_queue(postgres.url, clock, ONE_TRY, schema=name)
