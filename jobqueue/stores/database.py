@@ -187,6 +187,10 @@ class Database(Protocol):
         """Begin a transaction that may write; wait for others that write, but not forever."""
         ...
 
+    def begin_briefly(self) -> None:
+        """Begin as `begin` does, for work that can be done later: it waits for others only for a moment."""
+        ...
+
     def begin_reading(self) -> None:
         """Begin a transaction that only reads: it neither waits for those that write nor holds them up."""
         ...

@@ -141,7 +141,7 @@ class PostgresDatabase:
             self._prefix, self._names = "", {}
         self._send(BEGIN, self._settings)
 
-    begin_reading = begin  # one that only reads waits for no lock here, and has none
+    begin_reading = begin_briefly = begin  # no transaction waits for a lock to begin here
 
     def let_others_in(self) -> None:
         """Nothing to do: who waits for a lock stands in line, and has it before anybody who asks later."""

@@ -6,6 +6,7 @@ indexes for that. The others are made by the first transaction that says it need
 of the board. For a million jobs this takes some seconds, in which nobody writes.
 """
 
+import logging
 from collections.abc import Iterable, Mapping, Sequence
 
 from jobqueue.clock import MonotonicClock
@@ -13,6 +14,8 @@ from jobqueue.errors import StoreError
 from jobqueue.stores import job_counts
 from jobqueue.stores.database import Database
 from jobqueue.stores.schema import WORDS
+
+_logger = logging.getLogger(__name__)
 
 Statements = Sequence[str]
 
@@ -75,7 +78,7 @@ class SecondaryIndexes:
     """Makes the indexes for what is asked.
 
     Without them every answer is right, if slower: on a full disk, say, or while somebody has been writing for
-    long. So a failure is nobody's concern, and they are tried again later.
+    long. So a failure fails no call. The first one is logged, and they're tried again later.
 
     Args:
         database: where to.
@@ -101,7 +104,11 @@ class SecondaryIndexes:
         for need in sorted(self.missing):
             try:
                 self._make(need)
-            except StoreError:
+            except StoreError as error:
+                if not self._next_try:
+                    _logger.warning(
+                        "No index for %s yet, so that is slower: %s", need, error.__cause__ or error
+                    )
                 self._next_try = self._clock.now() + _MILLIS_BETWEEN_TRIES
                 return
             self.missing.remove(need)
@@ -110,10 +117,14 @@ class SecondaryIndexes:
     def _make(self, need: str) -> None:
         database, (last, texts) = self._database, NEEDS[need]
         dialect = database.dialect
-        database.begin()
+        is_there = dialect.sql("SELECT {has_index}"), {"name": last}
         try:
-            database.lock("schema")
-            if not database.read(dialect.sql("SELECT {has_index}"), {"name": last})[0][0]:
+            database.begin_reading()  # usually it's there, and a reader must not wait for a writer to see that
+            if not database.read(*is_there)[0][0]:
+                database.commit()
+                database.begin_briefly()
+                database.lock("schema")
+            if not database.read(*is_there)[0][0]:
                 for text in dialect.lock_all:
                     database.write(text, {})
                 for text in texts[dialect.name] if isinstance(texts, Mapping) else texts:

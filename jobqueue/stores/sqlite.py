@@ -8,7 +8,7 @@ What runs with default options while nothing is due (the first SELECT also says 
     view      BEGIN, SELECT 1    SELECT this job                                   COMMIT
 
 All other reports run what `complete` does. Each operation writes 3 pages to the log, as long as nobody has
-asked for what needs more indexes: see `secondary_indexes`. Half of the time is Python's.
+asked for what needs more indexes: see `secondary_indexes`. A third of the time is Python's.
 """
 
 import os
@@ -91,27 +91,31 @@ class SqliteDatabase:
         if self._parts is None:
             self.check_files("begin")
 
+    def begin_briefly(self) -> None:
+        """Begin a transaction that writes, unless somebody else keeps writing for a fifth of a second."""
+        self._begin("BEGIN IMMEDIATE", millis=min(200, self._busy_timeout_millis))
+
     def begin_reading(self) -> None:
         """Begin a transaction that sees the file as it is now, whatever others write meanwhile."""
         # The first look at the file fixes what is seen; it comes before anybody reads a clock.
         self._begin("BEGIN", "SELECT 1 FROM sqlite_master LIMIT 1")
         self.check_files("begin")
 
-    def _begin(self, *texts: str) -> None:
+    def _begin(self, *texts: str, millis: int = 0) -> None:
         self.rollback()  # should an interrupt have come between an earlier begin and its end
         self._writes = False
         try:
             for text in texts:
-                self._run_when_free(text)
+                self._run_when_free(text, millis or self._busy_timeout_millis)
         except sqlite3.Error as error:
             raise self._failure("begin", error) from error
 
-    def _run_when_free(self, text: str) -> None:
+    def _run_when_free(self, text: str, millis: int) -> None:
         """Run a statement as soon as nobody is in its way, or fail after as many tries as fit into the time.
 
         SQLite's own waiting asks again only after up to 100 ms, and misses every short moment in between.
         """
-        for tries_left in reversed(range(1 + self._busy_timeout_millis // _WAIT_MILLIS)):
+        for tries_left in reversed(range(1 + millis // _WAIT_MILLIS)):
             try:
                 self._connected().execute(text).fetchall()
             except sqlite3.OperationalError as error:
@@ -235,8 +239,7 @@ class SqliteDatabase:
             self._check_it_is_ours(connection)
             self._use_wal(connection)
             connection.execute(f"PRAGMA synchronous = {self._synchronous}")
-            # Each operation writes about ten pages to the log. To copy them into the file more rarely saves a
-            # tenth of the time; the log grows to 16 MB.
+            # Copying the log into the file more rarely saves a tenth of the time; it grows to 16 MB.
             connection.execute("PRAGMA wal_autocheckpoint = 4000")
             connection.execute("PRAGMA foreign_keys = ON")
             # A walk along the lanes needs small tables of its own: to make them in files takes far longer.
@@ -334,11 +337,10 @@ class SqliteDatabase:
 
     def _failure(self, doing: str, error: sqlite3.Error) -> StoreError:
         """Return the `StoreError` that says what was tried, and what the database says of it."""
-        hint = ""
-        if not _is_busy(error) and self._parts is not None:
+        is_busy = _is_busy(error)
+        if not is_busy and self._parts is not None:
             self.check_files(doing)  # this may be the reason
-        if is_busy := _is_busy(error):
-            hint = f"; others kept it busy for {self._busy_timeout_millis} ms"
+        hint = f"; others kept it busy for {self._busy_timeout_millis} ms" if is_busy else ""
         # After a commit that failed half-way, the next program may find it complete.
         known = PERHAPS_DONE if doing == "commit" and not is_busy else NOT_DONE
         return StoreError(f"cannot {doing} {self._path}: {error}{hint}; {known}")

@@ -132,6 +132,24 @@ def test_a_long_transaction_of_somebody_else_stops_nobody(
     place.close()
 
 
+@pytest.mark.parametrize("has_indexes", [True, False])
+def test_a_first_look_does_not_wait_for_a_writer(
+    sqlite: Place, clock: ManualClock, caplog: pytest.LogCaptureFixture, has_indexes: bool
+) -> None:
+    """It asks for the lock only if an index is missing; then it soon does without, and says so."""
+    writer: Any = sqlite.open(clock, POLICY)
+    reader: Any = sqlite.open(clock, POLICY)
+    writer.submit("mail")
+    if has_indexes:
+        writer.stats()
+    writer._database.begin()
+    sent: list[str] = []
+    reader._database.trace(sent.append)
+    assert reader.stats().by_status["PENDING"] == 1
+    assert sent.count("BEGIN IMMEDIATE") in ({0} if has_indexes else range(1, 50))
+    assert ("No index for figures" in caplog.text) is not has_indexes
+
+
 def test_each_index_is_made_behind_a_lock_with_a_short_wait(postgres: Place, clock: ManualClock) -> None:
     """Others queue up behind a transaction that waits for the table, so it soon gives up: each time."""
     place = Place(postgres.url, schema=f"fresh_{os.getpid()}_locks")
