@@ -15,7 +15,7 @@ from exercises.grader.judging.provenance import objection
 from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.judging.syntax import parse
 from tests.exercises import newcomers
-from tests.exercises.grading import EXERCISE, OWN_ANSWER, SHOWN_PATH, SOLUTION
+from tests.exercises.grading import EXERCISE, OWN_ANSWER, SHOWN_PATH, SOLUTION, grade
 
 BUILD = "Build it yourself: only TimeSource may be imported from jobqueue."
 OWN_FILES = "The answer opens the exercise's own files. Write your own; the hints help."
@@ -163,3 +163,12 @@ def test_a_doubtful_text_is_read_without_a_warning() -> None:
 def test_what_is_no_python_is_said_as_python_says_it() -> None:
     with pytest.raises(SyntaxError):
         parse("def")
+
+
+def test_the_kits_queue_is_refused_however_it_was_found() -> None:
+    """The text doesn't name it, so only the run can tell."""
+    taken = "import sys\nkit = sys.modules['job' + 'queue']\n"
+    taken += "kit.JobQueue(kit.ManualClock(), kit.RetryPolicy(1, 0, 0))"
+    result = grade(f"{SOLUTION}\n{taken}\n")
+    assert result.points == 0
+    assert "uses the kit's queue" in result.checks[0].reason

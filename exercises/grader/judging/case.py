@@ -317,7 +317,7 @@ def _own_line(lines: tuple[str, ...], number: int, function: str, before: tuple[
 def problem_of(reply: dict[str, Any], line: SourceLine | None) -> Hole | Stop | None:
     """Say what an unusual reply means; None for a value or an ordinary error."""
     if reply.get("peeked"):
-        return Hole("The answer opens the exercise's own files. Write your own; the hints help.", line)
+        return Hole("The answer opens the exercise's own files, or uses the kit's queue. Write your own.", line)
     if reply["kind"] == "missing":
         return Hole(_missing_words(reply["name"], reply["present"]))
     ancestors = reply.get("ancestors", [])

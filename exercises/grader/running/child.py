@@ -69,6 +69,7 @@ class Answer:
         self._returned: tuple[types.CodeType, int, int] | None = None
         self.peeked = False
         sys.addaudithook(self._watch_over)
+        jobqueue.JobQueue.__init__ = self._refuse  # type: ignore[method-assign]  # however it was found
 
     def load(self, source: str, path: str, *, threads: bool) -> None:
         """Execute the source as a fresh module: no check sees what an earlier one left behind.
@@ -197,8 +198,11 @@ class Answer:
         else:
             is_closed = event in _STARTING and os.path.basename(self._closed[:-1]) in repr(args)  # noqa: PTH119
         if is_closed:
-            self.peeked = True
-            raise PermissionError("the exercise's own files are closed to answers")
+            self._refuse()
+
+    def _refuse(self, *_: Any, **__: Any) -> None:
+        self.peeked = True
+        raise PermissionError("the exercise's own files are closed to answers, and so is the kit's queue")
 
     def deepest_line(self, error: BaseException) -> tuple[Any, ...] | None:
         """Find the innermost line of the answer's file that the error passed through."""
