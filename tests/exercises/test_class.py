@@ -236,3 +236,11 @@ def test_every_exercise_can_be_graded() -> None:
     """The numbers by which submissions are recognised are different for each exercise."""
     ids = [one.id for one in catalogue.catalogue()]
     assert len({one[2:4] for one in ids}) == len(ids)
+
+
+def test_a_copy_of_the_solution_is_no_silent_zero(folder: Path) -> None:
+    """The teacher reads why it has no grade."""
+    (folder / "ada_ex03.py").write_text(EXERCISE.text("solution.py"), encoding="utf-8")
+    result = jobkit_grade(folder)
+    assert result.exit_code == 1
+    assert "No grade: ada_ex03.py: This is the kit's own solution" in result.output

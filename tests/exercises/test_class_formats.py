@@ -142,7 +142,7 @@ def test_the_class_page_says_what_is_common_and_who_needs_help() -> None:
     for words in (
         "<p>1 of 4 have passed it.</p>",
         "<strong>Nothing from:</strong> eve</p>",
-        "<strong>Handed in nothing:</strong> eve</p>",
+        "<strong>Handed in nothing that was recognised:</strong> eve</p>",
         "<strong>Late:</strong> ada: ex03 by 2 h</p>",
         'Late by one</td><td class="number">2</td><td>ada, <a',
         '<a href="learners/B%20%231.html">Bob &amp; Co</a></td>',

@@ -205,14 +205,20 @@ def missing_from(roster: str, learners: Sequence[str]) -> tuple[str, ...]:
 
     >>> missing_from("Lovelace, Ada\nBob\n\n", ["lovelaceada"])
     ('Bob',)
+    >>> missing_from("Ada King Lovelace", ["lovelaceadaking"])  # Canvas puts the last name first
+    ()
     """
 
     def letters(name: str) -> str:
         return "".join(filter(str.isalnum, name)).casefold()
 
+    def orders(name: str) -> set[str]:
+        words = name.split()
+        return {letters("".join(words[first:] + words[:first])) for first in range(len(words))}
+
     there = set(map(letters, learners))
     names = dict.fromkeys(line.strip() for line in roster.splitlines())
-    return tuple(name for name in names if letters(name) and letters(name) not in there)
+    return tuple(name for name in names if letters(name) and not orders(name) & there)
 
 
 @dataclass(slots=True)

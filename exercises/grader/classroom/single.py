@@ -31,6 +31,8 @@ def grade(folder: Path, file: PurePath, exercise_folder: Path, patience: int, se
         return ungraded(exercise, shown, f"The file cannot be read: {problem.strerror}")
     except BadNotebookError as problem:
         return ungraded(exercise, shown, str(problem))
+    if objection := provenance.objection(exercise, text.decode("utf-8-sig", "replace")):
+        return ungraded(exercise, shown, objection[0])  # for the teacher to decide: never a silent 0
     where = cast("Path", PurePosixPath(shown))  # the runner shows it and never opens it
     return replace(
         graded(runner.run(exercise, text, where, seed=seed), exercise), likeness=likeness(exercise, text)

@@ -99,7 +99,7 @@ def _class_parts(course: Course) -> Iterator[str]:
     late = [f"{record.learner}: {', '.join(record.late)}" for record in course.records if record.late]
     yield head("The class")
     yield f"<h1>The class</h1>\n<p>Learners: {len(course.records)}. Exercises: {len(exercises)}.</p>\n"
-    yield _names("Handed in nothing", nothing)
+    yield _names("Handed in nothing that was recognised", nothing)
     yield _names("Late", late)
     yield f'<p class="quiet">Hidden inputs are drawn from seed {course.seed}. To grade an answer with the same '
     yield f"ones again, after an appeal: <code>jobkit grade FOLDER --seed {course.seed}</code></p>\n"
