@@ -9,6 +9,7 @@ from pathlib import PurePosixPath
 from exercises.grader.judging import catalogue, runner
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Result, Verdict
+from exercises.grader.proving.grading import graded
 from tests.databases import need_postgres
 
 EXERCISE = catalogue.find("ex03")
@@ -44,6 +45,11 @@ def need_server_for(exercise: Exercise) -> None:
 def grade(text: str) -> Result:
     """Check one text against ex03; a text that several tests look at is run once."""
     return runner.run(EXERCISE, text.encode(), SHOWN_PATH, copies=False)
+
+
+def known(text: str) -> Result:
+    """Read what the one grading pass has found about one of ex03's own texts."""
+    return replace(graded(EXERCISE, [text], 1)[0], path=str(SHOWN_PATH))
 
 
 def named(result: Result, name: str) -> CheckResult:

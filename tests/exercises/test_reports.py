@@ -17,7 +17,7 @@ from exercises.grader.judging.case import source_line
 from exercises.grader.judging.records import Verdict
 from exercises.grader.running import process
 from tests.cases import differences
-from tests.exercises.grading import EXERCISE, LAST_TASK, SOLUTION, grade, named, with_fail
+from tests.exercises.grading import EXERCISE, LAST_TASK, SOLUTION, grade, known, named, with_fail
 
 WRONG = EXERCISE.misconceptions
 LOST_AT_THE_THIRD = """job = self._held(job_id, token)
@@ -46,7 +46,7 @@ def test_the_other_ends_are_reported_in_the_agreed_words(rewrite: bool) -> None:
 def test_a_report_fits_a_screen_and_shows_the_broken_step(steps: int, place: float) -> None:
     """30 lines, however long the story, whatever was printed; the whole story and every check on request."""
     here = round(place * (steps - 1))
-    result = grade(WRONG[0].applied_to(SOLUTION))
+    result = known(WRONG[0].applied_to(SOLUTION))
     first = named(result, WRONG[0].killed_by)
     trace = tuple(f"t={number}.0 s     step {number}" for number in range(steps))
     long = replace(first, trace=trace, here=here, printed="loud\n" * 50)
@@ -100,7 +100,7 @@ def test_of_threads_that_meet_the_interruption_is_shown() -> None:
         "-> J1",
         "more",
     )
-    check = replace(named(grade(SOLUTION), "handed_out"), trace=(*rows, *others), here=10)
+    check = replace(named(known(SOLUTION), "handed_out"), trace=(*rows, *others), here=10)
     short = folded(check)
     assert short.trace == (*rows[:2], *rows[3:], others[0], others[2], others[3], "-> J1")
     assert short.here == 7
@@ -138,7 +138,7 @@ def test_an_answer_that_closes_its_output_is_judged_all_the_same() -> None:
 
 def test_the_json_form_holds_the_same_record() -> None:
     """It survives the way through text, and its numbers are those of the record."""
-    result = grade(WRONG[0].applied_to(SOLUTION))
+    result = known(WRONG[0].applied_to(SOLUTION))
     reported = json.loads(json.dumps(result.as_json()))
     assert (reported["points"], reported["possible"], reported["passed"]) == (result.points, 39, False)
     assert reported["diagnosis"]["misconception"] == WRONG[0].id
@@ -155,15 +155,15 @@ def test_partial_points_are_given_for_each_check_that_passes() -> None:
 
 def test_not_attempted_and_skipped_are_explained_where_they_occur() -> None:
     """One line says what the words mean; a report without them does not speak of them."""
-    both = report.plain(grade(EXERCISE.text("starter.py")), EXERCISE, every=True)
+    both = report.plain(known(EXERCISE.text("starter.py")), EXERCISE, every=True)
     explained = "(not attempted = this part is still to write; skipped = a check that it builds on"
     assert both.count(explained) == 1
-    assert "skipped" not in report.plain(grade(SOLUTION), EXERCISE, every=True)
+    assert "skipped" not in report.plain(known(SOLUTION), EXERCISE, every=True)
 
 
 def test_several_possible_misconceptions_are_all_reported_and_none_of_them_is_hinted_at() -> None:
     """Where what is written cannot tell them apart, neither can the report."""
-    result = grade(WRONG[0].applied_to(SOLUTION))
+    result = known(WRONG[0].applied_to(SOLUTION))
     assert result.diagnosis is not None
     torn = replace(result, diagnosis=replace(result.diagnosis, exact=False, rivals=("Another. So it is.",)))
     text = report.plain(torn, EXERCISE)
@@ -176,7 +176,7 @@ def test_several_possible_misconceptions_are_all_reported_and_none_of_them_is_hi
 
 def test_what_speaks_against_a_diagnosis_is_reported() -> None:
     """A check that passes although the named mistake would break it."""
-    result = grade(WRONG[0].applied_to(SOLUTION))
+    result = known(WRONG[0].applied_to(SOLUTION))
     assert result.diagnosis is not None
     unsure = replace(result, diagnosis=replace(result.diagnosis, exact=False, against=("zombie_fails",)))
     words = " ".join(report.plain(unsure, EXERCISE).split())
@@ -289,7 +289,7 @@ def test_a_loop_is_shown_by_its_line_although_nobody_asked_in_time(monkeypatch: 
 def test_a_report_about_a_later_task_says_so() -> None:
     """Where a story of a later task shows the mistake best, the reader learns which task fails first."""
     by_clock = next(wrong for wrong in WRONG if wrong.id == "token_from_the_clock")
-    said = [report.plain(grade(form.applied_to(SOLUTION)), EXERCISE) for form in by_clock.forms]
+    said = [report.plain(known(form.applied_to(SOLUTION)), EXERCISE) for form in by_clock.forms]
     assert [", task 4 of 4" in text for text in said] == [True, True, True]
     assert ["(Task 2 fails too. This story of task 4 " in text for text in said] == [False, True, True]
 

@@ -114,11 +114,11 @@ def read_misconception(
     """Read one entry of mutants.toml. Its own edit is the usual form; `form` lists others, if there are any.
 
     Args:
-        entry: The entry. Where it has `words` instead of a title, a sentence and hints, they are in `shared`.
+        entry: The entry. With `words`, the title, sentence and hints that it leaves out are in `shared`.
         verdicts: What each form fails, by the id of the idea.
         shared: The words about ideas that are met in several exercises.
     """
-    words = shared[entry["words"]] if "words" in entry else entry
+    words = {**shared[entry["words"]], **entry} if "words" in entry else entry
     forms = [entry, *entry.get("form", [])]
     written = [*verdicts.get(entry["id"], ()), *[Written({})] * len(forms)]  # a new form has none yet
     return Misconception(
