@@ -38,6 +38,7 @@ class Waiting(Protocol):
 
     name: str
     muted: bool
+    was_refused: bool
 
     def here(self) -> int:
         """The line of the watched text in which it is."""
@@ -123,8 +124,10 @@ class Lock:
                 self._give_up()
             return self._inner.acquire(True, seconds)  # noqa: FBT003  the real lock's own signature
         if seconds == 0:
-            thread.give_way()  # a thread that keeps asking would never let the holder continue
-            return self._inner.acquire(blocking=False)
+            if thread.was_refused:
+                thread.give_way()  # a thread that keeps asking would never let the holder continue
+            thread.was_refused = True
+            return False  # it was taken when this thread asked, even if it's free by now
         if seconds != NO_LIMIT:
             CONTROL.timed = True
             if CONTROL.impatient.get(thread.name, 0) > 0:

@@ -68,7 +68,7 @@ class Thread:
         self.line, self.way, self.rest = 0, 0, FAIR_WAY
         self.ticks = 0  # as many instructions were seen; a loop of one line has no other trace
         self.muted = False  # the scheduler's own work is no step
-        self.done = self.expired = False
+        self.done = self.expired = self.was_refused = False
         self.waits: Lock | None = None
         self.wakes_at: float | None = None
         self.blocked = False
