@@ -11,7 +11,8 @@ from exercises.staging.story_tables import checks
 
 VIEW = ("status", "attempts", "last_error")
 LEASE = ("attempt", "lease_until", "type", "payload", "worker_id")
-WIDTHS = {1: 1, 2: 2, 3: 3, 4: 4, 5: 12}  # by seed, and fixed: the same answer gets the same verdict tomorrow
+# By seed, and fixed: the same answer gets the same verdict tomorrow.
+WIDTHS = {1: 1, 2: 2, 3: 3, 4: 4, 5: 12, 6: 2, 7: 2, 8: 1}
 RULES = partial(Oracle, keeps_place=True)
 KIND = Kind(RULES, {"poll": 5, "complete": 2, "fail": 3, "view": 3}, looks=0.5)
 

@@ -15,6 +15,7 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.misconceptions import Misconception
 from exercises.grader.judging.records import CheckResult, Verdict
+from exercises.grader.proving.grading import SECONDS_OF_A_PROCESS
 from exercises.grader.running.workspace import Host, host
 from exercises.staging.oracle import Oracle
 from exercises.staging.queue_stories import draw
@@ -153,9 +154,7 @@ def test_seeds_and_sizes_of_the_stories_are_logged(caplog: pytest.LogCaptureFixt
     """A story can be drawn again by its seed alone."""
     with caplog.at_level(logging.INFO, logger="exercises.staging.queue_stories"):
         walked(SOLUTION)
-    assert [text.partition(": a story of ")[0] for text in caplog.messages] == [
-        f"seed {n}" for n in range(1, 6)
-    ]
+    assert [text.partition(": a story of ")[0] for text in caplog.messages] == [f"seed {n}" for n in WIDTHS]
     assert draw(KIND, 7, 3, 40) == draw(KIND, 7, 3, 40) != draw(KIND, 8, 3, 40)
 
 
@@ -163,7 +162,7 @@ def test_the_drawn_stories_come_to_what_is_delicate() -> None:
     """Five hand-outs and more; real and made-up tokens for both reports; ends of leases and around them."""
     stories = [draw(KIND, seed, width, 40) for seed, width in WIDTHS.items()]
     assert all(sum(step.act == "poll" for step in story) >= 5 for story in stories)
-    assert sum(step.act == "submit" for step in stories[-1]) >= 12
+    assert max(sum(step.act == "submit" for step in story) for story in stories) >= 12
     for act in ("complete", "fail"):
         shown = [step.shown for story in stories for step in story if step.act == act]
         assert None in shown
@@ -193,9 +192,8 @@ def test_the_model_keeps_the_worked_example_of_the_task() -> None:
 
 
 Found = TypeVar("Found")
-RUNS = 60  # of a right answer: almost a second each
+RUNS = 20  # of a right answer: one to six seconds each
 RUNS_OF_A_MISTAKE = 40  # of which there are many; all of this takes some five minutes on two free processors
-RUNS_OF_A_PROCESS = 20  # a process has a limit of its own for the time that it may use
 MEETING = {check.name for check in WHOLE.checks if check.task == 3}  # where threads meet in the whole queue
 RACY = [(one, wrong) for one, wrong in WRONG if one is SHARED or wrong.killed_by in MEETING]
 RIGHT = [
@@ -229,9 +227,11 @@ def test_no_right_answer_fails_once_in_many_runs(exercise: Exercise, path: Path)
 
 def _many(runs: int, once: Callable[[Host], Found]) -> Iterator[Found]:
     """Do something so many times; the texts are the kit's own, so one process may serve many runs."""
-    for _ in range(runs // RUNS_OF_A_PROCESS):
-        with host() as place:
-            yield from (once(place) for _ in range(RUNS_OF_A_PROCESS))
+    with host() as place:
+        for _ in range(runs):
+            yield once(place)
+            if place.process is not None and place.process.used_seconds > SECONDS_OF_A_PROCESS:
+                place.end()
 
 
 def _finding(exercise: Exercise, text: bytes, at: Host) -> tuple[Verdict, str, tuple[str, ...], str]:

@@ -95,10 +95,8 @@ HARMLESS = {
         "dead_letters: return": "it lists what is dead in the second block",
     },
     "ex10": {
-        "claim: best = ": "each block reads the clock; what expires in between isn't ready yet",
         "complete: self._demand_one": "a refused report has written nothing",
         "fail: self._demand_one": "a refused report has written nothing",
-        "view: row = ": "it shows the job as it was at the end of the first block, or later",
     },
 }
 """Steps that can be in a block of their own, and why no check has to notice."""

@@ -53,6 +53,8 @@ def test_a_scene_is_what_the_queue_says(name: str, stride: int) -> None:
         queue = story.queue(position, at)
         for job in scene.jobs.values():
             view = queue.view(job.id)
+            if view.deadline == at and position < len(story.steps) and story.at(position + 1) == at:
+                continue  # asking the queue buries the job; the story does so in a later step of this instant
             is_due = view.next_run_at <= at
             pending = (
                 {READY, WAITING} if is_due and position < len(story.steps) else {READY if is_due else WAITING}
