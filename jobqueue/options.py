@@ -32,7 +32,8 @@ class QueueOptions:
         dispatch_limit: how many jobs of a type may run, found out by trying; by default all.
         max_run_millis: how long one attempt may take, however often it is renewed; None for no bound.
         keep_finished: how many SUCCEEDED and CANCELLED jobs to remember, the newest; None for all of them.
-        key_life_millis: for how long a request key keeps its job from being forgotten.
+        key_life_millis: for how long a request key keeps its job from being forgotten. After that the job
+            goes when any job next changes; a submit drops nothing.
         lifecycle: the rules.
     """
 

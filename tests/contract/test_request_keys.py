@@ -155,7 +155,9 @@ def test_retention_passes_over_jobs_with_a_young_key(
     clock.advance_to(999)
     assert queue.submit_once("a", "mail").replayed
     clock.advance_to(1000)
-    queue.cancel(queue.submit("mail"))
+    newest = queue.submit("mail")
+    assert queue.submit_once("a", "mail").replayed, "a submit drops nothing; the next change of a job does"
+    queue.cancel(newest)
     assert queue.submit_once("a", "mail") == Submission("J8", replayed=False)
 
 

@@ -77,7 +77,7 @@ class NaiveQueue(NaiveViews):
         self.submitted += 1
         self.jobs.append(NaiveJob(self.submitted, **order, run_at=due, deadline=deadline, submitted_at=now))
         self.jobs[-1].pending_since = now
-        self.changed(self.jobs[-1], now)
+        self.place(self.jobs[-1], now)
         return self.jobs[-1].id
 
     def cancel(self, now: int, job_id: str) -> None:
