@@ -34,9 +34,10 @@ def test_a_random_walk_comes_to_what_a_replay_gives() -> None:
 
 
 @pytest.mark.long
-def test_ten_thousand_random_walks_come_to_what_a_replay_gives() -> None:
-    """The same, 10,000 times."""
-    check(range(1000, 11_000))
+@pytest.mark.parametrize("first", range(1000, 11_000, 1000))
+def test_ten_thousand_random_walks_come_to_what_a_replay_gives(first: int) -> None:
+    """The same, 10,000 times: in ten parts, which can run side by side."""
+    check(range(first, first + 1000))
 
 
 def test_what_a_branch_does_leaves_its_origin_alone() -> None:
