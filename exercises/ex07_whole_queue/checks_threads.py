@@ -7,8 +7,7 @@ from exercises.grader.judging.together import holds, none_waits, pairs_of
 from exercises.grader.running.threads.play import AFTER
 from exercises.grader.running.threads.story import Call, Got, Judge, Library, Seen, Story, Take, Wrong
 from exercises.grader.running.wire import Record
-from exercises.staging.driver import seconds
-from exercises.staging.queue_driver import GETS_NOTHING
+from exercises.staging.driver import GETS_NOTHING, seconds
 
 STILL, RUNS = Library("ManualClock"), Library("exercises.staging.interleaving.RunningClock")
 LEASE_MILLIS = 10_000

@@ -93,8 +93,8 @@ class Tenants(Driver):
         return ", ".join(map(self._described, got)) or "no jobs" if isinstance(got, list) else repr(got)
 
 
-class Oracle:
-    """The rules of the task, so plain that reading is checking. Rounds are walked, so costs must be small."""
+class TenantTurns:
+    """Says whose turn it is by the rules of the task. It walks through the rounds, so costs must be small."""
 
     def __init__(self, quantum: int, max_running: int) -> None:
         self._quantum, self._limit = quantum, max_running
@@ -158,7 +158,7 @@ def _draw(chance: random.Random) -> list[Step]:
 def _tell(case: Case, story: Sequence[Step]) -> None:
     settings = [step[1:] for step in story if step[0] == "settings"]
     quantum, limit = settings[0] if settings else (0, 0)
-    queue, rules = Tenants(case, quantum, limit), Oracle(quantum, limit)
+    queue, rules = Tenants(case, quantum, limit), TenantTurns(quantum, limit)
     for act, number, cost in story:
         band = "NH"[number % 2]
         match act:

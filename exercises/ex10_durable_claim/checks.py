@@ -8,7 +8,8 @@ from typing import Any
 from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.check import check
 from exercises.staging.database_driver import BOTH, HALF, LOCKED, LOST, ONE_ID, DatabaseDriver, sqlite_queue
-from exercises.staging.database_steps import Hold, each_place, expires_in_its_claim
+from exercises.staging.database_steps import each_place, expires_in_its_claim
+from exercises.staging.driver import Hold
 from exercises.staging.interleaving import WAITS
 from exercises.staging.story_tables import checks
 

@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING, Any
 from exercises.grader.judging.case import Case
 from exercises.grader.judging.check import check
 from exercises.staging.database_driver import sqlite_queue
-from exercises.staging.database_steps import Action, Hold, each_place
+from exercises.staging.database_steps import Action, each_place
+from exercises.staging.driver import Hold
 from exercises.staging.interleaving import WAITS
 from exercises.staging.oracle import Oracle
 from exercises.staging.queue_driver import TOO_LATE
@@ -89,7 +90,7 @@ def _meet(case: Case, begin: str, mine: str, theirs: tuple[str, ...], place: int
         "view": lambda _: view("J1"),
         "fail": lambda _: queue.reports(hold, "fail"),
     }
-    failing = (hold.job_id, hold.generation, TOO_LATE)
+    failing = (hold.job_id, hold.token, TOO_LATE)
     actions = {
         "claim": queue.claiming("B"),
         "claim and fail": queue.failing_at_once("B", TOO_LATE),

@@ -8,7 +8,7 @@ from typing import Any
 from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.check import check
 from exercises.staging.database_driver import sqlite_queue
-from exercises.staging.database_steps import Hold
+from exercises.staging.driver import Hold
 from exercises.staging.oracle import Job, Oracle
 from exercises.staging.queue_driver import TOKEN_AGAIN
 from exercises.staging.queue_stories import Kind, walk
@@ -53,10 +53,10 @@ class Followed:
             return None
         self._queue.lease(hold, attempt=job.attempts, lease_until=job.lease_until)
         given = self._given.setdefault(job.number, [])
-        if hold.generation in given:
-            found = f"generation {hold.generation} again"
+        if hold.token in given:
+            found = f"generation {hold.token} again"
             self._case.broken("a generation that this job has never had", found, TOKEN_AGAIN)
-        given.append(hold.generation)
+        given.append(hold.token)
         self._noticed.discard(job.number)
         return hold
 
@@ -64,8 +64,8 @@ class Followed:
         """Let somebody complete or fail a job; without a hold, with a generation that is still to come."""
         self._expire_due()
         job, given = self._rules.jobs[number], self._given.get(number, [])
-        shown = hold.generation if hold else max(given, default=0) + 1
-        hold = replace(hold, job_id=job.id, generation=shown) if hold else Hold(job.id, shown, "somebody")
+        shown = hold.token if hold else max(given, default=0) + 1
+        hold = replace(hold, job_id=job.id, token=shown) if hold else Hold(job.id, shown, "somebody")
         held = "held" if given and given[-1] == shown else "not held"
         accepted = getattr(self._rules, method)(self._now, number, held, *args)
         gives = "accepted" if accepted else ("refused", job.status)

@@ -22,8 +22,8 @@ def handed_out_again(case: Case) -> None:
     queue.at(11_000)
     new = queue.claim("B", gives="J1", attempt=2, worker_id="B")
     queue.view("J1", status="RUNNING", attempts=2, worker_id="B")
-    if new.generation == old.generation:
-        case.broken("a generation that J1 never had", f"generation {new.generation} again", TOKEN_AGAIN)
+    if new.token == old.token:
+        case.broken("a generation that J1 never had", f"generation {new.token} again", TOKEN_AGAIN)
 
 
 CHECKS = checks(Path(__file__).parent, ServerDriver, handed_out_again=handed_out_again)

@@ -7,14 +7,23 @@ Knows the queue's methods; which database it is, its own module knows.
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.records import How
 from exercises.grader.running.wire import Handle
-from exercises.staging.database_steps import Action, Hold, complete_words, lease_words
-from exercises.staging.driver import field_words, same_fields, seconds, value_words
-from exercises.staging.queue_driver import ACCEPTED, GETS_A_JOB, GETS_NOTHING, TOO_LATE, several
+from exercises.staging.database_steps import Action, complete_words, lease_words
+from exercises.staging.driver import (
+    GETS_NOTHING,
+    Driver,
+    Hold,
+    field_words,
+    handed_out,
+    seconds,
+    value_words,
+)
+from exercises.staging.queue_driver import ACCEPTED, TOO_LATE, several
 
 # The ways in which a queue in a database can fail, beside those that every exercise knows.
 LOCKED = "locked"
@@ -26,7 +35,7 @@ BOTH = "both"
 CARELESS = "careless"
 
 
-class DatabaseDriver:
+class DatabaseDriver(Driver):
     """One database, and a queue for each who uses it, over a connection of its own.
 
     A report that must be refused gives "refused", and SUCCEEDED if that is the job's status before and after.
@@ -37,22 +46,18 @@ class DatabaseDriver:
 
         Its `module` runs beside the answer; refusals of the answer's class `kind` raise the error `error`.
         """
-        self.case, self._module, self._kind, self._error = case, module, kind, error
-        self._now = 0
-        self._database = case.make(f"{module}.Database", *place, library=True, called="database")
-        self._clock = (case.make("ManualClock", library=True),) if clock else ()
+        super().__init__(case, f"{module}.Database", *place, clock=clock)
+        self._module, self._kind, self._error = module, kind, error
         self._queues: dict[str, Handle] = {}
         self.holds: dict[str, Hold] = {}
         self._submitted: dict[str, dict[str, str]] = {}  # what a lease must say of its job
         self.after: list[str] = []  # the statements of a call that came after the others had acted
 
-    # -- time, processes and power ------------------------------------------------------------------------
+    def _create(self, kind: str, args: tuple[Any, ...], called: str) -> Handle:
+        """Create the database, which is the kit's own. The answer's queues come when they are needed."""
+        return self.case.make(kind, *args, library=True, called=called or "database")
 
-    def at(self, instant: int) -> None:
-        """Let time pass until `instant`. Nobody calls the queue meanwhile."""
-        self.case.call("time passes", *self._clock, "advance_to", instant)
-        self._now = instant
-        self.case.replace_last(self._words("time passes"))
+    # -- processes and power ------------------------------------------------------------------------------
 
     def restart(self) -> None:
         """Close all connections in order; the next caller opens a new one."""
@@ -63,7 +68,7 @@ class DatabaseDriver:
         self._tell("the power fails, and comes back", "close")
 
     def _tell(self, words: str, method: str) -> None:
-        self.case.call(self._words(words), self._database, method, tell=lambda _: "what was committed is there")
+        self.call(words, method, tell=lambda _: "what was committed is there")
         self._queues.clear()
 
     def queue(self, name: str) -> Handle:
@@ -71,8 +76,8 @@ class DatabaseDriver:
         if name not in self._queues:
             opened = {"library": True, "called": f"connection of {name}"}
             with self._still_open():
-                connection = self.case.make(f"{self._module}.open_connection", self._database, name, **opened)
-            made = (self._kind, connection, *self._clock)
+                connection = self.case.make(f"{self._module}.open_connection", self.object, name, **opened)
+            made = (self._kind, connection, self._clock) if self._clock else (self._kind, connection)
             self._queues[name] = self.case.make(*made, called=f"queue of {name}")
         return self._queues[name]
 
@@ -94,23 +99,13 @@ class DatabaseDriver:
     ) -> Hold:
         """Let a worker claim over its own connection, or again and again: these jobs, or nothing."""
         for name in several(gives):
-            hold = self._claimed(worker_id, lease_millis, name, again=again)
+            claim = partial(self.claimed, worker_id, lease_millis, again=again)
+            got, hold = handed_out(self.case, worker_id, name, claim, lease_words), Hold("", 0, worker_id)
             if name is not None:
-                self.holds[worker_id] = hold
-                self.lease(hold, **{**fields, **self._submitted.get(name, {}), "worker_id": worker_id})
+                self.case.same("job id", name, self.case.field(got, "job_id"))
+                self.holds[worker_id] = hold = self.hold(worker_id, got)
+                self.has(got, {**fields, **self._submitted.get(name, {}), "worker_id": worker_id})
         return hold
-
-    def _claimed(self, worker_id: str, lease_millis: int, gives: str | None, *, again: bool) -> Hold:
-        wanted = f"{worker_id} gets {gives or 'nothing'}"
-        got = self.claimed(worker_id, lease_millis, again=again, expected=wanted)
-        if gives is None:
-            if got is not None:
-                self.case.broken(wanted, f"{worker_id} gets {lease_words(got)}", GETS_A_JOB)
-            return Hold("", 0, worker_id)
-        if got is None:
-            self.case.broken(wanted, f"{worker_id} gets nothing (None)", GETS_NOTHING)
-        self.case.same("job id", gives, self.case.field(got, "job_id"))
-        return self.hold(worker_id, got)
 
     def claimed(
         self,
@@ -147,7 +142,7 @@ class DatabaseDriver:
 
     def reports(self, hold: Hold, method: str = "complete") -> bool:
         """Let the holder complete or fail its job; return whether that was accepted."""
-        args = (hold.job_id, hold.generation, *(() if method == "complete" else (TOO_LATE,)))
+        args = (hold.job_id, hold.token, *(() if method == "complete" else (TOO_LATE,)))
         words = complete_words(hold).replace("completes", f"{method}s")
         try:
             self._call(hold.worker_id, words, method, *args, **ACCEPTED)
@@ -165,7 +160,7 @@ class DatabaseDriver:
     def complete(self, hold: str | Hold, *, ahead: int = 0, gives: Any = "accepted") -> None:
         """Let the holder complete its job, or somebody with a generation that is still to come."""
         hold = self._shown(hold, ahead)
-        args = ("complete", hold.job_id, hold.generation)
+        args = ("complete", hold.job_id, hold.token)
         if gives == "accepted":
             self._call(hold.worker_id, complete_words(hold), *args, **ACCEPTED)
         else:
@@ -178,8 +173,8 @@ class DatabaseDriver:
         """Let the holder report a failure, or somebody with a generation that is still to come."""
         hold = self._shown(hold, ahead)
         error = error if gives == "accepted" else TOO_LATE
-        words = f"{hold.worker_id} fails {hold.job_id}, generation {hold.generation}, error {error!r}"
-        args = (hold.job_id, hold.generation, error)
+        words = f"{hold.worker_id} fails {hold.job_id}, generation {hold.token}, error {error!r}"
+        args = (hold.job_id, hold.token, error)
         if gives == "accepted":
             self._call(hold.worker_id, words, "fail", *args, **ACCEPTED)
         else:
@@ -187,7 +182,7 @@ class DatabaseDriver:
 
     def _shown(self, hold: str | Hold, ahead: int) -> Hold:
         hold = self.holds[hold] if isinstance(hold, str) else hold
-        return replace(hold, generation=hold.generation + ahead) if ahead else hold
+        return replace(hold, token=hold.token + ahead) if ahead else hold
 
     def _refuses(self, by: str, words: str, method: str, args: tuple[Any, ...], becomes: str) -> None:
         queue = self.queue(by)
@@ -199,7 +194,7 @@ class DatabaseDriver:
             )
             return How.ACCEPTED if changed else How.SILENT
 
-        words = self._words(words)
+        words = self.words(words)
         with self._without_lock(f"refused with {self._error}"):
             self.case.refuses(words, queue, method, *args, error=self._error, effect=effect)
 
@@ -216,7 +211,7 @@ class DatabaseDriver:
         """Look at a job; each named field of the view must have this value."""
         expected = ", ".join(value_words(name, value) for name, value in wanted.items())
         view = self._call(by, f"view {job_id}", "view", job_id, expected=expected, tell=field_words(*wanted))
-        same_fields(self.case, view, {**wanted, "id": job_id})
+        self.has(view, {**wanted, "id": job_id})
 
     def look(self, job_id: str, by: str = "A") -> dict[str, Any]:
         """Look at a job; what should be there is judged later."""
@@ -227,12 +222,12 @@ class DatabaseDriver:
 
     def lease(self, hold: Hold, **wanted: Any) -> None:
         """Compare fields of the lease that a claim gave."""
-        same_fields(self.case, hold.record, wanted)
+        self.has(hold.record, wanted)
 
     def _call(self, by: str, words: str, method: str, *args: Any, **how: Any) -> Any:
         queue = self.queue(by)
         with self._without_lock(how.get("expected", "an answer")):
-            return self.case.call(self._words(words), queue, method, *args, **how)
+            return self.case.call(self.words(words), queue, method, *args, **how)
 
     @contextmanager
     def _without_lock(self, expected: str) -> Iterator[None]:
@@ -256,12 +251,9 @@ class DatabaseDriver:
 
     def safe(self) -> None:
         """Require that the queue has not asked the database to be careless with what is committed."""
-        careless = self.case.glance(self._database, "careless")
+        careless = self.case.glance(self.object, "careless")
         if careless:
             self.case.broken("what is committed is on the disk", f"{careless[0]}: it may not be", CARELESS)
-
-    def _words(self, words: str) -> str:
-        return f"{f'{seconds(self._now)} s':>9}  {words}"
 
     # -- others, between two statements -------------------------------------------------------------------
 
@@ -274,7 +266,7 @@ class DatabaseDriver:
         """Somebody claims in between, and fails the job at once."""
         words, queue = f"{worker_id} claims, and fails the job at once", self.queue(worker_id)
         args = (queue, worker_id, 10_000, error)
-        return Action(words, self._database, "claim_and_fail", args, lease_words)
+        return Action(words, self.object, "claim_and_fail", args, lease_words)
 
     def submitting(self, by: str, type: str = "mail") -> Action:
         """Somebody submits in between."""
@@ -282,7 +274,7 @@ class DatabaseDriver:
 
     def writing(self) -> Action:
         """Another program writes in between, if nobody has the lock."""
-        return Action("another program writes", self._database, "write", (), lambda got: got or "")
+        return Action("another program writes", self.object, "write", (), lambda got: got or "")
 
     def sweeping(self, by: str) -> Action:
         """Somebody sweeps in between."""
@@ -290,11 +282,11 @@ class DatabaseDriver:
 
     def passing(self, instant: int) -> Action:
         """Time passes in between."""
-        return Action(f"it is {seconds(instant)} s", *self._clock, "advance_to", (instant,), lambda _: "")
+        return Action(f"it is {seconds(instant)} s", self._clock, "advance_to", (instant,), lambda _: "")
 
     def cutting(self) -> Action:
         """The power fails in between."""
-        return Action("the power fails", self._database, "keep_what_is_written", (), lambda _: "")
+        return Action("the power fails", self.object, "keep_what_is_written", (), lambda _: "")
 
     def meets(self, by: str, place: int, call: Callable[[], Any], *actions: Action) -> tuple[bool, list[Any]]:
         """Make a call of `by`; before its statement number `place` the others act.
@@ -304,9 +296,9 @@ class DatabaseDriver:
         """
         self.queue(by)
         begin, self.after = len(self.case.trace), []
-        self.case.glance(self._database, "arm", by, place)
+        self.case.glance(self.object, "arm", by, place)
         for action in actions:
-            self.case.glance(self._database, "then", action.target, action.method, *action.args)
+            self.case.glance(self.object, "then", action.target, action.method, *action.args)
         try:
             call()
         except Broken:
@@ -317,12 +309,12 @@ class DatabaseDriver:
 
     def _list(self, by: str, begin: int, actions: Sequence[Action]) -> bool:
         """Put the call's statements in front of it, with what the others did among them."""
-        reached, before, after = self.case.glance(self._database, "disarm") or (False, [], [])
+        reached, before, after = self.case.glance(self.object, "disarm") or (False, [], [])
         self.after = after
         listing = [f"{by}: {text}" for text in before]
         if reached:
             for number, action in enumerate(actions):
-                result = action.tell(self.case.glance(self._database, "outcome", number))
+                result = action.tell(self.case.glance(self.object, "outcome", number))
                 listing.append(f"  {action.words}{f' -> {result}' if result else ''}")
             listing += [f"{by}: {text}" for text in after]
         trace = self.case.trace
@@ -332,7 +324,7 @@ class DatabaseDriver:
     def _outcome(self, number: int, action: Action) -> Any:
         """What an action gave; if it raised what it should not, that ends the check."""
         line, trace = self.case.line, self.case.trace
-        got = self.case.call(self._words(action.words), self._database, "outcome", number)
+        got = self.call(action.words, "outcome", number)
         self.case.line = line
         self.case.retell(trace)
         return got

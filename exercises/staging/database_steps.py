@@ -1,4 +1,4 @@
-"""The steps of a story about a database as values: what a worker holds, what others do between statements."""
+"""The steps of a story about a database as values: what others do between statements."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -7,20 +7,11 @@ from typing import Any
 
 from exercises.grader.judging.case import Case
 from exercises.grader.running.wire import Handle
+from exercises.staging.driver import Hold
 from exercises.staging.interleaving import WAITS
 from exercises.staging.queue_driver import TOKEN_AGAIN
 
 MOST_PLACES = 12  # a call with more statements is not looked at behind them
-
-
-@dataclass(frozen=True, slots=True)
-class Hold:
-    """What a worker has in hand after a claim."""
-
-    job_id: str
-    generation: Any
-    worker_id: str
-    record: Any = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,7 +48,7 @@ def expires_in_its_claim(case: Case, make: Callable[[Case], Any]) -> None:
         reached, others = queue.meets("A", place, lambda: got.append(queue.claimed("A")), *act)
         leases = [one for one in (*got, *others[1:]) if one is not None and one != WAITS]
         if len(leases) == 2:  # noqa: PLR2004  A's and B's
-            mine, theirs = (queue.hold("", lease).generation for lease in leases)
+            mine, theirs = (queue.hold("", lease).token for lease in leases)
             if mine == theirs:
                 found = f"generation {mine} for A and for B"
                 case.broken("a generation for each hand-out", found, TOKEN_AGAIN)
@@ -68,7 +59,7 @@ def expires_in_its_claim(case: Case, make: Callable[[Case], Any]) -> None:
 
 def complete_words(hold: Hold) -> str:
     """Say who completes what."""
-    return f"{hold.worker_id} completes {hold.job_id}, generation {hold.generation}"
+    return f"{hold.worker_id} completes {hold.job_id}, generation {hold.token}"
 
 
 def lease_words(lease: Any) -> str:

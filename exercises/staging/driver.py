@@ -5,6 +5,7 @@ Knows no method's name and no exercise.
 
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from dataclasses import dataclass
 from typing import Any
 
 from exercises.grader.judging.case import Broken, Case
@@ -14,9 +15,39 @@ from exercises.grader.running.wire import Handle
 # Fields that hold an instant. A story tells every instant as seconds, so that 13.0 s is never a number of jobs.
 INSTANTS = {"run_at", "next_run_at", "lease_until", "failed_at", "deadline", "new end"}
 
+# Two ways in which any poll can fail.
+GETS_A_JOB = "gets a job"
+GETS_NOTHING = "gets nothing"
+
+
+@dataclass(frozen=True, slots=True)
+class Hold:
+    """What a worker has in hand after a poll. In the exercises about databases, the token is the generation."""
+
+    job_id: str
+    token: Any
+    worker_id: str
+    record: Any = None
+
+
+def handed_out(
+    case: Case, worker_id: str, job_id: str | None, poll: Callable[..., Any], tell: Callable[[Any], str]
+) -> Any:
+    """Return what `poll` gives. That must be a lease if a job is named, and None if not."""
+    wanted = f"{worker_id} gets {job_id or 'nothing'}"
+    got = poll(expected=wanted)
+    if job_id is None and got is not None:
+        case.broken(wanted, f"{worker_id} gets {tell(got)}", GETS_A_JOB)
+    if job_id is not None and got is None:
+        case.broken(wanted, f"{worker_id} gets nothing (None)", GETS_NOTHING)
+    return got
+
 
 class Driver:
     """One object of the answer. With a clock, each step has its instant, and only the story moves time."""
+
+    has_own_time = False
+    """Whether steps have instants even without a clock, as on a server."""
 
     def __init__(
         self, case: Case, kind: str, *args: Any, clock: bool = False, begins: int = 0, called: str = ""
@@ -36,8 +67,10 @@ class Driver:
         self._clock: Any = None
         if clock:
             self._clock = case.make("ManualClock", *(begins,) if begins else (), library=True)
-            args = (self._clock, *args)
-        self.object = case.make(kind, *args, called=called)
+        self.object = self._create(kind, args, called)
+
+    def _create(self, kind: str, args: tuple[Any, ...], called: str) -> Handle:
+        return self.case.make(kind, *(self._clock,) if self._clock else (), *args, called=called)
 
     def at(self, instant: int) -> None:
         """Let time pass until `instant`. Nobody calls the answer meanwhile."""
@@ -48,7 +81,8 @@ class Driver:
 
     def words(self, words: str) -> str:
         """Return a step's words as the trace shows them: with the instant, or with the object's name."""
-        return f"{f'{seconds(self.now)} s':>9}  {words}" if self._clock else self._called + words
+        timed = self._clock or self.has_own_time
+        return f"{f'{seconds(self.now)} s':>9}  {words}" if timed else self._called + words
 
     def call(self, words: str, method: str, *args: Any, **how: Any) -> Any:
         """Call a method; see `Case.call`."""
@@ -99,13 +133,8 @@ class Driver:
 
     def has(self, record: Any, wanted: dict[str, Any]) -> None:
         """Compare fields of a record that the answer gave."""
-        same_fields(self.case, record, wanted)
-
-
-def same_fields(case: Case, record: Any, wanted: dict[str, Any]) -> None:
-    """Compare fields of a record. Every driver does it here: here all of its fields could be demanded."""
-    for name, value in wanted.items():
-        case.same(name, value, case.field(record, name), value_words)
+        for name, value in wanted.items():
+            self.case.same(name, value, self.case.field(record, name), value_words)
 
 
 def value_words(name: str, value: object) -> str:

@@ -7,7 +7,8 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
-from exercises.staging.queue_driver import Hold, QueueDriver
+from exercises.staging.driver import Hold
+from exercises.staging.queue_driver import QueueDriver
 
 PENDING, RUNNING, SUCCEEDED, DEAD, CANCELLED = "PENDING", "RUNNING", "SUCCEEDED", "DEAD", "CANCELLED"
 EXPIRED = "lease expired"

@@ -5,14 +5,13 @@ Knows all methods that the exercises' queues have, but no exercise.
 """
 
 from collections.abc import Callable
-from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
 from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.records import How
 from exercises.grader.running.wire import Record
-from exercises.staging.driver import Driver, broken_as, field_words, seconds, value_words
+from exercises.staging.driver import Driver, Hold, broken_as, field_words, handed_out, seconds, value_words
 from exercises.staging.queue_words import (
     attempt_of,
     attempts_in_words,
@@ -26,8 +25,6 @@ from exercises.staging.queue_words import (
 )
 
 # The ways in which a check of a queue can fail, beside those that every exercise knows.
-GETS_A_JOB = "gets a job"
-GETS_NOTHING = "gets nothing"
 TOKEN_AGAIN = "token again"  # noqa: S105  a way to fail
 TOKEN_AGAIN_FOR_ONE_WORKER = "token again for one worker"  # noqa: S105  a way to fail
 TOO_LATE = "too late"  # what is reported by those whom nobody should hear
@@ -37,16 +34,6 @@ DEAD_ALREADY = "dead"  # where the job has attempts left
 MADE_UP = "please"  # the token of somebody to whom no job was handed out
 ACCEPTED: dict[str, Any] = {"expected": "accepted", "tell": lambda _: "accepted"}
 ATTEMPT = ("attempt", "generation", "outcome", "error")
-
-
-@dataclass(frozen=True, slots=True)
-class Hold:
-    """What a worker has in hand after a poll."""
-
-    job_id: str
-    token: str | None
-    worker_id: str
-    record: Any = None
 
 
 class QueueDriver(Driver):
@@ -106,14 +93,10 @@ class QueueDriver(Driver):
         return held
 
     def _poll(self, worker_id: str, lease_millis: int | None, gives: str | None) -> Hold:
-        wanted = f"{worker_id} gets {gives or 'nothing'}"
-        got = self.poll_whatever(worker_id, lease_millis, wanted)
+        poll = partial(self.poll_whatever, worker_id, lease_millis)
+        got = handed_out(self.case, worker_id, gives, poll, lease_words)
         if gives is None:
-            if got is not None:
-                self.case.broken(wanted, f"{worker_id} gets {lease_words(got)}", GETS_A_JOB)
             return Hold("", "", worker_id)
-        if got is None:
-            self.case.broken(wanted, f"{worker_id} gets nothing (None)", GETS_NOTHING)
         self._is_job(gives, self.case.field(got, "job_id"))
         token = self.case.field(got, "token")
         if not isinstance(token, str) or not token:

@@ -23,6 +23,8 @@ MODULE = "exercises.staging.postgres_database"
 class ServerDriver(DatabaseDriver):
     """One table, and a queue for each worker, over a connection of its own."""
 
+    has_own_time = True
+
     def __init__(self, case: Case) -> None:
         """Set up an empty table."""
         place = (postgres_server.url(), postgres_server.schema())
@@ -30,9 +32,9 @@ class ServerDriver(DatabaseDriver):
 
     def at(self, instant: int) -> None:
         """Let time pass until `instant`."""
-        self._do("time passes", "let_pass", instant - self._now)
-        self._now = instant
-        self.case.replace_last(self._words("time passes"))
+        self._do("time passes", "let_pass", instant - self.now)
+        self.now = instant
+        self.case.replace_last(self.words("time passes"))
 
     def submit(
         self, type: str = "mail", payload: str = "", *, due: int = 0, gives: Any, by: str = "somebody"
@@ -60,7 +62,7 @@ class ServerDriver(DatabaseDriver):
 
     def lose(self, worker_id: str, job_id: str, status: str) -> None:
         """Cut a worker's connection; the row must stay as its claim has left it."""
-        was_open = self.case.glance(self._database, "is_open", worker_id)
+        was_open = self.case.glance(self.object, "is_open", worker_id)
         self._do(f"the connection of {worker_id} is cut", "lose", worker_id, tell=lambda _: "it is gone")
         del self._queues[worker_id]
         found = self.row(job_id)["status"]
@@ -70,7 +72,7 @@ class ServerDriver(DatabaseDriver):
 
     def is_closed(self, worker_id: str) -> None:
         """Require that a worker has left no transaction open."""
-        if self.case.glance(self._database, "is_open", worker_id):
+        if self.case.glance(self.object, "is_open", worker_id):
             self.case.broken("no open transaction", "a transaction that is still open", LEFT_OPEN)
 
     def somebody_holds(self, job_id: str) -> None:
@@ -84,25 +86,25 @@ class ServerDriver(DatabaseDriver):
     def counting(self) -> Action:
         """Somebody looks at all jobs in between."""
         return Action(
-            "somebody looks at all jobs", self._database, "statuses", (), lambda got: ", ".join(got or [])
+            "somebody looks at all jobs", self.object, "statuses", (), lambda got: ", ".join(got or [])
         )
 
     def writes_after(self) -> bool:
         """Whether the caller wrote to the table after the others had acted."""
-        return bool(self.case.glance(self._database, "writes_after"))
+        return bool(self.case.glance(self.object, "writes_after"))
 
     def held_while_waiting(self) -> list[str]:
         """What somebody held while it waited in vain."""
-        return list(self.case.glance(self._database, "held_while_waiting") or [])
+        return list(self.case.glance(self.object, "held_while_waiting") or [])
 
     def passing(self, instant: int) -> Action:
         """Time passes in between, if nobody has locked a row."""
-        passed = (instant - self._now,)
-        return Action(f"it is {seconds(instant)} s", self._database, "let_pass_meanwhile", passed, lambda _: "")
+        passed = (instant - self.now,)
+        return Action(f"it is {seconds(instant)} s", self.object, "let_pass_meanwhile", passed, lambda _: "")
 
     def lingering(self) -> Action:
         """A moment really passes in between."""
-        return Action("a moment passes", self._database, "linger", (), lambda _: "")
+        return Action("a moment passes", self.object, "linger", (), lambda _: "")
 
     def cancelling(self, by: str, job_ids: list[str]) -> Action:
         """Somebody cancels in between."""
@@ -115,12 +117,12 @@ class ServerDriver(DatabaseDriver):
 
     def _do(self, words: str, method: str, *args: Any, tell: Callable[[Any], str] = str) -> Any:
         line = self.case.line  # what others do is no line of the answer's
-        got = self.case.call(self._words(words), self._database, method, *args, tell=tell)
+        got = self.call(words, method, *args, tell=tell)
         self.case.line = line
         return got
 
     def _glance(self, job_id: str, by: str) -> dict[str, Any]:  # noqa: ARG002  the table is one for all
-        row = self.case.glance(self._database, "look", job_id)
+        row = self.case.glance(self.object, "look", job_id)
         return dict(zip(FIELDS, row, strict=True)) if row else {}
 
     @contextmanager

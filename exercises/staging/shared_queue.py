@@ -6,9 +6,9 @@ from typing import Any
 
 from exercises.grader.judging.case import Case
 from exercises.grader.running.wire import Record
-from exercises.staging.driver import broken_as
+from exercises.staging.driver import Hold, broken_as
 from exercises.staging.oracle import Followed, Oracle
-from exercises.staging.queue_driver import MADE_UP, Hold, QueueDriver
+from exercises.staging.queue_driver import MADE_UP, QueueDriver
 from exercises.staging.queue_stories import Kind
 from exercises.staging.queue_words import lease_words
 

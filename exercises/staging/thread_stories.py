@@ -15,7 +15,8 @@ from exercises.grader.running.threads.schedules import Bounds
 from exercises.grader.running.threads.story import Call, Got, Seen, Story, Take, Wrong
 from exercises.grader.running.threads.story import in_words as plainly
 from exercises.grader.running.wire import Record
-from exercises.staging.queue_driver import GETS_NOTHING, TOKEN_AGAIN
+from exercises.staging.driver import GETS_NOTHING
+from exercises.staging.queue_driver import TOKEN_AGAIN
 from exercises.staging.shared_queue import ERROR, KIND, RULES, counted, tell_value
 
 ONE_SWITCH = Bounds(two=0, drawn=0)  # enough where a story is about many calls

@@ -11,9 +11,9 @@ from typing import Any
 
 from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.records import How
-from exercises.staging.driver import broken_as, field_words, seconds, value_words
+from exercises.staging.driver import GETS_NOTHING, Hold, broken_as, field_words, seconds, value_words
 from exercises.staging.oracle import EXPIRED, PENDING, RUNNING, Job, Oracle
-from exercises.staging.queue_driver import ACCEPTED, GETS_NOTHING, Hold, QueueDriver
+from exercises.staging.queue_driver import ACCEPTED, QueueDriver
 from exercises.staging.queue_words import in_words
 from exercises.staging.story_tables import Step
 
