@@ -6,7 +6,9 @@ import subprocess
 import sys
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor, as_completed
+from contextlib import suppress
 from dataclasses import asdict, dataclass
+from itertools import count
 
 import click
 
@@ -20,6 +22,8 @@ from webui.server import stop_politely
 
 MISSIONS = "missions"
 """What the missions are called, where exercises have their names."""
+
+FEW_PROCESSORS = 2
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,7 +90,7 @@ def _side_by_side(exercises: Sequence[Exercise], *, tell: bool, write: bool) -> 
     longest_first = sorted(exercises, key=_weight, reverse=True)
     stop_politely()
     running: set[subprocess.Popen[str]] = set()
-    pool = ThreadPoolExecutor(os.cpu_count() or 1)
+    pool = ThreadPoolExecutor(os.cpu_count() or 1, initializer=_take_a_processor, initargs=(count(),))
     try:
         waiting = {pool.submit(_elsewhere, exercise, running, write): exercise for exercise in longest_first}
         for number, future in enumerate(as_completed(waiting), 1):
@@ -100,6 +104,17 @@ def _side_by_side(exercises: Sequence[Exercise], *, tell: bool, write: bool) -> 
         for process in list(running):
             process.terminate()
         pool.shutdown()
+
+
+def _take_a_processor(numbers: Iterator[int]) -> None:
+    """Keep this thread and what it starts on one processor, if there are too few to spread an exercise over.
+
+    The grader and an answer's threads take turns, again and again. That's cheaper on a single processor.
+    """
+    if sys.platform == "linux" and len(processors := sorted(os.sched_getaffinity(0))) <= FEW_PROCESSORS:
+        with suppress(OSError):
+            os.sched_setaffinity(0, {processors[next(numbers) % len(processors)]})
+            os.sched_setscheduler(0, os.SCHED_BATCH, os.sched_param(0))
 
 
 def _elsewhere(exercise: Exercise, running: set[subprocess.Popen[str]], write: bool) -> Verified:  # noqa: FBT001
