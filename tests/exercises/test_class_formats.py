@@ -21,7 +21,13 @@ from nbclient import NotebookClient
 from exercises.grader.classroom.formats.autograders import as_output, github, gradescope
 from exercises.grader.classroom.formats.page import class_page, page
 from exercises.grader.classroom.formats.table import junit, table
-from exercises.grader.classroom.notebook import BadNotebookError, answer_in, newest_answer, notebook, points
+from exercises.grader.classroom.notebook import (
+    BadNotebookError,
+    answer_in,
+    newest_answer,
+    notebook,
+    points,
+)
 from exercises.grader.classroom.record import CheckMark, Course, Grade, Record, graded
 from exercises.grader.judging.catalogue import Exercise, catalogue
 from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Verdict
@@ -233,7 +239,7 @@ def test_the_answer_is_taken_out_of_a_notebook_that_was_handed_in() -> None:
     lines = "%load_ext webui.jupyter\n%time 1 + 1\nfiles = !ls\n"
     made["cells"].append({"cell_type": "code", "source": f"%%exercise ex03\n{lines}{OWN_ANSWER}"})
     read = answer_in(EXERCISE, json.dumps(made).encode())
-    assert read == f"\nNone\nNone\nfiles = None\n{OWN_ANSWER}"  # its line numbers stay
+    assert read == f"\nNone\n1 + 1\nfiles = None\n{OWN_ANSWER}"  # its line numbers stay
     del made["cells"][2:]
     with pytest.raises(BadNotebookError, match="No cell of the notebook defines TokenQueue"):
         answer_in(EXERCISE, json.dumps(made).encode())

@@ -1,4 +1,4 @@
-"""The cell magic `%%exercise`: the same file and the same verdict as in a terminal."""
+"""Magics: `%%exercise` gives the same file and verdict as a terminal, and none costs points in a class."""
 
 import os
 import subprocess
@@ -10,6 +10,7 @@ import nbformat
 import pytest
 from nbclient import NotebookClient
 
+from exercises.grader.classroom.notebook import BadNotebookError, as_python
 from exercises.grader.judging.catalogue import find
 from tests.notebooks.conftest import NOTEBOOKS, ROOT
 
@@ -103,3 +104,26 @@ def test_in_the_lab_the_answer_lies_where_the_terminal_looks(
         (tmp_path / below).mkdir(parents=True, exist_ok=True)
         monkeypatch.chdir(tmp_path / below)
         assert folder() == expected
+
+
+@pytest.mark.parametrize(
+    ("cell", "python"),
+    [
+        ("\n%%time\nx = 1\n", "\n\nx = 1\n"),
+        ("  %%capture\n\n%%exercise ex03\nx = 1\n", "\n\n\nx = 1\n"),
+        ("\n\n!ls\nx = 1\n", "\n\nNone\nx = 1\n"),
+        ("%time import heapq\nx = %time 1\n", "import heapq\nx = 1\n"),
+        ("x = (7\n%time + 1)\n", "x = (7\n%time + 1)\n"),
+    ],
+)
+def test_magics_take_no_python_with_them(cell: str, python: str) -> None:
+    """Each line keeps its number, too."""
+    assert as_python(cell) == python
+
+
+def test_magics_without_ipython_are_not_the_learners_fault(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The notebook gets no grade, instead of no points."""
+    monkeypatch.setitem(sys.modules, "IPython.core.inputtransformer2", None)
+    assert as_python("%%time\nx = (\n") == "\nx = (\n"
+    with pytest.raises(BadNotebookError, match="pip install ipython"):
+        as_python("!ls\nx = 1\n")

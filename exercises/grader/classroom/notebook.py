@@ -11,19 +11,22 @@ import importlib
 import json
 import re
 from collections.abc import Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
 from exercises.grader import ExerciseError
 from exercises.grader.explaining import report
 from exercises.grader.judging import runner
-from exercises.grader.judging.catalogue import Exercise, find
+from exercises.grader.judging.catalogue import Exercise, find, patient
 from exercises.grader.judging.syntax import parse
 
 HOLE = re.compile(r"^([ \t]*)raise NotImplementedError\(.*\)$", re.MULTILINE)
 MAGIC = re.compile(
     r"get_ipython\(\)\.(run_line_magic|run_cell_magic|getoutput|system)\(.*\)$", re.MULTILINE
 )  # what IPython makes of one
+TIMED = re.compile(r"^([ \t]*(?:\w+ *= *)?)%time +", re.MULTILINE)  # Python follows, and what it defines stays
+PATIENCE = 4  # times as long as in `jobkit check`: nbgrader runs nothing a second time
 LARGEST_NOTEBOOK_BYTES = 10_000_000  # with pictures in it
 HOW = """\
 Write your whole answer into the next cell, imports too, and run it; then run the one after it, which checks
@@ -126,17 +129,24 @@ def as_python(cell: str) -> str:
 
     >>> as_python("%%exercise ex03\n%load_ext webui.jupyter\nx = !ls\n")
     '\nNone\nx = None\n'
-    """
-    first, newline, rest = cell.partition("\n")
-    if first.startswith("%%"):
-        return newline + as_python(rest)
-    try:
-        transform = importlib.import_module("IPython.core.inputtransformer2").TransformerManager()
 
-        read: str = transform.transform_cell(cell)
-    except (ImportError, SyntaxError, ValueError):
-        return cell
-    return cell if read.rstrip("\n") == cell.rstrip("\n") else MAGIC.sub("None", read)
+    Raises:
+        BadNotebookError: The cell has magics, and IPython isn't installed.
+    """
+    head = re.match(r"(?:\s*%%.*)*(?:\s*\n)?", cell)[0]  # type: ignore[index]  # it always matches
+    above, cell = "\n" * head.count("\n"), cell[len(head) :]  # so that lines keep their numbers
+    with suppress(SyntaxError, ValueError, RecursionError, MemoryError):
+        parse(cell)
+        return above + cell
+    try:
+        transformer = importlib.import_module("IPython.core.inputtransformer2").TransformerManager()
+        return above + MAGIC.sub("None", transformer.transform_cell(TIMED.sub(r"\1", cell)))
+    except ImportError:
+        if re.search(r"(?m)^[ \t]*(\w+ *= *)?[%!]\w", cell):
+            raise BadNotebookError("Its magics can only be read with IPython: pip install ipython") from None
+    except (SyntaxError, ValueError):
+        pass
+    return above + cell
 
 
 def defined(exercise: Exercise) -> list[str]:
@@ -183,7 +193,7 @@ def points(name: str, cells: Sequence[str] | None = None) -> int:
         wanted = ", ".join(defined(exercise))
         print(f"No cell that was run defines {wanted}. Run the cell with your answer first.")
         return 0
-    result = runner.run(exercise, answer.encode(), Path(f"{exercise.id}.py"))
+    result = runner.run(patient(exercise, PATIENCE), answer.encode(), Path(f"{exercise.id}.py"))
     print(report.plain(result, exercise))
     return result.points
 

@@ -15,7 +15,7 @@ from exercises.grader.classroom.notebook import LARGEST_NOTEBOOK_BYTES, BadNoteb
 from exercises.grader.classroom.record import Grade, graded, ungraded
 from exercises.grader.judging import provenance, runner
 from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, read_regular
-from exercises.grader.judging.catalogue import Exercise, load
+from exercises.grader.judging.catalogue import Exercise, load, patient
 
 
 def grade(folder: Path, file: PurePath, exercise_folder: Path, patience: int, seed: int) -> Grade:
@@ -44,13 +44,6 @@ def likeness(exercise: Exercise, text: bytes) -> str:
     starter = provenance.shape_of(exercise.text("starter.py"))
     shape = provenance.shape_of(text.decode("utf-8", "replace"))
     return "" if shape in {None, starter} else hashlib.sha256(str(shape).encode()).hexdigest()[:16]
-
-
-def patient(exercise: Exercise, times: int) -> Exercise:
-    """The exercise with so many times the time for all checks together; a single call has no more."""
-    return replace(
-        exercise, limits=replace(exercise.limits, total_seconds=exercise.limits.total_seconds * times)
-    )
 
 
 def _answer(exercise: Exercise, path: Path) -> bytes:

@@ -5,7 +5,7 @@ import importlib.util
 import re
 import tomllib
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
@@ -123,6 +123,13 @@ def find(name: str, root: Path = EXERCISES) -> Exercise:
 
 
 _known: dict[Path, tuple[list[bytes], Exercise]] = {}  # with the texts that each was read from
+
+
+def patient(exercise: Exercise, times: int) -> Exercise:
+    """Return the exercise with so many times the time for all checks together; a single call has no more."""
+    return replace(
+        exercise, limits=replace(exercise.limits, total_seconds=exercise.limits.total_seconds * times)
+    )
 
 
 def load(folder: Path) -> Exercise:
