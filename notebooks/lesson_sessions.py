@@ -7,7 +7,7 @@ import atexit
 import json
 import time
 from collections.abc import Sequence
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
 from textwrap import fill
 from typing import Any
@@ -74,10 +74,16 @@ class Sessions:
         for who in sorted(self._sessions, key="setup".__eq__):  # which ends the others, and so comes last
             self._end(who)
 
-    def say(self, who: str, sql: str) -> str:
-        """Let one session say a statement; show it and what came of it, and return that."""
+    def say(self, who: str, sql: str, *, if_it_waits: tuple[str, str] | None = None) -> str:
+        """Let one session say a statement; show it and what came of it, and return that.
+
+        `if_it_waits` is another session, and what that one says to let the statement go on.
+        """
         sql = " ".join(sql.split())
-        answer = self._recorded(who, sql) if self._recording is not None else self._run(who, sql)
+        if self._recording is not None:
+            answer = self._recorded(who, sql)
+        else:
+            answer = self._run_waiting(who, sql, *if_it_waits) if if_it_waits else self._run(who, sql)
         self.steps.append([who, sql, answer])
         print(fill(f"{who}  {sql}", 72, subsequent_indent="     "), f"   -> {answer}", sep="\n")
         return answer
@@ -154,6 +160,19 @@ class Sessions:
         """What was said since the table was set up last."""
         begun = max((place for place, step in enumerate(steps) if step[0] == "begin"), default=-1)
         return [list(step[:2]) for step in steps[begun + 1 :]]
+
+    def _run_waiting(self, who: str, sql: str, other: str, says: str) -> str:
+        blocked = f"SELECT pg_blocking_pids({self._session(who).info.backend_pid}) <> '{{}}'"
+        self._run(who, "SET lock_timeout = '5s'")
+        waited = ""
+        with ThreadPoolExecutor(1) as thread:
+            answer = thread.submit(self._run, who, sql)
+            while not waited and not wait([answer], 0.01).done:
+                if self._run("setup", blocked) == "True":
+                    self._run(other, says)
+                    waited = f"waits for {other}'s {says}, then "
+        self._run(who, "RESET lock_timeout")
+        return waited + answer.result()
 
     def _run(self, who: str, sql: str) -> str:
         import psycopg  # noqa: PLC0415 - an extra

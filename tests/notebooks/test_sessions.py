@@ -10,6 +10,13 @@ from lesson_sessions import CLAIMS, RECORDED  # type: ignore[import-not-found]
 from tests.databases import need_postgres
 from tests.notebooks.conftest import run
 
+WITHOUT = {
+    "SKIP LOCKED": ["1", "waits for A's COMMIT, then 2", "3"],
+    "FOR UPDATE SKIP LOCKED": ["1", "waits for A's COMMIT, then 1", "2"],
+    "status = 'RUNNING',": ["1", "2", "2"],
+}
+"""What A, B and C get after each of the changes that the lesson proposes."""
+
 
 def test_without_a_server_there_is_a_recorded_run(monkeypatch: pytest.MonkeyPatch) -> None:
     """It is marked as recorded, answers every statement of the lesson, and says so of any other."""
@@ -38,7 +45,13 @@ def test_the_recorded_run_is_what_a_server_says(rewrite: bool, monkeypatch: pyte
     if rewrite:
         RECORDED.write_text(json.dumps(session.names["sessions"].steps, indent=0), encoding="utf-8")
     assert session.names["sessions"].steps == json.loads(RECORDED.read_text(encoding="utf-8"))
-    session.names["sessions"].close()
+    sessions = session.names["sessions"]
+    for removed, expected in WITHOUT.items():
+        sessions.begin()
+        sessions.say("A", "BEGIN")
+        claim = session.names["mine"].replace(removed, "")
+        assert [sessions.say(who, claim, if_it_waits=("A", "COMMIT")) for who in "ABC"] == expected
+    sessions.close()
 
 
 @pytest.mark.store
