@@ -101,7 +101,7 @@ class _Chart:
         for place, number in enumerate(row):
             if number:
                 parts.append(self._bar(name, place, floor))
-            if number and (len(row) <= _FEW or place == row.index(max(row))):
+            if len(row) <= _FEW or (number and place == row.index(max(row))):
                 above = floor - self._high(number) - 5
                 parts.append(_text(self.words(number), self._middle(place), above, "middle"))
         return tag("g", raw="".join(parts))
@@ -120,7 +120,7 @@ class _Chart:
         return [_text(str(self.labels[place]), self._middle(place), y, "middle") for place in chosen]
 
     def _high(self, number: int) -> float:
-        return _TALLEST * number / max(self.full, *(max(row) for row in self.rows.values() if row))
+        return _TALLEST * number / max(1, self.full, *(max(row) for row in self.rows.values() if row))
 
     def _middle(self, place: int) -> float:
         return _LEFT + self._room() * (place + 0.5)

@@ -131,6 +131,7 @@ class Drag:
         label: what the value is.
         values: what can be chosen, in order; without a slider a few of them are shown.
         words: how a value is written.
+        start: where the slider stands at first; by default in the middle.
     """
 
     def __init__(
@@ -139,21 +140,22 @@ class Drag:
         label: str,
         values: Sequence[Any],
         words: Callable[[Any], str] = str,
+        start: Any = None,
     ) -> None:
         self.draw = draw
         self.label = label
         self.values = list(values)
         self.words = words
+        self.start = self.values[len(self.values) // 2] if start is None else start
 
     def slider(self) -> Any:
         """Return the slider above its picture."""
         import ipywidgets  # noqa: PLC0415 - the lessons work without it
 
-        middle = self.values[len(self.values) // 2]
-        picture = ipywidgets.HTML(self.draw(middle).html)
+        picture = ipywidgets.HTML(self.draw(self.start).html)
         chosen = ipywidgets.SelectionSlider(
             options=[(self.words(value), value) for value in self.values],
-            value=middle,
+            value=self.start,
             description=self.label,
             style={"description_width": "initial"},
             layout={"width": "min(100%, 40em)"},
@@ -187,7 +189,11 @@ class Drag:
 
 
 def drag(
-    draw: Callable[[Any], Shown], label: str, values: Sequence[Any], words: Callable[[Any], str] = str
+    draw: Callable[[Any], Shown],
+    label: str,
+    values: Sequence[Any],
+    words: Callable[[Any], str] = str,
+    start: Any = None,
 ) -> Drag:
     """Let the reader drag a value and watch the picture change; without widgets, show a few values."""
-    return Drag(draw, label, values, words)
+    return Drag(draw, label, values, words, start)

@@ -229,7 +229,7 @@ def test_pictures_can_share_a_scale() -> None:
 def test_few_bars_bear_their_numbers() -> None:
     """Up to twelve bars each has its number above it, written as asked."""
     said = words(drawn_bars({"a": [4500, 0]}, ["J1", "J2"], words=lesson.seconds))
-    assert said == ["Retries", "a", "4.5 s", "J1", "J2", None]
+    assert said == ["Retries", "a", "4.5 s", "0.0 s", "J1", "J2", None]
 
 
 def test_of_many_bars_only_the_tallest_bears_its_number() -> None:
@@ -242,7 +242,8 @@ def test_of_many_bars_only_the_tallest_bears_its_number() -> None:
 def test_labels_do_not_touch_each_other(many: Any, step: Any) -> None:
     """Where bars are narrow only some labels are written, evenly, and the first always is."""
     said = words(drawn_bars({"a": [0] * many}, range(many)))
-    assert said[2:-1] == [str(i) for i in range(0, many, step)]
+    zeros = ["0"] * many if many <= 12 else []
+    assert said[2:-1] == zeros + [str(i) for i in range(0, many, step)]
 
 
 def test_the_picture_lies_within_its_frame() -> None:

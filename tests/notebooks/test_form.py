@@ -132,6 +132,14 @@ def test_a_lesson_says_how_long_it_takes(name: str) -> None:
     assert minutes(name) <= 20
 
 
+@pytest.mark.parametrize("name", LESSONS)
+def test_its_place_gives_no_answer_away(name: str) -> None:
+    """Whoever always clicks on the same button is right two times out of three at most."""
+    asked = map(written, {*re.findall(r'"(\d\d\w?/\w+)"', "\n".join(code_cells(name).values()))})
+    places = [one["options"].index(one["answer"]) for one in asked if "options" in one]
+    assert max(map(places.count, places)) <= len(places) * 2 / 3
+
+
 def test_every_arrow_is_taught() -> None:
     """Each step that a job can take is taken in a lesson."""
     taught = {
