@@ -5,6 +5,7 @@ A statement that would have to wait for another session is ended after a moment,
 
 import atexit
 import json
+import re
 import time
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor, wait
@@ -79,7 +80,7 @@ class Sessions:
 
         `if_it_waits` is another session, and what that one says to let the statement go on.
         """
-        sql = " ".join(sql.split())
+        sql = " ".join(re.sub(r"('[^']*')|--.*", r"\1", sql).split())  # one line, so without its comments
         if self._recording is not None:
             answer = self._recorded(who, sql)
         else:
@@ -162,15 +163,20 @@ class Sessions:
         return [list(step[:2]) for step in steps[begun + 1 :]]
 
     def _run_waiting(self, who: str, sql: str, other: str, says: str) -> str:
-        blocked = f"SELECT pg_blocking_pids({self._session(who).info.backend_pid}) <> '{{}}'"
+        waiter, holder = (self._session(name).info.backend_pid for name in (who, other))
         self._run(who, "SET lock_timeout = '5s'")
         waited = ""
         with ThreadPoolExecutor(1) as thread:
             answer = thread.submit(self._run, who, sql)
-            while not waited and not wait([answer], 0.01).done:
-                if self._run("setup", blocked) == "True":
-                    self._run(other, says)
-                    waited = f"waits for {other}'s {says}, then "
+            try:
+                while not wait([answer], 0.01).done:
+                    blocked = self._run("setup", f"SELECT {holder} = ANY(pg_blocking_pids({waiter}))")
+                    if blocked == "True" and not waited:
+                        said = self._run(other, says)
+                        waited = f"waits for {other}'s {says if said == 'done' else said}, then "
+            except KeyboardInterrupt:
+                self._session(who).cancel()
+                raise
         self._run(who, "RESET lock_timeout")
         return waited + answer.result()
 
@@ -179,8 +185,8 @@ class Sessions:
 
         try:
             done = self._session(who).execute(sql)  # type: ignore[arg-type]
-        except psycopg.errors.LockNotAvailable:
-            return "waits"
+        except psycopg.errors.LockNotAvailable as problem:
+            return str(problem) if "NOWAIT" in sql.upper() else "waits"
         except psycopg.Error as problem:
             return str(problem).partition("\n")[0]
         if done.description is None:

@@ -51,6 +51,7 @@ def test_the_recorded_run_is_what_a_server_says(rewrite: bool, monkeypatch: pyte
         sessions.say("A", "BEGIN")
         claim = session.names["mine"].replace(removed, "")
         assert [sessions.say(who, claim, if_it_waits=("A", "COMMIT")) for who in "ABC"] == expected
+    assert sessions.say("A", "SELECT '--' -- a comment\n, 2") == "-- 2"
     sessions.close()
 
 
