@@ -1,16 +1,18 @@
 """Magics: `%%exercise` gives the same file and verdict as a terminal, and none costs points in a class."""
 
+import json
 import os
 import subprocess
 import sys
-from pathlib import Path
+from pathlib import Path, PurePath
 from typing import Any
 
 import nbformat
 import pytest
 from nbclient import NotebookClient
 
-from exercises.grader.classroom.notebook import BadNotebookError, as_python
+from exercises.grader.classroom.notebook import BadNotebookError, as_python, newest_answer
+from exercises.grader.classroom.single import grade
 from exercises.grader.judging.catalogue import find
 from tests.notebooks.conftest import NOTEBOOKS, ROOT
 
@@ -113,6 +115,8 @@ def test_in_the_lab_the_answer_lies_where_the_terminal_looks(
         ("  %%capture\n\n%%exercise ex03\nx = 1\n", "\n\n\nx = 1\n"),
         ("\n\n!ls\nx = 1\n", "\n\nNone\nx = 1\n"),
         ("%time import heapq\nx = %time 1\n", "import heapq\nx = 1\n"),
+        ("a, b = %time --no-raise-error 1, 2\n", "a, b = 1, 2\n"),
+        ("!ls\nfrom __future__ import annotations\n", "\nfrom __future__ import annotations\n"),
         ("x = (7\n%time + 1)\n", "x = (7\n%time + 1)\n"),
     ],
 )
@@ -127,3 +131,26 @@ def test_magics_without_ipython_are_not_the_learners_fault(monkeypatch: pytest.M
     assert as_python("%%time\nx = (\n") == "\nx = (\n"
     with pytest.raises(BadNotebookError, match="pip install ipython"):
         as_python("!ls\nx = 1\n")
+
+
+OLD = "class TokenQueue: ..."
+
+
+@pytest.mark.parametrize(
+    "later", [f"%%script false\n{OLD}", f"'''\n{OLD}'''", "class TokenQueue(TokenQueue): ..."]
+)
+def test_a_cell_that_only_looks_like_an_answer_displaces_none(later: str) -> None:
+    """The answer is found even if all of it is indented, which Jupyter allows."""
+    assert newest_answer(find("ex03"), [" class TokenQueue: pass\n", later]) == "class TokenQueue: pass\n"
+
+
+@pytest.mark.parametrize(
+    ("line", "doubted"),
+    [("display(1)", True), ("__init__ = lambda *_: heapq", True), ("__init__ = lambda *_: typo", False)],
+)
+def test_a_cell_that_needs_its_notebook_goes_to_the_teacher(line: str, doubted: bool, tmp_path: Path) -> None:
+    """A name that no other cell has either is a mistake like any other."""
+    cells = [{"cell_type": "code", "source": one} for one in ("import heapq", f"class TokenQueue: {line}")]
+    (tmp_path / "a.ipynb").write_text(json.dumps({"cells": cells}), encoding="utf-8")
+    found = grade(tmp_path, PurePath("a.ipynb"), find("ex03").folder, 1, 0)
+    assert ("doesn't run by itself" in found.problem) == doubted

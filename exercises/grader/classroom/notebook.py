@@ -19,13 +19,17 @@ from exercises.grader import ExerciseError
 from exercises.grader.explaining import report
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import Exercise, find, patient
+from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.judging.syntax import parse
 
 HOLE = re.compile(r"^([ \t]*)raise NotImplementedError\(.*\)$", re.MULTILINE)
 MAGIC = re.compile(
     r"get_ipython\(\)\.(run_line_magic|run_cell_magic|getoutput|system)\(.*\)$", re.MULTILINE
 )  # what IPython makes of one
-TIMED = re.compile(r"^([ \t]*(?:\w+ *= *)?)%time +", re.MULTILINE)  # Python follows, and what it defines stays
+TIMED = re.compile(r"^([ \t]*(?:[\w, ]+= *)?)%time +(?:--[\w-]+ +)?", re.MULTILINE)  # Python follows, and stays
+NOT_PYTHON = re.compile(r"\s*%%(script|bash|sh|markdown|html|latex|javascript|js)\b")
+UNREADABLE = (SyntaxError, ValueError, RecursionError, MemoryError)
+DEFINITIONS = (ast.ClassDef, ast.FunctionDef, ast.AsyncFunctionDef)
 PATIENCE = 4  # times as long as in `jobkit check`: nbgrader runs nothing a second time
 LARGEST_NOTEBOOK_BYTES = 10_000_000  # with pictures in it
 HOW = """\
@@ -99,29 +103,63 @@ def write_notebook(exercise: Exercise, path: Path, *, source: bool = False, repl
 
 
 def answer_in(exercise: Exercise, content: bytes) -> str:
-    """Take the answer out of a notebook that was handed in: the last cell that defines what is asked for.
+    """Take the answer out of a notebook: its answer cell if that's filled in, else the last cell that fits.
 
     Raises:
         BadNotebookError: It is no notebook, or none of its cells is an answer.
     """
-    try:
-        cells = json.loads(content)["cells"]
-        codes = ["".join(cell["source"]) for cell in cells if cell["cell_type"] == "code"]
-    except (ValueError, KeyError, TypeError, RecursionError):
-        raise BadNotebookError("It isn't a notebook that can be read.") from None
-    answer = newest_answer(exercise, codes)
+    cells = _code_cells(content)
+    own = newest_answer(exercise, [code for name, code in cells if name == f"{exercise.id}_answer"])
+    if own and not HOLE.search(own) and own.strip() != exercise.text("starter.py").strip():
+        return own
+    answer = newest_answer(exercise, [code for _, code in cells])
     if answer is None:
         raise BadNotebookError(f"No cell of the notebook defines {', '.join(defined(exercise))}.")
     return answer
 
 
+def needs_its_notebook(result: Result, content: bytes) -> str:
+    """Say why a teacher should look at a cell that may work in Jupyter, but doesn't by itself; else ""."""
+    codes = [code for _, code in _code_cells(content)]
+    for check in result.checks:
+        missing = re.match(r"NameError: name '(\w+)'", check.got)
+        is_elsewhere = missing and sum(missing[1] in re.findall(r"\w+", code) for code in codes) > 1
+        did_not_load = check.verdict is Verdict.FAIL and not check.expected and not result.points
+        if is_elsewhere or did_not_load:
+            return f"Its answer cell doesn't run by itself; try it in Jupyter. {check.got or check.reason}"
+    return ""
+
+
+def _code_cells(content: bytes) -> list[tuple[str | None, str]]:
+    """Return each code cell's name for nbgrader, if it has one, and its text."""
+    try:
+        return [
+            (cell.get("metadata", {}).get("nbgrader", {}).get("grade_id"), "".join(cell["source"]))
+            for cell in json.loads(content)["cells"]
+            if cell["cell_type"] == "code"
+        ]
+    except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
+        raise BadNotebookError("It isn't a notebook that can be read.") from None
+
+
 def newest_answer(exercise: Exercise, cells: Sequence[str]) -> str | None:
     """Find the newest cell that defines what the starter leaves to write, whether Python can read it or not."""
-    wanted = [re.compile(rf"^(?:async )?(?:def|class) {name}\b", re.MULTILINE) for name in defined(exercise)]
+    wanted = {*defined(exercise)}
     for cell in reversed(cells):
-        if wanted and all(pattern.search(cell) for pattern in wanted):
-            return as_python(cell)
+        if wanted and wanted <= {*re.findall(r"(?:def|class) +(\w+)", cell)} and not NOT_PYTHON.match(cell):
+            python = as_python(cell)
+            if wanted <= _names_in(python):
+                return python
     return None
+
+
+def _names_in(python: str) -> set[str]:
+    """Return the classes and functions that a text defines. `class Queue(Queue)` only adds to another cell."""
+    try:
+        parts = [one for one in parse(python).body if isinstance(one, DEFINITIONS)]
+    except UNREADABLE:
+        return {*re.findall(r"(?m)^(?:async )?(?:def|class) (\w+)", python)}
+    return {one.name for one in parts if one.name not in map(ast.unparse, getattr(one, "bases", ()))}
 
 
 def as_python(cell: str) -> str:
@@ -135,12 +173,13 @@ def as_python(cell: str) -> str:
     """
     head = re.match(r"(?:\s*%%.*)*(?:\s*\n)?", cell)[0]  # type: ignore[index]  # it always matches
     above, cell = "\n" * head.count("\n"), cell[len(head) :]  # so that lines keep their numbers
-    with suppress(SyntaxError, ValueError, RecursionError, MemoryError):
+    with suppress(*UNREADABLE):
         parse(cell)
         return above + cell
     try:
         transformer = importlib.import_module("IPython.core.inputtransformer2").TransformerManager()
-        return above + MAGIC.sub("None", transformer.transform_cell(TIMED.sub(r"\1", cell)))
+        python = MAGIC.sub("None", transformer.transform_cell(TIMED.sub(r"\1", cell)))
+        return above + re.sub(r"(?m)^None$(?=[\s\S]*^from __future__)", "", python)  # that must come first
     except ImportError:
         if re.search(r"(?m)^[ \t]*(\w+ *= *)?[%!]\w", cell):
             raise BadNotebookError("Its magics can only be read with IPython: pip install ipython") from None

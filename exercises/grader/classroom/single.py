@@ -11,7 +11,12 @@ from dataclasses import asdict, replace
 from pathlib import Path, PurePath, PurePosixPath
 from typing import cast
 
-from exercises.grader.classroom.notebook import LARGEST_NOTEBOOK_BYTES, BadNotebookError, answer_in
+from exercises.grader.classroom.notebook import (
+    LARGEST_NOTEBOOK_BYTES,
+    BadNotebookError,
+    answer_in,
+    needs_its_notebook,
+)
 from exercises.grader.classroom.record import Grade, graded, ungraded
 from exercises.grader.judging import provenance, runner
 from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, read_regular
@@ -25,8 +30,10 @@ def grade(folder: Path, file: PurePath, exercise_folder: Path, patience: int, se
     """
     exercise = patient(load(exercise_folder), patience)
     shown = file.as_posix()  # the same record on every system
+    is_notebook = file.suffix.lower() == ".ipynb"
     try:
-        text = _answer(exercise, folder / file)
+        content = read_regular(folder / file, LARGEST_NOTEBOOK_BYTES if is_notebook else LARGEST_ANSWER_BYTES)
+        text = answer_in(exercise, content).encode("utf-8", "replace") if is_notebook else content
     except OSError as problem:
         return ungraded(exercise, shown, f"The file cannot be read: {problem.strerror}")
     except BadNotebookError as problem:
@@ -34,9 +41,10 @@ def grade(folder: Path, file: PurePath, exercise_folder: Path, patience: int, se
     if objection := provenance.objection(exercise, text.decode("utf-8-sig", "replace")):
         return ungraded(exercise, shown, objection[0])  # for the teacher to decide: never a silent 0
     where = cast("Path", PurePosixPath(shown))  # the runner shows it and never opens it
-    return replace(
-        graded(runner.run(exercise, text, where, seed=seed), exercise), likeness=likeness(exercise, text)
-    )
+    result = runner.run(exercise, text, where, seed=seed)
+    if is_notebook and (doubt := needs_its_notebook(result, content)):
+        return ungraded(exercise, shown, doubt)
+    return replace(graded(result, exercise), likeness=likeness(exercise, text))
 
 
 def likeness(exercise: Exercise, text: bytes) -> str:
@@ -44,12 +52,6 @@ def likeness(exercise: Exercise, text: bytes) -> str:
     starter = provenance.shape_of(exercise.text("starter.py"))
     shape = provenance.shape_of(text.decode("utf-8", "replace"))
     return "" if shape in {None, starter} else hashlib.sha256(str(shape).encode()).hexdigest()[:16]
-
-
-def _answer(exercise: Exercise, path: Path) -> bytes:
-    if path.suffix.lower() == ".ipynb":
-        return answer_in(exercise, read_regular(path, LARGEST_NOTEBOOK_BYTES)).encode("utf-8", "replace")
-    return read_regular(path, LARGEST_ANSWER_BYTES)
 
 
 def main() -> None:
