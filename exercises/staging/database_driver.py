@@ -155,6 +155,8 @@ class DatabaseDriver(Driver):
     def hold(self, worker_id: str, lease: Any) -> Hold:
         """Take a lease apart."""
         job_id, generation = self.case.field(lease, "job_id"), self.case.field(lease, "generation")
+        if not isinstance(generation, int):
+            self.case.broken("a generation that is an int", f"generation {generation!r}", "wrong generation")
         return Hold(job_id, generation, worker_id, lease)
 
     def complete(self, hold: str | Hold, *, ahead: int = 0, gives: Any = "accepted") -> None:

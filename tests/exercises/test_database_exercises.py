@@ -181,3 +181,25 @@ def test_the_server_stops_with_the_program_that_started_it(end: str) -> None:
     while folder.exists() and time.monotonic() < until:  # after a kill its keeper takes a moment
         time.sleep(0.05)
     assert not folder.exists()
+
+
+def with_added(lines: str) -> Result:
+    """Grade the solution of ex10 with some more lines at its end."""
+    return runner.run(SQLITE, f"{SQLITE.text('solution.py')}\n{lines}".encode(), Path("ex10.py"), copies=False)
+
+
+@pytest.mark.slow
+def test_a_queue_that_cannot_be_created_spoils_no_other_step() -> None:
+    """Here queues are created in the middle of a story."""
+    found = with_added("DurableQueue.__init__ = lambda *_: 1 / 0")
+    steps = {step for check in found.checks for step in check.trace if "raised" in step}
+    assert steps == {"DurableQueue is created -> raised ZeroDivisionError"}
+
+
+@pytest.mark.slow
+def test_a_generation_that_is_text_is_the_answers_fault() -> None:
+    """The checks calculate with generations."""
+    as_text = "Lease.__init__ = lambda self, job_id, number, *more: init(self, job_id, str(number), *more)"
+    found = with_added(f"init = Lease.__init__\n{as_text}")
+    assert not found.named(Verdict.GRADER_FAULT)
+    assert "a generation that is an int" in {check.expected for check in found.checks}

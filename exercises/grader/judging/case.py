@@ -117,7 +117,11 @@ class Case:
         if library and (reply := self._ask({**command, "args": packed}))["kind"] != "value":
             raise RuntimeError(f"the kit's own {name} cannot be made: {reply.get('message')}")
         if not library:
+            steps = len(self._trace)
+            if steps:  # in the middle of a story it's a step of its own, if it goes wrong
+                self._trace.append(f"{name} is created -> {NO_REPLY}")
             self._outcome_of({**command, "args": packed}, expected=f"{name} can be created")
+            del self._trace[steps:]
         return handle
 
     def call(
