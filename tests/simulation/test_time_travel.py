@@ -6,7 +6,7 @@ from collections import Counter
 from typing import TYPE_CHECKING, Any
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from jobqueue import JobQueueError
@@ -214,19 +214,22 @@ def test_stopping_at_any_instant_changes_nothing(name: str, pokes: list[Any]) ->
 
 
 @given(names, pokes)
+@example("flawed_sweep_in_poll", [(0, ("crash", "B"))])  # only the correct queue beside it goes on
 @STEADY
 def test_a_step_never_goes_back_and_steps_come_to_an_end(name: str, pokes: list[Any]) -> None:
     """Each step lets time stand or go on and shows something new; after the last one nothing moves."""
     world = play(name, 1, pokes, leap)
+    shown = [one for one in (world, world.twin) if one is not None]
     for _ in range(500):
-        before, seen = world.now(), world.chronicle.entries
+        before, seen = world.now(), [one.chronicle.entries for one in shown]
         if not world.step():
             break
         assert world.now() >= before
-        assert world.chronicle.entries != seen or any(job.next_run_at == world.now() for job in world.jobs())
+        is_ready_now = any(job.next_run_at == world.now() for one in shown for job in one.jobs())
+        assert [one.chronicle.entries for one in shown] != seen or is_ready_now
     assert not world.step()
     assert world.next_at() is None
-    assert (world.now(), world.chronicle.entries) == (before, seen)
+    assert (world.now(), [one.chronicle.entries for one in shown]) == (before, seen)
 
 
 @given(right_names, pokes)
