@@ -41,7 +41,7 @@ plan-test:
 plan-check:
 	@echo "Form, lint, types, notebooks, exercises, then all tests: about 10 minutes on two processors."
 plan-check-long:
-	@echo "The heavy runs: about an hour on two processors. Each is named with its rule; write the result into CONTRIBUTING.md."
+	@echo "The heavy runs: about 35 minutes on two processors. Each is named with its rule; write the result into CONTRIBUTING.md."
 
 format: $(READY) ## put the code in its usual form
 	@$(BIN)/ruff format .
