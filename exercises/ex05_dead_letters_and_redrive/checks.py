@@ -85,7 +85,7 @@ def _tell(case: Case, story: Sequence[Step]) -> None:
                 both.submit(deadline=now + 2_000 + number % 3 if number % 2 else None)
             case "poll":
                 both.poll("ABC"[number % 3], 10_000)
-            case "complete" | "fail" | "fail for good" if both.holds:
+            case "complete" | "fail" | "fail for good" if both.leases:
                 _report(both, act, number)
             case "retry" if jobs:
                 gives = ("refused", jobs[chosen].status, jobs[chosen].attempts)
@@ -103,12 +103,12 @@ def _tell(case: Case, story: Sequence[Step]) -> None:
 
 def _report(both: Followed, act: str, number: int) -> None:
     """Let somebody who holds a job, or once held it, complete or fail it."""
-    hold = both.holds[-1 - number % min(len(both.holds), RECENT)]
+    held = both.leases[-1 - number % min(len(both.leases), RECENT)]
     if act == "complete":
-        both.report("complete", hold)
+        both.report("complete", held)
     else:
         more = {"permanent": True} if act == "fail for good" else {}
-        both.report("fail", hold, f"error of {hold.token}", **more)
+        both.report("fail", held, f"error of {held.token}", **more)
 
 
 CHECKS = checks(

@@ -94,20 +94,20 @@ def ends(case: Case) -> None:
         lease = chance.randint(100, 900)
         first: tuple[Callable[..., None], ...] = (
             queue.report,
-            lambda hold: queue.report(hold, "late"),
-            lambda hold: queue.renew(hold, lease),
-            lambda hold: queue.view(int(hold.job_id[1:])),
-            lambda hold: queue.cancel(int(hold.job_id[1:])),
-            lambda hold: queue.retry_dead(int(hold.job_id[1:])),
+            lambda held: queue.report(held, "late"),
+            lambda held: queue.renew(held, lease),
+            lambda held: queue.view(int(held.job_id[1:])),
+            lambda held: queue.cancel(int(held.job_id[1:])),
+            lambda held: queue.retry_dead(int(held.job_id[1:])),
             lambda _: queue.dead(),
         )
         for meet in first:
             number = queue.submit()
-            hold = queue.poll("A", lease)
+            held = queue.poll("A", lease)
             queue.passes(lease - 1)
             queue.view(number)
             queue.passes(1)
-            meet(hold)
+            meet(held)
             queue.view(number)
             queue.passes(10_000)
             if (rest := queue.poll("B", 60_000)).job_id:
@@ -129,10 +129,10 @@ def backoff(case: Case) -> None:
     def story(queue: WholeQueue, chance: random.Random) -> None:
         queue.submit()
         for _ in range(9):
-            hold = queue.poll("A", 200)
+            held = queue.poll("A", 200)
             if chance.choice((True, False)):
                 queue.passes(chance.randint(0, 199))
-                queue.report(hold, "again")
+                queue.report(held, "again")
             else:
                 queue.passes(chance.randint(201, 299))
             queue.view_run_at(1)
@@ -188,14 +188,14 @@ def renewals(case: Case) -> None:
 
     def story(queue: WholeQueue, chance: random.Random) -> None:
         queue.submit()
-        hold = queue.poll("A", 5_000)
+        held = queue.poll("A", 5_000)
         for _ in range(4):
             queue.passes(chance.randint(100, 400))
-            queue.renew(hold, chance.choice((1, 900, 5_000)))
+            queue.renew(held, chance.choice((1, 900, 5_000)))
         queue.passes(queue.oracle.jobs[1].lease_until - queue.now - 1)
-        queue.renew(hold, 1_000)
+        queue.renew(held, 1_000)
         queue.passes(1_000)
-        queue.renew(hold, 1_000)
+        queue.renew(held, 1_000)
         queue.view(1)
 
     run_hidden(case, "renewals", story)
@@ -215,9 +215,9 @@ def dead_letters(case: Case) -> None:
         for _ in range(11):
             queue.submit(priority=chance.randint(-1, 1))
         for _ in range(11):
-            hold = queue.poll("A", 500)
+            held = queue.poll("A", 500)
             if chance.choice((True, False)):
-                queue.report(hold, "broken")
+                queue.report(held, "broken")
         queue.passes(1_000)
         queue.dead()
         back = chance.sample(range(1, 12), 4)
@@ -226,8 +226,8 @@ def dead_letters(case: Case) -> None:
         queue.dead()
         for number in back:
             queue.view_run_at(number)
-        for hold in [queue.poll("B", 90_000) for _ in back]:
-            queue.report(hold, "broken again")
+        for held in [queue.poll("B", 90_000) for _ in back]:
+            queue.report(held, "broken again")
         queue.dead()
         queue.retry_dead(back[0])
         queue.retry_dead(back[0])
@@ -248,10 +248,10 @@ def cancelling(case: Case) -> None:
     def story(queue: WholeQueue, chance: random.Random) -> None:
         for _ in range(3):
             queue.submit()
-        hold = queue.poll("A")
+        held = queue.poll("A")
         queue.cancel(1)
         queue.cancel(2)
-        queue.report(hold, "again")
+        queue.report(held, "again")
         queue.passes(chance.randint(0, 900))
         queue.cancel(1)
         queue.passes(5_000)

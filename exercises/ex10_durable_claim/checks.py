@@ -9,7 +9,7 @@ from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.check import check
 from exercises.staging.database_driver import BOTH, HALF, LOCKED, LOST, ONE_ID, DatabaseDriver, sqlite_queue
 from exercises.staging.database_steps import each_place, expires_in_its_claim
-from exercises.staging.driver import Hold
+from exercises.staging.driver import HeldLease
 from exercises.staging.interleaving import WAITS
 from exercises.staging.story_tables import checks
 
@@ -56,7 +56,7 @@ CHECKS = checks(
 WRITES = ("UPDATE", "INSERT", "DELETE", "REPLACE", "WITH")
 
 
-def leased(case: Case) -> tuple[DatabaseDriver, Hold]:
+def leased(case: Case) -> tuple[DatabaseDriver, HeldLease]:
     """J1 is submitted and A has it until 10.0 s."""
     queue = sqlite_queue(case)
     queue.submit(gives="J1")
@@ -144,11 +144,11 @@ def complete_meets_the_end(case: Case) -> None:
     """A begins to complete in time. Between two of its statements time passes, and B claims."""
 
     def story(place: int) -> bool:
-        queue, hold = leased(case)
+        queue, held = leased(case)
         queue.at(9_999)
         heard: list[bool] = []
         act = (queue.passing(11_000), queue.claiming("B"))
-        reached, others = queue.meets("A", place, lambda: heard.append(queue.reports(hold)), *act)
+        reached, others = queue.meets("A", place, lambda: heard.append(queue.reports(held)), *act)
         if reached:
             theirs = queue.claimed("B", again=True) if others[1] == WAITS else others[1]
             if heard[0] and theirs is not None:
@@ -201,7 +201,7 @@ def waited_and_claimed(case: Case) -> None:
         if got is None:
             case.broken("A gets J1", "nothing", "gets nothing")
         if reached and others[1] != WAITS and _is_to_write(queue):
-            queue.lease(queue.hold("A", got), lease_until=19_000)
+            queue.lease(queue.held_lease("A", got), lease_until=19_000)
         return reached
 
     each_place(case, story)
@@ -223,7 +223,7 @@ def waited_and_expired(case: Case) -> None:
         act = (queue.passing(12_000), queue.submitting("C"))
         reached, _ = queue.meets("B", place, lambda: got.append(queue.claimed("B")), *act)
         if got[0] is not None:
-            case.same("job id", "J1", queue.hold("B", got[0]).job_id)
+            case.same("job id", "J1", queue.held_lease("B", got[0]).job_id)
         return reached
 
     each_place(case, story)
@@ -243,8 +243,8 @@ def waited_and_dated(case: Case) -> None:
         return dated(queue, place, lambda: queue.submit(gives="J1"), run_at=5_000)
 
     def fails(place: int) -> bool:
-        queue, hold = leased(case)
-        return dated(queue, place, lambda: queue.fail(hold), run_at=6_000)
+        queue, held = leased(case)
+        return dated(queue, place, lambda: queue.fail(held), run_at=6_000)
 
     def dated(queue: DatabaseDriver, place: int, call: Callable[[], None], run_at: int) -> bool:
         reached, others = queue.meets("A", place, call, queue.passing(5_000), queue.writing())
@@ -266,11 +266,11 @@ def waited_and_late(case: Case) -> None:
     """A reports at 9.999 s. While the database isn't A's, time passes until 10.5 s."""
 
     def story(place: int, method: str) -> bool:
-        queue, hold = leased(case)
+        queue, held = leased(case)
         queue.at(9_999)
         heard: list[bool] = []
         act = (queue.passing(10_500), queue.writing())
-        reached, others = queue.meets("A", place, lambda: heard.append(queue.reports(hold, method)), *act)
+        reached, others = queue.meets("A", place, lambda: heard.append(queue.reports(held, method)), *act)
         if reached and heard[0] and others[1] != WAITS and _is_to_write(queue):
             case.broken("refused with StaleLeaseError", "accepted", "accepted")
         return reached
@@ -312,9 +312,9 @@ def power_cut_in_a_report(case: Case) -> None:
     """The power fails between two statements of A's fail, at each place."""
 
     def story(place: int) -> bool:
-        queue, hold = leased(case)
+        queue, held = leased(case)
         queue.at(4_000)
-        reached, _ = queue.meets("A", place, lambda: queue.fail(hold), queue.cutting())
+        reached, _ = queue.meets("A", place, lambda: queue.fail(held), queue.cutting())
         if reached:
             queue.power_comes_back()
             view = queue.look("J1")

@@ -8,7 +8,7 @@ from exercises.grader.judging.case import Case
 from exercises.grader.judging.check import check
 from exercises.staging.database_driver import sqlite_queue
 from exercises.staging.database_steps import Action, each_place
-from exercises.staging.driver import Hold
+from exercises.staging.driver import HeldLease
 from exercises.staging.interleaving import WAITS
 from exercises.staging.oracle import Oracle
 from exercises.staging.queue_driver import TOO_LATE
@@ -63,7 +63,7 @@ class _Model:
 def _meet(case: Case, begin: str, mine: str, theirs: tuple[str, ...], place: int) -> bool:
     queue = sqlite_queue(case)
     queue.submit(gives="J1")
-    hold = Hold("J1", 0, "A") if begin == READY else queue.claim("B" if begin == HELD else "A", gives="J1")
+    held = HeldLease("J1", 0, "A") if begin == READY else queue.claim("B" if begin == HELD else "A", gives="J1")
     second, now = INSTANTS[begin]
     queue.at(second)
     queue.submit(gives="J2")
@@ -80,7 +80,7 @@ def _meet(case: Case, begin: str, mine: str, theirs: tuple[str, ...], place: int
     def claim_and_fail(by: str) -> Any:
         got = queue.claimed(by)
         if got:
-            queue.reports(queue.hold(by, got), "fail")
+            queue.reports(queue.held_lease(by, got), "fail")
         return lease(got)
 
     calls: dict[str, Callable[[str], Any]] = {
@@ -88,9 +88,9 @@ def _meet(case: Case, begin: str, mine: str, theirs: tuple[str, ...], place: int
         "claim and fail": claim_and_fail,
         "submit": queue.submitted,
         "view": lambda _: view("J1"),
-        "fail": lambda _: queue.reports(hold, "fail"),
+        "fail": lambda _: queue.reports(held, "fail"),
     }
-    failing = (hold.job_id, hold.token, TOO_LATE)
+    failing = (held.job_id, held.token, TOO_LATE)
     actions = {
         "claim": queue.claiming("B"),
         "claim and fail": queue.failing_at_once("B", TOO_LATE),

@@ -8,7 +8,7 @@ from typing import Any
 from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.check import check
 from exercises.staging.database_driver import sqlite_queue
-from exercises.staging.driver import Hold
+from exercises.staging.driver import HeldLease
 from exercises.staging.oracle import Job, Oracle
 from exercises.staging.queue_driver import TOKEN_AGAIN
 from exercises.staging.queue_stories import Kind, walk
@@ -43,33 +43,33 @@ class Followed:
         self._queue.submit(type, payload, gives=job.id, by=self._next())
         return job
 
-    def poll(self, worker_id: str, lease_millis: int) -> Hold | None:
+    def poll(self, worker_id: str, lease_millis: int) -> HeldLease | None:
         """Let a worker claim; its generation must be new to the job."""
         self._expire_due()
         job = self._rules.poll(self._now, lease_millis, "held")
         gives = job.id if job else None
-        hold = self._queue.claim(worker_id, lease_millis, gives=gives)
+        held = self._queue.claim(worker_id, lease_millis, gives=gives)
         if job is None:
             return None
-        self._queue.lease(hold, attempt=job.attempts, lease_until=job.lease_until)
+        self._queue.lease(held, attempt=job.attempts, lease_until=job.lease_until)
         given = self._given.setdefault(job.number, [])
-        if hold.token in given:
-            found = f"generation {hold.token} again"
+        if held.token in given:
+            found = f"generation {held.token} again"
             self._case.broken("a generation that this job has never had", found, TOKEN_AGAIN)
-        given.append(hold.token)
+        given.append(held.token)
         self._noticed.discard(job.number)
-        return hold
+        return held
 
-    def report(self, method: str, hold: Hold | None, *args: Any, number: int) -> None:
-        """Let somebody complete or fail a job; without a hold, with a generation that is still to come."""
+    def report(self, method: str, held: HeldLease | None, *args: Any, number: int) -> None:
+        """Let somebody complete or fail a job; without a lease, with a generation that is still to come."""
         self._expire_due()
         job, given = self._rules.jobs[number], self._given.get(number, [])
-        shown = hold.token if hold else max(given, default=0) + 1
-        hold = replace(hold, job_id=job.id, token=shown) if hold else Hold(job.id, shown, "somebody")
-        held = "held" if given and given[-1] == shown else "not held"
-        accepted = getattr(self._rules, method)(self._now, number, held, *args)
+        shown = held.token if held else max(given, default=0) + 1
+        held = replace(held, job_id=job.id, token=shown) if held else HeldLease(job.id, shown, "somebody")
+        hand_out = "held" if given and given[-1] == shown else "not held"
+        accepted = getattr(self._rules, method)(self._now, number, hand_out, *args)
         gives = "accepted" if accepted else ("refused", job.status)
-        getattr(self._queue, method)(hold, *(args if accepted else ()), gives=gives)
+        getattr(self._queue, method)(held, *(args if accepted else ()), gives=gives)
 
     def sweep(self) -> None:
         """Sweep. What a call has seen as expired, it may have written down, or left to the sweep."""
@@ -115,9 +115,9 @@ def broken_and_closed(case: Case) -> None:
     """A fails J1 with a file's name that isn't text, so SQLite can't store it. Then B submits."""
     queue = sqlite_queue(case)
     queue.submit(gives="J1")
-    hold = queue.claim("A", gives="J1")
+    held = queue.claim("A", gives="J1")
     with suppress(Broken):
-        queue.fail(hold, "no such file: photo-\udce9.txt")
+        queue.fail(held, "no such file: photo-\udce9.txt")
     queue.submit(gives="J2", by="B")
 
 

@@ -102,7 +102,7 @@ def passed_over(case: Case) -> None:
     queue = ServerDriver(case)
     queue.submit(gives="J1")
     queue.submit(gives="J2")
-    queue.somebody_holds("J1")
+    queue.somebody_locks("J1")
     queue.claim("A", gives="J2")
     queue.claim("A", gives=None, again=True)
     queue.lets_go()
@@ -122,7 +122,7 @@ def passed_over_when_over(case: Case) -> None:
     queue.claim("A", gives="J1")
     queue.at(11_000)
     queue.submit(gives="J2")
-    queue.somebody_holds("J1")
+    queue.somebody_locks("J1")
     queue.claim("B", gives="J2")
     queue.claim("B", gives=None, again=True)
 

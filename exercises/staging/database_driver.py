@@ -17,7 +17,7 @@ from exercises.staging.database_steps import Action, complete_words, lease_words
 from exercises.staging.driver import (
     GETS_NOTHING,
     Driver,
-    Hold,
+    HeldLease,
     field_words,
     handed_out,
     seconds,
@@ -49,7 +49,7 @@ class DatabaseDriver(Driver):
         super().__init__(case, f"{module}.Database", *place, clock=clock)
         self._module, self._kind, self._error = module, kind, error
         self._queues: dict[str, Handle] = {}
-        self.holds: dict[str, Hold] = {}
+        self.leases: dict[str, HeldLease] = {}
         self._submitted: dict[str, dict[str, str]] = {}  # what a lease must say of its job
         self.after: list[str] = []  # the statements of a call that came after the others had acted
 
@@ -96,16 +96,16 @@ class DatabaseDriver(Driver):
 
     def claim(
         self, worker_id: str, lease_millis: int = 10_000, /, *, gives: Any, again: bool = False, **fields: Any
-    ) -> Hold:
+    ) -> HeldLease:
         """Let a worker claim over its own connection, or again and again: these jobs, or nothing."""
         for name in several(gives):
             claim = partial(self.claimed, worker_id, lease_millis, again=again)
-            got, hold = handed_out(self.case, worker_id, name, claim, lease_words), Hold("", 0, worker_id)
+            got, held = handed_out(self.case, worker_id, name, claim, lease_words), HeldLease("", 0, worker_id)
             if name is not None:
                 self.case.same("job id", name, self.case.field(got, "job_id"))
-                self.holds[worker_id] = hold = self.hold(worker_id, got)
+                self.leases[worker_id] = held = self.held_lease(worker_id, got)
                 self.has(got, {**fields, **self._submitted.get(name, {}), "worker_id": worker_id})
-        return hold
+        return held
 
     def claimed(
         self,
@@ -122,7 +122,7 @@ class DatabaseDriver(Driver):
 
     def one_each(self, mine: Any, theirs: Any, *, jobs: int) -> None:
         """Require that A and B, who claimed at the same time, got one of so many jobs each."""
-        got = [self.hold("", lease).job_id for lease in (mine, theirs) if lease is not None]
+        got = [self.held_lease("", lease).job_id for lease in (mine, theirs) if lease is not None]
         found = f"A gets {lease_words(mine)}, B gets {lease_words(theirs)}"
         if len(got) > len(set(got)):
             self.case.broken("each job goes to one worker", found, TWO_WORKERS)
@@ -140,51 +140,51 @@ class DatabaseDriver(Driver):
             self.case.broken("a number", repr(got), How.WRONG + " ended leases")
         return got
 
-    def reports(self, hold: Hold, method: str = "complete") -> bool:
+    def reports(self, held: HeldLease, method: str = "complete") -> bool:
         """Let the holder complete or fail its job; return whether that was accepted."""
-        args = (hold.job_id, hold.token, *(() if method == "complete" else (TOO_LATE,)))
-        words = complete_words(hold).replace("completes", f"{method}s")
+        args = (held.job_id, held.token, *(() if method == "complete" else (TOO_LATE,)))
+        words = complete_words(held).replace("completes", f"{method}s")
         try:
-            self._call(hold.worker_id, words, method, *args, **ACCEPTED)
+            self._call(held.worker_id, words, method, *args, **ACCEPTED)
         except Broken as broken:
             if not broken.got.startswith(self._error):
                 raise
             return False
         return True
 
-    def hold(self, worker_id: str, lease: Any) -> Hold:
+    def held_lease(self, worker_id: str, lease: Any) -> HeldLease:
         """Take a lease apart."""
         job_id, generation = self.case.field(lease, "job_id"), self.case.field(lease, "generation")
         if not isinstance(generation, int):
             self.case.broken("a generation that is an int", f"generation {generation!r}", "wrong generation")
-        return Hold(job_id, generation, worker_id, lease)
+        return HeldLease(job_id, generation, worker_id, lease)
 
-    def complete(self, hold: str | Hold, *, ahead: int = 0, gives: Any = "accepted") -> None:
+    def complete(self, held: str | HeldLease, *, ahead: int = 0, gives: Any = "accepted") -> None:
         """Let the holder complete its job, or somebody with a generation that is still to come."""
-        hold = self._shown(hold, ahead)
-        args = ("complete", hold.job_id, hold.token)
+        held = self._shown(held, ahead)
+        args = ("complete", held.job_id, held.token)
         if gives == "accepted":
-            self._call(hold.worker_id, complete_words(hold), *args, **ACCEPTED)
+            self._call(held.worker_id, complete_words(held), *args, **ACCEPTED)
         else:
             becomes = "SUCCEEDED" if "SUCCEEDED" not in gives else ""
-            self._refuses(hold.worker_id, complete_words(hold), args[0], args[1:], becomes)
+            self._refuses(held.worker_id, complete_words(held), args[0], args[1:], becomes)
 
     def fail(
-        self, hold: str | Hold, error: str = "disk full", *, ahead: int = 0, gives: Any = "accepted"
+        self, held: str | HeldLease, error: str = "disk full", *, ahead: int = 0, gives: Any = "accepted"
     ) -> None:
         """Let the holder report a failure, or somebody with a generation that is still to come."""
-        hold = self._shown(hold, ahead)
+        held = self._shown(held, ahead)
         error = error if gives == "accepted" else TOO_LATE
-        words = f"{hold.worker_id} fails {hold.job_id}, generation {hold.token}, error {error!r}"
-        args = (hold.job_id, hold.token, error)
+        words = f"{held.worker_id} fails {held.job_id}, generation {held.token}, error {error!r}"
+        args = (held.job_id, held.token, error)
         if gives == "accepted":
-            self._call(hold.worker_id, words, "fail", *args, **ACCEPTED)
+            self._call(held.worker_id, words, "fail", *args, **ACCEPTED)
         else:
-            self._refuses(hold.worker_id, words, "fail", args, "PENDING")
+            self._refuses(held.worker_id, words, "fail", args, "PENDING")
 
-    def _shown(self, hold: str | Hold, ahead: int) -> Hold:
-        hold = self.holds[hold] if isinstance(hold, str) else hold
-        return replace(hold, token=hold.token + ahead) if ahead else hold
+    def _shown(self, held: str | HeldLease, ahead: int) -> HeldLease:
+        held = self.leases[held] if isinstance(held, str) else held
+        return replace(held, token=held.token + ahead) if ahead else held
 
     def _refuses(self, by: str, words: str, method: str, args: tuple[Any, ...], becomes: str) -> None:
         queue = self.queue(by)
@@ -222,9 +222,9 @@ class DatabaseDriver(Driver):
         self.case.field(view, "status")
         return dict(view.fields)
 
-    def lease(self, hold: Hold, **wanted: Any) -> None:
+    def lease(self, held: HeldLease, **wanted: Any) -> None:
         """Compare fields of the lease that a claim gave."""
-        self.has(hold.record, wanted)
+        self.has(held.record, wanted)
 
     def _call(self, by: str, words: str, method: str, *args: Any, **how: Any) -> Any:
         queue = self.queue(by)

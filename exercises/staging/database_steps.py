@@ -7,7 +7,7 @@ from typing import Any
 
 from exercises.grader.judging.case import Case
 from exercises.grader.running.wire import Handle
-from exercises.staging.driver import Hold
+from exercises.staging.driver import HeldLease
 from exercises.staging.interleaving import WAITS
 from exercises.staging.queue_driver import TOKEN_AGAIN
 
@@ -48,7 +48,7 @@ def expires_in_its_claim(case: Case, make: Callable[[Case], Any]) -> None:
         reached, others = queue.meets("A", place, lambda: got.append(queue.claimed("A")), *act)
         leases = [one for one in (*got, *others[1:]) if one is not None and one != WAITS]
         if len(leases) == 2:  # noqa: PLR2004  A's and B's
-            mine, theirs = (queue.hold("", lease).token for lease in leases)
+            mine, theirs = (queue.held_lease("", lease).token for lease in leases)
             if mine == theirs:
                 found = f"generation {mine} for A and for B"
                 case.broken("a generation for each hand-out", found, TOKEN_AGAIN)
@@ -57,9 +57,9 @@ def expires_in_its_claim(case: Case, make: Callable[[Case], Any]) -> None:
     each_place(case, tell)
 
 
-def complete_words(hold: Hold) -> str:
+def complete_words(held: HeldLease) -> str:
     """Say who completes what."""
-    return f"{hold.worker_id} completes {hold.job_id}, generation {hold.token}"
+    return f"{held.worker_id} completes {held.job_id}, generation {held.token}"
 
 
 def lease_words(lease: Any) -> str:

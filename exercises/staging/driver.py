@@ -21,8 +21,8 @@ GETS_NOTHING = "gets nothing"
 
 
 @dataclass(frozen=True, slots=True)
-class Hold:
-    """What a worker has in hand after a poll. In the exercises about databases, the token is the generation."""
+class HeldLease:
+    """What a worker got from a poll. In the exercises about databases, the token is the generation."""
 
     job_id: str
     token: Any

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
-from exercises.staging.driver import Hold
+from exercises.staging.driver import HeldLease
 from exercises.staging.queue_driver import QueueDriver
 
 PENDING, RUNNING, SUCCEEDED, DEAD, CANCELLED = "PENDING", "RUNNING", "SUCCEEDED", "DEAD", "CANCELLED"
@@ -98,7 +98,7 @@ class Oracle:
             self._failed(job, job.lease_until, EXPIRED)
         return len(due)
 
-    def holds(self, now: int, number: int, shown: Any) -> bool:
+    def is_holder(self, now: int, number: int, shown: Any) -> bool:
         """Whether this hand-out holds the job now."""
         self.expire_due(now)
         return shown is not None and self.jobs[number].hand_out == shown
@@ -161,7 +161,7 @@ class Oracle:
         return True
 
     def _by_holder(self, now: int, number: int, shown: Any, act: Callable[[Job], None]) -> bool:
-        if not self.holds(now, number, shown):
+        if not self.is_holder(now, number, shown):
             return False
         act(self.jobs[number])
         return True
@@ -217,7 +217,7 @@ class Followed:
             token_is_text: Whether the task says what a token looks like: J1:2 for the second hand-out of J1.
         """
         self.queue, self.oracle = queue, oracle
-        self.holds: list[Hold] = []
+        self.leases: list[HeldLease] = []
         self._reported: dict[int, dict[str, str]] = {}
         self._unclear = False  # whether leases that a submit may have expired were looked at by no other call
         self._view, self._lease, self._token_is_text = view, lease, token_is_text
@@ -246,38 +246,38 @@ class Followed:
         self._reported[job.number] = {"type": type, "payload": payload}
         return job
 
-    def poll(self, worker_id: str, lease_millis: int) -> Hold | None:
+    def poll(self, worker_id: str, lease_millis: int) -> HeldLease | None:
         """Let a worker poll; it must get the best ready job, or nothing."""
         job = self.oracle.poll(self.now, lease_millis)
-        hold = self.queue.poll(worker_id, lease_millis, gives=job.id if job else None)
+        held = self.queue.poll(worker_id, lease_millis, gives=job.id if job else None)
         if job is None:
             return None
-        job.hand_out = f"{job.id}:{len(job.history)}" if self._token_is_text else len(self.holds)
-        self.holds.append(hold)
+        job.hand_out = f"{job.id}:{len(job.history)}" if self._token_is_text else len(self.leases)
+        self.leases.append(held)
         if not self._token_is_text:
-            self.queue.differ(*self.holds)
+            self.queue.differ(*self.leases)
         fields = {"attempt": job.attempts, "lease_until": job.lease_until, **self._reported[job.number]}
         fields |= {"worker_id": worker_id, "token": job.hand_out}
-        self.queue.has(hold.record, {name: fields[name] for name in self._lease})
-        return hold
+        self.queue.has(held.record, {name: fields[name] for name in self._lease})
+        return held
 
     def report(
-        self, method: str, hold: Hold | None, *args: Any, number: int | None = None, **more: Any
+        self, method: str, held: HeldLease | None, *args: Any, number: int | None = None, **more: Any
     ) -> None:
         """Let somebody complete, fail or renew: a job that it holds, once held, or never held.
 
-        Without a hold it is somebody with a made-up token.
+        Without a lease it is somebody with a made-up token.
         """
-        hold = hold or Hold(f"J{number}", MADE_UP_TOKEN, "somebody")
-        job = self.job(number or int(hold.job_id[1:]))
-        shown: Any = hold.token
+        held = held or HeldLease(f"J{number}", MADE_UP_TOKEN, "somebody")
+        job = self.job(number or int(held.job_id[1:]))
+        shown: Any = held.token
         if not self._token_is_text:
-            shown = next((place for place, one in enumerate(self.holds) if one is hold), None)
+            shown = next((place for place, one in enumerate(self.leases) if one is held), None)
         accepted = getattr(self.oracle, method)(self.now, job.number, shown, *args, **more)
         gives: Any = "accepted" if method != "renew" else job.lease_until
         if not accepted:
             args, more, gives = (LATE_RENEWAL,) if method == "renew" else (), {}, ("refused", job.status)
-        getattr(self.queue, method)(hold, *args, job=job.id, gives=gives, **more)
+        getattr(self.queue, method)(held, *args, job=job.id, gives=gives, **more)
 
     def sweep(self) -> None:
         """Sweep; it must count the leases that end by it."""

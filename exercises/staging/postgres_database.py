@@ -152,7 +152,7 @@ class Database(Interleaving):
         rows = self._run(LOOK, (int(job_id[1:]),))
         return list(rows[0]) if rows else []
 
-    def hold(self, job_id: str) -> None:
+    def lock_row(self, job_id: str) -> None:
         """Lock a row, as a worker does in the middle of its claim."""
         holder = self.connection(HOLDER)
         holder.execute("BEGIN")

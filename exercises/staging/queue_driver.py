@@ -11,7 +11,7 @@ from typing import Any
 from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.records import How
 from exercises.grader.running.wire import Record
-from exercises.staging.driver import Driver, Hold, broken_as, field_words, handed_out, seconds, value_words
+from exercises.staging.driver import Driver, HeldLease, broken_as, field_words, handed_out, seconds, value_words
 from exercises.staging.queue_words import (
     attempt_of,
     attempts_in_words,
@@ -39,7 +39,7 @@ ATTEMPT = ("attempt", "generation", "outcome", "error")
 class QueueDriver(Driver):
     """One queue of the answer. A call that must be refused gives "refused" and the status, which stays.
 
-    A hold is named after its worker, or as the poll says.
+    A held lease is named after its worker, unless the poll says what it is `called`.
     """
 
     def __init__(
@@ -63,7 +63,7 @@ class QueueDriver(Driver):
             case.retell((*case.trace, self.words(f"{kind}(clock{options})")))
         self._error = error
         self.lease_millis = 10_000 if clock else None  # where there is no clock, leases have no length
-        self.holds = {"somebody": Hold("J1", MADE_UP, "somebody")}
+        self.leases = {"somebody": HeldLease("J1", MADE_UP, "somebody")}
         self._ends: dict[str | None, Any] = {}  # of leases that were renewed, by token
         self._submitted: dict[str, dict[str, str]] = {}  # what a lease must say of its job
 
@@ -80,7 +80,9 @@ class QueueDriver(Driver):
             self.case.same("job id", name, got)
             self._submitted[name] = {"type": type, "payload": payload}
 
-    def poll(self, worker_id: str, lease: int = 0, /, *, gives: Any, hold: str = "", **fields: Any) -> Hold:
+    def poll(
+        self, worker_id: str, lease: int = 0, /, *, gives: Any, called: str = "", **fields: Any
+    ) -> HeldLease:
         """Let a worker poll, or poll again and again; it must get the job `gives`, or nothing.
 
         The lease must have these fields. Its length is 10 s if nothing is said of it.
@@ -88,20 +90,20 @@ class QueueDriver(Driver):
         for name in several(gives):
             held = self._poll(worker_id, lease or self.lease_millis, name)
             if name is not None:
-                self.holds[hold or worker_id] = held
+                self.leases[called or worker_id] = held
                 self.has(held.record, {**fields, **self._submitted.get(name, {}), "worker_id": worker_id})
         return held
 
-    def _poll(self, worker_id: str, lease_millis: int | None, gives: str | None) -> Hold:
+    def _poll(self, worker_id: str, lease_millis: int | None, gives: str | None) -> HeldLease:
         poll = partial(self.poll_whatever, worker_id, lease_millis)
         got = handed_out(self.case, worker_id, gives, poll, lease_words)
         if gives is None:
-            return Hold("", "", worker_id)
+            return HeldLease("", "", worker_id)
         self._is_job(gives, self.case.field(got, "job_id"))
         token = self.case.field(got, "token")
         if not isinstance(token, str) or not token:
             self.case.broken("a token that is text", f"token {token!r}", f"{How.WRONG} token")
-        return Hold(gives, token, worker_id, got)
+        return HeldLease(gives, token, worker_id, got)
 
     def poll_whatever(self, worker_id: str, lease_millis: int | None, expected: str = "an answer") -> Any:
         """Let a worker poll, whatever comes of it."""
@@ -113,41 +115,41 @@ class QueueDriver(Driver):
         """Require that this is the job that was handed out."""
         self.case.same("job id", wanted, got)
 
-    def lease(self, hold: str, **wanted: Any) -> None:
+    def lease(self, held: str, **wanted: Any) -> None:
         """Compare fields of the lease that a poll gave."""
-        self.has(self.find(hold).record, wanted)
+        self.has(self.find(held).record, wanted)
 
-    def differ(self, *holds: str | Hold) -> None:
+    def differ(self, *leases: str | HeldLease) -> None:
         """Require that no token appears twice."""
-        found = [self.find(one) for one in holds]
-        for place, hold in enumerate(found):
-            same = [other for other in found[:place] if other.token == hold.token]
+        found = [self.find(one) for one in leases]
+        for place, held in enumerate(found):
+            same = [other for other in found[:place] if other.token == held.token]
             if same:
-                one_worker = all(other.worker_id == hold.worker_id for other in same)
+                one_worker = all(other.worker_id == held.worker_id for other in same)
                 how = TOKEN_AGAIN_FOR_ONE_WORKER if one_worker else TOKEN_AGAIN
-                self.case.broken("a token that was never given before", f"token {hold.token!r} again", how)
+                self.case.broken("a token that was never given before", f"token {held.token!r} again", how)
 
-    def complete(self, hold: str | Hold, job: str = "", by: str = "", *, gives: Any = "accepted") -> None:
+    def complete(self, held: str | HeldLease, job: str = "", by: str = "", *, gives: Any = "accepted") -> None:
         """Let the holder complete its job, or somebody else another one."""
-        hold, job_id, words = self._report("completes", hold, job, by)
+        held, job_id, words = self._report("completes", held, job, by)
         if gives == "accepted":
-            self.call(words, "complete", job_id, hold.token, **ACCEPTED)
+            self.call(words, "complete", job_id, held.token, **ACCEPTED)
         else:
             effect = self._effect(job_id, gives[1], "SUCCEEDED")
-            self.refuses(words, "complete", job_id, hold.token, error=self._error, effect=effect)
+            self.refuses(words, "complete", job_id, held.token, error=self._error, effect=effect)
 
-    def forged(self, hold: str | Hold, method: str = "complete", *, gives: Any) -> None:
-        """Let somebody report on a job with tokens that are only like the one of this hold, or are none.
+    def forged(self, held: str | HeldLease, method: str = "complete", *, gives: Any) -> None:
+        """Let somebody report on a job with tokens that are only like the one of this lease, or are none.
 
         A token is text, so a queue can keep None for a job that nobody holds and compare the two.
         """
-        hold, report = self.find(hold), getattr(self, method)
+        held, report = self.find(held), getattr(self, method)
         more = (60_000,) if method == "renew" else ()
-        for token in like(hold.token or ""):
-            report(Hold(hold.job_id, token, hold.worker_id), *more, gives=gives)
+        for token in like(held.token or ""):
+            report(HeldLease(held.job_id, token, held.worker_id), *more, gives=gives)
         if "RUNNING" in gives:
             with broken_as("without a token"):
-                report(Hold(hold.job_id, None, hold.worker_id), *more, gives=gives)
+                report(HeldLease(held.job_id, None, held.worker_id), *more, gives=gives)
 
     def refuses(self, words: str, method: str, *args: Any, error: str | tuple[str, ...], **how: Any) -> None:
         """Call a method that must refuse. None is no token in the sense of the task, so any error will do."""
@@ -155,13 +157,19 @@ class QueueDriver(Driver):
         super().refuses(words, method, *args, error=(*names, "Exception") if None in args else error, **how)
 
     def fail(
-        self, hold: str | Hold, error: str = TOO_LATE, *, job: str = "", gives: Any = "accepted", **more: bool
+        self,
+        held: str | HeldLease,
+        error: str = TOO_LATE,
+        *,
+        job: str = "",
+        gives: Any = "accepted",
+        **more: bool,
     ) -> None:
         """Let the holder report a failure, or somebody else."""
-        hold, job_id, words = self._report("fails", hold, job)
+        held, job_id, words = self._report("fails", held, job)
         if gives == "accepted":
             words += f", error {error!r}" + (", permanent" if more.get("permanent") else "")
-            self.call(words, "fail", job_id, hold.token, error, **ACCEPTED, **more)
+            self.call(words, "fail", job_id, held.token, error, **ACCEPTED, **more)
             return
         look = self._effect(job_id, gives[1], "PENDING")
 
@@ -169,17 +177,19 @@ class QueueDriver(Driver):
             heard = self.glance("view", job_id).get("last_error") == TOO_LATE
             return How.ACCEPTED if heard else look()
 
-        self.refuses(words, "fail", job_id, hold.token, TOO_LATE, error=self._error, effect=effect)
+        self.refuses(words, "fail", job_id, held.token, TOO_LATE, error=self._error, effect=effect)
 
-    def renew(self, hold: str | Hold, lease_millis: int, *, job: str = "", gives: Any = "whatever") -> None:
+    def renew(
+        self, held: str | HeldLease, lease_millis: int, *, job: str = "", gives: Any = "whatever"
+    ) -> None:
         """Let the holder renew its lease, which must end at `gives` then; or somebody else."""
-        hold, job_id, words = self._report("renews", hold, job)
+        held, job_id, words = self._report("renews", held, job)
         words += f" for {lease_millis / 1_000:g} s"
-        args = ("renew", job_id, hold.token, lease_millis)
+        args = ("renew", job_id, held.token, lease_millis)
         if isinstance(gives, int):
             got = self.call(words, *args, expected=f"leased until {seconds(gives)} s", tell=until_in_words)
-            old, self._ends[hold.token] = (
-                self._ends.get(hold.token, self.case.field(hold.record, "lease_until")),
+            old, self._ends[held.token] = (
+                self._ends.get(held.token, self.case.field(held.record, "lease_until")),
                 gives,
             )
             way = (
@@ -285,15 +295,15 @@ class QueueDriver(Driver):
 
     # -- how the parts work -----------------------------------------------------------------------------------
 
-    def find(self, hold: str | Hold) -> Hold:
-        """Return what somebody has in hand."""
-        return self.holds[hold] if isinstance(hold, str) else hold
+    def find(self, held: str | HeldLease) -> HeldLease:
+        """Return the held lease of this name."""
+        return self.leases[held] if isinstance(held, str) else held
 
-    def _report(self, verb: str, hold: str | Hold, job: str, by: str = "") -> tuple[Hold, str, str]:
+    def _report(self, verb: str, held: str | HeldLease, job: str, by: str = "") -> tuple[HeldLease, str, str]:
         """Who reports on which job, and in words."""
-        hold = self.find(hold)
-        job_id = job or hold.job_id
-        return hold, job_id, f"{by or hold.worker_id} {verb} {job_id} with token {in_sight(hold.token)}"
+        held = self.find(held)
+        job_id = job or held.job_id
+        return held, job_id, f"{by or held.worker_id} {verb} {job_id} with token {in_sight(held.token)}"
 
     def _effect(self, job_id: str, stays: str, becomes: str) -> Callable[[], How]:
         """Look what a call did that raised nothing. Only afterwards: a look before it could end a lease."""

@@ -63,10 +63,10 @@ class Follows(Protocol):
         """Submit a job."""
 
     def poll(self, worker_id: str, lease_millis: int) -> Any:
-        """Let a worker poll; return what it has in hand then, None if nothing."""
+        """Let a worker poll; return its lease, or None."""
 
-    def report(self, method: str, hold: Any, *args: Any, number: int) -> None:
-        """Let somebody complete, fail or renew the job of this number; without a hold, with a made-up token."""
+    def report(self, method: str, held: Any, *args: Any, number: int) -> None:
+        """Let somebody complete, fail or renew this job; without a lease, with a made-up token."""
 
     def view(self, number: int) -> None:
         """Look at a job."""
@@ -218,13 +218,13 @@ class _Telling:
 
     def __init__(self, queue: Follows) -> None:
         self._queue = queue
-        self._holds: dict[int, Any] = {}
+        self._leases: dict[int, Any] = {}
         self._ids: dict[int, int] = {}
 
     def tell(self, step: Step) -> None:
         """Take one step, unless what it speaks of was dropped from the story."""
         unknown = step.job is not None and step.job not in self._ids
-        if unknown or (step.shown is not None and step.shown not in self._holds):
+        if unknown or (step.shown is not None and step.shown not in self._leases):
             return
         self._queue.at(step.at)
         number = self._ids.get(step.job or 0, 0)
@@ -234,14 +234,14 @@ class _Telling:
                 payload = PAYLOADS[number % len(PAYLOADS)].format(number)
                 self._ids[step.number] = self._queue.submit(f"type-{number}", payload).number
             case "poll":
-                hold = self._queue.poll(step.worker, step.lease_millis)
-                self._holds |= {} if hold is None else {step.number: hold}
+                held = self._queue.poll(step.worker, step.lease_millis)
+                self._leases |= {} if held is None else {step.number: held}
             case "view":
                 self._queue.view(number)
             case "complete" | "fail" | "renew":
-                hold = None if step.shown is None else self._holds[step.shown]
+                held = None if step.shown is None else self._leases[step.shown]
                 error = ERRORS[step.number % len(ERRORS)].format(step.number)
                 more = {"fail": (error,), "renew": (step.lease_millis,)}.get(step.act, ())
-                self._queue.report(step.act, hold, *more, number=number)
+                self._queue.report(step.act, held, *more, number=number)
             case act:
                 getattr(self._queue, act)()

@@ -75,9 +75,11 @@ class ServerDriver(DatabaseDriver):
         if self.case.glance(self.object, "is_open", worker_id):
             self.case.broken("no open transaction", "a transaction that is still open", LEFT_OPEN)
 
-    def somebody_holds(self, job_id: str) -> None:
+    def somebody_locks(self, job_id: str) -> None:
         """Let another worker be in the middle of its claim: it has locked this row."""
-        self._do(f"Z, in the middle of its claim, has locked {job_id}", "hold", job_id, tell=lambda _: "locked")
+        self._do(
+            f"Z, in the middle of its claim, has locked {job_id}", "lock_row", job_id, tell=lambda _: "locked"
+        )
 
     def lets_go(self) -> None:
         """Let that worker give the row back as it was."""

@@ -6,7 +6,7 @@ from typing import Any
 
 from exercises.grader.judging.case import Case
 from exercises.grader.running.wire import Record
-from exercises.staging.driver import Hold, broken_as
+from exercises.staging.driver import HeldLease, broken_as
 from exercises.staging.oracle import Followed, Oracle
 from exercises.staging.queue_driver import MADE_UP, QueueDriver
 from exercises.staging.queue_stories import Kind
@@ -35,34 +35,34 @@ class SharedQueue(QueueDriver):
         expected = ", ".join(f"{name} {number}" for name, number in wanted.items())
         self.has(self.call("counts", "counts", expected=expected, tell=tell_value), wanted)
 
-    def complete(self, hold: str | Hold, job: str = "", by: str = "", *, gives: Any = "accepted") -> None:
+    def complete(self, held: str | HeldLease, job: str = "", by: str = "", *, gives: Any = "accepted") -> None:
         """Let the holder complete its job, or somebody else another one."""
-        with self._while("complete", hold, gives):
-            super().complete(hold, job, by, gives=gives)
+        with self._while("complete", held, gives):
+            super().complete(held, job, by, gives=gives)
 
-    def fail(self, hold: str | Hold, *args: str, gives: Any = "accepted", **more: Any) -> None:
+    def fail(self, held: str | HeldLease, *args: str, gives: Any = "accepted", **more: Any) -> None:
         """Let the holder report a failure, or somebody else."""
-        with self._while("fail", hold, gives):
-            super().fail(hold, *args, gives=gives, **more)
+        with self._while("fail", held, gives):
+            super().fail(held, *args, gives=gives, **more)
 
-    def _while(self, method: str, hold: str | Hold, gives: Any) -> AbstractContextManager[None]:
+    def _while(self, method: str, held: str | HeldLease, gives: Any) -> AbstractContextManager[None]:
         if gives == "accepted":
             return nullcontext()
-        token = self.find(hold).token
-        given = {one.token for one in self.holds.values()} - {MADE_UP}
+        token = self.find(held).token
+        given = {one.token for one in self.leases.values()} - {MADE_UP}
         whose = "a made-up token" if token == MADE_UP else "a token of a hand-out"
         whose = whose if token in given | {MADE_UP} else "a token like one of a hand-out"
         return broken_as(f"{method} with {whose} while {gives[1]}")
 
-    def differ(self, *holds: str | Hold) -> None:
+    def differ(self, *leases: str | HeldLease) -> None:
         """Require that no token appears twice."""
-        *others, last = map(self.find, holds)
+        *others, last = map(self.find, leases)
         before = next((one for one in others if one.token == last.token), last)
         same_job, same_worker = before.job_id == last.job_id, before.worker_id == last.worker_id
         with broken_as(
             f"{'same' if same_job else 'another'} job, {'same' if same_worker else 'another'} worker"
         ):
-            super().differ(*holds)
+            super().differ(*leases)
 
 
 class FollowedAlone(Followed):

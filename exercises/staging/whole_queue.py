@@ -11,7 +11,7 @@ from typing import Any
 
 from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.records import How
-from exercises.staging.driver import GETS_NOTHING, Hold, broken_as, field_words, seconds, value_words
+from exercises.staging.driver import GETS_NOTHING, HeldLease, broken_as, field_words, seconds, value_words
 from exercises.staging.oracle import EXPIRED, PENDING, RUNNING, Job, Oracle
 from exercises.staging.queue_driver import ACCEPTED, QueueDriver
 from exercises.staging.queue_words import in_words
@@ -27,7 +27,7 @@ class _Queue(QueueDriver):
     def __init__(self, case: Case, oracle: Oracle) -> None:
         limits: Any = {"max_attempts": oracle.most, "base_backoff": oracle.base, "max_backoff": oracle.cap}
         super().__init__(case, "JobQueue", STALE, **limits)
-        self.holds["somebody"] = made_up(1)
+        self.leases["somebody"] = made_up(1)
         self._oracle = oracle
 
     def _is_job(self, wanted: str, got: Any) -> None:
@@ -46,7 +46,7 @@ class WholeQueue:
         self.queue = _Queue(case, self.oracle)
         self.at = self.queue.at
         self.lease, self.view_stays = self.queue.lease, self.queue.view_stays
-        self.handed_out: list[Hold] = []
+        self.handed_out: list[HeldLease] = []
         self._about_tokens = tokens
         self._returned = False  # whether a dead job was redriven
 
@@ -73,12 +73,12 @@ class WholeQueue:
         self.queue.case.same("job id", f"J{number}", got)
         return number
 
-    def poll(self, worker_id: str = "A", lease_millis: int = 10_000, hold: str = "") -> Hold:
+    def poll(self, worker_id: str = "A", lease_millis: int = 10_000, called: str = "") -> HeldLease:
         """Let a worker poll; it must get the best ready job, or nothing."""
         job = self.oracle.poll(self.now, lease_millis, len(self.handed_out))
         gives = None if job is None else job.id
         with self._behind_nothing(gives):
-            held = self.queue.poll(worker_id, lease_millis, gives=gives, hold=hold)
+            held = self.queue.poll(worker_id, lease_millis, gives=gives, called=called)
         if job is not None:
             if self._about_tokens:
                 self._is_fresh(held)
@@ -87,38 +87,38 @@ class WholeQueue:
             self.queue.has(held.record, fields)
         return held
 
-    def forged(self, hold: str) -> None:
-        """Show tokens that are only like the one of this hold, which is still good."""
-        self.queue.forged(hold, gives=("refused", RUNNING))
+    def forged(self, held: str) -> None:
+        """Show tokens that are only like the one of this lease, which is still good."""
+        self.queue.forged(held, gives=("refused", RUNNING))
 
-    def complete(self, hold: str | Hold) -> None:
+    def complete(self, held: str | HeldLease) -> None:
         """Let somebody complete the job that it holds, or held."""
-        self.report(hold)
+        self.report(held)
 
-    def fail(self, hold: str | Hold, error: str) -> None:
+    def fail(self, held: str | HeldLease, error: str) -> None:
         """Let somebody fail it."""
-        self.report(hold, error)
+        self.report(held, error)
 
-    def report(self, hold: str | Hold, error: str | None = None, number: int | None = None) -> None:
+    def report(self, held: str | HeldLease, error: str | None = None, number: int | None = None) -> None:
         """Let somebody complete a job, or fail it: accepted or refused, as the rules say."""
-        hold = self.queue.find(hold)
-        on, method = number or int(hold.job_id[1:]), "complete" if error is None else "fail"
+        held = self.queue.find(held)
+        on, method = number or int(held.job_id[1:]), "complete" if error is None else "fail"
         reason = () if error is None else (error,)
-        accepted = getattr(self.oracle, method)(self.now, on, self._shown(hold), *reason)
+        accepted = getattr(self.oracle, method)(self.now, on, self._shown(held), *reason)
         job = self.oracle.jobs[on]
         gives: Any = "accepted" if accepted else ("refused", job.status)
         with nullcontext() if accepted else self._behind_acceptance(method, job):
-            getattr(self.queue, method)(hold, *reason if accepted else (), job=job.id, gives=gives)
+            getattr(self.queue, method)(held, *reason if accepted else (), job=job.id, gives=gives)
         self.view(on)
 
-    def renew(self, hold: str | Hold, lease_millis: int) -> None:
+    def renew(self, held: str | HeldLease, lease_millis: int) -> None:
         """Let somebody renew a lease."""
-        hold = self.queue.find(hold)
-        job = self.oracle.jobs[int(hold.job_id[1:])]
-        words = f"{hold.worker_id} renews {job.id} for {lease_millis / 1_000:g} s"
-        args = ("renew", job.id, hold.token, lease_millis)
+        held = self.queue.find(held)
+        job = self.oracle.jobs[int(held.job_id[1:])]
+        words = f"{held.worker_id} renews {job.id} for {lease_millis / 1_000:g} s"
+        args = ("renew", job.id, held.token, lease_millis)
         before = job.lease_until
-        if not self.oracle.renew(self.now, job.number, self._shown(hold), lease_millis):
+        if not self.oracle.renew(self.now, job.number, self._shown(held), lease_millis):
             with self._behind_acceptance("renew", job):
                 self._refused(words, *args, error=STALE)
             return
@@ -126,7 +126,7 @@ class WholeQueue:
         until = self.queue.case.field(got, "lease_until")
         with broken_as("added to the end" if until == before + lease_millis else "other"):
             self.queue.case.same("lease_until", job.lease_until, until, value_words)
-        self.queue.case.same("token", hold.token, self.queue.case.field(got, "token"))
+        self.queue.case.same("token", held.token, self.queue.case.field(got, "token"))
         self.view(job.number)
 
     def _some(self, number: int) -> int:
@@ -202,11 +202,11 @@ class WholeQueue:
     def _refused(self, words: str, method: str, *args: Any, error: str) -> None:
         self.queue.refuses(words, method, *args, error=error, effect=lambda: How.ACCEPTED)
 
-    def _is_fresh(self, hold: Hold) -> None:
-        theirs = {other.job_id for other in self.handed_out if other.token == hold.token}
-        strange = bool(theirs) and hold.job_id not in theirs
+    def _is_fresh(self, held: HeldLease) -> None:
+        theirs = {other.job_id for other in self.handed_out if other.token == held.token}
+        strange = bool(theirs) and held.job_id not in theirs
         with broken_as("of another job") if strange else nullcontext():
-            self.queue.differ(*self.handed_out, hold)
+            self.queue.differ(*self.handed_out, held)
 
     @contextmanager
     def _behind_nothing(self, gives: str | None) -> Iterator[None]:
@@ -229,8 +229,8 @@ class WholeQueue:
                 broken.how = f"{broken.how} after its end"
             raise
 
-    def _shown(self, hold: Hold) -> int | None:
-        return self.handed_out.index(hold) if hold in self.handed_out else None
+    def _shown(self, held: HeldLease) -> int | None:
+        return self.handed_out.index(held) if held in self.handed_out else None
 
 
 # -- in which way a wrong value is wrong; whether it is wrong, is not decided here --------------------
@@ -285,9 +285,9 @@ def _wrong_letters(wanted: list[str], got: Any) -> str:
     return "not all of them" if set(map(str, got)) < set(wanted) else "others"
 
 
-def made_up(number: int) -> Hold:
+def made_up(number: int) -> HeldLease:
     """A token that no poll gave."""
-    return Hold(f"J{number}", MADE_UP, "somebody")
+    return HeldLease(f"J{number}", MADE_UP, "somebody")
 
 
 def _listed(views: Any) -> str:
@@ -315,7 +315,7 @@ class Noted:
 
 def walk(noted: Noted, chance: random.Random, turns: int) -> None:
     """Call whatever comes up, at and around the instants at which something is due."""
-    queue, holds = noted.queue, list[str]()
+    queue, names = noted.queue, list[str]()
     for turn in range(turns):
         if pause := _pause(queue, chance):
             noted.at(queue.now + pause)
@@ -325,13 +325,13 @@ def walk(noted: Noted, chance: random.Random, turns: int) -> None:
             due = chance.choice((None, None, (queue.now // 1_000 + chance.randint(0, 4)) * 1_000))
             noted.submit(priority=chance.randint(-1, 1), run_at=due)
         elif act == "poll":
-            hold = f"hold {turn}"
-            got = noted.poll(chance.choice("AB"), chance.choice((1, 500, 1_000, 5_000)), hold=hold)
-            holds += [hold] if got.job_id else []
-        elif act == "report" and holds:
-            noted.report(chance.choice((holds[-1], chance.choice(holds))), chance.choice((None, "x", "y")))
-        elif act == "renew" and holds:
-            noted.renew(chance.choice(holds[-2:]), chance.choice((1, 700, 4_000)))
+            name = f"lease {turn}"
+            got = noted.poll(chance.choice("AB"), chance.choice((1, 500, 1_000, 5_000)), called=name)
+            names += [name] if got.job_id else []
+        elif act == "report" and names:
+            noted.report(chance.choice((names[-1], chance.choice(names))), chance.choice((None, "x", "y")))
+        elif act == "renew" and names:
+            noted.renew(chance.choice(names[-2:]), chance.choice((1, 700, 4_000)))
         elif act == "other":
             chance.choice((noted.cancel, noted.retry_dead, noted.retry_dead, noted.view))(chance.choice(jobs))
         else:

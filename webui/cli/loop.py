@@ -130,7 +130,7 @@ def copy(name: str, folder: Path | None, replace: bool) -> None:  # noqa: FBT001
     answer = AnswerFile.of(exercise, Path())
     if answer.path.exists():
         texts[to / answer.path.name] = answer.read(exercise)
-    others = [path for path, text in texts.items() if path.exists() and not _holds(path, text)]
+    others = [path for path, text in texts.items() if path.exists() and not _has_content(path, text)]
     if others and not replace:
         names = ", ".join(str(path) for path in others)
         raise ExerciseError(
@@ -145,7 +145,7 @@ def copy(name: str, folder: Path | None, replace: bool) -> None:  # noqa: FBT001
         say(f"You have no answer yet. Begin with: jobkit start {exercise.short}")
 
 
-def _holds(path: Path, text: bytes) -> bool:
+def _has_content(path: Path, text: bytes) -> bool:
     return path.is_file() and path.read_bytes() == text
 
 

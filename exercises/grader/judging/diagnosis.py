@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from exercises.grader.judging.case import Broken
 from exercises.grader.judging.misconceptions import Form, Misconception
 from exercises.grader.judging.records import CheckResult, Diagnosis, How, Result, Verdict
-from exercises.grader.judging.syntax import FUNCTIONS, holds, statements
+from exercises.grader.judging.syntax import FUNCTIONS, spans, statements
 
 LIKE_ENOUGH = 0.6
 EVIDENCE = (Verdict.PASS, Verdict.FAIL, Verdict.SKIPPED)
@@ -163,7 +163,7 @@ def cause_of(broken: Broken, lines: Sequence[str], solution: Sequence[str]) -> s
 
 def _used(lines: Sequence[str], number: int) -> Iterator[str]:
     """Yield the names of what is called around this line, if something is done with what it gives."""
-    around = [one for one in statements(tuple(lines)) if isinstance(one, FUNCTIONS) and holds(one, number)]
+    around = [one for one in statements(tuple(lines)) if isinstance(one, FUNCTIONS) and spans(one, number)]
     for node in ast.walk(around[-1]) if around else ():
         match node:
             case (

@@ -63,10 +63,10 @@ def shown_line(lines: Sequence[str], number: int, before: Sequence[int] = ()) ->
     found = statements(tuple(lines))
     leaving = [one for one in found if _is_left_at(one, number)]
     last = next((line for line in before if not any(_is_left_at(one, line) for one in found)), 0)
-    if not any(holds(one, last) for one in leaving):
+    if not any(spans(one, last) for one in leaving):
         return number
-    returns = [one for one in found if isinstance(one, ast.Return) and holds(one, last)]
-    around = [one for one in found if isinstance(one, FUNCTIONS) and holds(one, number)]
+    returns = [one for one in found if isinstance(one, ast.Return) and spans(one, last)]
+    around = [one for one in found if isinstance(one, FUNCTIONS) and spans(one, number)]
     return returns[0].lineno if returns else around[-1].lineno if around else number
 
 
@@ -74,10 +74,10 @@ def _is_left_at(one: ast.stmt, number: int) -> bool:
     """Whether this line is where a statement is left, behind the line that said so."""
     if isinstance(one, ast.With | ast.AsyncWith):
         return one.lineno == number
-    return isinstance(one, ast.Try) and any(holds(last, number) for last in one.finalbody)
+    return isinstance(one, ast.Try) and any(spans(last, number) for last in one.finalbody)
 
 
-def holds(one: ast.stmt, number: int) -> bool:
+def spans(one: ast.stmt, number: int) -> bool:
     """Whether a statement is on this line, or goes over it."""
     return one.lineno <= number <= (one.end_lineno or one.lineno)
 
@@ -91,7 +91,7 @@ def statement_text(lines: Sequence[str], number: int) -> str:
     'if x:'
     """
     text = lines[number - 1].strip()
-    parts = [one for one in statements(tuple(lines)) if not hasattr(one, "body") and holds(one, number)]
+    parts = [one for one in statements(tuple(lines)) if not hasattr(one, "body") and spans(one, number)]
     if not parts or parts[-1].lineno == parts[-1].end_lineno:
         return text
     whole = _joined([line.strip() for line in lines[parts[-1].lineno - 1 : parts[-1].end_lineno]])

@@ -61,7 +61,7 @@ class Thread:
         self.gate.acquire()
         self.steps: list[int] = []
         self.sections: list[int] = []  # for each step, in which locked section it is; 0 for none
-        self.section = self.holds = 0
+        self.section = self.locks_held = 0
         self.plan: list[int] = []
         self.until = FIRST_STEPS  # so many steps are looked for, also if not all are wanted
         self.looking = True
@@ -79,14 +79,14 @@ class Thread:
 
     def took(self, lock: Lock) -> None:
         """Tell that the thread has a lock now."""
-        self.holds += 1
+        self.locks_held += 1
         self.section += 1
         if not lock.wakes:
             self.run.tell("takes", self, lock.since)
 
     def freed(self, lock: Lock) -> None:
         """Let those try again that wait for this lock."""
-        self.holds -= 1
+        self.locks_held -= 1
         self.section += 1
         self.run.freed(lock)
         if not lock.wakes:
@@ -242,7 +242,7 @@ class Run:
         """Come to a switch point."""
         thread.line = line
         thread.steps.append(line)
-        thread.sections.append(thread.section if thread.holds > 0 else 0)
+        thread.sections.append(thread.section if thread.locks_held > 0 else 0)
         if thread.plan and len(thread.steps) == thread.plan[-1]:
             thread.plan.pop()
             self._switch(thread)
