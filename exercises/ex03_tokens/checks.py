@@ -4,22 +4,23 @@ from functools import partial
 from pathlib import Path
 
 from exercises.grader.judging.case import Case
+from exercises.staging.driver import AnswerClass
 from exercises.staging.oracle import Followed, Oracle
 from exercises.staging.queue_driver import QueueDriver
 from exercises.staging.queue_stories import Kind, walk
 from exercises.staging.story_tables import checks
 
-VIEW = ("status", "attempts", "last_error")
-LEASE = ("attempt", "lease_until", "type", "payload", "worker_id")
+QUEUE = AnswerClass(
+    "TokenQueue",
+    clock=True,
+    error="StaleTokenError",
+    view=("status", "attempts", "last_error"),
+    lease=("attempt", "lease_until", "type", "payload", "worker_id"),
+)
 # By seed, and fixed: the same answer gets the same verdict tomorrow.
 WIDTHS = {1: 1, 2: 2, 3: 3, 4: 4, 5: 12, 6: 2, 7: 2, 8: 1}
 RULES = partial(Oracle, keeps_place=True)
 KIND = Kind(RULES, {"poll": 5, "complete": 2, "fail": 3, "view": 3}, looks=0.5)
-
-
-def token_queue(case: Case) -> QueueDriver:
-    """Set up an empty TokenQueue at t=0."""
-    return QueueDriver(case, "TokenQueue", "StaleTokenError")
 
 
 def any_story(case: Case) -> None:
@@ -28,7 +29,7 @@ def any_story(case: Case) -> None:
 
 
 def _followed(case: Case) -> Followed:
-    return Followed(token_queue(case), RULES(), view=VIEW, lease=LEASE, token_is_text=False)
+    return Followed(QueueDriver(QUEUE, case), RULES(), token_is_text=False)
 
 
-CHECKS = checks(Path(__file__).parent, token_queue, any_story=any_story)
+CHECKS = checks(Path(__file__).parent, partial(QueueDriver, QUEUE), any_story)

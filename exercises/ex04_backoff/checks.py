@@ -2,19 +2,22 @@
 
 import random
 from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 
 from exercises.grader.judging.case import Broken, Case, source_line
 from exercises.grader.judging.records import SourceLine
 from exercises.grader.running.process import NoAnswer
 from exercises.staging.drawn_stories import tell_drawn
-from exercises.staging.driver import Driver
+from exercises.staging.driver import AnswerClass, Driver, Method, named_failures
 from exercises.staging.story_tables import checks
 
 JOBS = 40
 MANY_JOBS = 100  # a right answer that misses one value of a small range has odds of one to ten million
 MOST_ALIKE = 5
 BASE, CAP = 1_000, 60_000
+NAME = "Backoff({base:_}, {cap:_})"  # each step shows both, so that it can be tried by hand
+DRAW = '{seed}, "{job}", {generation})'
 # The ways in which a check can fail here, beside those that every exercise knows.
 NOT_INT, TWICE, TOO_LONG, TOO_SHORT = "not an int", "twice", "too long", "too short"
 MORE, LESS = "more than the most", "less than the least"
@@ -22,109 +25,121 @@ NO_LEAST, NO_MOST, ENDS_EARLY, NEVER = "never the least", "never the most", "end
 ALIKE, ALL_THE_SAME = "alike", "all the same"
 
 
-class Rests(Driver):
-    """A `Backoff` of the answer. Each step names its base and its cap, so that it can be tried by hand."""
+def _wait(rests: Driver, what: str, wanted: int, got: object) -> None:
+    """Say in which way a wait is wrong."""
+    if isinstance(got, float):
+        rests.case.broken(f"{what} {wanted} ms, an int", f"{what} {got}, a float", NOT_INT)
+    if isinstance(got, int) and got != wanted:
+        how = TWICE if got == 2 * wanted else TOO_LONG if got > wanted else TOO_SHORT
+        rests.case.broken(f"{what} {wanted} ms", f"{what} {got} ms", how)
 
-    def __init__(self, case: Case, base: int = BASE, cap: int = CAP) -> None:
-        super().__init__(case, "Backoff", base, cap)
-        self._name = f"Backoff({base:_}, {cap:_})"
 
-    def rest(self, attempt: int, *, gives: int) -> None:
-        """Ask for the rest without chance; it must be this one."""
-        got = self.asks(f"{self._name}.rest({attempt})", "rest", attempt, what=f"wait {gives} ms")
-        if isinstance(got, float):
-            self.case.broken(f"wait {gives} ms, an int", f"wait {got}, a float", NOT_INT)
-        if isinstance(got, int) and got != gives:
-            how = TWICE if got == 2 * gives else TOO_LONG if got > gives else TOO_SHORT
-            self.case.broken(f"wait {gives} ms", f"wait {got} ms", how)
-        self.case.same("wait", gives, got)
+def draws(
+    rests: Driver, kind: str, first: int | None, job: str = "J1", *, generation: int = 1, seed: int = 7
+) -> int:
+    """Draw one rest; it must be a whole number."""
+    drawn = rests.ask(kind, first, seed, job, generation, expected="a whole number")
+    if type(drawn) is not int:
+        rests.case.broken("a wait that is an int", repr(drawn), NOT_INT)
+    return drawn
 
-    def draws(self, kind: str, first: int | None, job: str = "J1", generation: int = 1, seed: int = 7) -> int:
-        """Draw one rest; it must be a whole number."""
-        words = f'{self._name}.{kind}({first}, {seed}, "{job}", {generation})'
-        drawn = self.asks(words, kind, first, seed, job, generation, what="a whole number")
-        if type(drawn) is not int:
-            self.case.broken("a wait that is an int", repr(drawn), NOT_INT)
-        return drawn
 
-    def within(self, kind: str, first: int | None, least: int, most: int, jobs: int = JOBS) -> list[int]:
-        """Draw for many jobs; each rest must lie in the range. Keeps only the last step in the trace."""
-        before, found = self.case.trace, []
-        for number in range(1, jobs + 1):
-            self.case.retell(before)
-            found.append(self.draws(kind, first, f"J{number}"))
-            self.check_range(found[-1], least, most)
-        ends = f"{min(found)} to {max(found)}, {len(set(found))} different ones"
-        words = f"{self._name}.{kind}({first}, ...) for J1 to J{jobs}, seed 7, generation 1"
-        self.case.retell((*before, f"{words} -> {ends}"))
-        return found
+def within(
+    rests: Driver, kind: str, first: int | None, least: int, most: int, *, jobs: int = JOBS
+) -> list[int]:
+    """Draw for many jobs; each rest must lie in the range. Keeps only the last step in the trace."""
+    before, found = rests.case.trace, []
+    for number in range(1, jobs + 1):
+        rests.case.retell(before)
+        found.append(draws(rests, kind, first, f"J{number}"))
+        check_range(rests, found[-1], least, most)
+    ends = f"{min(found)} to {max(found)}, {len(set(found))} different ones"
+    words = f"{NAME.format(**rests.settings)}.{kind}({first}, ...) for J1 to J{jobs}, seed 7, generation 1"
+    rests.case.retell((*before, f"{words} -> {ends}"))
+    return found
 
-    def check_range(self, drawn: int, least: int, most: int) -> None:
-        """Require that a rest lies in its range."""
-        if not least <= drawn <= most:
-            how = MORE if drawn > most else LESS
-            self.case.broken(f"a wait from {least} to {most} ms", f"a wait of {drawn} ms", how)
 
-    def uses(self, kind: str, first: int | None, least: int, most: int) -> None:
-        """Draw for many jobs from a small range; each value must come."""
-        found = {*self.within(kind, first, least, most, MANY_JOBS)}
-        if missing := [value for value in range(least, most + 1) if value not in found]:
-            top = missing == [*range(missing[0], most + 1)]
-            how = NO_LEAST if least in missing else NEVER if not top else ENDS_EARLY if missing[1:] else NO_MOST
-            self.case.broken(f"each of {least} to {most}, sooner or later", f"never {missing[0]}", how)
+def check_range(rests: Driver, drawn: int, least: int, most: int) -> None:
+    """Require that a rest lies in its range."""
+    if not least <= drawn <= most:
+        how = MORE if drawn > most else LESS
+        rests.case.broken(f"a wait from {least} to {most} ms", f"a wait of {drawn} ms", how)
 
-    def spreads(self, kind: str, first: int | None, least: int, most: int) -> None:
-        """Draw for many jobs from a large range; hardly any two may agree."""
-        found = self.within(kind, first, least, most)
-        if (largest := max(found.count(value) for value in found)) > MOST_ALIKE:
-            how = ALL_THE_SAME if largest == JOBS else ALIKE
-            self.case.broken(
-                "waits that differ between jobs", f"{largest} of {JOBS} jobs wait equally long", how
-            )
 
-    def same_again(self, kind: str, first: int | None) -> None:
-        """Draw once more, after other draws, and from another object: each time it must be the same."""
-        drawn = self.draws(kind, first)
-        self.draws(kind, first, "J2")
-        self.case.same("wait for J1", drawn, self.draws(kind, first))
-        self.case.same("wait for J1", drawn, Rests(self.case).draws(kind, first))
+def uses(rests: Driver, kind: str, first: int | None, least: int, most: int) -> None:
+    """Draw for many jobs from a small range; each value must come."""
+    found = {*within(rests, kind, first, least, most, jobs=MANY_JOBS)}
+    if missing := [value for value in range(least, most + 1) if value not in found]:
+        top = missing == [*range(missing[0], most + 1)]
+        how = NO_LEAST if least in missing else NEVER if not top else ENDS_EARLY if missing[1:] else NO_MOST
+        rests.case.broken(f"each of {least} to {most}, sooner or later", f"never {missing[0]}", how)
 
-    def seed_counts(self, kind: str, first: int | None) -> None:
-        """Draw with several seeds; not all rests may be alike."""
-        self._differs([Rests(self.case).draws(kind, first, seed=seed) for seed in range(8)], "seed")
 
-    def generation_counts(self, kind: str, first: int | None) -> None:
-        """Draw for several hand-outs of one job; not all rests may be alike."""
-        drawn = [Rests(self.case).draws(kind, first, generation=one) for one in range(1, 9)]
-        self._differs(drawn, "generation")
+def spreads(rests: Driver, kind: str, first: int | None, least: int, most: int) -> None:
+    """Draw for many jobs from a large range; hardly any two may agree."""
+    found = within(rests, kind, first, least, most)
+    if (largest := max(found.count(value) for value in found)) > MOST_ALIKE:
+        how = ALL_THE_SAME if largest == JOBS else ALIKE
+        rests.case.broken("waits that differ between jobs", f"{largest} of {JOBS} jobs wait equally long", how)
 
-    def _differs(self, drawn: list[int], what: str) -> None:
-        if len(set(drawn)) == 1:
-            self.case.broken(f"waits that differ by the {what}", f"{drawn[0]} ms each time", f"no {what}")
+
+def same_again(rests: Driver, kind: str, first: int | None) -> None:
+    """Draw once more, after other draws, and from another object: each time it must be the same."""
+    drawn = draws(rests, kind, first)
+    draws(rests, kind, first, "J2")
+    rests.case.same("wait for J1", drawn, draws(rests, kind, first))
+    rests.case.same("wait for J1", drawn, draws(backoff(rests.case), kind, first))
+
+
+def seed_counts(rests: Driver, kind: str, first: int | None) -> None:
+    """Draw with several seeds; not all rests may be alike."""
+    _differs(rests, [draws(backoff(rests.case), kind, first, seed=seed) for seed in range(8)], "seed")
+
+
+def generation_counts(rests: Driver, kind: str, first: int | None) -> None:
+    """Draw for several hand-outs of one job; not all rests may be alike."""
+    drawn = [draws(backoff(rests.case), kind, first, generation=one) for one in range(1, 9)]
+    _differs(rests, drawn, "generation")
+
+
+def _differs(rests: Driver, drawn: list[int], what: str) -> None:
+    if len(set(drawn)) == 1:
+        rests.case.broken(f"waits that differ by the {what}", f"{drawn[0]} ms each time", f"no {what}")
+
+
+BACKOFF = AnswerClass(
+    "Backoff",
+    settings={"base": BASE, "cap": CAP},
+    methods=(
+        Method("rest(attempt)", NAME + ".rest({attempt})", "wait", " ms", _wait),
+        Method("full(attempt, seed, job, generation)", NAME + ".full({attempt}, " + DRAW),
+        Method("equal(attempt, seed, job, generation)", NAME + ".equal({attempt}, " + DRAW),
+        Method("decorrelated(previous, seed, job, generation)", NAME + ".decorrelated({previous}, " + DRAW),
+    ),
+    steps=(within, uses, spreads, same_again, seed_counts, generation_counts),
+)
+backoff = partial(Driver, BACKOFF)
 
 
 def happy_path(case: Case) -> None:
     """One failure: what every tutorial shows."""
-    rest = Rests(case).asks("Backoff(1_000, 60_000).rest(1)", "rest", 1, what="a wait")
+    rest = backoff(case).ask("rest", 1, expected="a wait")
     if not isinstance(rest, int | float) or not 0 < rest <= CAP:
         case.broken("a wait of more than 0 ms and at most 60,000 ms", repr(rest), "no wait")
 
 
 def very_many(case: Case) -> None:
     """A job that fails every minute has failed half a million times after a year."""
-    rests = Rests(case)
+    rests = backoff(case)
     try:
-        for attempt in (63, 64, 65, 1_000, 1_100, 100_000, 1_000_000_000):
-            rests.rest(attempt, gives=60_000)
+        # Only a float overflows, and only calls within calls go too deep. There are other ways to break off.
+        with named_failures({"overflow": "got OverflowError", "too deep": "got RecursionError"}):
+            for attempt in (63, 64, 65, 1_000, 1_100, 100_000, 1_000_000_000):
+                rests.rest(attempt, gives=60_000)
     except NoAnswer as late:
         case.line = _line_in_rest(case, late)
         case.broken("wait 60000 ms, at once", "no answer within a second", "too slow")
-    except Broken as broken:
-        # Only a float overflows, and only calls within calls go too deep. There are other ways to break off.
-        tells = {"OverflowError": "overflow", "RecursionError": "too deep"}
-        broken.how = tells.get(broken.got.partition(":")[0], broken.how)
-        raise
-    Rests(case, 0, 60_000).rest(1_000_000_000, gives=0)
+    backoff(case, 0, 60_000).rest(1_000_000_000, gives=0)
 
 
 def _line_in_rest(case: Case, late: NoAnswer) -> SourceLine | None:
@@ -137,16 +152,16 @@ def decorrelated_at_first(case: Case) -> None:
     """There was no rest before: `previous` is None. Each job has an object of its own."""
     for number in range(1, 11):
         case.retell(())
-        rests = Rests(case)
-        rests.check_range(rests.draws("decorrelated", None, f"J{number}"), 1_000, 3_000)
+        rests = backoff(case)
+        check_range(rests, draws(rests, "decorrelated", None, f"J{number}"), 1_000, 3_000)
 
 
 def decorrelated_spreads(case: Case) -> None:
     """Forty jobs that had no rest before, and forty that had one of 10 s."""
-    rests = Rests(case)
+    rests = backoff(case)
     try:
-        rests.spreads("decorrelated", 10_000, 1_000, 30_000)
-        rests.spreads("decorrelated", None, 1_000, 3_000)
+        spreads(rests, "decorrelated", 10_000, 1_000, 30_000)
+        spreads(rests, "decorrelated", None, 1_000, 3_000)
     except Broken as broken:
         if broken.how == ALL_THE_SAME and "(None, " in case.trace[-1]:
             broken.how = "no chance at first"
@@ -173,18 +188,15 @@ def _draw(chance: random.Random) -> list[Numbers]:
 
 def _tell(case: Case, numbers: Sequence[Numbers]) -> None:
     for base, cap, attempt, number in numbers:
-        rests = Rests(case, base, cap)
+        rests = backoff(case, base, cap)
         whole = min(cap, base * 2 ** (attempt - 1))
         rests.rest(attempt, gives=whole)
         most = max(base, min(cap, 3 * attempt))
         ranges = {"full": (0, whole), "equal": (whole // 2, whole), "decorrelated": (base, most)}
         for kind, (least, most) in ranges.items():
-            drawn = rests.draws(kind, attempt, f"J{number}", number, number)
-            rests.check_range(drawn, least, most)
+            drawn = draws(rests, kind, attempt, f"J{number}", generation=number, seed=number)
+            check_range(rests, drawn, least, most)
 
 
-CODE = {
-    one.__name__: one
-    for one in (happy_path, very_many, decorrelated_at_first, decorrelated_spreads, any_numbers)
-}
-CHECKS = checks(Path(__file__).parent, Rests, **CODE)
+CODE = (happy_path, very_many, decorrelated_at_first, decorrelated_spreads, any_numbers)
+CHECKS = checks(Path(__file__).parent, backoff, *CODE)

@@ -2,18 +2,27 @@
 
 import random
 from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 
-from exercises.grader.judging.case import Broken, Case
+from exercises.grader.judging.case import Case
 from exercises.staging.drawn_stories import BY_PLACE, drawn, tell_drawn
+from exercises.staging.driver import AnswerClass, named_failures
 from exercises.staging.oracle import Followed, Oracle
 from exercises.staging.queue_driver import QueueDriver
 from exercises.staging.story_tables import checks, steps_of, take
 
+QUEUE = AnswerClass(
+    "DeadLetterQueue",
+    clock=True,
+    settings={"max_attempts": 2, "rest_millis": 3_000},
+    error="StaleTokenError",
+    view=("status", "attempts", "run_at", "last_error", "failed_at", "dead_reason"),
+)
+queue = partial(QueueDriver, QUEUE)
 ACTS = {"submit": 3, "poll": 8, "complete": 1, "fail": 4, "fail for good": 3, "retry": 2, "many": 2, "look": 4}
 STEPS = 50
 RECENT = 3
-FIELDS = ("status", "attempts", "run_at", "last_error", "failed_at", "dead_reason")
 EXHAUSTED = """
 submit -> J1; poll A 10_000 -> J1; fail A "disk full"
 5_000: poll B 10_000 -> J1; fail B "no network"
@@ -28,33 +37,20 @@ poll A 10_000 -> J3; fail A "disk full" permanent=True
 """
 
 
-def queue(case: Case, most: int = 2, rest: int = 3_000, begins: int = 0) -> QueueDriver:
-    """Set up an empty DeadLetterQueue: two attempts, and three seconds of rest."""
-    limits = {"max_attempts": most, "rest_millis": rest}
-    return QueueDriver(case, "DeadLetterQueue", "StaleTokenError", begins=begins, **limits)
-
-
 def brought_back(case: Case) -> None:
     """Where it is ready at another instant: say which."""
-    dead = take(lambda *args: queue(case, *args), steps_of(EXHAUSTED))
-    try:
+    dead = take(partial(queue, case), steps_of(EXHAUSTED))
+    with named_failures({"the old run_at": "got run_at 3.0 s", "rests": "got run_at 23.0 s"}):
         dead.view("J1", status="PENDING", run_at=20_000)
-    except Broken as broken:
-        tells = {"run_at 3.0 s": "the old run_at", "run_at 23.0 s": "rests"}
-        broken.how = tells.get(broken.got, broken.how)
-        raise
     dead.poll("C", 10_000, gives="J1")
 
 
 def spread_out(case: Case) -> None:
     """Where they are not spread: say whether all of them are ready at once."""
-    dead = take(lambda *args: queue(case, *args), steps_of(SPREAD))
-    try:
+    dead = take(partial(queue, case), steps_of(SPREAD))
+    with named_failures({"at once": "got run_at 7.0 s"}):
         for name, run_at in {"J1": 7_000, "J2": 9_000, "J3": 11_000}.items():
             dead.view(name, run_at=run_at)
-    except Broken as broken:
-        broken.how = "at once" if broken.got == "run_at 7.0 s" else broken.how
-        raise
 
 
 Step = tuple[str, int, int]
@@ -75,7 +71,7 @@ def _draw(chance: random.Random) -> list[Step]:
 
 
 def _tell(case: Case, story: Sequence[Step]) -> None:
-    both = Followed(queue(case, 2, 2_000), Oracle(2, 2_000, leases=False), view=FIELDS)
+    both = Followed(queue(case, 2, 2_000), Oracle(2, 2_000, leases=False))
     for act, now, number in story:
         both.at(now)
         jobs = both.oracle.jobs
@@ -111,6 +107,4 @@ def _report(both: Followed, act: str, number: int) -> None:
         both.report("fail", held, f"error of {held.token}", **more)
 
 
-CHECKS = checks(
-    Path(__file__).parent, queue, brought_back=brought_back, spread_out=spread_out, any_story=any_story
-)
+CHECKS = checks(Path(__file__).parent, queue, brought_back, spread_out, any_story)

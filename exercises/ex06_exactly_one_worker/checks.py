@@ -42,7 +42,7 @@ def any_story(case: Case) -> None:
     walk(case, DRAWN, FollowedAlone, WIDTHS, turns=60)
 
 
-CHECKS = checks(Path(__file__).parent, SharedQueue, two_queues=two_queues, any_story=any_story)
+CHECKS = checks(Path(__file__).parent, SharedQueue, two_queues, any_story)
 
 
 # What one thread must be able to do before several do it. No more than that: one mistake costs what it breaks.

@@ -2,12 +2,13 @@
 
 import random
 from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 from exercises.grader.judging.case import Case
 from exercises.staging.drawn_stories import tell_drawn
-from exercises.staging.driver import Driver
+from exercises.staging.driver import NEW_ID, AnswerClass, Driver, Method
 from exercises.staging.story_tables import checks
 
 BANDS = "HNL"
@@ -20,76 +21,73 @@ def band_of(priority: int) -> str:
     return "H" if priority > 0 else "N" if priority == 0 else "L"
 
 
-class Bands(Driver):
-    """A `BandedQueue` of the answer, and the jobs that wait in it."""
+def waiting(queue: Driver, band: str) -> list[str]:
+    """Return the jobs that wait in a band, the next one first."""
+    jobs = {job_id: job["priority"] for job_id, job in queue.jobs.items() if job_id not in queue.taken}
+    return sorted((job_id for job_id in jobs if band_of(jobs[job_id]) == band), key=jobs.get, reverse=True)
 
-    def __init__(self, case: Case, cycle: str = "") -> None:
-        super().__init__(case, "BandedQueue", *([cycle] if cycle else []))
-        self.waiting: dict[str, list[tuple[int, int]]] = {band: [] for band in BANDS}
-        self._submitted = 0
 
-    def submit(self, *priorities: int) -> None:
-        """Submit one job for each priority; or a single one, and say nothing about it."""
-        for priority in priorities or (0,):
-            self._submitted += 1
-            band = band_of(priority)
-            self.waiting[band].append((-priority, self._submitted))
-            words = f"submit, priority {priority} (band {band})" if priorities else "submit"
-            args = (priority,) if priorities else ()
-            self.gives(words, "submit", *args, gives=f"J{self._submitted}", what="job id")
+def submit(queue: Driver, *priorities: int) -> None:
+    """Submit one job for each priority; or a single one, and say nothing about it."""
+    for priority in priorities:
+        queue.step("submit", priority, band=band_of(priority))
+    if not priorities:
+        queue.step("submit")
 
-    def fill(self, **jobs: int) -> None:
-        """Submit so many jobs for each band; the trace tells it in one line."""
-        before = self.case.trace
-        for band, number in jobs.items():
-            self.submit(*[PRIORITIES[band]] * number)
-        wanted = ", ".join(f"{number} for {band}" for band, number in jobs.items())
-        self.case.retell((*before, f"submit {wanted}"))
 
-    def poll(self, *, gives: str) -> None:
-        """Poll once for each letter; the first job of that band must come. "-" stands for None."""
-        for band in gives:
-            wanted = "None" if band == "-" else f"a job of band {band}"
-            got = self.call("poll", "poll", expected=wanted, tell=self._described)
-            found = "-" if got is None else self._band(got)
-            if not found:
-                self.case.broken(wanted, f"{got!r}, which does not wait", "no job that waits")
-            if found != band:
-                how = "nothing" if found == "-" else "a job" if band == "-" else f"{found} for {band}"
-                self.case.broken(wanted, f"{got!r} of band {found}" if got else "None", how)
-            if band != "-":
-                first = min(self.waiting[band])
-                self.case.same("job of that band", f"J{first[1]}", got)
-                self.waiting[band].remove(first)
+def fill(queue: Driver, **jobs: int) -> None:
+    """Submit so many jobs for each band; the trace tells it in one line."""
+    before = queue.case.trace
+    for band, number in jobs.items():
+        submit(queue, *[PRIORITIES[band]] * number)
+    wanted = ", ".join(f"{number} for {band}" for band, number in jobs.items())
+    queue.case.retell((*before, f"submit {wanted}"))
 
-    def count(self, polls: int) -> dict[str, int]:
-        """Poll so many times, whatever comes, and count by band; the trace tells it in one line."""
-        before = self.case.trace
-        served = [self._band(self.asks("poll", "poll", what="a job")) or "-" for _ in range(polls)]
-        self.case.retell((*before, f"{polls} polls -> {' '.join(served)}"))
-        return {band: served.count(band) for band in BANDS}
 
-    def weigh(self, *weights: int, gives: Any) -> None:
-        """Ask for the cycle that has these weights."""
-        words, method = f"cycle_from_weights{weights}", "cycle_from_weights"
-        if isinstance(gives, str):
-            self.gives(words, method, *weights, gives=gives, what="cycle")
-        else:
-            self.refuses(words, method, *weights, error=gives[1])
+def poll(queue: Driver, *, gives: str) -> None:
+    """Poll once for each letter; the first job of that band must come. "-" stands for None."""
+    for band in gives:
+        wanted = "None" if band == "-" else f"a job of band {band}"
+        got = queue.ask("poll", expected=wanted, tell=partial(_described, queue))
+        found = "-" if got is None else _band(queue, got)
+        if not found:
+            queue.case.broken(wanted, f"{got!r}, which does not wait", "no job that waits")
+        if found != band:
+            how = "nothing" if found == "-" else "a job" if band == "-" else f"{found} for {band}"
+            queue.case.broken(wanted, _described(queue, got), how)
+        if band != "-":
+            queue.case.same("job of that band", waiting(queue, band)[0], got)
+            queue.taken.append(got)
 
-    def _band(self, got: Any) -> str:
-        """The band in which this job waits; none if it does not."""
-        return next((band for band in BANDS for _, number in self.waiting[band] if got == f"J{number}"), "")
 
-    def _described(self, got: Any) -> str:
-        return f"{got!r} of band {self._band(got)}" if self._band(got) else repr(got)
+def _band(queue: Driver, got: Any) -> str:
+    """The band in which this job waits; none if it does not."""
+    return next((band for band in BANDS if got in waiting(queue, band)), "")
+
+
+def _described(queue: Driver, got: Any) -> str:
+    return f"{got!r} of band {band}" if (band := _band(queue, got)) else repr(got)
+
+
+QUEUE = AnswerClass(
+    "BandedQueue",
+    methods=(
+        Method("submit(priority=0)", "submit[, priority {priority} (band {band})]", NEW_ID),
+        Method("poll()", "poll"),
+        Method("cycle_from_weights(high, normal, low)", "cycle_from_weights({high}, {normal}, {low})", "cycle"),
+    ),
+    steps=(submit, fill, poll),
+)
 
 
 def nobody_starves(case: Case) -> None:
-    """Look only whether L gets anything."""
-    queue = Bands(case)
+    """Look only whether L gets anything; the trace tells all polls in one line."""
+    queue = Driver(QUEUE, case)
     queue.fill(N=20, L=20)
-    if not queue.count(12)["L"]:
+    before = case.trace
+    served = [_band(queue, queue.ask("poll", expected="a job")) or "-" for _ in range(12)]
+    case.retell((*before, f"12 polls -> {' '.join(served)}"))
+    if "L" not in served:
         case.broken("some jobs of band L", "none of band L", "L starves")
 
 
@@ -107,16 +105,16 @@ def _draw(chance: random.Random) -> list[str | int]:
 def _tell(case: Case, story: Sequence[str | int]) -> None:
     cycles = [step.removeprefix("cycle ") for step in story if isinstance(step, str) and step != "poll"]
     cycle = cycles[0] if cycles else "HHHNNL"
-    queue, slot = Bands(case, cycle), 0
+    queue, slot = Driver(QUEUE, case, cycle), 0
     for step in story:
         if isinstance(step, int):
             queue.submit(step)
         elif step == "poll":
             order = [(slot + one) % len(cycle) for one in range(len(cycle))]
-            there = [place for place in order if queue.waiting[cycle[place]]]
-            others = [band for band in BANDS if queue.waiting[band]]
+            there = [place for place in order if waiting(queue, cycle[place])]
+            others = [band for band in BANDS if waiting(queue, band)]
             queue.poll(gives=cycle[there[0]] if there else others[0] if others else "-")
             slot = (there[0] + 1) % len(cycle) if there else slot
 
 
-CHECKS = checks(Path(__file__).parent, Bands, any_story=any_story, nobody_starves=nobody_starves)
+CHECKS = checks(Path(__file__).parent, partial(Driver, QUEUE), any_story, nobody_starves)

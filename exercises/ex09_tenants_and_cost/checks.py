@@ -1,96 +1,97 @@
 """The tenant queue of ex09, in the words of the task. What an answer must promise is in exercise.toml."""
 
 import random
+from collections import Counter
 from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 from exercises.grader.judging.case import Case
 from exercises.staging.drawn_stories import drawn, tell_drawn
-from exercises.staging.driver import Driver
+from exercises.staging.driver import NEW_ID, AnswerClass, Driver, Method
 from exercises.staging.story_tables import checks
 
 ACTS = {"submit": 8, "poll": 6, "many": 1, "complete": 3}
 STEPS = 60
 
 
-class Tenants(Driver):
-    """A `TenantQueue` of the answer; expected values are the names of tenants, one letter each."""
+def fill(queue: Driver, band: str = "N", cost: int = 1, **jobs: int) -> None:
+    """Submit so many jobs for each tenant; the trace tells it in one line."""
+    before = queue.case.trace
+    for tenant in Counter(jobs).elements():
+        queue.submit(tenant, cost, band)
+    wanted = ", ".join(f"{number} for {tenant}" for tenant, number in jobs.items())
+    queue.case.retell((*before, f"submit {wanted}, cost {cost}, band {band}"))
 
-    def __init__(self, case: Case, quantum: int = 0, max_running: int = 0) -> None:
-        settings = (quantum, max_running) if max_running else (quantum,) if quantum else ()
-        super().__init__(case, "TenantQueue", *settings)
-        self.tenants: dict[str, str] = {}
-        self.running: list[str] = []
-        self._waiting: dict[tuple[str, str], list[str]] = {}
 
-    def submit(self, tenant: str, **options: Any) -> None:
-        """Submit one job, and say all about it, or nothing but whose it is."""
-        cost, band = options.get("cost", 1), options.get("band", "N")
-        job_id = f"J{len(self.tenants) + 1}"
-        self.tenants[job_id] = tenant
-        self._waiting.setdefault((band, tenant), []).append(job_id)
-        words = f"submit for {tenant}" + (f", cost {cost}, band {band}" if options else "")
-        args = (tenant, cost, band) if options else (tenant,)
-        self.gives(words, "submit", *args, gives=job_id, what="job id")
+def poll(queue: Driver, band: str = "N", *, gives: str) -> None:
+    """Poll once for each letter; the first waiting job of that tenant must come. "-" stands for None."""
+    bands, tell = () if band == "N" else (band,), partial(_described, queue)
+    for tenant in gives:
+        expected = "None" if tenant == "-" else f"a job of {tenant}"
+        got = queue.ask("poll", *bands, expected=expected, tell=tell)
+        found = "-" if got is None else _waiting(queue, band).get(str(got))
+        if found != tenant:
+            how = "nothing" if found == "-" else "a job" if tenant == "-" else "another tenant"
+            queue.case.broken(expected, tell(got), how if found else "no job that waits")
+        if tenant != "-":
+            _hand_out(queue, tenant, band, got)
 
-    def fill(self, band: str = "N", cost: int = 1, **jobs: int) -> None:
-        """Submit so many jobs for each tenant; the trace tells it in one line."""
-        before = self.case.trace
-        for tenant, number in jobs.items():
-            for _ in range(number):
-                self.submit(tenant, cost=cost, band=band)
-        wanted = ", ".join(f"{number} for {tenant}" for tenant, number in jobs.items())
-        self.case.retell((*before, f"submit {wanted}, cost {cost}, band {band}"))
 
-    def poll(self, band: str = "N", *, gives: str) -> None:
-        """Poll once for each letter; the first waiting job of that tenant must come. "-" stands for None."""
-        for tenant in gives:
-            expected = "None" if tenant == "-" else f"a job of {tenant}"
-            words = "poll" if band == "N" else f"poll {band}"
-            bands = () if band == "N" else (band,)
-            got = self.call(words, "poll", *bands, expected=expected, tell=self._described)
-            found = "-" if got is None else self._owner(got, band)
-            if found != tenant:
-                how = "nothing" if found == "-" else "a job" if tenant == "-" else "another tenant"
-                self.case.broken(expected, self._described(got), how if found else "no job that waits")
-            if tenant != "-":
-                self._hand_out(tenant, band, got)
+def poll_many(queue: Driver, limit: int, band: str = "N", *, gives: Sequence[str]) -> None:
+    """Poll for so many at once; jobs of these tenants must come, in this order."""
+    bands, tell = () if band == "N" else (band,), partial(_described_many, queue)
+    expected = f"jobs of {' '.join(gives)}" if gives else "no jobs"
+    got = queue.ask("poll_many", limit, *bands, expected=expected, tell=tell)
+    if not isinstance(got, list):
+        queue.case.broken("a list of ids", repr(got), "no list")
+    if [*map(_waiting(queue, band).get, map(str, got))] != [*gives]:
+        queue.case.broken(expected, tell(got), "too many" if len(got) > len(gives) else "other jobs")
+    for tenant, job_id in zip(gives, got, strict=True):
+        _hand_out(queue, tenant, band, job_id)
 
-    def poll_many(self, limit: int, band: str = "N", *, gives: Sequence[str]) -> None:
-        """Poll for so many at once; jobs of these gives must come, in this order."""
-        expected = f"jobs of {' '.join(gives)}" if gives else "no jobs"
-        words = f"poll_many {limit}" if band == "N" else f"poll_many {limit} {band}"
-        bands = () if band == "N" else (band,)
-        got = self.call(words, "poll_many", limit, *bands, expected=expected, tell=self._described_many)
-        if not isinstance(got, list):
-            self.case.broken("a list of ids", repr(got), "no list")
-        owners = [self._owner(one, band) for one in got]
-        if owners != [*gives]:
-            how_many = "too many" if len(got) > len(gives) else "other jobs"
-            self.case.broken(expected, self._described_many(got), how_many)
-        for tenant, job_id in zip(gives, got, strict=True):
-            self._hand_out(tenant, band, job_id)
 
-    def complete(self, job_id: str) -> None:
-        """Complete a job that was handed out."""
-        self.running.remove(job_id)
-        self.asks(f"complete {job_id} (of {self.tenants[job_id]})", "complete", job_id, what="accepted")
+def complete(queue: Driver, job_id: str) -> None:
+    """Complete a job that was handed out."""
+    queue.step("complete", job_id, **queue.jobs[job_id])
 
-    def _hand_out(self, tenant: str, band: str, got: Any) -> None:
-        self.case.same(f"first job of {tenant}", self._waiting[band, tenant][0], got)
-        self.running.append(self._waiting[band, tenant].pop(0))
 
-    def _owner(self, got: Any, band: str) -> str:
-        """Whose job it is, if it waits in this band."""
-        tenant = self.tenants.get(got, "") if isinstance(got, str) else ""
-        return tenant if got in self._waiting.get((band, tenant), ()) else ""
+def _waiting(queue: Driver, band: str) -> dict[str, str]:
+    """The tenant of each job that waits in this band."""
+    jobs = queue.jobs.items()
+    return {job_id: job["tenant"] for job_id, job in jobs if job["band"] == band and job_id not in queue.taken}
 
-    def _described(self, got: Any) -> str:
-        return f"{got!r} of {self.tenants[got]}" if isinstance(got, str) and got in self.tenants else repr(got)
 
-    def _described_many(self, got: Any) -> str:
-        return ", ".join(map(self._described, got)) or "no jobs" if isinstance(got, list) else repr(got)
+def _hand_out(queue: Driver, tenant: str, band: str, got: Any) -> None:
+    first = next(job_id for job_id, owner in _waiting(queue, band).items() if owner == tenant)
+    queue.case.same(f"first job of {tenant}", first, got)
+    queue.taken.append(first)
+
+
+def _described(queue: Driver, got: Any) -> str:
+    return f"{got!r} of {job['tenant']}" if (job := queue.jobs.get(str(got))) else repr(got)
+
+
+def _described_many(queue: Driver, got: Any) -> str:
+    return ", ".join(_described(queue, one) for one in got) or "no jobs" if isinstance(got, list) else repr(got)
+
+
+QUEUE = AnswerClass(
+    "TenantQueue",
+    methods=(
+        Method("submit(tenant, cost=1, band='N')", "submit for {tenant}[, cost {cost}, band {band}]", NEW_ID),
+        Method("poll(band='N')", "poll[ {band}]"),
+        Method("poll_many(limit, band='N')", "poll_many {limit}[ {band}]"),
+        Method("complete(job_id)", "complete {job_id} (of {tenant})"),
+    ),
+    steps=(fill, poll, poll_many, complete),
+)
+
+
+def tenant_queue(case: Case, quantum: int = 0, max_running: int = 0) -> Driver:
+    """Create a queue; where a setting is 0, the answer's default has to do."""
+    return Driver(QUEUE, case, *(quantum, max_running) if max_running else (quantum,) if quantum else ())
 
 
 class TenantTurns:
@@ -158,7 +159,8 @@ def _draw(chance: random.Random) -> list[Step]:
 def _tell(case: Case, story: Sequence[Step]) -> None:
     settings = [step[1:] for step in story if step[0] == "settings"]
     quantum, limit = settings[0] if settings else (0, 0)
-    queue, rules = Tenants(case, quantum, limit), TenantTurns(quantum, limit)
+    queue, rules = tenant_queue(case, quantum, limit), TenantTurns(quantum, limit)
+    completed: list[str] = []
     for act, number, cost in story:
         band = "NH"[number % 2]
         match act:
@@ -171,10 +173,11 @@ def _tell(case: Case, story: Sequence[Step]) -> None:
             case "many":
                 served = [rules.poll(band) for _ in range(3)]
                 queue.poll_many(3, band, gives="".join(tenant for tenant in served if tenant))
-            case "complete" if queue.running:
-                done = queue.running[number % len(queue.running)]
-                rules.complete(queue.tenants[done])
+            case "complete" if running := [one for one in queue.taken if one not in completed]:
+                done = running[number % len(running)]
+                completed.append(done)
+                rules.complete(queue.jobs[done]["tenant"])
                 queue.complete(done)
 
 
-CHECKS = checks(Path(__file__).parent, Tenants, any_story=any_story)
+CHECKS = checks(Path(__file__).parent, tenant_queue, any_story)

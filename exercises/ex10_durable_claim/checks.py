@@ -45,12 +45,7 @@ def _is_there(queue: DatabaseDriver, status: str, attempts: int) -> None:
     queue.case.same("attempts", attempts, view["attempts"])
 
 
-CHECKS = checks(
-    Path(__file__).parent,
-    sqlite_queue,
-    submitted_is_kept=submitted_is_kept,
-    claimed_is_kept=claimed_is_kept,
-)
+CHECKS = checks(Path(__file__).parent, sqlite_queue, submitted_is_kept, claimed_is_kept)
 
 
 WRITES = ("UPDATE", "INSERT", "DELETE", "REPLACE", "WITH")

@@ -26,7 +26,7 @@ def handed_out_again(case: Case) -> None:
         case.broken("a generation that J1 never had", f"generation {new.token} again", TOKEN_AGAIN)
 
 
-CHECKS = checks(Path(__file__).parent, ServerDriver, handed_out_again=handed_out_again)
+CHECKS = checks(Path(__file__).parent, ServerDriver, handed_out_again)
 
 
 DEADLOCK = "deadlock"

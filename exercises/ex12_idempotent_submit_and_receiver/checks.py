@@ -27,4 +27,4 @@ def seams_of_the_content(case: Case) -> None:
         shop.submit(f"order-{number}", f"pay{seam}off" if seam else "payoff", "Ada", gives="refused")
 
 
-CHECKS = checks(Path(__file__).parent, Shop, seams=seams, seams_of_the_content=seams_of_the_content)
+CHECKS = checks(Path(__file__).parent, Shop, seams, seams_of_the_content)

@@ -16,6 +16,7 @@ from exercises.grader.running.wire import Handle
 from exercises.staging.database_steps import Action, complete_words, lease_words
 from exercises.staging.driver import (
     GETS_NOTHING,
+    AnswerClass,
     Driver,
     HeldLease,
     field_words,
@@ -41,21 +42,17 @@ class DatabaseDriver(Driver):
     A report that must be refused gives "refused", and SUCCEEDED if that is the job's status before and after.
     """
 
-    def __init__(self, case: Case, module: str, kind: str, error: str, *place: str, clock: bool = True) -> None:
-        """Set up an empty database at t=0.
-
-        Its `module` runs beside the answer; refusals of the answer's class `kind` raise the error `error`.
-        """
-        super().__init__(case, f"{module}.Database", *place, clock=clock)
-        self._module, self._kind, self._error = module, kind, error
+    def __init__(self, declared: AnswerClass, case: Case, module: str, *address: str) -> None:
+        """Set up an empty database at t=0. Its `module` runs beside the answer."""
+        self._module = module
+        super().__init__(declared, case, *address)
         self._queues: dict[str, Handle] = {}
         self.leases: dict[str, HeldLease] = {}
-        self._submitted: dict[str, dict[str, str]] = {}  # what a lease must say of its job
         self.after: list[str] = []  # the statements of a call that came after the others had acted
 
-    def _create(self, kind: str, args: tuple[Any, ...], called: str) -> Handle:
+    def _create(self, args: tuple[Any, ...], called: str) -> Handle:
         """Create the database, which is the kit's own. The answer's queues come when they are needed."""
-        return self.case.make(kind, *args, library=True, called=called or "database")
+        return self.case.make(f"{self._module}.Database", *args, library=True, called=called or "database")
 
     # -- processes and power ------------------------------------------------------------------------------
 
@@ -77,8 +74,8 @@ class DatabaseDriver(Driver):
             opened = {"library": True, "called": f"connection of {name}"}
             with self._still_open():
                 connection = self.case.make(f"{self._module}.open_connection", self.object, name, **opened)
-            made = (self._kind, connection, self._clock) if self._clock else (self._kind, connection)
-            self._queues[name] = self.case.make(*made, called=f"queue of {name}")
+            made = (connection, self._clock) if self._clock else (connection,)
+            self._queues[name] = self.case.make(self.declared.name, *made, called=f"queue of {name}")
         return self._queues[name]
 
     # -- one call ---------------------------------------------------------------------------------------
@@ -92,7 +89,7 @@ class DatabaseDriver(Driver):
             if got != name and number is not None and number < int(name[1:]):
                 self.case.broken(f"the id {name}", f"{got}, which was given before", ONE_ID)
             self.case.same("job id", name, got)
-            self._submitted[name] = {"type": type, "payload": payload}
+            self.jobs[name] = {"type": type, "payload": payload}
 
     def claim(
         self, worker_id: str, lease_millis: int = 10_000, /, *, gives: Any, again: bool = False, **fields: Any
@@ -104,7 +101,7 @@ class DatabaseDriver(Driver):
             if name is not None:
                 self.case.same("job id", name, self.case.field(got, "job_id"))
                 self.leases[worker_id] = held = self.held_lease(worker_id, got)
-                self.has(got, {**fields, **self._submitted.get(name, {}), "worker_id": worker_id})
+                self.has(got, {**fields, **self.jobs.get(name, {}), "worker_id": worker_id})
         return held
 
     def claimed(
@@ -147,7 +144,7 @@ class DatabaseDriver(Driver):
         try:
             self._call(held.worker_id, words, method, *args, **ACCEPTED)
         except Broken as broken:
-            if not broken.got.startswith(self._error):
+            if not broken.got.startswith(self.declared.error):
                 raise
             return False
         return True
@@ -197,8 +194,8 @@ class DatabaseDriver(Driver):
             return How.ACCEPTED if changed else How.SILENT
 
         words = self.words(words)
-        with self._without_lock(f"refused with {self._error}"):
-            self.case.refuses(words, queue, method, *args, error=self._error, effect=effect)
+        with self._without_lock(f"refused with {self.declared.error}"):
+            self.case.refuses(words, queue, method, *args, error=self.declared.error, effect=effect)
 
     def _glance(self, job_id: str, by: str) -> dict[str, Any]:
         """Look at a job behind a failure."""
@@ -338,4 +335,5 @@ class DatabaseDriver(Driver):
 
 def sqlite_queue(case: Case) -> DatabaseDriver:
     """Set up a DurableQueue on an empty SQLite file, at t=0."""
-    return DatabaseDriver(case, "exercises.staging.sqlite_database", "DurableQueue", "StaleLeaseError")
+    declared = AnswerClass("DurableQueue", clock=True, error="StaleLeaseError")
+    return DatabaseDriver(declared, case, "exercises.staging.sqlite_database")

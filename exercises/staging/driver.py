@@ -1,11 +1,14 @@
 """Drives an object of the answer through a story: calls it, compares what comes back, puts each step in words.
 
-Knows no method's name and no exercise.
+It knows no exercise. Each one declares its class as an `AnswerClass`, and the driver runs what is declared.
 """
 
-from collections.abc import Callable, Iterator
+import ast
+import re
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from functools import partial
 from typing import Any
 
 from exercises.grader.judging.case import Broken, Case
@@ -13,11 +16,59 @@ from exercises.grader.judging.records import How
 from exercises.grader.running.wire import Handle
 
 # Fields that hold an instant. A story tells every instant as seconds, so that 13.0 s is never a number of jobs.
-INSTANTS = {"run_at", "next_run_at", "lease_until", "failed_at", "deadline", "new end"}
+INSTANTS = {"run_at", "next_run_at", "lease_until", "failed_at", "deadline", "new end", "now"}
+NEW_ID = "job id"  # what a method returns that submits: J1, J2, ... in this order
+UNCHECKED = object()  # a step doesn't say what must come back
 
 # Two ways in which any poll can fail.
 GETS_A_JOB = "gets a job"
 GETS_NOTHING = "gets nothing"
+
+Judge = Callable[["Driver", str, Any, Any], None]
+
+
+class Method:
+    """A method that an exercise asks for.
+
+    Args:
+        signature: Its name and parameters. If a step gives no optional one, the answer's defaults have to do.
+        words: The step in the trace. A [part in brackets] is shown only with the optional arguments.
+        returns: What the value that is compared is called.
+        unit: What follows that value in a report.
+        judge: Gets the driver, `returns`, what was wanted and what came, to name a wrong value more exactly.
+    """
+
+    def __init__(
+        self, signature: str, words: str, returns: str = "accepted", unit: str = "", judge: Judge | None = None
+    ) -> None:
+        call: Any = ast.parse(signature, mode="eval").body
+        self.name, self._required = call.func.id, [one.id for one in call.args]
+        self.defaults = {one.arg: ast.literal_eval(one.value) for one in call.keywords}
+        self._words, self.returns, self.unit, self.judge = words, returns, unit, judge
+
+    def bind(self, *args: Any, **named: Any) -> tuple[str, dict[str, Any]]:
+        """Return the words of a step, and the arguments of its call."""
+        names = [*self._required, *self.defaults]
+        given = dict(zip(names, args, strict=False)) | named
+        values, is_full = self.defaults | given, bool(given.keys() & self.defaults.keys())
+        shown = {name: f"{seconds(value)} s" if name in INSTANTS else value for name, value in values.items()}
+        words = re.sub(r"\[(.*)\]", r"\1" if is_full else "", self._words).format(**shown)
+        return words, {name: values[name] for name in (names if is_full else self._required)}
+
+
+@dataclass(frozen=True, slots=True)
+class AnswerClass:
+    """The class that an exercise asks for. A queue with leases gets its methods from `QueueDriver`."""
+
+    name: str
+    methods: tuple[Method, ...] = ()
+    steps: tuple[Callable[..., Any], ...] = ()  # those that need code: functions of the driver
+    clock: bool = False  # whether it's created with one
+    settings: Mapping[str, int] = field(default_factory=dict)  # what else with, unless a story says otherwise
+    error: str = ""  # what a refused report raises
+    view: tuple[str, ...] = ()  # the fields of a view that drawn stories compare
+    lease: tuple[str, ...] = ()  # and those of a lease
+    failures: Mapping[str, str] = field(default_factory=dict)  # see `named_failures`
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,27 +101,51 @@ class Driver:
     """Whether steps have instants even without a clock, as on a server."""
 
     def __init__(
-        self, case: Case, kind: str, *args: Any, clock: bool = False, begins: int = 0, called: str = ""
+        self, declared: AnswerClass, case: Case, *args: Any, begins: int = 0, called: str = ""
     ) -> None:
-        """Create an object of the class `kind`.
-
-        Args:
-            case: The check's conversation with the answer.
-            kind: The class.
-            *args: What the object is created with, after the clock if it has one.
-            clock: Whether it has one.
-            begins: The instant that the clock shows first.
-            called: What a second object of the class is called.
-        """
-        self.case, self.now = case, begins
+        """Create the object with `args`. Its clock starts at `begins`; `called` names a second object."""
+        self.declared, self.case, self.now = declared, case, begins
+        args = (*args, *[*declared.settings.values()][len(args) :])
+        self.settings = dict(zip(declared.settings, args, strict=False))
+        self.jobs: dict[str, dict[str, Any]] = {}  # by id: what each was submitted with
+        self.taken: list[str] = []  # the jobs that were handed out, where steps need to know
         self._called = f"{called}: " if called else ""
         self._clock: Any = None
-        if clock:
+        if declared.clock:
             self._clock = case.make("ManualClock", *(begins,) if begins else (), library=True)
-        self.object = self._create(kind, args, called)
+        self.object = self._create(args, called)
+        self._methods = {method.name: method for method in declared.methods}
+        # Whatever is declared can be called by its name, in a table and in code.
+        vars(self).update({name: partial(self.step, name) for name in self._methods})
+        vars(self).update({step.__name__: partial(step, self) for step in declared.steps})
 
-    def _create(self, kind: str, args: tuple[Any, ...], called: str) -> Handle:
-        return self.case.make(kind, *(self._clock,) if self._clock else (), *args, called=called)
+    def _create(self, args: tuple[Any, ...], called: str) -> Handle:
+        return self.case.make(self.declared.name, *(self._clock,) if self._clock else (), *args, called=called)
+
+    def step(self, name: str, *args: Any, gives: Any = UNCHECKED, effect: Any = None, **named: Any) -> None:
+        """Call a declared method, once for each value that it `gives`; or it gives "refused" and an error."""
+        method = self._methods[name]
+        words, passed = method.bind(*args, **self.settings, **named)
+        if method.returns == NEW_ID:
+            gives = f"J{len(self.jobs) + 1}"
+            self.jobs[gives] = method.defaults | passed
+        values = gives if isinstance(gives, tuple) else (gives,)
+        if gives is UNCHECKED:
+            self.ask(name, *args, expected=method.returns, **named)
+        elif values[0] == "refused":
+            self.refuses(words, name, *passed.values(), error=values[1], effect=effect)
+        else:
+            for wanted in values:
+                got = self.ask(name, *args, expected=f"{method.returns} {wanted!r}{method.unit}", **named)
+                if method.judge:
+                    method.judge(self, method.returns, wanted, got)
+                self.case.same(method.returns, wanted, got)
+
+    def ask(self, name: str, *args: Any, expected: str, tell: Callable[[Any], str] = repr, **named: Any) -> Any:
+        """Call a declared method, and leave it to the caller to judge what it returns."""
+        words, passed = self._methods[name].bind(*args, **self.settings, **named)
+        with named_failures(self.declared.failures):
+            return self.call(words, name, *passed.values(), expected=expected, tell=tell)
 
     def at(self, instant: int) -> None:
         """Let time pass until `instant`. Nobody calls the answer meanwhile."""
@@ -87,15 +162,6 @@ class Driver:
     def call(self, words: str, method: str, *args: Any, **how: Any) -> Any:
         """Call a method; see `Case.call`."""
         return self.case.call(self.words(words), self.object, method, *args, **how)
-
-    def gives(self, words: str, method: str, *args: Any, gives: Any, what: str) -> None:
-        """Call a method; what it gives back must be `gives`. `what` names that value."""
-        got = self.call(words, method, *args, expected=value_words(what, gives), tell=repr)
-        self.case.same(what, gives, got)
-
-    def asks(self, words: str, method: str, *args: Any, what: str) -> Any:
-        """Call a method and look at what it gives back later."""
-        return self.call(words, method, *args, expected=what, tell=repr)
 
     def loop(self, words: str, way: str, *args: Any) -> None:
         """Let a `Caller` make many calls in one step."""
@@ -116,15 +182,9 @@ class Driver:
     def _caller(self) -> Handle:
         return self.case.make("exercises.staging.interleaving.Caller", self.object, library=True)
 
-    def refuses(
-        self,
-        words: str,
-        method: str,
-        *args: Any,
-        error: str | tuple[str, ...],
-        effect: Callable[[], How] = lambda: How.NO_ERROR,
-    ) -> None:
+    def refuses(self, words: str, method: str, *args: Any, error: str | tuple[str, ...], effect: Any) -> None:
         """Call a method that must raise the error of this name; `effect` looks what it did instead."""
+        effect = effect or (lambda: How.NO_ERROR)
         self.case.refuses(self.words(words), self.object, method, *args, error=error, effect=effect)
 
     def glance(self, method: str, *args: Any) -> dict[str, Any]:
@@ -158,11 +218,21 @@ def seconds(millis: int) -> str:
 
 @contextmanager
 def broken_as(circumstance: str) -> Iterator[None]:
-    """Add to how a step breaks its promise what tells it from the same breach elsewhere."""
+    """Add a circumstance, if there is one, to how a step fails. It tells the failure from similar ones."""
     try:
         yield
     except Broken as broken:
-        broken.how = f"{broken.how}, {circumstance}"
+        broken.how = f"{broken.how}, {circumstance}" if circumstance else broken.how
+        raise
+
+
+@contextmanager
+def named_failures(patterns: Mapping[str, str]) -> Iterator[None]:
+    """Give a failure the name of the first pattern that is found in its "expected ..., got ..."."""
+    try:
+        yield
+    except Broken as broken:
+        broken.how = next((how for how in patterns if re.search(patterns[how], str(broken))), broken.how)
         raise
 
 

@@ -198,29 +198,12 @@ MADE_UP_TOKEN = "a made-up token"  # noqa: S105  nobody gets it
 class Followed:
     """Drives an answer through a story in which nobody has written down what must come back."""
 
-    def __init__(
-        self,
-        queue: QueueDriver,
-        oracle: Oracle,
-        *,
-        view: tuple[str, ...],
-        lease: tuple[str, ...] = (),
-        token_is_text: bool = True,
-    ) -> None:
-        """Begin at the instant that the queue's clock shows.
-
-        Args:
-            queue: The answer's.
-            oracle: The rules.
-            view: The fields of a view that are compared.
-            lease: Those of a lease.
-            token_is_text: Whether the task says what a token looks like: J1:2 for the second hand-out of J1.
-        """
+    def __init__(self, queue: QueueDriver, oracle: Oracle, *, token_is_text: bool = True) -> None:
+        """`token_is_text`: the task says what a token looks like, J1:2 for the second hand-out of J1."""
         self.queue, self.oracle = queue, oracle
         self.leases: list[HeldLease] = []
-        self._reported: dict[int, dict[str, str]] = {}
         self._unclear = False  # whether leases that a submit may have expired were looked at by no other call
-        self._view, self._lease, self._token_is_text = view, lease, token_is_text
+        self._token_is_text = token_is_text
 
     @property
     def now(self) -> int:
@@ -243,7 +226,6 @@ class Followed:
         self._unclear = self.oracle.expire_due(self.now) > 0 or self._unclear
         job = self.oracle.submit(self.now, **more)
         self.queue.submit(type, payload, gives=job.id, **more)
-        self._reported[job.number] = {"type": type, "payload": payload}
         return job
 
     def poll(self, worker_id: str, lease_millis: int) -> HeldLease | None:
@@ -256,9 +238,9 @@ class Followed:
         self.leases.append(held)
         if not self._token_is_text:
             self.queue.differ(*self.leases)
-        fields = {"attempt": job.attempts, "lease_until": job.lease_until, **self._reported[job.number]}
+        fields = {"attempt": job.attempts, "lease_until": job.lease_until, **self.queue.jobs[job.id]}
         fields |= {"worker_id": worker_id, "token": job.hand_out}
-        self.queue.has(held.record, {name: fields[name] for name in self._lease})
+        self.queue.has(held.record, {name: fields[name] for name in self.queue.declared.lease})
         return held
 
     def report(
@@ -288,4 +270,4 @@ class Followed:
     def view(self, number: int) -> None:
         """Look at a job."""
         job = self.job(number)
-        self.queue.view(job.id, **{name: getattr(job, name) for name in self._view})
+        self.queue.view(job.id, **{name: getattr(job, name) for name in self.queue.declared.view})

@@ -11,7 +11,17 @@ from typing import Any
 from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.records import How
 from exercises.grader.running.wire import Record
-from exercises.staging.driver import Driver, HeldLease, broken_as, field_words, handed_out, seconds, value_words
+from exercises.staging.driver import (
+    AnswerClass,
+    Driver,
+    HeldLease,
+    broken_as,
+    field_words,
+    handed_out,
+    named_failures,
+    seconds,
+    value_words,
+)
 from exercises.staging.queue_words import (
     attempt_of,
     attempts_in_words,
@@ -29,7 +39,6 @@ TOKEN_AGAIN = "token again"  # noqa: S105  a way to fail
 TOKEN_AGAIN_FOR_ONE_WORKER = "token again for one worker"  # noqa: S105  a way to fail
 TOO_LATE = "too late"  # what is reported by those whom nobody should hear
 A_NEW_END = "a new end"  # a renewal that must be refused tells one
-DEAD_ALREADY = "dead"  # where the job has attempts left
 
 MADE_UP = "please"  # the token of somebody to whom no job was handed out
 ACCEPTED: dict[str, Any] = {"expected": "accepted", "tell": lambda _: "accepted"}
@@ -42,30 +51,16 @@ class QueueDriver(Driver):
     A held lease is named after its worker, unless the poll says what it is `called`.
     """
 
-    def __init__(
-        self,
-        case: Case,
-        kind: str,
-        error: str,
-        *,
-        clock: bool = True,
-        begins: int = 0,
-        called: str = "",
-        **limits: int,
-    ) -> None:
-        """Create the queue `kind`, whose refusals of reports raise the error of the name `error`.
-
-        `limits` are its other arguments. A story shows them, and where a second queue begins.
-        """
-        super().__init__(case, kind, *limits.values(), clock=clock, begins=begins, called=called)
-        if limits or (clock and case.trace):
-            options = "".join(f", {name}={value:_}" for name, value in limits.items())
-            case.retell((*case.trace, self.words(f"{kind}(clock{options})")))
-        self._error = error
-        self.lease_millis = 10_000 if clock else None  # where there is no clock, leases have no length
+    def __init__(self, declared: AnswerClass, case: Case, *args: int, **more: Any) -> None:
+        """Create the queue. A story shows its settings, and where a second queue begins."""
+        super().__init__(declared, case, *args, **more)
+        if self.settings or (declared.clock and case.trace):
+            options = "".join(f", {name}={value:_}" for name, value in self.settings.items())
+            case.retell((*case.trace, self.words(f"{declared.name}(clock{options})")))
+        self.lease_millis = 10_000 if declared.clock else None  # without a clock, leases have no length
+        self.wrong_choice: Callable[[str, Any], str] = lambda *_: ""  # says why a poll's job is the wrong one
         self.leases = {"somebody": HeldLease("J1", MADE_UP, "somebody")}
         self._ends: dict[str | None, Any] = {}  # of leases that were renewed, by token
-        self._submitted: dict[str, dict[str, str]] = {}  # what a lease must say of its job
 
     # -- the life of a job ---------------------------------------------------------------------------------
 
@@ -78,7 +73,7 @@ class QueueDriver(Driver):
             args = (type, payload, *more.values()) if payload or more else (type,)  # then the default has to do
             got = self.call(words, "submit", *args, expected=wanted)
             self.case.same("job id", name, got)
-            self._submitted[name] = {"type": type, "payload": payload}
+            self.jobs[name] = {"type": type, "payload": payload}
 
     def poll(
         self, worker_id: str, lease: int = 0, /, *, gives: Any, called: str = "", **fields: Any
@@ -91,7 +86,7 @@ class QueueDriver(Driver):
             held = self._poll(worker_id, lease or self.lease_millis, name)
             if name is not None:
                 self.leases[called or worker_id] = held
-                self.has(held.record, {**fields, **self._submitted.get(name, {}), "worker_id": worker_id})
+                self.has(held.record, {**fields, **self.jobs.get(name, {}), "worker_id": worker_id})
         return held
 
     def _poll(self, worker_id: str, lease_millis: int | None, gives: str | None) -> HeldLease:
@@ -99,7 +94,9 @@ class QueueDriver(Driver):
         got = handed_out(self.case, worker_id, gives, poll, lease_words)
         if gives is None:
             return HeldLease("", "", worker_id)
-        self._is_job(gives, self.case.field(got, "job_id"))
+        job_id = self.case.field(got, "job_id")
+        with broken_as(self.wrong_choice(gives, job_id)):
+            self.case.same("job id", gives, job_id)
         token = self.case.field(got, "token")
         if not isinstance(token, str) or not token:
             self.case.broken("a token that is text", f"token {token!r}", f"{How.WRONG} token")
@@ -110,10 +107,6 @@ class QueueDriver(Driver):
         length = "" if lease_millis is None else f", lease {lease_millis / 1_000:g} s"
         args = (worker_id,) if lease_millis is None else (worker_id, lease_millis)
         return self.call(f"{worker_id} polls{length}", "poll", *args, expected=expected, tell=lease_words)
-
-    def _is_job(self, wanted: str, got: Any) -> None:
-        """Require that this is the job that was handed out."""
-        self.case.same("job id", wanted, got)
 
     def lease(self, held: str, **wanted: Any) -> None:
         """Compare fields of the lease that a poll gave."""
@@ -136,7 +129,7 @@ class QueueDriver(Driver):
             self.call(words, "complete", job_id, held.token, **ACCEPTED)
         else:
             effect = self._effect(job_id, gives[1], "SUCCEEDED")
-            self.refuses(words, "complete", job_id, held.token, error=self._error, effect=effect)
+            self.refuses(words, "complete", job_id, held.token, error=self.declared.error, effect=effect)
 
     def forged(self, held: str | HeldLease, method: str = "complete", *, gives: Any) -> None:
         """Let somebody report on a job with tokens that are only like the one of this lease, or are none.
@@ -151,10 +144,12 @@ class QueueDriver(Driver):
             with broken_as("without a token"):
                 report(HeldLease(held.job_id, None, held.worker_id), *more, gives=gives)
 
-    def refuses(self, words: str, method: str, *args: Any, error: str | tuple[str, ...], **how: Any) -> None:
+    def refuses(self, words: str, method: str, *args: Any, error: str | tuple[str, ...], effect: Any) -> None:
         """Call a method that must refuse. None is no token in the sense of the task, so any error will do."""
         names = (error,) if isinstance(error, str) else error
-        super().refuses(words, method, *args, error=(*names, "Exception") if None in args else error, **how)
+        super().refuses(
+            words, method, *args, error=(*names, "Exception") if None in args else error, effect=effect
+        )
 
     def fail(
         self,
@@ -177,7 +172,7 @@ class QueueDriver(Driver):
             heard = self.glance("view", job_id).get("last_error") == TOO_LATE
             return How.ACCEPTED if heard else look()
 
-        self.refuses(words, "fail", job_id, held.token, TOO_LATE, error=self._error, effect=effect)
+        self.refuses(words, "fail", job_id, held.token, TOO_LATE, error=self.declared.error, effect=effect)
 
     def renew(
         self, held: str | HeldLease, lease_millis: int, *, job: str = "", gives: Any = "whatever"
@@ -210,7 +205,7 @@ class QueueDriver(Driver):
             return How.ACCEPTED if status == "RUNNING" else How.CHANGED
 
         try:
-            self.refuses(words, *args, error=self._error, effect=effect)
+            self.refuses(words, *args, error=self.declared.error, effect=effect)
         except Broken as broken:
             if broken.how == How.NO_ERROR and "(it returned" in broken.got:
                 broken.how = A_NEW_END
@@ -227,7 +222,8 @@ class QueueDriver(Driver):
         """Look at a job; each named field of the view must have this value."""
         expected = ", ".join(value_words(name, value) for name, value in wanted.items())
         view = self.call(f"view {job_id}", "view", job_id, expected=expected, tell=field_words(*wanted))
-        self.has(view, {**wanted, "id": job_id})
+        with named_failures(self.declared.failures):
+            self.has(view, {**wanted, "id": job_id})
 
     def view_stays(self) -> None:
         """Let somebody view J1, which is PENDING, and keep the view while A polls."""

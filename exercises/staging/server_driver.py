@@ -11,7 +11,7 @@ from exercises.grader.judging.case import Broken, Case
 from exercises.grader.running import postgres_server
 from exercises.staging.database_driver import LOCKED, LOST, DatabaseDriver
 from exercises.staging.database_steps import Action
-from exercises.staging.driver import seconds
+from exercises.staging.driver import AnswerClass, seconds
 from exercises.staging.queue_words import several
 
 WAITS_FOR_A_ROW = "waits for a row"
@@ -27,8 +27,8 @@ class ServerDriver(DatabaseDriver):
 
     def __init__(self, case: Case) -> None:
         """Set up an empty table."""
-        place = (postgres_server.url(), postgres_server.schema())
-        super().__init__(case, MODULE, "ServerQueue", "StaleLeaseError", *place, clock=False)
+        declared = AnswerClass("ServerQueue", error="StaleLeaseError")
+        super().__init__(declared, case, MODULE, postgres_server.url(), postgres_server.schema())
 
     def at(self, instant: int) -> None:
         """Let time pass until `instant`."""
@@ -43,7 +43,7 @@ class ServerDriver(DatabaseDriver):
         when = f", ready since {seconds(-due)} s" if due < 0 else f", ready in {seconds(due)} s" if due else ""
         for name in several(gives):
             self._do(f"{by} submits {type}{when}", "submit", type, payload, due, tell=lambda _, name=name: name)
-            self._submitted[name] = {"type": type, "payload": payload}
+            self.jobs[name] = {"type": type, "payload": payload}
 
     def view(self, job_id: str, by: str = "", **wanted: Any) -> None:  # noqa: ARG002  the table is one for all
         """Look at a job's committed row; each named field must have this value."""

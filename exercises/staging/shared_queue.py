@@ -6,7 +6,7 @@ from typing import Any
 
 from exercises.grader.judging.case import Case
 from exercises.grader.running.wire import Record
-from exercises.staging.driver import HeldLease, broken_as
+from exercises.staging.driver import AnswerClass, HeldLease, broken_as
 from exercises.staging.oracle import Followed, Oracle
 from exercises.staging.queue_driver import MADE_UP, QueueDriver
 from exercises.staging.queue_stories import Kind
@@ -14,6 +14,8 @@ from exercises.staging.queue_words import lease_words
 
 KIND = "SharedQueue"
 ERROR = "StaleTokenError"
+VIEW, LEASE = ("status", "attempts", "last_error"), ("attempt", "type", "payload", "worker_id")
+QUEUE = AnswerClass(KIND, error=ERROR, view=VIEW, lease=LEASE)
 RULES = partial(Oracle, leases=False, keeps_place=True)
 DRAWN = Kind(RULES, {"poll": 6, "complete": 2, "fail": 4, "view": 2, "counts": 2, "submit": 1}, leases=())
 
@@ -27,7 +29,7 @@ class SharedQueue(QueueDriver):
 
     def __init__(self, case: Case, called: str = "") -> None:
         """Create the queue; a second one needs a name."""
-        super().__init__(case, KIND, ERROR, clock=False, called=called)
+        super().__init__(QUEUE, case, called=called)
 
     def counts(self, pending: int, running: int, succeeded: int) -> None:
         """Look at the counts; they must be these."""
@@ -69,9 +71,8 @@ class FollowedAlone(Followed):
     """The same queue beside the rules."""
 
     def __init__(self, case: Case) -> None:
-        view, lease = ("status", "attempts", "last_error"), ("attempt", "type", "payload", "worker_id")
         self._shared = SharedQueue(case)
-        super().__init__(self._shared, RULES(), view=view, lease=lease, token_is_text=False)
+        super().__init__(self._shared, RULES(), token_is_text=False)
 
     def counts(self) -> None:
         """Look at the counts."""

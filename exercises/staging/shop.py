@@ -6,10 +6,15 @@ from typing import Any
 
 from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.records import How
-from exercises.staging.driver import Driver
+from exercises.staging.driver import AnswerClass, Driver, Method
 from exercises.staging.queue_words import several
 
 CONFLICT = "RequestKeyConflictError"
+QUEUE = AnswerClass("KeyedQueue", (Method("waiting()", "who waits?", "waiting"),))
+DELIVERY = "{job} is delivered, token {token}: {account} {amount:+}"
+HANDLE = Method("handle(job, token, account, amount)", DELIVERY, "answer")
+BALANCE = Method("balance(account)", "what is in {account}'s account?", "balance")
+RECEIVER = AnswerClass("Receiver", (HANDLE, BALANCE))
 
 
 class Shop:
@@ -20,15 +25,15 @@ class Shop:
 
     @cached_property
     def _queue(self) -> Driver:
-        return Driver(self.case, "KeyedQueue")
+        return Driver(QUEUE, self.case)
 
     @cached_property
     def _store(self) -> Driver:
-        return Driver(self.case, "Store")
+        return Driver(AnswerClass("Store"), self.case)
 
     @cached_property
     def _receiver(self) -> Driver:
-        return Driver(self.case, "Receiver", self._store.object)
+        return Driver(RECEIVER, self.case, self._store.object)
 
     # -- the queue -------------------------------------------------------------------------------------------
 
@@ -47,7 +52,7 @@ class Shop:
 
             self._queue.refuses(words, *request, error=CONFLICT, effect=effect)
         elif not gives:
-            self._queue.asks(words, *request, what="J1")
+            self._queue.call(words, *request, expected="J1", tell=repr)
         else:
             found = self._queue.call(words, *request, expected="a Submission", tell=_submission)
             self._queue.has(found, {"job_id": gives.rstrip("+"), "replayed": gives.endswith("+")})
@@ -67,19 +72,17 @@ class Shop:
 
     def waiting(self, *, gives: Any) -> None:
         """Require that just these jobs wait."""
-        self._queue.gives("who waits?", "waiting", gives=list(several(gives)), what="waiting")
+        self._queue.step("waiting", gives=list(several(gives)))
 
     # -- the receiver ------------------------------------------------------------------------------------------
 
     def handle(self, token: str, account: str, amount: int, *, gives: Any = None) -> None:
         """Deliver a job; the token tells which one, and which delivery of it. `gives` may be an error."""
-        job_id = token.partition(":")[0]
-        words = f"{job_id} is delivered, token {token}: {account} {amount:+}"
-        delivery = ("handle", job_id, token, account, amount)
+        delivery = ("handle", token.partition(":")[0], token, account, amount)
         if gives is None:
-            self._receiver.asks(words, *delivery, what="an answer")
+            self._receiver.ask(*delivery, expected="an answer")
         elif isinstance(gives, int):
-            self._receiver.gives(words, *delivery, gives=gives, what="answer")
+            self._receiver.step(*delivery, gives=gives)
         else:
             receiver = self._receiver.object
             before = self.case.glance(receiver, "balance", account)
@@ -88,7 +91,7 @@ class Shop:
                 same = self.case.glance(receiver, "balance", account) == before
                 return How.SILENT if same else How.ACCEPTED
 
-            self._receiver.refuses(words, *delivery, error=gives[1], effect=effect)
+            self._receiver.step(*delivery, gives=gives, effect=effect)
 
     def others_are_paid(self, number: int) -> None:
         """Deliver so many jobs, each once."""
@@ -98,7 +101,7 @@ class Shop:
     def restart(self) -> None:
         """Start again with the same store."""
         self._store.call("the receiver is restarted", "get", "anything", tell=lambda _: "it is back")
-        self._receiver = Driver(self.case, "Receiver", self._store.object)
+        self._receiver = Driver(RECEIVER, self.case, self._store.object)
 
     def cut_power(self, when: str) -> None:
         """Let the power fail in the next commit, before or after it is written."""
@@ -116,13 +119,11 @@ class Shop:
 
     def balance(self, account: str, *, gives: int) -> None:
         """Look at a balance."""
-        words = f"what is in {account}'s account?"
-        self._receiver.gives(words, "balance", account, gives=gives, what="balance")
+        self._receiver.step("balance", account, gives=gives)
 
     def paid_once(self, account: str, amount: int) -> None:
         """Look at a balance after one payment of this amount, and say what went wrong if something did."""
-        words = f"what is in {account}'s account?"
-        got = self._receiver.asks(words, "balance", account, what=f"balance {amount}")
+        got = self._receiver.ask("balance", account, expected=f"balance {amount}")
         if got == 2 * amount:
             self.case.broken(f"balance {amount}", f"balance {got}: paid twice", "paid twice")
         if got == 0:

@@ -9,7 +9,7 @@
     9_999: poll B 10_000 -> None
     '''
 
-A table's name is the task and the check. A step is a method of the driver, its arguments, and what must come
+A table's name is the task and the check. A step is a declared method or step, its arguments, and what must come
 back; `9_999:` lets time pass first. A check without a story is a function of this name in checks.py.
 """
 
@@ -24,7 +24,7 @@ from typing import Any, NoReturn
 
 from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.catalogue import stories
-from exercises.grader.judging.check import Check, check
+from exercises.grader.judging.check import Check, Story, check
 from exercises.staging.drawn_stories import Timed, shortest
 
 CONSTANTS = {"None": None, "True": True, "False": False}
@@ -50,33 +50,25 @@ TIMED: Timed[Numbered] = Timed(
 LOOKS = {"view", "history", "dead", "notes", "counts", "differ", "forged", "waiting", "balance", "best", "rest"}
 
 
-def checks(
-    folder: Path, make: Make, *, all_can_go: bool = False, **code: Callable[[Case], None]
-) -> tuple[Check, ...]:
+def checks(folder: Path, make: Make, *code: Story, all_can_go: bool = False) -> tuple[Check, ...]:
     """Read an exercise's checks, in the order of the table.
 
     Args:
         folder: The exercise's.
         make: Makes the driver of a story; a step `begin` gives it arguments, and starts again.
+        *code: The stories that are functions.
         all_can_go: Whether the driver itself knows what must come back. Then any step can be left out of a
             story that goes wrong. Else only looks can, as the story has written down what must come back.
-        **code: The stories that are functions.
     """
     return tuple(
-        _check(task, name, entry, make, code, all_can_go=all_can_go)
+        _check(task, name, entry, make, {one.__name__: one for one in code}, all_can_go=all_can_go)
         for task, names in stories(folder).items()
         for name, entry in names.items()
     )
 
 
 def _check(
-    task: int,
-    name: str,
-    entry: dict[str, Any],
-    make: Make,
-    code: dict[str, Callable[[Case], None]],
-    *,
-    all_can_go: bool,
+    task: int, name: str, entry: dict[str, Any], make: Make, code: dict[str, Story], *, all_can_go: bool
 ) -> Check:
     if "story" in entry:
         steps = list(steps_of(entry["story"]))

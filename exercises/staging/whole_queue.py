@@ -11,7 +11,15 @@ from typing import Any
 
 from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.records import How
-from exercises.staging.driver import GETS_NOTHING, HeldLease, broken_as, field_words, seconds, value_words
+from exercises.staging.driver import (
+    GETS_NOTHING,
+    AnswerClass,
+    HeldLease,
+    broken_as,
+    field_words,
+    seconds,
+    value_words,
+)
 from exercises.staging.oracle import EXPIRED, PENDING, RUNNING, Job, Oracle
 from exercises.staging.queue_driver import ACCEPTED, QueueDriver
 from exercises.staging.queue_words import in_words
@@ -19,20 +27,8 @@ from exercises.staging.story_tables import Step
 
 STALE, ILLEGAL, UNKNOWN = "StaleTokenError", "IllegalStateError", "UnknownJobError"
 MADE_UP = "a made-up token"
-
-
-class _Queue(QueueDriver):
-    """A queue whose wrong choices are named with the oracle's help."""
-
-    def __init__(self, case: Case, oracle: Oracle) -> None:
-        limits: Any = {"max_attempts": oracle.most, "base_backoff": oracle.base, "max_backoff": oracle.cap}
-        super().__init__(case, "JobQueue", STALE, **limits)
-        self.leases["somebody"] = made_up(1)
-        self._oracle = oracle
-
-    def _is_job(self, wanted: str, got: Any) -> None:
-        with broken_as(_wrong_choice(self._oracle, wanted, got, self.now)):
-            super()._is_job(wanted, got)
+SETTINGS = {"max_attempts": 3, "base_backoff": 1_000, "max_backoff": 60_000}
+QUEUE = AnswerClass("JobQueue", clock=True, settings=SETTINGS, error=STALE)
 
 
 class WholeQueue:
@@ -43,7 +39,9 @@ class WholeQueue:
     ) -> None:
         """Create the queue at t=0. `tokens`: the story is about them, so each must be new."""
         self.oracle = Oracle(most, base, cap)
-        self.queue = _Queue(case, self.oracle)
+        self.queue = QueueDriver(QUEUE, case, most, base, cap)
+        self.queue.leases["somebody"] = made_up(1)
+        self.queue.wrong_choice = lambda wanted, got: _wrong_choice(self.oracle, wanted, got, self.now)
         self.at = self.queue.at
         self.lease, self.view_stays = self.queue.lease, self.queue.view_stays
         self.handed_out: list[HeldLease] = []
@@ -205,7 +203,7 @@ class WholeQueue:
     def _is_fresh(self, held: HeldLease) -> None:
         theirs = {other.job_id for other in self.handed_out if other.token == held.token}
         strange = bool(theirs) and held.job_id not in theirs
-        with broken_as("of another job") if strange else nullcontext():
+        with broken_as("of another job" if strange else ""):
             self.queue.differ(*self.handed_out, held)
 
     @contextmanager

@@ -199,6 +199,19 @@ def test_every_module_says_what_it_owns() -> None:
     assert [_module(path) for path in _sources(*PACKAGES) if not ast.get_docstring(_parsed(path))] == []
 
 
+def test_no_exercise_has_a_driver_of_its_own() -> None:
+    """An exercise declares its class. Only leases, threads and databases extend the driver, in staging/."""
+    drivers = {"Driver", "QueueDriver", "SharedQueue", "DatabaseDriver", "ServerDriver"}
+    found = {
+        (path.parent.name, node.name)
+        for path in _sources("exercises/staging") + sorted(ROOT.glob("exercises/ex*/checks*.py"))
+        for node in ast.walk(_parsed(path))
+        if isinstance(node, ast.ClassDef)
+        and drivers & {ast.unparse(base).split(".")[-1] for base in node.bases}
+    }
+    assert found == {("staging", name) for name in drivers - {"Driver"}}
+
+
 PRINTERS = {
     "webui/cli/terminal.py": "the one place",
     "exercises/grader/classroom/single.py": "a pipe to its parent, which reads JSON",
