@@ -129,7 +129,7 @@ def compress(response: Response) -> Response:
     response.direct_passthrough = False
     content = response.get_data()
     if len(content) >= _LEAST_BYTES:
-        response.set_data(_kept(content) if is_static else gzip.compress(content, 6, mtime=0))
+        response.set_data(_compressed(content) if is_static else gzip.compress(content, 6, mtime=0))
         response.headers["Content-Encoding"] = "gzip"
         etag, _ = response.get_etag()
         if etag:  # weak: other bytes with the same content, so nobody may put parts of both together
@@ -139,5 +139,5 @@ def compress(response: Response) -> Response:
 
 
 @lru_cache(maxsize=64)
-def _kept(content: bytes) -> bytes:
+def _compressed(content: bytes) -> bytes:
     return gzip.compress(content, 9, mtime=0)

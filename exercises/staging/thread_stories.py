@@ -113,8 +113,8 @@ def judge(story: Story, seen: Seen, *, tokens: bool = True) -> Wrong | None:
     return _no_order(story, seen, calls)
 
 
-Place = tuple[str, int]  # whose call it is, and the how-manieth of theirs
-Made = list[tuple[Place, Call, Got]]
+CallId = tuple[str, int]  # whose call it is, and its number among theirs
+Made = list[tuple[CallId, Call, Got]]
 
 
 def _raised(calls: Made) -> Wrong | None:
@@ -128,8 +128,8 @@ def _raised(calls: Made) -> Wrong | None:
 
 def _two_workers(calls: Made) -> Wrong | None:
     """One job in two hands: handed out again though nobody has failed it."""
-    held: dict[Any, tuple[Place, str]] = {}
-    tokens: dict[Any, tuple[Place, str]] = {}
+    held: dict[Any, tuple[CallId, str]] = {}
+    tokens: dict[Any, tuple[CallId, str]] = {}
     failed = any(call.method == "fail" and got.kind == "value" for _, call, got in calls)
     for place, call, got in calls:
         job_id = got.field("job_id")
@@ -149,7 +149,7 @@ def _two_workers(calls: Made) -> Wrong | None:
 
 
 def _one_id(calls: Made) -> Wrong | None:
-    given: dict[Any, Place] = {}
+    given: dict[Any, CallId] = {}
     for place, call, got in calls:
         if call.method != "submit" or got.kind != "value":
             continue
@@ -162,7 +162,7 @@ def _one_id(calls: Made) -> Wrong | None:
 
 def _both_accepted(calls: Made) -> Wrong | None:
     """Reports with one and the same token, and more than one of them accepted."""
-    heard: dict[tuple[Any, ...], Place] = {}
+    heard: dict[tuple[Any, ...], CallId] = {}
     for place, call, got in calls:
         if call.method not in {"complete", "fail"} or got.kind != "value":
             continue

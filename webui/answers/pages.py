@@ -56,7 +56,7 @@ class Recordings:
     """A bounded number of runs; where there is no room, the oldest goes."""
 
     def __init__(self) -> None:
-        self._kept: OrderedDict[str, Run] = OrderedDict()
+        self._runs: OrderedDict[str, Run] = OrderedDict()
         self._lock = Lock()
         self.running = BoundedSemaphore(MOST_AT_ONCE)
 
@@ -64,15 +64,15 @@ class Recordings:
         """Keep a run and return its id, which nobody can guess."""
         name = secrets.token_urlsafe(9)
         with self._lock:
-            self._kept[name] = run
-            while len(self._kept) > MOST_RECORDINGS:
-                self._kept.popitem(last=False)
+            self._runs[name] = run
+            while len(self._runs) > MOST_RECORDINGS:
+                self._runs.popitem(last=False)
         return name
 
     def find(self, name: str) -> Run | None:
         """Return a run; None if it was dropped or never was."""
         with self._lock:
-            return self._kept.get(name)
+            return self._runs.get(name)
 
 
 @answers.get("/answers/<name>")

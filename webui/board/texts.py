@@ -16,7 +16,7 @@ from jobqueue.simulation import Scenario
 from webui.jupyter.copies import NOTEBOOKS
 from webui.jupyter.proxy import running_lesson
 
-Place = Callable[[str], str | None]
+LinkResolver = Callable[[str], str | None]
 """Where a link of a text leads on the site; None where it leads nowhere, and only its words are shown."""
 
 HIGHEST_HEADING = 2
@@ -28,14 +28,14 @@ def _reader() -> MarkdownIt:
     return MarkdownIt("commonmark", {"html": False}).enable("table")
 
 
-def prose(text: str, place: Place) -> Markup:
+def prose(text: str, resolve: LinkResolver) -> Markup:
     """Return a text as HTML, with no heading as high as the title of the page.
 
     Nothing in it is styled inline, which the pages forbid, and tables can be scrolled with the keyboard.
     """
     tokens = _reader().parse(text)
     for token in _all(tokens):
-        _fit(token, place)
+        _fit(token, resolve)
     return Markup(_reader().renderer.render(tokens, _reader().options, {}))  # noqa: S704 - html is off: all is escaped
 
 
@@ -45,14 +45,14 @@ def _all(tokens: list[Token]) -> Iterator[Token]:
         yield from _all(token.children or [])
 
 
-def _fit(token: Token, place: Place) -> None:
+def _fit(token: Token, resolve: LinkResolver) -> None:
     token.attrs.pop("style", None)
     if token.type in {"heading_open", "heading_close"}:
         token.tag = f"h{max(int(token.tag[1:]), HIGHEST_HEADING)}"
     elif token.type == "table_open":
         token.attrs |= {"tabindex": "0"}
     elif token.type == "link_open":
-        found = place(str(token.attrs.get("href", "")))
+        found = resolve(str(token.attrs.get("href", "")))
         token.attrs = {} if found is None else {"href": found}
 
 
@@ -103,7 +103,9 @@ def lesson(name: str) -> str:
     ]
     title, written[0] = _titled(written[0][0]), (_untitled(written[0][0]), written[0][1])
     cells = [
-        Cell(text if is_code else prose(text, _place), is_code) for text, is_code in written if text.strip()
+        Cell(text if is_code else prose(text, _resolve_link), is_code)
+        for text, is_code in written
+        if text.strip()
     ]
     return render_template(
         "reading.html", kind="lesson", name=name, title=title, cells=cells, running=running_lesson(name)
@@ -117,7 +119,7 @@ def exercise(name: str) -> str:
     if path is None:
         abort(404, "There is no such exercise.")
     text = path.read_text(encoding="utf-8")
-    cells = [Cell(prose(_untitled(text), _place), is_code=False)]
+    cells = [Cell(prose(_untitled(text), _resolve_link), is_code=False)]
     return render_template("reading.html", kind="exercise", name=name, title=_titled(text), cells=cells)
 
 
@@ -130,7 +132,7 @@ def _untitled(text: str) -> str:
     return text.partition("\n")[2]
 
 
-def _place(address: str) -> str | None:
+def _resolve_link(address: str) -> str | None:
     """Return where a link leads: to a lesson or an exercise of the site, or to an address on the web."""
     name = address.rpartition("/")[2].removesuffix(".ipynb")
     if address.startswith(("https://", "http://")):

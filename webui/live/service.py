@@ -104,20 +104,20 @@ class Notices:
 
     def __init__(self) -> None:
         self._lock = Lock()
-        self._kept: OrderedDict[str, tuple[str, bool]] = OrderedDict()
+        self._notices: OrderedDict[str, tuple[str, bool]] = OrderedDict()
 
     def keep(self, text: str, *, is_refusal: bool = False) -> str:
         """Keep some words, and return the key under which they are found."""
         key = token_urlsafe(9)
         with self._lock:
-            self._kept[key] = (text, is_refusal)
-            if len(self._kept) > MOST_NOTICES:
-                self._kept.popitem(last=False)
+            self._notices[key] = (text, is_refusal)
+            if len(self._notices) > MOST_NOTICES:
+                self._notices.popitem(last=False)
         return key
 
     def find(self, key: str) -> tuple[str, bool] | None:
         """Return the words, and whether they are about a refusal; None if they were kept too long ago."""
-        return self._kept.get(key)
+        return self._notices.get(key)
 
 
 POLICY = RetryPolicy(max_attempts=5, base_backoff_millis=1000, max_backoff_millis=60_000)

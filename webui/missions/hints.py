@@ -23,7 +23,7 @@ from jobqueue.simulation.missions.proofs import proofs
 from jobqueue.simulation.missions.search import fingerprint
 
 MOST_WAITING = 40
-MOST_KEPT = 5000
+MOST_CACHED = 5000
 SEARCH_SECONDS = 5
 _START_SECONDS = 10  # a busy machine takes a while to start a program
 _PATIENCE_SECONDS = 2.5
@@ -53,7 +53,7 @@ class Hints:
     """Searches for each position once, however many ask."""
 
     def __init__(self) -> None:
-        self._kept: OrderedDict[Hashable, Future[Hint]] = OrderedDict()
+        self._cache: OrderedDict[Hashable, Future[Hint]] = OrderedDict()
         self._lock = Lock()
         self._running = {is_ours: BoundedSemaphore(1) for is_ours in (True, False)}
         self._proven = dict(proofs())  # ways that nobody has asked for yet
@@ -63,17 +63,17 @@ class Hints:
         key = play.mission.name, fingerprint(play)
         with self._lock:
             self._keep_proof(play.mission)
-            found = self._kept.get(key)
+            found = self._cache.get(key)
             if found is None:
-                if sum(not one.done() for one in self._kept.values()) >= MOST_WAITING:
+                if sum(not one.done() for one in self._cache.values()) >= MOST_WAITING:
                     return NOT_YET
-                found = self._kept[key] = Future()
+                found = self._cache[key] = Future()
                 made = tuple(step.move for step in play.steps)
                 # A daemon: a program that is told to stop waits for no hint.
                 Thread(target=self._search, args=(found, key, play.mission, made), daemon=True).start()
-            self._kept.move_to_end(key)
-            while len(self._kept) > MOST_KEPT:
-                self._kept.popitem(last=False)
+            self._cache.move_to_end(key)
+            while len(self._cache) > MOST_CACHED:
+                self._cache.popitem(last=False)
         try:
             return found.result(_PATIENCE_SECONDS)
         except NotYetError:
@@ -83,7 +83,7 @@ class Hints:
         """Return what was found for a position before; `NOT_YET` if nobody has asked. It starts no search."""
         with self._lock:
             self._keep_proof(play.mission)
-            found = self._kept.get((play.mission.name, fingerprint(play)))
+            found = self._cache.get((play.mission.name, fingerprint(play)))
         return found.result() if found is not None and found.done() else NOT_YET
 
     def _keep_proof(self, mission: Mission) -> None:
@@ -100,7 +100,7 @@ class Hints:
             self._keep(mission, made, hint.way or ())
         found.set_result(hint)
         if not hint.is_complete and hint.way is None:
-            later = Timer(_GAVE_UP_SECONDS, self._kept.pop, (key, None))  # asking then starts a new search
+            later = Timer(_GAVE_UP_SECONDS, self._cache.pop, (key, None))  # asking then starts a new search
             later.daemon = True
             later.start()
 
@@ -110,7 +110,7 @@ class Hints:
             rest: Future[Hint] = Future()
             rest.set_result(Hint(way[number:]))
             position = played(mission, (*made, *way[:number]))
-            self._kept.setdefault((mission.name, fingerprint(position)), rest)
+            self._cache.setdefault((mission.name, fingerprint(position)), rest)
 
 
 def hint_of(play: Play, *, search: bool = True) -> Hint | None:

@@ -67,10 +67,10 @@ def refuted(exercise: Exercise, texts: Sequence[str]) -> list[bool]:
     return [known[text] for text in texts]
 
 
-def _checks(kept: Any) -> tuple[CheckResult, ...] | None:
+def _checks(cached: Any) -> tuple[CheckResult, ...] | None:
     """Read what the cache keeps; None if it is not what it should be."""
     try:
-        return tuple(_check(**one) for one in kept)
+        return tuple(_check(**one) for one in cached)
     except (TypeError, ValueError):
         return None
 

@@ -13,7 +13,7 @@ from typing import Protocol, TypeVar
 
 from exercises.grader.running.threads.scheduler import Step
 
-PLACE = re.compile(r"([A-Z])(\d+)(?:x(\d+))?(?:\.(\d+))?")
+LOCATION = re.compile(r"([A-Z])(\d+)(?:x(\d+))?(?:\.(\d+))?")
 ID = re.compile(r"([A-Z]+)((?:-[A-Z]\d+(?:x\d+)?(?:\.\d+)?)*)")
 MOST_DRAWN_SWITCHES = 4
 T = TypeVar("T")
@@ -32,10 +32,10 @@ class Schedule:
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
+class Location:
     """A step as a reader finds it: the thread, the line, which visit of the line, how far inside it.
 
-    >>> str(Place("A", 93)), str(Place("A", 93, visit=2, part=1))
+    >>> str(Location("A", 93)), str(Location("A", 93, visit=2, part=1))
     ('A93', 'A93x2.1')
     """
 
@@ -50,7 +50,7 @@ class Place:
         return f"{self.thread}{self.line}{visit}{part}"
 
     @classmethod
-    def of(cls, step: Step, lines: Sequence[int]) -> "Place":
+    def of(cls, step: Step, lines: Sequence[int]) -> "Location":
         """Name a step of a thread whose steps were on these lines."""
         thread, number = step
         line, visit, begin = lines[number - 1], 0, 0
@@ -62,22 +62,22 @@ class Place:
     def step(self, lines: Sequence[int]) -> Step | None:
         """Find the step again; None if the thread does not come there."""
         numbers = (number for number in range(1, len(lines) + 1) if lines[number - 1] == self.line)
-        found = (n for n in numbers if Place.of((self.thread, n), lines) == self)
+        found = (n for n in numbers if Location.of((self.thread, n), lines) == self)
         return next(((self.thread, n) for n in found), None)
 
 
-def read_id(text: str) -> tuple[str, list[Place]] | None:
+def read_id(text: str) -> tuple[str, list[Location]] | None:
     """Read a schedule's name; None if it is none.
 
     >>> read_id("AB-A93.2")
-    ('AB', [Place(thread='A', line=93, visit=1, part=2)])
+    ('AB', [Location(thread='A', line=93, visit=1, part=2)])
     >>> read_id("AB/93")
     """
     match = ID.fullmatch(text)
     if match is None:
         return None
-    found = [PLACE.fullmatch(part) for part in match[2].split("-")[1:]]
-    places = [Place(one[1], int(one[2]), int(one[3] or 1), int(one[4] or 0)) for one in found if one]
+    found = [LOCATION.fullmatch(part) for part in match[2].split("-")[1:]]
+    places = [Location(one[1], int(one[2]), int(one[3] or 1), int(one[4] or 0)) for one in found if one]
     return match[1], places
 
 

@@ -5,7 +5,7 @@ from dataclasses import asdict, dataclass
 from time import perf_counter  # bound now: an answer may patch modules
 
 from exercises.grader.running.threads.play import Outcome, Play
-from exercises.grader.running.threads.schedules import Bounds, Place, Schedule, Tried, before_another, plan
+from exercises.grader.running.threads.schedules import Bounds, Location, Schedule, Tried, before_another, plan
 
 MOST_NEW = 20
 MOST_UNDECIDED = 3  # of runs that go on and on; of others one is enough
@@ -72,22 +72,22 @@ class Exploration:
         return self._undecided >= MOST_UNDECIDED
 
 
-def found_again(play: Play, order: str, places: Sequence[Place]) -> Schedule | Place:
+def found_again(play: Play, order: str, locations: Sequence[Location]) -> Schedule | Location:
     """Turn places back into steps; a place that no thread comes to is returned instead.
 
     Each place depends on the switches before it, so they are found one after the other.
     """
     play.tell(Schedule(order), trails=True)  # thrown away, as before a search
     schedule = Schedule(order)
-    for place in places:
-        step = place.step(play.tell(schedule, trails=True).trails[place.thread])
+    for location in locations:
+        step = location.step(play.tell(schedule, trails=True).trails[location.thread])
         if step is None:
-            return place
+            return location
         schedule = Schedule(order, (*schedule.switches, step))
     return schedule
 
 
 def id_of(outcome: Outcome) -> str:
     """Name the schedule that an outcome came from, by the lines at which threads were interrupted."""
-    places = [Place.of(step, outcome.trails[step[0]]) for step in outcome.schedule.switches]
-    return "-".join([outcome.schedule.order, *map(str, places)])
+    locations = [Location.of(step, outcome.trails[step[0]]) for step in outcome.schedule.switches]
+    return "-".join([outcome.schedule.order, *map(str, locations)])

@@ -10,7 +10,7 @@ import jobqueue
 from exercises.grader.running.threads.patched_primitives import CONTROL, REPLACED, Control, Lock
 from exercises.grader.running.threads.play import Outcome, Play, Reply
 from exercises.grader.running.threads.points import Points
-from exercises.grader.running.threads.schedules import Bounds, Place, Schedule, read_id
+from exercises.grader.running.threads.schedules import Bounds, Location, Schedule, read_id
 from exercises.grader.running.threads.search import Exploration, found_again, id_of
 
 CONSTANT = (
@@ -94,7 +94,7 @@ class Floor:
         if unknown or len(read[1]) > MOST_PLACES:
             return {"kind": "lost", "place": str(unknown[0]) if unknown else name}
         found = found_again(self._play, *read)
-        if isinstance(found, Place):
+        if isinstance(found, Location):
             return {"kind": "lost", "place": str(found)}
         return self.retell(found.order, list(found.switches))
 
