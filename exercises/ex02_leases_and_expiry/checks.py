@@ -32,12 +32,12 @@ LIMITS = {
 def any_story(case: Case) -> None:
     """Tell calls drawn at random, at and around the ends of leases."""
     for (most, rest), widths in LIMITS.items():
-        rules = partial(Oracle, most, rest, rest)
+        new_oracle = partial(Oracle, most, rest, rest)
 
         def follow(case: Case, most: int = most, rest: int = rest) -> Followed:
             return Followed(QueueDriver(QUEUE, case, most, rest), Oracle(most, rest, rest))
 
-        walk(case, Kind(rules, ACTS, looks=0.4), follow, widths, turns=40)
+        walk(case, Kind(new_oracle, ACTS, looks=0.4), follow, widths, turns=40)
 
 
 CHECKS = checks(Path(__file__).parent, partial(QueueDriver, QUEUE), any_story)

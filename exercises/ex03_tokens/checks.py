@@ -19,8 +19,8 @@ QUEUE = AnswerClass(
 )
 # By seed, and fixed: the same answer gets the same verdict tomorrow.
 WIDTHS = {1: 1, 2: 2, 3: 3, 4: 4, 5: 12, 6: 2, 7: 2, 8: 1}
-RULES = partial(Oracle, keeps_place=True)
-KIND = Kind(RULES, {"poll": 5, "complete": 2, "fail": 3, "view": 3}, looks=0.5)
+new_oracle = partial(Oracle, keeps_place=True)
+KIND = Kind(new_oracle, {"poll": 5, "complete": 2, "fail": 3, "view": 3}, looks=0.5)
 
 
 def any_story(case: Case) -> None:
@@ -29,7 +29,7 @@ def any_story(case: Case) -> None:
 
 
 def _followed(case: Case) -> Followed:
-    return Followed(QueueDriver(QUEUE, case), RULES(), token_is_text=False)
+    return Followed(QueueDriver(QUEUE, case), new_oracle(), token_is_text=False)
 
 
 CHECKS = checks(Path(__file__).parent, partial(QueueDriver, QUEUE), any_story)

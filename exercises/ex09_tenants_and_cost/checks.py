@@ -94,7 +94,7 @@ def tenant_queue(case: Case, quantum: int = 0, max_running: int = 0) -> Driver:
     return Driver(QUEUE, case, *(quantum, max_running) if max_running else (quantum,) if quantum else ())
 
 
-class TenantTurns:
+class TenantOracle:
     """Says whose turn it is by the rules of the task. It walks through the rounds, so costs must be small."""
 
     def __init__(self, quantum: int, max_running: int) -> None:
@@ -159,7 +159,7 @@ def _draw(chance: random.Random) -> list[Step]:
 def _tell(case: Case, story: Sequence[Step]) -> None:
     settings = [step[1:] for step in story if step[0] == "settings"]
     quantum, limit = settings[0] if settings else (0, 0)
-    queue, rules = tenant_queue(case, quantum, limit), TenantTurns(quantum, limit)
+    queue, oracle = tenant_queue(case, quantum, limit), TenantOracle(quantum, limit)
     completed: list[str] = []
     for act, number, cost in story:
         band = "NH"[number % 2]
@@ -167,16 +167,16 @@ def _tell(case: Case, story: Sequence[Step]) -> None:
             case "submit":
                 tenant = "ABCD"[number // 2 % 4]
                 queue.submit(tenant, cost=cost, band=band)
-                rules.submit(tenant, cost, band)
+                oracle.submit(tenant, cost, band)
             case "poll":
-                queue.poll(band, gives=rules.poll(band) or "-")
+                queue.poll(band, gives=oracle.poll(band) or "-")
             case "many":
-                served = [rules.poll(band) for _ in range(3)]
+                served = [oracle.poll(band) for _ in range(3)]
                 queue.poll_many(3, band, gives="".join(tenant for tenant in served if tenant))
             case "complete" if running := [one for one in queue.taken if one not in completed]:
                 done = running[number % len(running)]
                 completed.append(done)
-                rules.complete(queue.jobs[done]["tenant"])
+                oracle.complete(queue.jobs[done]["tenant"])
                 queue.complete(done)
 
 

@@ -33,30 +33,30 @@ class _Model:
     """The rules, and the same calls as an answer gets. J1 is leased first, unless it is READY; J2 waits."""
 
     def __init__(self, begin: str) -> None:
-        self._rules = Oracle(base=1_000, cap=1_000)
+        self._oracle = Oracle(base=1_000, cap=1_000)
         second, self._now = INSTANTS[begin]
-        self._rules.submit(0)
+        self._oracle.submit(0)
         if begin != READY:
-            self._rules.poll(0, 10_000, "the first")
-        self._rules.submit(second)
+            self._oracle.poll(0, 10_000, "the first")
+        self._oracle.submit(second)
 
     def call(self, act: str) -> Any:
         """Make a call; return what an answer's result comes down to."""
         if act in {"claim", "claim and fail"}:
-            job = self._rules.poll(self._now, 10_000, act)
+            job = self._oracle.poll(self._now, 10_000, act)
             if job and act == "claim and fail":
-                self._rules.fail(self._now, job.number, act, TOO_LATE)
+                self._oracle.fail(self._now, job.number, act, TOO_LATE)
             return job and (job.id, job.attempts)
         if act == "submit":
-            return self._rules.submit(self._now).id
+            return self._oracle.submit(self._now).id
         if act == "view":
             return self.view(1)
-        return self._rules.fail(self._now, 1, "the first", TOO_LATE)
+        return self._oracle.fail(self._now, 1, "the first", TOO_LATE)
 
     def view(self, number: int) -> tuple[Any, ...]:
         """Look at a job."""
-        self._rules.expire_due(self._now)
-        job = self._rules.jobs[number]
+        self._oracle.expire_due(self._now)
+        job = self._oracle.jobs[number]
         return job.status, job.attempts, job.run_at, job.last_error
 
 

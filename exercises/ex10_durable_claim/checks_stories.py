@@ -14,19 +14,19 @@ from exercises.staging.queue_driver import TOKEN_AGAIN
 from exercises.staging.queue_stories import Kind, walk
 
 ACTS = {"poll": 7, "complete": 2, "fail": 3, "view": 3, "sweep": 2, "submit": 1, "restart": 1}
-RULES = partial(Oracle, base=1_000, cap=1_000)
-DRAWN = Kind(RULES, ACTS, looks=0.4)
+new_oracle = partial(Oracle, base=1_000, cap=1_000)
+DRAWN = Kind(new_oracle, ACTS, looks=0.4)
 WIDTHS = {1: 1, 2: 2, 3: 3, 4: 4, 5: 12}  # by seed, and fixed: the same answer gets the same verdict tomorrow
 VIEW = ("status", "attempts", "run_at", "last_error")
 PROCESSES = ("A", "B", "C")
 
 
 class Followed:
-    """The answer's queues on one file, beside the rules. Calls that name no process come from each in turn."""
+    """The answer's queues on one file, beside the oracle. Calls that name no process come from each in turn."""
 
     def __init__(self, case: Case) -> None:
         self._queue = sqlite_queue(case)
-        self._case, self._rules, self._now, self._turn = case, RULES(), 0, 0
+        self._case, self._oracle, self._now, self._turn = case, new_oracle(), 0, 0
         self._given: dict[int, list[Any]] = {}  # the generations of each job, the latest last
         self._noticed: set[int] = set()  # expired since the last sweep, and perhaps already written down
 
@@ -39,14 +39,14 @@ class Followed:
     def submit(self, type: str, payload: str) -> Job:
         """Submit a job."""
         self._expire_due()
-        job = self._rules.submit(self._now)
+        job = self._oracle.submit(self._now)
         self._queue.submit(type, payload, gives=job.id, by=self._next())
         return job
 
     def poll(self, worker_id: str, lease_millis: int) -> HeldLease | None:
         """Let a worker claim; its generation must be new to the job."""
         self._expire_due()
-        job = self._rules.poll(self._now, lease_millis, "held")
+        job = self._oracle.poll(self._now, lease_millis, "held")
         gives = job.id if job else None
         held = self._queue.claim(worker_id, lease_millis, gives=gives)
         if job is None:
@@ -63,11 +63,11 @@ class Followed:
     def report(self, method: str, held: HeldLease | None, *args: Any, number: int) -> None:
         """Let somebody complete or fail a job; without a lease, with a generation that is still to come."""
         self._expire_due()
-        job, given = self._rules.jobs[number], self._given.get(number, [])
+        job, given = self._oracle.jobs[number], self._given.get(number, [])
         shown = held.token if held else max(given, default=0) + 1
         held = replace(held, job_id=job.id, token=shown) if held else HeldLease(job.id, shown, "somebody")
         hand_out = "held" if given and given[-1] == shown else "not held"
-        accepted = getattr(self._rules, method)(self._now, number, hand_out, *args)
+        accepted = getattr(self._oracle, method)(self._now, number, hand_out, *args)
         gives = "accepted" if accepted else ("refused", job.status)
         getattr(self._queue, method)(held, *(args if accepted else ()), gives=gives)
 
@@ -79,7 +79,7 @@ class Followed:
         if not len(due) <= got <= most:
             wanted = f"{len(due)}" if most == len(due) else f"{len(due)} to {most}"
             self._case.broken(f"{wanted} ended leases", f"{got} ended leases", "wrong ended leases")
-        self._rules.expire_due(self._now)
+        self._oracle.expire_due(self._now)
         self._noticed.clear()
 
     def restart(self) -> None:
@@ -89,15 +89,15 @@ class Followed:
     def view(self, number: int) -> None:
         """Look at a job."""
         self._expire_due()
-        job = self._rules.jobs[number]
+        job = self._oracle.jobs[number]
         self._queue.view(job.id, self._next(), **{name: getattr(job, name) for name in VIEW})
 
     def _expire_due(self) -> None:
         self._noticed |= self._due()
-        self._rules.expire_due(self._now)
+        self._oracle.expire_due(self._now)
 
     def _due(self) -> set[int]:
-        jobs = self._rules.jobs.items()
+        jobs = self._oracle.jobs.items()
         return {number for number, job in jobs if job.status == "RUNNING" and job.lease_until <= self._now}
 
     def _next(self) -> str:

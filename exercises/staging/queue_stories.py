@@ -1,6 +1,6 @@
 """Stories of a queue, drawn near to what is delicate: ends of leases, retries that are due, tokens of others.
 
-Each is told to an answer beside the rules, which know what must come back. So a story can find a mistake that
+Each is told to an answer beside the oracle, which know what must come back. So a story can find a mistake that
 nobody has thought of.
 """
 
@@ -54,7 +54,7 @@ TIMED: Timed[Step] = Timed(lambda step: step.at, lambda step, now: replace(step,
 
 
 class Follows(Protocol):
-    """An answer's queue beside the rules: each call goes to both, and they must agree."""
+    """An answer's queue beside the oracle: each call goes to both, and they must agree."""
 
     def at(self, instant: int) -> None:
         """Let time pass until an instant."""
@@ -77,14 +77,14 @@ class Kind:
     """What the stories of an exercise are made of.
 
     Args:
-        rules: Makes the rules, without any job.
+        new_oracle: Makes the oracle, without any job.
         acts: What happens, and how often. What is no matter of one job is a method of `Follows` of this name.
         leases: How long leases are; none where time ends no lease.
         looks: How often somebody looks at a job after a call. A look settles what is due, so the next call
             needn't: without it, that call has to do it by itself.
     """
 
-    rules: Callable[[], Oracle]
+    new_oracle: Callable[[], Oracle]
     acts: Mapping[str, int]
     leases: tuple[int, ...] = LEASES
     looks: float = 1.0
@@ -98,7 +98,7 @@ def walk(
     Args:
         case: The conversation with the answer.
         kind: What the stories are made of.
-        follow: Sets up an empty queue, and the rules beside it.
+        follow: Sets up an empty queue, and the oracle beside it.
         widths: For each seed how many jobs are open at any time. Few jobs are handed out often, many compete.
             The seed is named in the trace, so that anybody can draw the same story again.
         turns: How many calls follow, not counting the looks between them.
@@ -117,7 +117,7 @@ def walk(
 
 def draw(kind: Kind, seed: int, width: int, turns: int) -> list[Step]:
     """Draw a story. The same seed draws the same one everywhere."""
-    drawing = _Drawing(kind, random.Random(seed), kind.rules())  # noqa: S311  a story, no secret
+    drawing = _Drawing(kind, random.Random(seed), kind.new_oracle())  # noqa: S311  a story, no secret
     for _ in range(turns):
         while sum(job.status in OPEN for job in drawing.model.jobs.values()) < width:
             drawing.add("submit")

@@ -16,8 +16,8 @@ KIND = "SharedQueue"
 ERROR = "StaleTokenError"
 VIEW, LEASE = ("status", "attempts", "last_error"), ("attempt", "type", "payload", "worker_id")
 QUEUE = AnswerClass(KIND, error=ERROR, view=VIEW, lease=LEASE)
-RULES = partial(Oracle, leases=False, keeps_place=True)
-DRAWN = Kind(RULES, {"poll": 6, "complete": 2, "fail": 4, "view": 2, "counts": 2, "submit": 1}, leases=())
+new_oracle = partial(Oracle, leases=False, keeps_place=True)
+DRAWN = Kind(new_oracle, {"poll": 6, "complete": 2, "fail": 4, "view": 2, "counts": 2, "submit": 1}, leases=())
 
 
 class SharedQueue(QueueDriver):
@@ -68,20 +68,20 @@ class SharedQueue(QueueDriver):
 
 
 class FollowedAlone(Followed):
-    """The same queue beside the rules."""
+    """The same queue beside the oracle."""
 
     def __init__(self, case: Case) -> None:
         self._shared = SharedQueue(case)
-        super().__init__(self._shared, RULES(), token_is_text=False)
+        super().__init__(self._shared, new_oracle(), token_is_text=False)
 
     def counts(self) -> None:
         """Look at the counts."""
         self._shared.counts(*counted(self.oracle))
 
 
-def counted(rules: Oracle) -> tuple[int, int, int]:
+def counted(oracle: Oracle) -> tuple[int, int, int]:
     """Return how many jobs are PENDING, RUNNING and SUCCEEDED by the rules."""
-    states = [job.status for job in rules.jobs.values()]
+    states = [job.status for job in oracle.jobs.values()]
     return states.count("PENDING"), states.count("RUNNING"), states.count("SUCCEEDED")
 
 

@@ -17,7 +17,7 @@ from exercises.grader.running.threads.story import in_words as plainly
 from exercises.grader.running.wire import Record
 from exercises.staging.driver import GETS_NOTHING
 from exercises.staging.queue_driver import TOKEN_AGAIN
-from exercises.staging.shared_queue import ERROR, KIND, RULES, counted, tell_value
+from exercises.staging.shared_queue import ERROR, KIND, counted, new_oracle, tell_value
 
 ONE_SWITCH = Bounds(two=0, drawn=0)  # enough where a story is about many calls
 
@@ -240,7 +240,7 @@ class _Model:
     """The model after calls one after the other."""
 
     def __init__(self, *, forgiving: bool) -> None:
-        self._model = RULES()
+        self._model = new_oracle()
         self._hand_outs: dict[
             tuple[str, int], tuple[int, int]
         ] = {}  # by call: the job and the hand-out's number

@@ -15,7 +15,7 @@ from typing import Any
 from jobqueue.simulation.free_lab import FREE, FreeLab
 from jobqueue.simulation.parameters import packed, unpacked
 from jobqueue.simulation.recipe import LONGEST_STORY_MILLIS, MOST_INTERVENTIONS, VERBS, Intervention, Recipe
-from jobqueue.simulation.rule_settings import RULES, RuleSettings
+from jobqueue.simulation.rule_settings import OPTION_FIELDS, RuleSettings
 from jobqueue.simulation.scenarios import SCENARIOS
 
 VERSION = 1
@@ -136,7 +136,7 @@ def _packed_recipe(recipe: Recipe) -> dict[str, Any]:
     values = {
         "name": recipe.name,
         "seed": recipe.seed,
-        "rules": None if recipe.rules is None else packed(recipe.rules, RULES),
+        "rules": None if recipe.rules is None else packed(recipe.rules, OPTION_FIELDS),
         "free": None if recipe.free is None else recipe.free.packed(),
         "did": [_packed_intervention(made) for made in recipe.interventions] or None,
         "at": recipe.at or None,
@@ -173,7 +173,7 @@ def _recipe(row: object) -> Recipe:
     interventions = tuple(_intervention(made) for made in _bounded(row.get("did", []), MOST_INTERVENTIONS))
     at = _instant(row.get("at", 0))
     free = None if row.get("free") is None else FreeLab.unpacked(row["free"])
-    rules = None if row.get("rules") is None else RuleSettings(**unpacked(row["rules"], RULES))
+    rules = None if row.get("rules") is None else RuleSettings(**unpacked(row["rules"], OPTION_FIELDS))
     seed, applied = (None if row.get(key) is None else _instant(row[key]) for key in ("seed", "applied"))
     recipe = Recipe(name, seed, rules, free, interventions)
     recipe = recipe.at_instant(at)

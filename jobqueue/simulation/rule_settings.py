@@ -52,7 +52,7 @@ TURNS = (
     Parameter("max_queued_per_tenant", "Waiting per tenant", "A tenant's submits are refused while this many of its jobs are pending. Empty: no limit.", Unit.NUMBER, None, 0, _MOST_PLACES),
 )  # fmt: skip
 
-RULES = (*RETRIES, *TURNS)
+OPTION_FIELDS = (*RETRIES, *TURNS)
 """All rules that can be set, in the order of the form."""
 
 _BANDS = {"H": "max_running_high", "N": "max_running_normal", "L": "max_running_low"}
@@ -60,7 +60,7 @@ _BANDS = {"H": "max_running_high", "N": "max_running_normal", "L": "max_running_
 
 @dataclass(frozen=True, slots=True)
 class RuleSettings:
-    """The retry policy and all other rules as one flat record; `RULES` describes the fields."""
+    """The retry policy and all other rules as one flat record; `OPTION_FIELDS` describes the fields."""
 
     max_attempts: int = 3
     base_backoff_millis: int = 1000

@@ -17,7 +17,7 @@ from jobqueue.simulation.free_lab import FREE, FreeLab
 from jobqueue.simulation.link import LONGEST_CODE, BadLinkError, decode, encode, from_file, to_file
 from jobqueue.simulation.playback import Playback
 from jobqueue.simulation.recipe import MOST_ENTRIES, MOST_INTERVENTIONS, VERBS, Intervention, Recipe
-from jobqueue.simulation.rule_settings import RULES, RuleSettings
+from jobqueue.simulation.rule_settings import OPTION_FIELDS, RuleSettings
 from tests.simulation.worlds import FREE_LABS, poke, whole_state
 
 
@@ -266,7 +266,7 @@ def test_the_work_that_a_link_can_ask_for_is_bounded(what: str) -> None:
 
 def test_every_parameter_is_explained_and_takes_its_own_default() -> None:
     """Whatever can be set has a sentence that says what it does."""
-    for parameter in RULES:
+    for parameter in OPTION_FIELDS:
         assert parameter.check(parameter.default) == parameter.default
         assert parameter.help.endswith(".")
         assert getattr(RuleSettings(), parameter.name) == parameter.default

@@ -14,7 +14,7 @@ from jobqueue.simulation.playback import Playback
 from jobqueue.simulation.recipe import Recipe
 from jobqueue.simulation.rule_settings import RuleSettings
 from jobqueue.simulation.saved_test import as_test
-from tests.simulation.worlds import FREE_LABS, RULES, poke, walk
+from tests.simulation.worlds import FREE_LABS, SETTINGS, poke, walk
 
 ROOT = Path(__file__).parents[2]
 HOSTILE = 'a "quoted" \\ text\\\'s \u202e end""" {x} \N{ZOMBIE}\n'
@@ -41,7 +41,7 @@ def stories() -> dict[str, Recipe]:
             pass
     recipes = {name: playback.recipe for name, playback in found.items()}
     recipes |= {f"walk_{seed}": walk(seed)[-1].recipe for seed in range(25)}
-    for number, rules in enumerate(filter(None, RULES)):
+    for number, rules in enumerate(filter(None, SETTINGS)):
         recipes[f"rules_{number}"] = Recipe("hhhnnl", 5, rules).at_instant(9000)
     for number, free in enumerate(FREE_LABS):
         recipes[f"free_{number}"] = Recipe(

@@ -56,7 +56,7 @@ def state(world: World) -> tuple[WorkerState, str | None]:
 
 
 LATEST = 40_000
-RULES = (
+SETTINGS = (
     None,
     RuleSettings(),
     RuleSettings(2, 500, 4000, jitter="full", jitter_seed=3),
@@ -99,7 +99,7 @@ def whole_state(world: World) -> dict[str, Any]:
 
 def a_story(dice: random.Random) -> Recipe:
     """Return a story at its beginning: one of the gallery's, with its own rules or others, or a free lab."""
-    rules, seed = dice.choice(RULES), dice.choice([None, dice.randrange(100)])
+    rules, seed = dice.choice(SETTINGS), dice.choice([None, dice.randrange(100)])
     if dice.random() < 0.2:
         return Recipe(FREE, seed, rules, dice.choice(FREE_LABS))
     return Recipe(dice.choice(list(SCENARIOS)), seed, rules)

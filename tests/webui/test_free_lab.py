@@ -11,7 +11,7 @@ from jobqueue.simulation.free_lab import FREE, FreeLab
 from jobqueue.simulation.link import decode
 from jobqueue.simulation.recipe import Recipe
 from jobqueue.simulation.stage.story import story_of
-from tests.simulation.worlds import FREE_LABS, RULES
+from tests.simulation.worlds import FREE_LABS, SETTINGS
 from tests.webui.asking import Parsed, words
 from webui.board.free_form import BadFormError, read_recipe, sections, typed_recipe
 
@@ -136,7 +136,7 @@ def test_the_settings_are_in_the_link_and_come_back_into_the_form(client: FlaskC
     assert decode(change.removeprefix("/free?s=")) == (read_recipe(EVERYTHING),)
 
 
-@pytest.mark.parametrize("rules", [rule for rule in RULES if rule])
+@pytest.mark.parametrize("rules", [rule for rule in SETTINGS if rule])
 @pytest.mark.parametrize("free", FREE_LABS)
 def test_what_is_shown_of_a_free_lab_reads_back_as_the_same(free: FreeLab, rules: RuleSettings) -> None:
     """Typing and reading are each other's inverse."""

@@ -16,7 +16,7 @@ from jobqueue.simulation.diagram import LifeDiagram, path_of
 from jobqueue.simulation.free_lab import FREE
 from jobqueue.simulation.invariants import INVARIANTS
 from jobqueue.simulation.link import LONGEST_SHARED
-from jobqueue.simulation.rule_settings import RULES, RuleSettings
+from jobqueue.simulation.rule_settings import OPTION_FIELDS, RuleSettings
 from jobqueue.simulation.stage.scene import CRASHED, DEAD, FROZEN, READY, RUNNING, WAITING, WORKING, where
 from jobqueue.simulation.stage.story import Story, story_of
 from jobqueue.simulation.units import in_seconds, seconds
@@ -283,10 +283,10 @@ def _parts(board: Board, number: int) -> str:
 
 
 def _settings(board: Board) -> dict[str, Any]:
-    rules = typed_of(RuleSettings.of(board.recipes[0].scenario()), RULES)
+    rules = typed_of(RuleSettings.of(board.recipes[0].scenario()), OPTION_FIELDS)
     return {
         "settings": settings_of(board.recipes[0]),
-        "fields": fields(RULES, rules, {}),
+        "fields": fields(OPTION_FIELDS, rules, {}),
         "is_free": board.recipes[0].name == FREE,
         "errors": 0,
     }

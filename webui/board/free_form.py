@@ -19,7 +19,7 @@ from jobqueue.simulation.free_lab import (
 from jobqueue.simulation.missions.own import PARTS, own_name
 from jobqueue.simulation.parameters import SOME_SEED, Parameter, Unit
 from jobqueue.simulation.recipe import Recipe
-from jobqueue.simulation.rule_settings import RETRIES, RULES, TURNS, RuleSettings
+from jobqueue.simulation.rule_settings import OPTION_FIELDS, RETRIES, TURNS, RuleSettings
 from jobqueue.simulation.scenario import Outage, Task
 from webui.board.forms import Field, fields, read, typed_of
 
@@ -127,7 +127,7 @@ def typed_recipe(recipe: Recipe | None) -> dict[str, str]:
     free = (recipe and recipe.free) or FreeLab()
     rules = (recipe and recipe.rules) or RuleSettings()
     seed = 1 if recipe is None or recipe.seed is None else recipe.seed
-    typed = {"seed": str(seed), **typed_of(rules, RULES), **{part.name: part.default for part in PARTS}}
+    typed = {"seed": str(seed), **typed_of(rules, OPTION_FIELDS), **{part.name: part.default for part in PARTS}}
     rows: dict[str, Sequence[Any]] = {
         "task": free.tasks,
         "worker": [_worker_values(habits) for habits in free.workers],
@@ -229,7 +229,7 @@ def read_recipe(typed: Mapping[str, str]) -> Recipe:
 def read_rules(typed: Mapping[str, str], errors: dict[str, str]) -> RuleSettings | None:
     """Return the rules that were typed; None, and words in `errors`, where something cannot be."""
     before = len(errors)
-    values = read(RULES, typed, errors)
+    values = read(OPTION_FIELDS, typed, errors)
     if len(errors) > before:
         return None
     try:
