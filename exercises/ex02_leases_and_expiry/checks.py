@@ -37,7 +37,7 @@ def any_story(case: Case) -> None:
         def follow(case: Case, most: int = most, rest: int = rest) -> Followed:
             return Followed(QueueDriver(QUEUE, case, most, rest), Oracle(most, rest, rest))
 
-        walk(case, Kind(new_oracle, ACTS, looks=0.4), follow, widths, turns=40)
+        walk(case, Kind(new_oracle, ACTS, looks=0.4), follow, widths, calls=40)
 
 
 CHECKS = checks(Path(__file__).parent, partial(QueueDriver, QUEUE), any_story)

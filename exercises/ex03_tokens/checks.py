@@ -25,7 +25,7 @@ KIND = Kind(new_oracle, {"poll": 5, "complete": 2, "fail": 3, "view": 3}, looks=
 
 def any_story(case: Case) -> None:
     """Tell calls drawn at random, at and around the ends of leases."""
-    walk(case, KIND, _followed, WIDTHS, turns=40)
+    walk(case, KIND, _followed, WIDTHS, calls=40)
 
 
 def _followed(case: Case) -> Followed:

@@ -39,7 +39,7 @@ def two_queues(case: Case) -> None:
 
 def any_story(case: Case) -> None:
     """Tell calls drawn at random, of one thread."""
-    walk(case, DRAWN, FollowedAlone, WIDTHS, turns=60)
+    walk(case, DRAWN, FollowedAlone, WIDTHS, calls=60)
 
 
 CHECKS = checks(Path(__file__).parent, SharedQueue, two_queues, any_story)

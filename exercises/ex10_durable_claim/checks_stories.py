@@ -133,4 +133,4 @@ def broken_and_closed(case: Case) -> None:
 )  # fmt: skip
 def any_story(case: Case) -> None:
     """This story was drawn at random. Compare each of its steps with the rules of the task."""
-    walk(case, DRAWN, Followed, WIDTHS, turns=40)
+    walk(case, DRAWN, Followed, WIDTHS, calls=40)

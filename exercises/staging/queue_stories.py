@@ -91,7 +91,7 @@ class Kind:
 
 
 def walk(
-    case: Case, kind: Kind, follow: Callable[[Case], Follows], widths: Mapping[int, int], turns: int
+    case: Case, kind: Kind, follow: Callable[[Case], Follows], widths: Mapping[int, int], calls: int
 ) -> None:
     """Tell one story per seed; let the first that goes wrong end the check, as short as it gets.
 
@@ -101,7 +101,7 @@ def walk(
         follow: Sets up an empty queue, and the oracle beside it.
         widths: For each seed how many jobs are open at any time. Few jobs are handed out often, many compete.
             The seed is named in the trace, so that anybody can draw the same story again.
-        turns: How many calls follow, not counting the looks between them.
+        calls: How many calls follow, not counting the looks between them.
     """
 
     def tell(case: Case, story: Sequence[Step]) -> None:
@@ -110,18 +110,18 @@ def walk(
             telling.tell(step)
 
     for seed, width in widths.items():
-        story = draw(kind, seed, width, turns)
+        story = draw(kind, seed, width, calls)
         LOG.info("seed %d: a story of %d steps", seed, len(story))
         tell_shortest(case, seed, story, tell, TIMED)
 
 
-def draw(kind: Kind, seed: int, width: int, turns: int) -> list[Step]:
+def draw(kind: Kind, seed: int, width: int, calls: int) -> list[Step]:
     """Draw a story. The same seed draws the same one everywhere."""
     drawing = _Drawing(kind, random.Random(seed), kind.new_oracle())  # noqa: S311  a story, no secret
-    for _ in range(turns):
+    for _ in range(calls):
         while sum(job.status in OPEN for job in drawing.model.jobs.values()) < width:
             drawing.add("submit")
-        drawing.turn()
+        drawing.add_call()
     for number in drawing.model.jobs:
         drawing.add("view", job=drawing.submits[number - 1])
     return drawing.story
@@ -139,7 +139,7 @@ class _Drawing:
     submits: list[int] = field(default_factory=list)
     polls: dict[int, list[int]] = field(default_factory=dict)
 
-    def turn(self) -> None:
+    def add_call(self) -> None:
         """Let time pass or not, let somebody call, look at the job in question or at another one."""
         self.now = self._next_instant()
         act = self.chance.choices([*self.kind.acts], [*self.kind.acts.values()])[0]

@@ -311,10 +311,10 @@ class Noted:
         return noted
 
 
-def walk(noted: Noted, chance: random.Random, turns: int) -> None:
+def walk(noted: Noted, chance: random.Random, calls: int) -> None:
     """Call whatever comes up, at and around the instants at which something is due."""
     queue, names = noted.queue, list[str]()
-    for turn in range(turns):
+    for number in range(calls):
         if pause := _pause(queue, chance):
             noted.at(queue.now + pause)
         jobs = list(queue.oracle.jobs)
@@ -323,7 +323,7 @@ def walk(noted: Noted, chance: random.Random, turns: int) -> None:
             due = chance.choice((None, None, (queue.now // 1_000 + chance.randint(0, 4)) * 1_000))
             noted.submit(priority=chance.randint(-1, 1), run_at=due)
         elif act == "poll":
-            name = f"lease {turn}"
+            name = f"lease {number}"
             got = noted.poll(chance.choice("AB"), chance.choice((1, 500, 1_000, 5_000)), called=name)
             names += [name] if got.job_id else []
         elif act == "report" and names:

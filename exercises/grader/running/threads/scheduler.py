@@ -51,20 +51,20 @@ class Deadlock(Exception):  # noqa: N818  a verdict, not a fault
 class Thread:
     """One thread of a run. Its steps are the switch points that it came to, as a list of their lines.
 
-    They are looked for as long as `looking`: up to the step behind the last planned switch, which tells whether
+    They are looked for while `is_traced`: up to the step behind the last planned switch, which tells whether
     the thread could go on there. How far it went is counted to the end, for the sake of loops.
     """
 
     def __init__(self, run: "Run", name: str, body: Callable[[], None]) -> None:
         self.run, self.name, self.body = run, name, body
-        self.gate = allocate_lock()
-        self.gate.acquire()
+        self.wakeup = allocate_lock()
+        self.wakeup.acquire()
         self.steps: list[int] = []
         self.sections: list[int] = []  # for each step, in which locked section it is; 0 for none
         self.section = self.locks_held = 0
         self.plan: list[int] = []
         self.until = FIRST_STEPS  # so many steps are looked for, also if not all are wanted
-        self.looking = True
+        self.is_traced = True
         self.line, self.way, self.rest = 0, 0, FAIR_WAY
         self.ticks = 0  # as many instructions were seen; a loop of one line has no other trace
         self.muted = False  # the scheduler's own work is no step
@@ -148,7 +148,7 @@ class Run:
         TRACING.begin(self)
         for thread in self.threads:
             start_new_thread(self._live, (thread,))
-        self.threads[0].gate.release()
+        self.threads[0].wakeup.release()
         self._await_end()
         TRACING.end()
         if self.failed is not None:
@@ -184,7 +184,7 @@ class Run:
 
     def _live(self, thread: Thread) -> None:
         """One thread's life, from its first turn to the end of its last."""
-        thread.gate.acquire()
+        thread.wakeup.acquire()
         CONTROL.threads[get_ident()] = thread
         try:
             if self.failed is None:
@@ -200,9 +200,9 @@ class Run:
             self._finish(thread)
 
     @property
-    def looking(self) -> bool:
+    def is_traced(self) -> bool:
         """Whether the thread that has the turn has still to come to a step that matters."""
-        return self._active.looking
+        return self._active.is_traced
 
     def knows(self, code: CodeType) -> tuple[bytes, list[int]] | None:
         """What is known of a code; None for one that is not watched, or as long as the grader works itself."""
@@ -219,7 +219,7 @@ class Run:
         # Python's own lines are not shown, and the first place belongs to the head.
         if self._watch is not None and line and place and self.failed is None:
             self._watch("line", self._active.name, line)
-        return self._active.looking
+        return self._active.is_traced
 
     def goes_on(self, weight: int, line: int) -> None:
         """Continue: a thread that runs for very long may be looping until another thread does something."""
@@ -246,7 +246,7 @@ class Run:
         if thread.plan and len(thread.steps) == thread.plan[-1]:
             thread.plan.pop()
             self._switch(thread)
-        thread.looking = self._trails or len(thread.steps) < thread.until
+        thread.is_traced = self._trails or len(thread.steps) < thread.until
 
     def _switch(self, thread: Thread) -> None:
         """Do what the schedule says, and note whether another thread ran."""
@@ -304,8 +304,8 @@ class Run:
 
     def _hand(self, thread: Thread, other: Thread) -> None:
         self._active = other
-        other.gate.release()
-        thread.gate.acquire()
+        other.wakeup.release()
+        thread.wakeup.acquire()
         if self.failed is not None:
             raise Abort
 
@@ -329,7 +329,7 @@ class Run:
             other.blocked = False
             self.tell("goes on", other, "")
             self._active = other
-            other.gate.release()
+            other.wakeup.release()
 
     def _dead_end(self) -> Exception:
         if CONTROL.started:

@@ -20,7 +20,7 @@ class Traced(Protocol):
     """What was recorded of a run."""
 
     @property
-    def looking(self) -> bool:
+    def is_traced(self) -> bool:
         """Whether instructions matter now."""
 
     def knows(self, code: CodeType) -> tuple[bytes, list[int]] | None:
@@ -62,7 +62,7 @@ class BySettrace:
         tracer = self._tracers.get(frame.f_code)
         if tracer is None:
             tracer = self._tracers[frame.f_code] = self._tracer(*known)
-        frame.f_trace_opcodes = self._run.looking
+        frame.f_trace_opcodes = self._run.is_traced
         return tracer
 
     def _tracer(self, counts: bytes, lines: list[int]) -> Callable[..., Any]:
@@ -120,7 +120,7 @@ class ByMonitoring:
         place = offset >> 1
         counts, lines = known
         run.goes_on(1, lines[place])
-        if run.looking:
+        if run.is_traced:
             run.arrives(counts[place], lines[place], place)
 
 
