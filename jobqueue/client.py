@@ -100,16 +100,16 @@ class QueueClient:
     def submit_many(self, jobs: Iterable[str | Mapping[str, Any]]) -> list[str | Submission | Refusal]:
         """Submit jobs in one transaction, each as for the queue's own `submit_many`; one row for each."""
 
-        def order(job: str | Mapping[str, Any]) -> dict[str, Any]:
+        def parsed(job: str | Mapping[str, Any]) -> dict[str, Any]:
             request_of(job)  # refuses what is wrong with it; what is sent is what was said
             named = {"type": job} if isinstance(job, str) else job
             return {_SENT_AS.get(name, name): value for name, value in named.items()}
 
-        orders = checked("jobs", jobs, order)
-        rows = zip(orders, self._post_many("/jobs/batch", "jobs", orders), strict=True)
+        submissions = checked("jobs", jobs, parsed)
+        rows = zip(submissions, self._post_many("/jobs/batch", "jobs", submissions), strict=True)
         return [
-            row.job_id if isinstance(row, Submission) and order.get("requestKey") is None else row  # type: ignore[union-attr]
-            for order, row in rows
+            row.job_id if isinstance(row, Submission) and submission.get("requestKey") is None else row  # type: ignore[union-attr]
+            for submission, row in rows
         ]
 
     def cancel(self, job_id: str) -> None:

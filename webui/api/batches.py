@@ -8,7 +8,7 @@ from flask import Response
 from jobqueue import JobQueueError, StaleTokenError, StoreError, Submission
 from webui.api.calls import Call, answer
 from webui.api.problems import ProblemError, problem_of
-from webui.api.producers import order_of
+from webui.api.producers import submission_of
 from webui.api.records import BatchRow, BatchRows, Problem
 from webui.api.workers import was_completed_so
 
@@ -18,17 +18,17 @@ Asked = Mapping[str, Any]
 def submit(call: Call) -> Response:
     """Add jobs, or find those that the same requests made before."""
 
-    def order(asked: Asked) -> dict[str, Any]:
-        return {**order_of(call.grant, asked), "request_key": asked["requestKey"]}
+    def submission(asked: Asked) -> dict[str, Any]:
+        return {**submission_of(call.grant, asked), "request_key": asked["requestKey"]}
 
-    def submitted(orders: list[dict[str, Any]]) -> Iterator[BatchRow | Exception]:
-        for done in call.queue.submit_many(orders):
+    def submitted(submissions: list[dict[str, Any]]) -> Iterator[BatchRow | Exception]:
+        for done in call.queue.submit_many(submissions):
             if isinstance(done, Submission):
                 yield BatchRow(done.job_id, done.replayed)
             else:
                 yield BatchRow(done) if isinstance(done, str) else done
 
-    return _answer(call.asked["jobs"], order, submitted)
+    return _answer(call.asked["jobs"], submission, submitted)
 
 
 def complete(call: Call) -> Response:

@@ -14,17 +14,17 @@ from webui.auth import Grant
 
 def submit(call: Call) -> Response:
     """Add a job, or find the one that the same request made before."""
-    order = order_of(call.grant, call.asked)
+    submission = submission_of(call.grant, call.asked)
     if call.asked["requestKey"] is None:
-        job_id, replayed = call.queue.submit(**order), False
+        job_id, replayed = call.queue.submit(**submission), False
     else:
-        done = call.queue.submit_once(call.asked["requestKey"], **order)
+        done = call.queue.submit_once(call.asked["requestKey"], **submission)
         job_id, replayed = done.job_id, done.replayed
     where = url_for(".look", job_id=job_id)
     return answer(Submitted(job_id, replayed), 200 if replayed else 201, {"Location": where})
 
 
-def order_of(grant: Grant, asked: Mapping[str, Any]) -> dict[str, Any]:
+def submission_of(grant: Grant, asked: Mapping[str, Any]) -> dict[str, Any]:
     """Return the arguments of the queue's `submit`."""
     return {
         "type": asked["type"],

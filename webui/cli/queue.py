@@ -221,22 +221,22 @@ def _submit_one(  # noqa: PLR0917 - one call in one place
     """Submit one job of the mixture; instants are known only where the queue's own clock can be asked."""
     type_ = random.choices(["mail", "invoice", "resize"], [6, 3, 1])[0]
     poison = random.random() < 0.04  # noqa: PLR2004 - the mixture
-    order: dict[str, Any] = {
+    submission: dict[str, Any] = {
         "priority": random.choices([5, 0, -5], [2, 5, 3])[0],
         "cost": random.randint(1, 20),
     }
     if clock is not None:
         now = clock()
-        order["tenant"] = random.choices(_DEMO_TENANTS, [8, 3, 1])[0]
+        submission["tenant"] = random.choices(_DEMO_TENANTS, [8, 3, 1])[0]
         fate = random.random()
         if fate < 0.15:  # noqa: PLR2004
-            order["run_at_millis"] = now + random.randint(5_000, 120_000)
+            submission["run_at_millis"] = now + random.randint(5_000, 120_000)
         elif fate < 0.25:  # noqa: PLR2004
-            order["deadline_millis"] = now + random.randint(20_000, _HOUR_MILLIS)
-    what = "delayed" if "run_at_millis" in order else "ready at once"
-    what = "with a deadline" if "deadline_millis" in order else what
+            submission["deadline_millis"] = now + random.randint(20_000, _HOUR_MILLIS)
+    what = "delayed" if "run_at_millis" in submission else "ready at once"
+    what = "with a deadline" if "deadline_millis" in submission else what
     try:
-        queue.submit_once(key, type_, _payload(type_, number, poison=poison), **order)
+        queue.submit_once(key, type_, _payload(type_, number, poison=poison), **submission)
     except AdmissionError:
         counts["refused"] += 1
     else:

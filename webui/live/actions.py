@@ -63,7 +63,7 @@ def submit() -> Response | tuple[str, int]:
     form = request.form
     try:
         now = service().queue.stats().at
-        order: dict[str, Any] = {
+        submission: dict[str, Any] = {
             "payload": form.get("payload", "").replace("\r\n", "\n"),
             "priority": _whole("priority", 0),
             "tenant": form.get("tenant", "").strip() or "default",
@@ -72,13 +72,13 @@ def submit() -> Response | tuple[str, int]:
         for field, name in (("delay", "run_at_millis"), ("deadline", "deadline_millis")):
             seconds = _seconds(field)
             if seconds is not None:
-                order[name] = now + seconds
+                submission[name] = now + seconds
         key, type_ = form.get("requestKey", "").strip(), form.get("type", "").strip()
         if key:
-            done = service().queue.submit_once(key, type_, **order)
+            done = service().queue.submit_once(key, type_, **submission)
             job_id, was_there = done.job_id, done.replayed
         else:
-            job_id, was_there = service().queue.submit(type_, **order), False
+            job_id, was_there = service().queue.submit(type_, **submission), False
     except StoreError:
         raise
     except (JobQueueError, TypeError, ValueError) as wrong:
