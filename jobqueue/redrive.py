@@ -225,8 +225,8 @@ def _redrive(
 ) -> Redrive:
     changes = queue._rules.redriven(job, now, payload=payload, deadline=deadline, run_at=run_at)
     has_new = payload is not None
-    era, start, until = changes["redrive_count"], changes["run_at"], changes["deadline"]
-    done = Redrive(job.id, era, now, start, actor, note, has_new, until, batch)
+    count, start, until = changes["redrive_count"], changes["run_at"], changes["deadline"]
+    done = Redrive(job.id, count, now, start, actor, note, has_new, until, batch)
     queue._store.record(done)
     details = {"actor": actor, "note": note, "payload": payload, "batch": batch}
     queue._put(job, changes, now, EventKind.REDRIVEN, lambda: details)

@@ -51,11 +51,11 @@ class Race:
                 [f"✓ {self.tried} schedules were tried. Each ends as if one thread had come after the other."]
             )
         return _said(
-            [f"✗ {self.found}. Found among {self.tried} schedules:"], self._listing(self._wrong), right=False
+            [f"✗ {self.found}. Found among {self.tried} schedules:"], self._trace(self._wrong), right=False
         )
 
-    def _listing(self, outcome: Outcome) -> str:
-        return _listing(self._story, outcome, self._source)
+    def _trace(self, outcome: Outcome) -> str:
+        return _trace(self._story, outcome, self._source)
 
     def __repr__(self) -> str:
         return repr(self.shown())
@@ -81,7 +81,7 @@ def meeting(kind: type, step: int, call: str = "poll") -> Shown:
     with patched():
         play.tell(Schedule("AB"))  # thrown away: some Pythons set up their tracing on the way
         outcome = play.tell(Schedule("AB", (("A", step),)), watch=True)
-    return _said([f"{_words(outcome)}."], _listing(story, outcome, source), right=None)
+    return _said([f"{_words(outcome)}."], _trace(story, outcome, source), right=None)
 
 
 def _play(kind: type, call: str, threads: str) -> tuple[Play, Story, Sequence[str]]:
@@ -121,12 +121,12 @@ def _words(outcome: Outcome) -> str:
     )
 
 
-def _listing(story: Story, outcome: Outcome, source: Sequence[str]) -> str:
+def _trace(story: Story, outcome: Outcome, source: Sequence[str]) -> str:
     calls = {name: tuple(map(_got, replies)) for name, replies in outcome.calls.items()}
     seen = Seen(outcome.schedule.order, outcome.schedule.switches, calls, outcome.end)
     return "\n".join(row.text for row in two_column_trace(story, seen, outcome.events, source))
 
 
-def _said(lines: list[str], listing: str = "", *, right: bool | None = True) -> Shown:
-    parts = [tag("div", line) for line in lines] + [tag("pre", listing, style=_COLUMNS)] * bool(listing)
-    return Shown(card(parts, right=right), "\n".join([*lines, *[listing] * bool(listing)]))
+def _said(lines: list[str], trace: str = "", *, right: bool | None = True) -> Shown:
+    parts = [tag("div", line) for line in lines] + [tag("pre", trace, style=_COLUMNS)] * bool(trace)
+    return Shown(card(parts, right=right), "\n".join([*lines, *[trace] * bool(trace)]))

@@ -158,7 +158,7 @@ class TinyQueue:
         self._tell(now, EventKind.REDRIVEN, job, run_at=now)
 
     def sweep(self, now: int) -> None:
-        """First settle what is due: end the leases that are over."""
+        """First expire what is due: end the leases that are over."""
         for job in self.jobs:
             if job.status == "RUNNING" and self.is_over(job, now):
                 at = max(self.failed_at(job, now), self.log.events[-1].at)

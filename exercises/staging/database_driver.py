@@ -310,14 +310,14 @@ class DatabaseDriver(Driver):
         """Put the call's statements in front of it, with what the others did among them."""
         reached, before, after = self.case.glance(self.object, "disarm") or (False, [], [])
         self.after = after
-        listing = [f"{by}: {text}" for text in before]
+        lines = [f"{by}: {text}" for text in before]
         if reached:
             for number, action in enumerate(actions):
                 result = action.tell(self.case.glance(self.object, "outcome", number))
-                listing.append(f"  {action.words}{f' -> {result}' if result else ''}")
-            listing += [f"{by}: {text}" for text in after]
+                lines.append(f"  {action.words}{f' -> {result}' if result else ''}")
+            lines += [f"{by}: {text}" for text in after]
         trace = self.case.trace
-        self.case.retell((*trace[:begin], *(f"             {text}" for text in listing), *trace[begin:]))
+        self.case.retell((*trace[:begin], *(f"             {text}" for text in lines), *trace[begin:]))
         return bool(reached)
 
     def _outcome(self, number: int, action: Action) -> Any:

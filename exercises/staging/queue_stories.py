@@ -80,7 +80,7 @@ class Kind:
         new_oracle: Makes the oracle, without any job.
         acts: What happens, and how often. What is no matter of one job is a method of `Follows` of this name.
         leases: How long leases are; none where time ends no lease.
-        looks: How often somebody looks at a job after a call. A look settles what is due, so the next call
+        looks: How often somebody looks at a job after a call. A look expires what is due, so the next call
             needn't: without it, that call has to do it by itself.
     """
 

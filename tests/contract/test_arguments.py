@@ -239,7 +239,7 @@ def test_a_senseless_retention_is_refused(make_queue: Any, value: Any, error: ty
     ],
 )
 @checked_first
-def test_arguments_are_checked_before_anything_is_settled(
+def test_arguments_are_checked_before_anything_expires(
     queue: JobQueue, clock: ManualClock, log: EventLog, call: Callable[[JobQueue], Any]
 ) -> None:
     """A call with bad arguments does not even settle a lease that is over."""

@@ -147,9 +147,9 @@ def test_every_operation_first_settles_what_is_due(
     queue.submit("mail", run_at_millis=500_000)
     polled(queue, lease_millis=1000)
     clock.advance_to(1000)
-    settled_before = len(log.events)
+    expired_before = len(log.events)
     outcome(OPERATIONS[name], queue)
-    events = [(event.kind, event.job_id, event.at) for event in log.events[settled_before:]]
+    events = [(event.kind, event.job_id, event.at) for event in log.events[expired_before:]]
     assert events[:2] == [("lease_expired", "J1", 1000), ("retry_scheduled", "J1", 1000)]
 
 

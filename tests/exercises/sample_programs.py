@@ -11,7 +11,7 @@ from threading import Condition, Lock, RLock
 SEEN = 0
 
 
-class Toy:
+class Program:
     """One job."""
 
     def __init__(self):
@@ -23,7 +23,7 @@ class Toy:
         return list(self.jobs)
 
 
-class Unlocked(Toy):
+class Unlocked(Program):
     """Nothing keeps two threads out."""
 
     def poll(self, worker):
@@ -32,7 +32,7 @@ class Unlocked(Toy):
         return None
 
 
-class ReadLocked(Toy):
+class ReadLocked(Program):
     """The lock is around the look only."""
 
     def poll(self, worker):
@@ -41,7 +41,7 @@ class ReadLocked(Toy):
         return self.jobs.pop() if there else None
 
 
-class CheckedOutside(Toy):
+class CheckedOutside(Program):
     """The look is before the lock."""
 
     def poll(self, worker):
@@ -51,7 +51,7 @@ class CheckedOutside(Toy):
             return self.jobs.pop()
 
 
-class LockPerCall(Toy):
+class LockPerCall(Program):
     """Everybody has a lock."""
 
     def poll(self, worker):
@@ -59,7 +59,7 @@ class LockPerCall(Toy):
             return self.jobs.pop() if self.jobs else None
 
 
-class TwoParts(Toy):
+class TwoParts(Program):
     """Look and change are locked, each by itself."""
 
     def __init__(self):
@@ -104,7 +104,7 @@ class SecondStepOutside(PeekThenPop):
             return heapq.heappop(self.heap)[1] if due else None
 
 
-class TwoSteps(Toy):
+class TwoSteps(Program):
     """Each step has the lock, but not the call: somebody between two steps meets somebody between two steps."""
 
     def __init__(self):
@@ -170,7 +170,7 @@ class ItemCounter(Counter):
         return dict(self.n)
 
 
-class TwoOrders(Toy):
+class TwoOrders(Program):
     """Two locks, taken in two orders."""
 
     def __init__(self):
@@ -183,7 +183,7 @@ class TwoOrders(Toy):
             return self.jobs.pop() if self.jobs else None
 
 
-class LeftHeld(Toy):
+class LeftHeld(Program):
     """An early return keeps the lock."""
 
     def poll(self, worker):
@@ -199,7 +199,7 @@ class LeftHeld(Toy):
             return list(self.jobs)
 
 
-class OwnLock(Toy):
+class OwnLock(Program):
     """A method waits for the lock that it has."""
 
     def poll(self, worker):

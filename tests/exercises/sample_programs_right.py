@@ -16,7 +16,7 @@ from threading import Condition, Event, Lock, RLock, Semaphore
 GATE = Lock()
 
 
-class Toy:
+class Program:
     """One job."""
 
     def __init__(self):
@@ -28,7 +28,7 @@ class Toy:
         return list(self.jobs)
 
 
-class Locked(Toy):
+class Locked(Program):
     """One lock."""
 
     def poll(self, worker):
@@ -36,7 +36,7 @@ class Locked(Toy):
             return self.jobs.pop() if self.jobs else None
 
 
-class Reentrant(Toy):
+class Reentrant(Program):
     """A lock that its holder takes twice."""
 
     def __init__(self):
@@ -52,7 +52,7 @@ class Reentrant(Toy):
             return self.jobs.pop()
 
 
-class ModuleLocked(Toy):
+class ModuleLocked(Program):
     """A lock of the module."""
 
     def poll(self, worker):
@@ -60,7 +60,7 @@ class ModuleLocked(Toy):
             return self.jobs.pop() if self.jobs else None
 
 
-class ClassLocked(Toy):
+class ClassLocked(Program):
     """A lock of the class."""
 
     gate = threading.Lock()
@@ -70,7 +70,7 @@ class ClassLocked(Toy):
             return self.jobs.pop() if self.jobs else None
 
 
-class Conditional(Toy):
+class Conditional(Program):
     """A condition as a lock."""
 
     def __init__(self):
@@ -105,7 +105,7 @@ class Woken:
             return "woken"
 
 
-class TimedOut(Toy):
+class TimedOut(Program):
     """Whoever gets nothing waits a while, and time passes when nobody can do anything else."""
 
     def __init__(self):
@@ -118,7 +118,7 @@ class TimedOut(Toy):
             return self.jobs.pop() if self.jobs else None
 
 
-class Guarded(Toy):
+class Guarded(Program):
     """A semaphore of one."""
 
     def __init__(self):
@@ -188,7 +188,7 @@ class SimplyQueued(Queued):
     kind = queue.SimpleQueue
 
 
-class Spinning(Toy):
+class Spinning(Program):
     """Whoever does not get the lock asks again at once."""
 
     def poll(self, worker):
@@ -216,7 +216,7 @@ class Watching:
         return self.ready
 
 
-class Sleeping(Toy):
+class Sleeping(Program):
     """A sleep under the lock: it takes no time here."""
 
     def poll(self, worker):
@@ -252,7 +252,7 @@ class Counted:
         return next(self.numbers)
 
 
-class Cached(Toy):
+class Cached(Program):
     """Made at first use; in Python 3.11 under a lock of functools."""
 
     @functools.cached_property
@@ -285,7 +285,7 @@ RIGHT = (
 )
 
 
-class Unseen(Toy):
+class Unseen(Program):
     """Waits in something that is no lock of Python's."""
 
     def poll(self, worker):
@@ -293,7 +293,7 @@ class Unseen(Toy):
         return os.read(reader, 1)
 
 
-class Endless(Toy):
+class Endless(Program):
     """Never comes back."""
 
     def poll(self, worker):
@@ -301,7 +301,7 @@ class Endless(Toy):
             pass
 
 
-class OwnThread(Toy):
+class OwnThread(Program):
     """Starts a thread of its own."""
 
     def poll(self, worker):

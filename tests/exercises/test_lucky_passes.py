@@ -35,16 +35,16 @@ from tests.exercises.grading import (
 )
 from tests.exercises.newcomers import changed
 
-UNSETTLED_FAIL = """        job = self._jobs[job_id]
+FAIL_WITHOUT_EXPIRY = """        job = self._jobs[job_id]
         if job.status is not Status.RUNNING or token != job.token:
             raise StaleTokenError(token)
         self._end_attempt(job, error)"""
-LATE_FAIL_AT_THE_INSTANT = UNSETTLED_FAIL.replace(
+LATE_FAIL_AT_THE_INSTANT = FAIL_WITHOUT_EXPIRY.replace(
     "        if",
     "        if self._clock.now() > job.lease_until:\n            self._expire_due()\n        if",
     1,
 )
-FAIL_REFUSES_ONE_TOKEN = UNSETTLED_FAIL.replace("self._jobs[job_id]", "self._job(job_id)").replace(
+FAIL_REFUSES_ONE_TOKEN = FAIL_WITHOUT_EXPIRY.replace("self._jobs[job_id]", "self._job(job_id)").replace(
     "token != job.token", 'token == f"{job.id}:{job.generation - 1}"'
 )
 FIRST_PENDING = "next((job for job in self._jobs.values() if job.status is Status.PENDING), None)"
@@ -52,7 +52,7 @@ PENDING = "(job for job in self._jobs.values() if job.status is Status.PENDING)"
 SUCCESS = "        job.status = Status.SUCCEEDED\n"
 NEW_TEXT = 'f"{job.id}:{job.generation}"'
 LUCKY = {
-    "fail at and after the end": ((FAIL_BODY, UNSETTLED_FAIL), "fails_too_late"),
+    "fail at and after the end": ((FAIL_BODY, FAIL_WITHOUT_EXPIRY), "fails_too_late"),
     "fail at the instant": ((FAIL_BODY, LATE_FAIL_AT_THE_INSTANT), "fails_too_late"),
     "fail refuses one token only": ((FAIL_BODY, FAIL_REFUSES_ONE_TOKEN), "fails_for_nobody_else"),
     "a refused fail leaves its error": (

@@ -56,7 +56,7 @@ def whole(name: str, new: str = NONE) -> Edit:
     return in_method(name, LOCK_07, new, WHOLE[name])
 
 
-def unsettled(name: str) -> Edit:
+def without_expiry(name: str) -> Edit:
     """One method of ex07 that does not look whose lease is over."""
     old = f"{LOCK_07}            {'now = ' * (name in {'renew', 'retry_dead'})}self._sweep()\n"
     new = LOCK_07 + "            now = self.clock.now()\n"
@@ -133,7 +133,7 @@ TURNS: dict[str, dict[str, tuple[str, tuple[Edit, ...]]]] = {
     },
     "ex07": {
         **{
-            f"{name} does not settle": ("one_call_does_not_settle", (unsettled(name),))
+            f"{name} does not settle": ("one_call_does_not_settle", (without_expiry(name),))
             for name in ("complete", "cancel", "renew", "retry_dead", "dead_letters")
         },
         "an error of its own": (

@@ -59,7 +59,7 @@ def watched(monkeypatch: pytest.MonkeyPatch) -> Callable[..., Result]:
     """Watch while a scene is played: what it does between two looks is what happens to the file."""
     jobkit("start", "ex03")
     monkeypatch.setattr(loop_commands, "stop_politely", lambda: None)
-    monkeypatch.setattr(watching, "SETTLE_SECONDS", 0.0)
+    monkeypatch.setattr(watching, "DEBOUNCE_SECONDS", 0.0)
 
     def play(scene: Scene, typed: str = "") -> Result:
         monkeypatch.setattr(loop_commands, "way", lambda *, poll: (scene, f"a scene, poll={poll}"))

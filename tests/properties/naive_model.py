@@ -107,9 +107,9 @@ class NaiveQueue(NaiveViews):
         best.status, best.held_in = "RUNNING", best.band
         best.attempts += 1
         best.lease_until = self.rules.latest_end(now, now + lease_millis)
-        row: dict[str, Any] = {"attempt": best.attempts, "generation": len(best.history) + 1, "era": best.era}
+        row: dict[str, Any] = {"attempt": best.attempts, "generation": len(best.history) + 1}
         row |= {"worker_id": worker, "started_at": now, "ended_at": None, "outcome": None, "error": None}
-        best.history.append(row)
+        best.history.append(row | {"era": best.redrive_count})
         self.turns.started(best)
         self.counts["started"] += 1
         self.changed(best, now)
@@ -212,9 +212,9 @@ class NaiveQueue(NaiveViews):
         """Let a dead job wait again, with a new set of attempts."""
         job.status, job.attempts, job.run_at, job.pending_since = "PENDING", 0, run_at, now
         job.failed_at = job.dead_reason = job.last_rest = None
-        job.era += 1
+        job.redrive_count += 1
         self.counts["redriven"] += 1
-        record = {"job_id": job.id, "redrive_generation": job.era, "at": now, "run_at": run_at}
+        record = {"job_id": job.id, "redrive_generation": job.redrive_count, "at": now, "run_at": run_at}
         job.redrives.append(record | reported | {"deadline": job.deadline})
         self.changed(job, now)
         return dict(job.redrives[-1])

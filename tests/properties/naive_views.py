@@ -30,7 +30,7 @@ class NaiveJob:
     submitted_at: int
     status: str = "PENDING"
     attempts: int = 0
-    era: int = 0
+    redrive_count: int = 0
     pending_since: int = 0
     last_rest: int | None = None
     band: str | None = None
@@ -97,7 +97,7 @@ class NaiveViews:
             "next_run_at": job.run_at,
             "generation": len(job.history),
             "worker_id": job.history[-1]["worker_id"] if job.status == "RUNNING" else None,
-            "redrive_generation": job.era,
+            "redrive_generation": job.redrive_count,
             "hold": "budget" if is_held else None,
         }
 

@@ -14,7 +14,7 @@ from exercises.grader.judging.answers import read_regular
 
 POLL_SECONDS = 0.3
 SURE_MILLIS = 2_000  # even without an event: a folder that was replaced sends none
-SETTLE_SECONDS = 0.05
+DEBOUNCE_SECONDS = 0.05
 MOST_SETTLING = 20
 DEBOUNCE_MILLIS = 200
 
@@ -75,7 +75,7 @@ def changed(path: Path, seen: bytes | None, most_bytes: int) -> bytes | None:
     for _ in range(MOST_SETTLING):
         if now == seen:
             break
-        time.sleep(SETTLE_SECONDS)
+        time.sleep(DEBOUNCE_SECONDS)
         before, now = now, _contents(path, most_bytes)
         if now == before:
             break

@@ -69,7 +69,7 @@ class Walk:
             )()
             self.look()
 
-    def settled(self):
+    def current_jobs(self):
         for job in self.jobs:
             job.expire_due(self.clock.now())
         return self.jobs
@@ -78,11 +78,11 @@ class Walk:
         """Compare one job, all dead ones, or nothing: what is not looked at shows nothing too early."""
         chosen = self.chance.randrange(3)
         if chosen == 0 and self.jobs:
-            job = self.chance.choice(self.settled())
+            job = self.chance.choice(self.current_jobs())
             view = self.queue.view(f"J{job.number}")
             assert (view.id, view.status, view.attempts, view.next_run_at, view.last_error) == job.seen
         if chosen == 1:
-            dead = [job.seen[0] for job in self.settled() if job.status == "DEAD"]
+            dead = [job.seen[0] for job in self.current_jobs() if job.status == "DEAD"]
             assert [view.id for view in self.queue.dead_letters()] == dead
 
     def submit(self):
@@ -93,7 +93,7 @@ class Walk:
 
     def poll(self):
         now, length = self.clock.now(), self.chance.choice(LEASES)
-        ready = [job for job in self.settled() if job.status == "PENDING" and job.run_at <= now]
+        ready = [job for job in self.current_jobs() if job.status == "PENDING" and job.run_at <= now]
         best = min(ready, key=lambda job: (-job.priority, job.run_at, job.number), default=None)
         lease = self.queue.poll("A", length)
         assert (lease and lease.job_id) == (best and best.seen[0])
@@ -112,7 +112,7 @@ class Walk:
         """Show some token for some job; return the job if the call must be accepted, and was."""
         if not self.jobs or not self.tokens:
             return None
-        job = self.chance.choice(self.settled())
+        job = self.chance.choice(self.current_jobs())
         token = self.chance.choice([job.token or "made up", self.chance.choice(self.tokens)])
         right = job.status == "RUNNING" and token == job.token
         assert outcome(call, f"J{job.number}", token, *args) == ("accepted" if right else "stale")
@@ -136,7 +136,7 @@ class Walk:
 
     def redrive(self):
         if self.jobs:
-            job = self.chance.choice(self.settled())
+            job = self.chance.choice(self.current_jobs())
             expected = "accepted" if job.status == "DEAD" else "illegal"
             assert outcome(self.queue.retry_dead, f"J{job.number}") == expected
             if job.status == "DEAD":

@@ -110,7 +110,7 @@ def own_line(line: SourceLine | None, path: str) -> Iterator[Line]:
 
 
 def folded(check: CheckResult) -> CheckResult:
-    """Fold a listing of threads that meet.
+    """Fold the two-column trace of threads that meet.
 
     Of the learner's lines, the last before an interruption stays, and the first after it.
     """
