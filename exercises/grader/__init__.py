@@ -13,7 +13,7 @@ Its rooms, in the order in which a `jobkit check` passes through them:
   a learner has reached, and `portable` carries it to another machine.
 * `proving`: `verify` grades the grader. Every exercise must behave as it promises, and so must its flaws
   (`verify_flaws`); some check must notice each small wrong change to a right answer (`mechanical`).
-* `classroom` grades a whole class. `submissions` finds whose files there are, and `grading` gives each to a
+* `classroom` grades a whole class. `submissions` finds whose files there are, and `class_run` gives each to a
   grader process (`single`), which makes the learner's `record`. `formats` and `results` write records down.
   `notebook` turns an exercise into a notebook for nbgrader.
 

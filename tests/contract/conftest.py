@@ -9,7 +9,7 @@ import pytest
 
 from jobqueue import EventLog, JobQueue, ManualClock, RetryPolicy, TimeSource
 from tests.databases import PLACES, Place
-from tests.http.asking import served
+from tests.http.api_calls import served
 
 Factory = Callable[..., JobQueue]
 

@@ -1,6 +1,6 @@
 """Answers as newcomers write them: right but for one mistake, and built unlike the kit's own mutants."""
 
-from tests.exercises.grading import EXERCISE, SOLUTION
+from tests.exercises.graded_answers import EXERCISE, SOLUTION
 
 BY_TABLE = (EXERCISE.folder / "alternatives" / "leases_by_token.py").read_text(encoding="utf-8")
 ON_READ = (EXERCISE.folder / "alternatives" / "computed_on_read.py").read_text(encoding="utf-8")

@@ -9,12 +9,12 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner, Result
 
-from exercises.grader.classroom import grading
-from exercises.grader.classroom.grading import NOT_REACHED, Run, WorkerPool
+from exercises.grader.classroom import class_run
+from exercises.grader.classroom.class_run import NOT_REACHED, Run, WorkerPool
 from exercises.grader.classroom.results import Results, file_names
 from exercises.grader.classroom.submissions import files_below, sort_out
 from exercises.grader.judging import catalogue
-from tests.exercises.grading import EXERCISE, OWN_ANSWER
+from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
 from webui.cli.classroom import grade
 
 ROOT = Path(__file__).parents[2]
@@ -113,7 +113,7 @@ def test_a_grader_that_breaks_costs_only_its_own_submission(
     folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Crash, hang and nonsense each are a problem by name; all the others have their grades."""
-    monkeypatch.setattr(grading, "COMMAND", FAKE_COMMAND)
+    monkeypatch.setattr(class_run, "COMMAND", FAKE_COMMAND)
     run = a_run(folder, "ada", "crash", "hang", "noise", "zoe")
     run.go(WorkerPool(folder, EXERCISES, most_seconds=1.0), 5, lambda _: None)
     assert [record.learner for record in run.records] == ["ada", "crash", "hang", "noise", "zoe"]
@@ -131,7 +131,7 @@ def test_an_answer_that_stops_its_grader_keeps_nobody_waiting(
     folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """It is noticed at once, not after the minutes that a grader has."""
-    monkeypatch.setattr(grading, "COMMAND", FAKE_COMMAND)
+    monkeypatch.setattr(class_run, "COMMAND", FAKE_COMMAND)
     run = a_run(folder, "still")
     run.go(WorkerPool(folder, EXERCISES), 1, lambda _: None)
     problems = [grade.problem for _, grade in run.ungraded]
@@ -140,7 +140,7 @@ def test_an_answer_that_stops_its_grader_keeps_nobody_waiting(
 
 def test_what_stays_undecided_is_no_silent_zero(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """It is run once more at the end; what stays open has a column, a line, a place on the page, and exit 1."""
-    monkeypatch.setattr(grading, "COMMAND", FAKE_COMMAND)
+    monkeypatch.setattr(class_run, "COMMAND", FAKE_COMMAND)
     for learner in ("open", "openfirst", "ada"):
         (folder / f"{learner}_ex03.py").touch()
     said = jobkit_grade(folder, "--jobs", 2)
@@ -155,7 +155,7 @@ def test_what_stays_undecided_is_no_silent_zero(folder: Path, monkeypatch: pytes
 
 def test_ctrl_c_leaves_what_is_done(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """The rest is named as not reached, in the records too, and no grader process stays."""
-    monkeypatch.setattr(grading, "COMMAND", FAKE_COMMAND)
+    monkeypatch.setattr(class_run, "COMMAND", FAKE_COMMAND)
     run = a_run(folder, "ada", "hang")
 
     def ctrl_c(_: object) -> None:
@@ -222,7 +222,7 @@ def test_a_dry_run_says_what_is_recognised_and_grades_nothing(folder: Path) -> N
 
 def test_what_an_earlier_run_wrote_is_named(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """A learner who is gone keeps the old files; nobody should take them for new ones."""
-    monkeypatch.setattr(grading, "COMMAND", FAKE_COMMAND)
+    monkeypatch.setattr(class_run, "COMMAND", FAKE_COMMAND)
     for learner in ("ada", "bob"):
         (folder / f"{learner}_ex03.py").touch()
     assert jobkit_grade(folder, "--format", "csv").exit_code == 0

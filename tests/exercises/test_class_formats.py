@@ -31,7 +31,7 @@ from exercises.grader.classroom.notebook import (
 from exercises.grader.classroom.record import CheckMark, Course, Grade, Record, graded
 from exercises.grader.judging.catalogue import Exercise, catalogue
 from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Verdict
-from tests.exercises.grading import EXERCISE, OWN_ANSWER
+from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
 from webui.cli.classroom import notebook as command
 
 EVIL = "</script><script>alert(1)</script>\"'&<b>"

@@ -14,7 +14,7 @@ from exercises.grader.judging import catalogue, runner
 from exercises.grader.judging.misconceptions import Misconception
 from exercises.grader.judging.records import Result as Found
 from tests.exercises import newcomers
-from tests.exercises.grading import EXERCISE, OWN_ANSWER, SOLUTION, with_fail
+from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER, SOLUTION, with_fail
 from webui.cli.exercises import COMMANDS
 
 JOBKIT = click.Group("jobkit", commands={str(command.name): command for command in COMMANDS})

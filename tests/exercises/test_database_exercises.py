@@ -17,7 +17,7 @@ from exercises.grader.running import postgres_server
 from exercises.staging import sqlite_database
 from exercises.staging.interleaving import WAITS, Interleaving
 from tests.cases import one_in
-from tests.exercises.grading import named, need_server_for
+from tests.exercises.graded_answers import named, need_server_for
 from webui.cli.verify import verify_
 
 SQLITE = catalogue.find("ex10")

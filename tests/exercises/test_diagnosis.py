@@ -6,7 +6,7 @@ from exercises.grader.judging import catalogue
 from exercises.grader.judging.diagnosis import diagnose
 from exercises.grader.judging.misconceptions import Form, Misconception, Written
 from exercises.grader.judging.records import CheckResult, Result, Verdict
-from exercises.grader.proving import grading
+from exercises.grader.proving import grading_pool
 from tests.cases import one_in
 from tests.exercises.newcomers import changed
 
@@ -211,7 +211,7 @@ PLAUSIBLE = {
 
 def graded(short: str, text: str) -> Result:
     """Check a text as if a learner had written it; once, as long as nothing changes that decides."""
-    return grading.graded(catalogue.find(short), [text], 1)[0]
+    return grading_pool.graded(catalogue.find(short), [text], 1)[0]
 
 
 @pytest.mark.parametrize("name", one_in(3, PLAUSIBLE))

@@ -11,7 +11,7 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import Exercise, catalogue, find
 from exercises.grader.judging.records import Result, Verdict
 from tests.cases import one_in
-from tests.exercises.grading import need_server_for
+from tests.exercises.graded_answers import need_server_for
 
 EXERCISES = catalogue()
 every = pytest.mark.parametrize("exercise", EXERCISES, ids=lambda exercise: exercise.short)

@@ -13,9 +13,9 @@ from click.testing import CliRunner
 
 from exercises.grader.judging.catalogue import Exercise, find, load
 from exercises.grader.judging.records import CheckResult, Verdict
-from exercises.grader.proving import cache, grading
+from exercises.grader.proving import cache, grading_pool
 from exercises.grader.proving.cache import GradingCache, version, with_imports
-from exercises.grader.proving.grading import graded, refuted
+from exercises.grader.proving.grading_pool import graded, refuted
 from exercises.grader.proving.verify import Tell
 from exercises.grader.running.process import Limits
 from webui.cli import verify as verify_command
@@ -49,7 +49,7 @@ def test_a_text_is_graded_once(monkeypatch: pytest.MonkeyPatch) -> None:
     texts = [SOLUTION, EX01.misconceptions[0].applied_to(SOLUTION), SOLUTION]
     first = graded(EX01, texts, 1)
     killed = refuted(EX01, texts[:2])
-    monkeypatch.setattr(grading, "grading_pool", nobody)
+    monkeypatch.setattr(grading_pool, "grading_pool", nobody)
     assert graded(EX01, texts, 1) == first
     assert refuted(EX01, texts[:2]) == killed == [False, True]
     assert [one.passed for one in first] == [True, False, True]
@@ -63,7 +63,7 @@ def pool(monkeypatch: pytest.MonkeyPatch) -> list[CheckResult]:
     """Return what every text is found to be, without a process."""
     found = [CheckResult(check.name, 1, 1, "promise", Verdict.PASS) for check in EX01.checks]
     pool = SimpleNamespace(grade=lambda texts: [tuple(found) for _ in texts])
-    monkeypatch.setattr(grading, "grading_pool", lambda *_: nullcontext(pool))
+    monkeypatch.setattr(grading_pool, "grading_pool", lambda *_: nullcontext(pool))
     return found
 
 

@@ -17,7 +17,7 @@ from exercises.grader.running.process import Limits
 from exercises.grader.running.wire import Opaque, Record, pack, read_reply, unpack
 from exercises.grader.running.workspace import host
 from tests.cases import one_in
-from tests.exercises.grading import (
+from tests.exercises.graded_answers import (
     EXERCISE,
     LAST_TASK,
     OWN_ANSWER,

@@ -13,7 +13,7 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.records import Verdict
 from exercises.grader.running.process import Limits
 from tests.cases import one_in
-from tests.exercises.grading import (
+from tests.exercises.graded_answers import (
     EXERCISE,
     LAST_TASK,
     SHOWN_PATH,

@@ -19,7 +19,7 @@ from exercises.grader.running.process import Stopped
 from exercises.grader.running.remote_objects import MOST_CALLS, Asked, RemoteObjects
 from exercises.grader.running.wire import pack
 from tests.cases import one_in
-from tests.exercises.grading import named, verdicts
+from tests.exercises.graded_answers import named, verdicts
 
 EXERCISE = catalogue.find("ex13")
 SUBJECTS = subjects(EXERCISE.folder)

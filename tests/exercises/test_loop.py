@@ -10,7 +10,7 @@ from click.testing import CliRunner, Result
 from exercises.grader.explaining.exercise_progress import ExerciseProgress
 from exercises.grader.explaining.progress import Progress
 from exercises.grader.judging.catalogue import catalogue
-from tests.exercises.grading import EXERCISE, OWN_ANSWER, SOLUTION
+from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER, SOLUTION
 from webui.cli import loop as loop_commands
 from webui.cli import main
 

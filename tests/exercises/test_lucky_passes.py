@@ -15,13 +15,13 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.misconceptions import Misconception
 from exercises.grader.judging.records import CheckResult, Verdict
-from exercises.grader.proving.grading import SECONDS_OF_A_PROCESS
+from exercises.grader.proving.grading_pool import SECONDS_OF_A_PROCESS
 from exercises.grader.running.workspace import Host, host
 from exercises.staging.oracle import Oracle
 from exercises.staging.queue_stories import draw
 from tests.cases import one_in
 from tests.exercises import newcomers
-from tests.exercises.grading import (
+from tests.exercises.graded_answers import (
     EXERCISE,
     FAIL_BODY,
     SHARED,

@@ -8,9 +8,9 @@ import pytest
 
 from exercises.grader.judging.catalogue import Exercise, catalogue, find
 from exercises.grader.proving import verify
-from exercises.grader.proving.grading import refuted
+from exercises.grader.proving.grading_pool import refuted
 from exercises.grader.proving.mechanical import Mechanical, mechanical_mutants, split_blocks
-from tests.exercises.grading import EXERCISE, SOLUTION, need_server_for
+from tests.exercises.graded_answers import EXERCISE, SOLUTION, need_server_for
 
 SAMPLE = """
 def expire_due(self, jobs):

@@ -6,7 +6,7 @@ from exercises.grader.explaining import report
 from exercises.grader.judging.records import Result, Verdict
 from tests.cases import one_in
 from tests.exercises import newcomers
-from tests.exercises.grading import EXERCISE, grade, named
+from tests.exercises.graded_answers import EXERCISE, grade, named
 
 
 def reported(text: str) -> tuple[Result, str]:

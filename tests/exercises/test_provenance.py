@@ -15,7 +15,7 @@ from exercises.grader.judging.provenance import objection
 from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.judging.syntax import parse
 from tests.exercises import newcomers
-from tests.exercises.grading import EXERCISE, OWN_ANSWER, SHOWN_PATH, SOLUTION, grade
+from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER, SHOWN_PATH, SOLUTION, grade
 
 BUILD = "Build it yourself: only TimeSource may be imported from jobqueue."
 OWN_FILES = "The answer opens the exercise's own files. Write your own; the hints help."

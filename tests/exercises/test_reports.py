@@ -17,7 +17,7 @@ from exercises.grader.judging.case import source_line
 from exercises.grader.judging.records import Verdict
 from exercises.grader.running import process
 from tests.cases import differences
-from tests.exercises.grading import EXERCISE, LAST_TASK, SOLUTION, grade, known, named, with_fail
+from tests.exercises.graded_answers import EXERCISE, LAST_TASK, SOLUTION, grade, known, named, with_fail
 
 WRONG = EXERCISE.misconceptions
 LOST_AT_THE_THIRD = """job = self._held(job_id, token)

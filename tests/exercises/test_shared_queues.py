@@ -10,7 +10,7 @@ from exercises.grader import ExerciseError
 from exercises.grader.explaining import report
 from exercises.grader.judging import runner
 from exercises.grader.judging.records import Verdict
-from tests.exercises.grading import SHARED, WHOLE, built, grade_patiently, meeting, named, patient
+from tests.exercises.graded_answers import SHARED, WHOLE, built, grade_patiently, meeting, named, patient
 
 
 @pytest.mark.long

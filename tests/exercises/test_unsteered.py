@@ -12,7 +12,7 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.records import Verdict
 from exercises.grader.running.process import AnswerProcess
 from tests.cases import one_in
-from tests.exercises.grading import MEETING, SHARED, built, grade_patiently, meeting, named, up_to
+from tests.exercises.graded_answers import MEETING, SHARED, built, grade_patiently, meeting, named, up_to
 
 LONGEST_SECONDS = 60.0  # on a busy machine; what an answer may compute is counted apart from it
 TRICK = """

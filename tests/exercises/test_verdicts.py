@@ -14,9 +14,9 @@ from exercises.grader.judging.diagnosis import diagnose
 from exercises.grader.judging.misconceptions import Written, read_verdicts
 from exercises.grader.judging.records import WITHOUT_END, CheckResult, Verdict
 from exercises.grader.judging.runner import COMES_BACK
-from exercises.grader.proving.grading import graded
+from exercises.grader.proving.grading_pool import graded
 from exercises.grader.proving.verify import as_text
-from tests.exercises.grading import need_server_for
+from tests.exercises.graded_answers import need_server_for
 
 EXERCISES = catalogue()
 every = pytest.mark.parametrize("exercise", EXERCISES, ids=lambda exercise: exercise.short)

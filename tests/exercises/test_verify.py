@@ -11,7 +11,7 @@ from exercises.grader.judging.catalogue import Exercise, catalogue, load
 from exercises.grader.judging.misconceptions import read_verdicts
 from exercises.grader.proving import verify as verifying
 from exercises.grader.proving.verify import PARTS, as_text, verify
-from tests.exercises.grading import EXERCISE, need_server_for
+from tests.exercises.graded_answers import EXERCISE, need_server_for
 
 
 @pytest.fixture

@@ -18,7 +18,7 @@ from exercises.grader.explaining.exercise_progress import ExerciseProgress
 from exercises.grader.explaining.progress import Progress
 from exercises.grader.judging.catalogue import catalogue
 from tests.cases import one_in
-from tests.exercises.grading import EXERCISE, OWN_ANSWER
+from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
 from webui.cli import loop as loop_commands
 from webui.cli import main
 from webui.cli import watch as watching

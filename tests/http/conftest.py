@@ -8,7 +8,7 @@ import pytest
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy, WeightedBands
 from tests.databases import sqlite_place
-from tests.http.asking import Api, shared
+from tests.http.api_calls import Api, shared
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator

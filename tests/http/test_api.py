@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from jobqueue import AdmissionError, JobQueue, Limits, ManualClock, RetryPolicy, StoreError
-from tests.http.asking import Api
+from tests.http.api_calls import Api
 
 # -- submitting ------------------------------------------------------------------------------------------
 

@@ -11,7 +11,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy
-from tests.http.asking import Api, shared
+from tests.http.api_calls import Api, shared
 
 NOT_JSON = {
     "empty": b"",

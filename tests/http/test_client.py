@@ -23,7 +23,7 @@ from jobqueue import (
 )
 from jobqueue.client import QueueClient
 from jobqueue.worker import Worker
-from tests.http.asking import Api
+from tests.http.api_calls import Api
 from webui.server import listen, serving
 
 if TYPE_CHECKING:

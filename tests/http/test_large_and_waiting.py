@@ -12,7 +12,7 @@ import pytest
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy, SystemClock, Worker
 from jobqueue.client import QueueClient
-from tests.http.asking import Api
+from tests.http.api_calls import Api
 from tests.worker.boards import until
 from webui.server import listen, serving
 

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from jsonschema import Draft202012Validator  # type: ignore[import-untyped]
 
 from jobqueue import JobQueue, Limits, ManualClock, RetryPolicy
-from tests.http.asking import Api, shared
+from tests.http.api_calls import Api, shared
 from webui.api import DESCRIPTION, PREFIX, ROUTES, document  # type: ignore[attr-defined]
 from webui.auth import Role
 

@@ -10,7 +10,7 @@ from urllib.parse import quote, urlencode
 import pytest
 
 from jobqueue import UnknownJobError
-from tests.http.asking import NASTY_NAMES, Api, Given
+from tests.http.api_calls import NASTY_NAMES, Api, Given
 from webui.api import ROUTES  # type: ignore[attr-defined]
 from webui.auth import own_tokens
 from webui.live.access import COOKIE

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy, WeightedBands
-from tests.http.asking import Api, Given
+from tests.http.api_calls import Api, Given
 from webui import create_app
 from webui.auth import Access
 from webui.live.service import Service

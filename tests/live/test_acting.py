@@ -9,9 +9,9 @@ from urllib.parse import parse_qs, urlsplit
 import pytest
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy
-from tests.http.asking import NASTY_NAMES
+from tests.http.api_calls import NASTY_NAMES
 from tests.live.conftest import BEGIN, Live
-from tests.webui.asking import Parsed, fields, is_refusal, notice_of, words
+from tests.webui.pages import Parsed, fields, is_refusal, notice_of, words
 
 
 def test_a_job_is_submitted_by_hand(live: Any) -> None:

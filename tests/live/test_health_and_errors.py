@@ -11,9 +11,9 @@ from prometheus_client.parser import text_string_to_metric_families
 from jobqueue import JobQueue, ManualClock, RetryPolicy, StoreError
 from jobqueue.simulation.link import encode
 from jobqueue.simulation.recipe import Recipe
-from tests.http.asking import Api
+from tests.http.api_calls import Api
 from tests.live.conftest import Live
-from tests.webui.asking import Parsed, words
+from tests.webui.pages import Parsed, words
 from webui.api.operators import MOST_TENANTS, OTHERS
 from webui.live.health import LONGEST_WITHOUT_SWEEP
 from webui.live.service import Service

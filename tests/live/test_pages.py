@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy, WeightedBands
 from tests.live.conftest import BEGIN, Live
-from tests.webui.asking import Parsed, spaced, words
+from tests.webui.pages import Parsed, spaced, words
 from webui.live.instants import iso, span, utc
 from webui.live.presenters import ATTEMPTS_ON_PAGE, attempts_page, counted
 

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from tests.live.conftest import BEGIN
-from tests.webui.asking import Parsed, fields, is_refusal, notice_of, words
+from tests.webui.pages import Parsed, fields, is_refusal, notice_of, words
 from webui.api.table import MOST_REDRIVEN
 
 

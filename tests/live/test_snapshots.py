@@ -13,7 +13,7 @@ import pytest
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy
 from tests.live.conftest import BEGIN, Live
-from tests.webui.asking import spaced, words
+from tests.webui.pages import spaced, words
 from webui.live.recent import Recent, Sample, trend_of
 from webui.server import listen, serving
 

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from tests.webui.asking import BoardClient
+from tests.webui.pages import BoardClient
 from webui import create_app
 from webui.answers.pages import Recordings
 from webui.missions.hints import Hints

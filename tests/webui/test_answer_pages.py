@@ -13,7 +13,7 @@ from click.testing import CliRunner
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import Exercise, catalogue, find
 from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Verdict
-from tests.webui.asking import words
+from tests.webui.pages import words
 from webui import cli, create_app
 from webui.answers.pages import MOST_RECORDINGS, Recordings
 from webui.cli import board_link

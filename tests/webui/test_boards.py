@@ -13,7 +13,7 @@ from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.link import LONGEST_CODE
 from jobqueue.simulation.recipe import MOST_INTERVENTIONS, Intervention, Recipe
 from tests.cases import one_in
-from tests.webui.asking import BoardClient, Parsed, words
+from tests.webui.pages import BoardClient, Parsed, words
 from webui import create_app
 from webui.board.boards import Board
 

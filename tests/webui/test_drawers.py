@@ -18,7 +18,7 @@ from jobqueue.simulation.recipe import Recipe
 from jobqueue.simulation.units import in_seconds
 from tests.cases import one_in
 from tests.simulation.test_timeline import outside
-from tests.webui.asking import BoardClient, Parsed, words
+from tests.webui.pages import BoardClient, Parsed, words
 from webui.board.boards import Board
 from webui.board.drawers import TITLES
 

@@ -12,7 +12,7 @@ from jobqueue.simulation.link import decode
 from jobqueue.simulation.recipe import Recipe
 from jobqueue.simulation.stage.story import story_of
 from tests.simulation.worlds import FREE_LABS, SETTINGS
-from tests.webui.asking import Parsed, words
+from tests.webui.pages import Parsed, words
 from webui.board.free_form import BadFormError, read_recipe, sections, typed_recipe
 
 if TYPE_CHECKING:

@@ -14,7 +14,7 @@ from jobqueue.simulation.missions import MISSIONS
 from jobqueue.simulation.missions.mission import codes_of
 from jobqueue.simulation.missions.proofs import proofs
 from tests.missions.test_playing import moves, play
-from tests.webui.asking import Parsed, words
+from tests.webui.pages import Parsed, words
 from tests.webui.test_pages import check_page
 from webui import create_app
 from webui.board.free_form import typed_recipe

@@ -11,7 +11,7 @@ import pytest
 import jobqueue
 from jobqueue.simulation import SCENARIOS
 from tests.cases import one_in
-from tests.webui.asking import HTMX, BoardClient, Parsed, words
+from tests.webui.pages import HTMX, BoardClient, Parsed, words
 from webui.board.texts import prose
 
 if TYPE_CHECKING:

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 import pytest
 
 import webui
-from tests.webui.asking import BoardClient, Parsed
+from tests.webui.pages import BoardClient, Parsed
 from webui import create_app
 
 if TYPE_CHECKING:

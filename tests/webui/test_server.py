@@ -18,7 +18,7 @@ from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.link import encode
 from jobqueue.simulation.recipe import Recipe
 from tests.cases import one_in
-from tests.webui.asking import HTMX, Parsed
+from tests.webui.pages import HTMX, Parsed
 from webui import create_app, server
 from webui.auth import Access
 from webui.live.service import Service

@@ -13,7 +13,7 @@ from urllib.error import HTTPError
 from urllib.request import urlopen
 
 from jobqueue.client import QueueClient
-from tests.webui.asking import words
+from tests.webui.pages import words
 
 ROOT = Path(__file__).parents[2]
 COMMAND = [sys.executable, "-u", "-m", "webui.cli"]

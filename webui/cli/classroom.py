@@ -11,7 +11,7 @@ from pathlib import Path
 import click
 
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.grading import Run, WorkerPool, missing_from
+from exercises.grader.classroom.class_run import Run, WorkerPool, missing_from
 from exercises.grader.classroom.notebook import write_notebook
 from exercises.grader.classroom.results import FORMATS, Results, file_names
 from exercises.grader.classroom.submissions import Sorted, files_below, keep, sort_out

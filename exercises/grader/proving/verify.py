@@ -23,7 +23,7 @@ from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.judging.subjects import subjects
 from exercises.grader.judging.syntax import parse
 from exercises.grader.proving import verify_flaws
-from exercises.grader.proving.grading import graded, refuted
+from exercises.grader.proving.grading_pool import graded, refuted
 from exercises.grader.proving.mechanical import mechanical_mutants
 from exercises.grader.running import postgres_server
 from jobqueue.simulation import SCENARIOS

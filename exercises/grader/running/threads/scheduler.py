@@ -13,7 +13,7 @@ from typing import Any
 
 from exercises.grader.running.threads.patched_primitives import CONTROL, NO_LIMIT, Lock
 from exercises.grader.running.threads.points import Points
-from exercises.grader.running.threads.tracing import TRACING
+from exercises.grader.running.threads.tracer import TRACING
 
 FAIR_WAY = 3_000  # so long may one thread go on alone: others may have to move before its loop can end
 LONGEST_WAY = 60_000
