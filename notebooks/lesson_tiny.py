@@ -14,7 +14,7 @@ from lesson_shown import Shown, card, picture
 
 from jobqueue import Event, EventKind, EventLog, RetryPolicy
 from jobqueue.simulation.picture import TimelinePicture
-from jobqueue.simulation.promises import Promises
+from jobqueue.simulation.scenario import Promises
 from jobqueue.simulation.svg import tag
 from jobqueue.simulation.timeline import timeline
 from jobqueue.simulation.units import seconds

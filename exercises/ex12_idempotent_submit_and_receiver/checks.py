@@ -1,8 +1,13 @@
-"""Where the words of ex12 have seams. What else an answer must promise is in exercise.toml."""
+"""The checks of ex12 that need code: seams between words, and drawn stories. The rest is in exercise.toml."""
 
+import random
+from collections.abc import Sequence
 from pathlib import Path
+from typing import Any
 
 from exercises.grader.judging.case import Case
+from exercises.grader.judging.check import check
+from exercises.staging.drawn_stories import drawn, tell_drawn
 from exercises.staging.shop import Shop
 from exercises.staging.story_tables import checks
 
@@ -28,3 +33,130 @@ def seams_of_the_content(case: Case) -> None:
 
 
 CHECKS = checks(Path(__file__).parent, Shop, seams, seams_of_the_content)
+
+
+# Stories drawn at random: names that are alike, repeats at any time, power cuts, restarts.
+SEEDS, STEPS = (1, 2, 3, 4, 5, 6), 50
+Step = tuple[Any, ...]
+
+REQUESTS = {"submit": 8, "repeat": 4, "submit another": 3, "finish": 3, "wait": 2}
+KEYS = ("a", "A", "a ", "", "0")
+TENANTS = ("shop", "Shop", "default", "")
+TYPES = ("pay", "Pay", "")
+PAYLOADS = ("Ada 30", "Ada 3", "")
+ALIKE = 2  # so many names of each kind are in one story
+
+
+def _draw_requests(chance: random.Random) -> list[Step]:
+    names = [chance.sample(some, ALIKE) for some in (KEYS, TYPES, PAYLOADS, TENANTS)]
+    names[0].append("")
+
+    def details(chance: random.Random) -> Step:
+        return chance.randrange(1_000), *map(chance.choice, names)
+
+    return drawn(chance, REQUESTS, STEPS, details)
+
+
+def _tell_requests(case: Case, story: Sequence[Step]) -> None:
+    shop = Shop(case)
+    bound: dict[tuple[str, str], tuple[str, str, str]] = {}  # by tenant and key: type, payload and job
+    waiting: list[str] = []
+    for act, number, key, type, payload, tenant in story:
+        match act:
+            case "finish" if waiting:
+                shop.finish(waiting.pop(number % len(waiting)))
+            case "submit" | "submit another" | "repeat":
+                if act == "submit another":
+                    key = f"order-{number}"  # noqa: PLW2901
+                if act == "repeat" and bound:
+                    tenant, key = [*bound][number % len(bound)]  # noqa: PLW2901
+                    type, payload, _ = bound[tenant, key]  # noqa: PLW2901
+                new = f"J{len(bound) + 1}"
+                *content, job_id = bound.setdefault((tenant, key), (type, payload, new))
+                known = job_id if job_id == new else f"{job_id}+"
+                waiting += [new] if job_id == new else []
+                shop.submit(
+                    key, type, payload, tenant, gives=known if content == [type, payload] else "refused"
+                )
+            case _:
+                shop.waiting(gives=waiting)
+
+
+DELIVERIES = {"deliver": 8, "again": 4, "cut": 3, "look": 3, "restart": 1}
+ACCOUNTS = ("Ada", "ada", "J1", "")
+AMOUNTS = (30, 30, 20, 10, 0, -10, -20, -30)
+JOBS = 30
+CUTS = ("before", "after")
+
+
+def _draw_deliveries(chance: random.Random) -> list[Step]:
+    accounts = chance.sample(ACCOUNTS, ALIKE)
+
+    def details(chance: random.Random) -> Step:
+        return chance.randrange(1, JOBS), chance.choice(accounts), chance.choice(AMOUNTS), chance.choice(CUTS)
+
+    return drawn(chance, DELIVERIES, STEPS, details)
+
+
+def _tell_deliveries(case: Case, story: Sequence[Step]) -> None:
+    shop = Shop(case)
+    balances: dict[str, int] = {}
+    paid: dict[int, tuple[str, int, int]] = {}  # by job: account, amount and the first answer
+    for time, (act, number, account, amount, when) in enumerate(story, start=1):
+        token, balance = f"J{number}:{time}", balances.get(account, 0)
+        if act == "cut" and (number in paid or balance + amount < 0):
+            shop.tries(token, account, amount, when)
+        match act:
+            case "again" if paid:
+                number = [*paid][number % len(paid)]  # noqa: PLW2901
+                *content, answer = paid[number]
+                shop.handle(f"J{number}:{time}", *content, gives=answer)
+            case "restart":
+                shop.restart()
+            case "look" | "again":
+                shop.balance(account, gives=balance)
+            case _ if number in paid:
+                *content, answer = paid[number]
+                same = content == [account, amount]
+                shop.handle(token, account, amount, gives=answer if same else ("refused", "KeyConflictError"))
+            case _ if balance + amount < 0:
+                shop.handle(token, account, amount, gives=("refused", "RefusedError"))
+            case _:
+                if act == "cut":
+                    shop.cut_power(when)
+                    shop.handle(token, account, amount, gives=("refused", "PowerCutError"))
+                    if when == "before":
+                        shop.balance(account, gives=balance)
+                balances[account] = balance + amount
+                paid[number] = account, amount, balances[account]
+                shop.handle(f"{token}+", account, amount, gives=balances[account])
+
+
+@check(
+    task=2,
+    points=1,
+    promise="In any story of requests, each answer follows the rules.",
+    needs=(
+        "a_repeat_after_the_end", "a_list_of_its_own", "keys_as_they_are", "an_empty_payload",
+        "a_conflict_changes_nothing", "done_and_still_bound", "another_tenants_content", "seams",
+        "seams_of_the_content",
+    ),
+)  # fmt: skip
+def any_requests(case: Case) -> None:
+    """This story was drawn at random. Compare each of its steps with the rules of the task."""
+    tell_drawn(case, SEEDS, _draw_requests, _tell_requests)
+
+
+@check(
+    task=4,
+    points=1,
+    promise="In any story of deliveries, each answer follows the rules.",
+    needs=(
+        "the_first_answer_later", "zero_is_an_answer", "nothing_is_paid", "names_that_are_alike",
+        "another_account", "another_content", "refused_and_tried_again", "repeated_when_poor", "cut_before",
+        "cut_after", "refused_without_power",
+    ),
+)  # fmt: skip
+def any_deliveries(case: Case) -> None:
+    """This story was drawn at random. Compare each of its steps with the rules of the task."""
+    tell_drawn(case, SEEDS, _draw_deliveries, _tell_deliveries)

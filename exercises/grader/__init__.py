@@ -8,7 +8,7 @@ Its rooms, in the order in which a `jobkit check` passes through them:
   the trace. `diagnosis` matches what failed, and how, with the known `misconceptions` and their `verdicts`.
   Where the learner writes the tests, `trials` runs them on right and flawed queues (`subjects`).
 * `running`: `process` starts the answer in a process of its own, with limits; `child` is the other side. The
-  two exchange plain values (`wire`) over a private pipe. `threads` schedules an answer's threads.
+  two exchange plain values (`wire`) over a private pipe. `threads.service` schedules an answer's threads.
 * `explaining`: `report` puts the result into words, `hints` gives the hints one by one, `progress` keeps what
   a learner has reached, and `portable` carries it to another machine.
 * `proving`: `verify` grades the grader. Every exercise must behave as it promises, and so must its flaws

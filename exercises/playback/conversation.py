@@ -11,7 +11,7 @@ from exercises.grader.running.wire import Record, unpack
 from exercises.playback.events import EventWriter, Recorder, instant
 from exercises.playback.interfaces import AT_ONCE, Interface
 from jobqueue import Event, RetryPolicy
-from jobqueue.simulation.promises import Promises
+from jobqueue.simulation.scenario import Promises
 from jobqueue.simulation.watch import Watch
 
 UNSEEN = "failed, and not looked at since"

@@ -21,7 +21,7 @@ from exercises.playback.events import MOST_FRAMES, Frame, Recorder, Recording
 from exercises.playback.interfaces import INTERFACES, STORIES
 from jobqueue.simulation import World, find_scenario
 from jobqueue.simulation.chronicle import Entry
-from jobqueue.simulation.promises import Promises
+from jobqueue.simulation.scenario import Promises
 from jobqueue.simulation.watch import Watch
 
 LIMITS = Limits(call_seconds=1.0, total_seconds=4.0)

@@ -5,7 +5,7 @@ from jobqueue.model import JobStatus
 from jobqueue.scheduling import DeficitRoundRobin, RoundRobin
 from jobqueue.scheduling.bands import band_at
 from jobqueue.simulation.ledger import Ledger
-from jobqueue.simulation.promises import Promises
+from jobqueue.simulation.scenario import Promises
 
 
 def bands_get_slots(ledger: Ledger, event: Event, promises: Promises) -> str | None:

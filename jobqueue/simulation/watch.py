@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from jobqueue.events import Event
 from jobqueue.simulation.invariants import INVARIANTS, Invariant
 from jobqueue.simulation.ledger import Ledger
-from jobqueue.simulation.promises import Promises
+from jobqueue.simulation.scenario import Promises
 
 MOST_VIOLATIONS = 200
 """A queue that does nothing right isn't reported forever."""

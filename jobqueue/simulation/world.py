@@ -18,8 +18,7 @@ from jobqueue.model import JobStatus
 from jobqueue.queue import JobQueue
 from jobqueue.simulation.chronicle import Chronicle, Note, why_nothing
 from jobqueue.simulation.engine import Engine
-from jobqueue.simulation.promises import Promises
-from jobqueue.simulation.scenario import Poke, Scenario, Task
+from jobqueue.simulation.scenario import Poke, Promises, Scenario, Task
 from jobqueue.simulation.timeline import Timeline, timeline
 from jobqueue.simulation.watch import Watch
 from jobqueue.simulation.worker import SimulatedWorker

@@ -7,12 +7,12 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from exercises.grader.proving import verify_missions as verifying
 from jobqueue.simulation.missions import MISSIONS, Play, played
 from jobqueue.simulation.missions.own import FLAWS, example_of, own_mission
 from jobqueue.simulation.missions.proofs import NotProvenError, proofs, prove
 from jobqueue.simulation.missions.search import search
 from tests.missions.test_playing import moves
+from webui.cli import verify as verifying
 from webui.cli.verify import verify_
 
 _MOST_WITHOUT_MERGING = 4

@@ -14,7 +14,7 @@ from jobqueue import UnknownJobError
 from jobqueue.scheduling import DeficitRoundRobin, WeightedBands
 from jobqueue.simulation import SCENARIOS, run
 from jobqueue.simulation.invariants import INVARIANTS
-from jobqueue.simulation.promises import Promises
+from jobqueue.simulation.scenario import Promises
 from jobqueue.simulation.watch import Watch
 from tests.properties.naive_rules import ModelOptions
 from tests.properties.operators_walk import OperatorsWalk

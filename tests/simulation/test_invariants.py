@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from jobqueue import Event, EventKind, Limits, RetryPolicy, WeightedBands
-from jobqueue.simulation.promises import Promises
+from jobqueue.simulation.scenario import Promises
 from jobqueue.simulation.watch import MOST_VIOLATIONS, Watch
 
 PROMISES = Promises(

@@ -7,7 +7,7 @@ from flask import url_for
 
 from jobqueue import StrictPriority
 from jobqueue.simulation.narration import Rule
-from jobqueue.simulation.promises import Promises
+from jobqueue.simulation.scenario import Promises
 from jobqueue.simulation.stage.beats import Beat
 from jobqueue.simulation.stage.story import Story
 from jobqueue.simulation.watch import Lamp, lamps_after

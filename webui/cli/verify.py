@@ -4,7 +4,8 @@ import json
 import os
 import subprocess
 import sys
-from collections.abc import Iterator, Sequence
+import time
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from contextlib import suppress
 from dataclasses import asdict, dataclass
@@ -15,12 +16,13 @@ import click
 from exercises.grader.explaining.page import Line
 from exercises.grader.judging.catalogue import Exercise, catalogue, find
 from exercises.grader.proving.verify import skipped, verify
-from exercises.grader.proving.verify_missions import verify_missions
+from jobqueue.simulation.missions import MISSIONS
+from jobqueue.simulation.missions.proofs import FILE, NotProvenError, Proof, as_toml, proofs, prove
 from webui.cli.exercises import explained
 from webui.cli.terminal import examples, say, show
 from webui.server import stop_politely
 
-MISSIONS = "missions"
+ALL_MISSIONS = "missions"
 """What the missions are called, where exercises have their names."""
 
 FEW_PROCESSORS = 2
@@ -58,9 +60,9 @@ def verify_(context: click.Context, name: str | None, write: bool, as_json: bool
     if name is None:
         found = dict(_side_by_side(catalogue(), tell=tell, write=write))
     else:
-        found = {} if name == MISSIONS else dict([_alone(find(name), tell=tell, write=write)])
-    if name in {None, MISSIONS}:
-        found[MISSIONS] = _missions(tell=tell, write=write)
+        found = {} if name == ALL_MISSIONS else dict([_alone(find(name), tell=tell, write=write)])
+    if name in {None, ALL_MISSIONS}:
+        found[ALL_MISSIONS] = _missions(tell=tell, write=write)
     problems = [problem for one in found.values() for problem in one.problems]
     if as_json:
         say(json.dumps({key: asdict(one) for key, one in found.items()}))
@@ -156,6 +158,36 @@ def _missions(*, tell: bool, write: bool) -> Verified:
     if tell:
         _tell_problems(problems)
     return Verified("", tuple(problems))
+
+
+def verify_missions(tell: Callable[[str], object], *, write: bool = False) -> list[str]:
+    """Prove every mission and return what is wrong, one sentence each.
+
+    Args:
+        tell: receives the result of each mission.
+        write: write down what was proven, if nothing is wrong.
+    """
+    problems: list[str] = []
+    proven: dict[str, tuple[Proof, float]] = {}
+    for name, mission in MISSIONS.items():
+        begun = time.perf_counter()
+        try:
+            proof = prove(mission)
+        except NotProvenError as wrong:
+            problems.append(f"mission {name}: {wrong}")
+            continue
+        taken = time.perf_counter() - begun
+        proven[name] = proof, taken
+        tell(f"{name}: {proof.fewest} moves; the right queue withstands {proof.bound}, {taken:.1f} s")
+        if not write and proofs().get(name) != proof:
+            problems.append(
+                f"mission {name}: {FILE.name} says something else; `jobkit verify missions --write`"
+            )
+    if write and not problems:
+        FILE.write_text(as_toml(proven), encoding="utf-8")
+    elif unknown := proofs().keys() - MISSIONS.keys():
+        problems.append(f"{FILE.name} speaks of missions that don't exist: {', '.join(sorted(unknown))}")
+    return problems
 
 
 def _tell(exercise: Exercise, found: Verified) -> None:

@@ -4,7 +4,7 @@ from typing import Any
 
 from jobqueue.lifecycle import LEASE_EXPIRED, Lifecycle
 from jobqueue.model import PENDING, RUNNING, Job, Outcome
-from jobqueue.simulation.flawed.queue import FlawedQueue
+from jobqueue.simulation.scenario import FlawedQueue
 from jobqueue.transitions import Changes
 from jobqueue.views import Lease
 

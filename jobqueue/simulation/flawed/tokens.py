@@ -7,7 +7,7 @@ from jobqueue.events import EventKind
 from jobqueue.lifecycle import Lifecycle
 from jobqueue.model import PENDING, RUNNING, SUCCEEDED, Job, Outcome
 from jobqueue.queue import JobQueue
-from jobqueue.simulation.flawed.queue import FlawedQueue
+from jobqueue.simulation.scenario import FlawedQueue
 from jobqueue.store import POLLING, Access
 from jobqueue.transitions import Changes
 from jobqueue.views import Lease, lease_of

@@ -13,10 +13,9 @@ from jobqueue.simulation.invariants import INVARIANTS
 from jobqueue.simulation.link import decode, encode
 from jobqueue.simulation.missions.mission import LAMPS, Mission, Move
 from jobqueue.simulation.parameters import Parameter, Unit
-from jobqueue.simulation.promises import Promises
 from jobqueue.simulation.recipe import Recipe
 from jobqueue.simulation.rule_settings import RuleSettings
-from jobqueue.simulation.scenario import Scenario, Task
+from jobqueue.simulation.scenario import Promises, Scenario, Task
 
 OWN = "own"
 MOST_JOBS = 12

@@ -16,8 +16,7 @@ from jobqueue.model import DEAD, PENDING, RUNNING
 from jobqueue.queue import JobQueue
 from jobqueue.simulation.chronicle import Chronicle, Entry, Note, why_nothing
 from jobqueue.simulation.missions.mission import LAMPS, LEASE_MILLIS, ONE_EFFECT, Mission, Move, Receiver
-from jobqueue.simulation.promises import Promises
-from jobqueue.simulation.scenario import Task
+from jobqueue.simulation.scenario import Promises, Task
 from jobqueue.simulation.timeline import Timeline, timeline
 from jobqueue.simulation.watch import Violation, Watch
 from jobqueue.views import JobView, Lease
