@@ -38,7 +38,9 @@ def test_the_wheel_holds_what_runs_and_nothing_else(wheel: Any) -> None:
         reported = message_from_bytes(archive.read(metadata))
     tops = {name.split("/")[0] for name in names if ".dist-info" not in name}
     assert tops == {"jobqueue", "webui", "exercises", "notebooks"}
-    assert {"jobqueue/py.typed", "webui/py.typed", "webui/static/vendor/VERSIONS.txt"} <= set(names)
+    packages = {top for top in tops if f"{top}/__init__.py" in names}  # notebooks/ is copied, not imported
+    assert {top for top in tops if f"{top}/py.typed" in names} == packages == tops - {"notebooks"}
+    assert "webui/static/vendor/VERSIONS.txt" in names
     assert any(name.endswith("licenses/LICENSE") for name in names)
     assert not [name for name in names if name.endswith((".png", ".pyc"))]
     assert reported["License-Expression"] == "MIT"
