@@ -125,11 +125,10 @@ def find(name: str, root: Path = EXERCISES) -> Exercise:
 _known: dict[Path, tuple[list[bytes], Exercise]] = {}  # with the texts that each was read from
 
 
-def patient(exercise: Exercise, times: int) -> Exercise:
-    """Return the exercise with so many times the time for all checks together; a single call has no more."""
-    return replace(
-        exercise, limits=replace(exercise.limits, total_seconds=exercise.limits.total_seconds * times)
-    )
+def patient(exercise: Exercise, times: int, each_call: int = 1) -> Exercise:
+    """Return the exercise with so many times the time for all checks together, and for each call."""
+    total, call = exercise.limits.total_seconds * times, exercise.limits.call_seconds * each_call
+    return replace(exercise, limits=replace(exercise.limits, total_seconds=total, call_seconds=call))
 
 
 def load(folder: Path) -> Exercise:

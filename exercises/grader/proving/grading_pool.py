@@ -10,11 +10,10 @@ from queue import SimpleQueue
 from typing import Any, TypeVar
 
 from exercises.grader.judging import runner
-from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.catalogue import Exercise, patient
 from exercises.grader.judging.diagnosis import diagnose
 from exercises.grader.judging.records import CheckResult, Result, SourceLine, Verdict
 from exercises.grader.proving.cache import GradingCache
-from exercises.grader.running.process import Limits
 from exercises.grader.running.workspace import Host, host
 
 MOST_HOSTS = 3
@@ -88,16 +87,8 @@ class GradingPool:
     """Some hosts that take in text after text. The kit's own texts are trusted, so they may share a process."""
 
     def __init__(self, exercise: Exercise, hosts: list[Host]) -> None:
-        limits = exercise.limits
-        patient = replace(limits, total_seconds=limits.total_seconds * PATIENCE)
-        self._exercise = replace(exercise, limits=patient, misconceptions=())
-        patient = Limits(
-            limits.call_seconds * MORE_PATIENCE,
-            patient.total_seconds * MORE_PATIENCE,
-            limits.memory_megabytes,
-            limits.output_kilobytes,
-        )
-        self._with_patience = replace(self._exercise, limits=patient)
+        self._exercise = patient(replace(exercise, misconceptions=()), PATIENCE)
+        self._with_patience = patient(self._exercise, MORE_PATIENCE, each_call=MORE_PATIENCE)
         self._path = shown_path(exercise)
         self._hosts: SimpleQueue[Host] = SimpleQueue()
         for one in hosts:
