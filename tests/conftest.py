@@ -10,6 +10,8 @@ from collections import Counter
 import pytest
 from hypothesis import HealthCheck, settings
 
+from exercises.grader.running.interpreter import usable_processors
+
 # jsonschema takes it for the formats of addresses where it is there, and nobody here checks those. It builds 38
 # parsers when it is imported: four seconds in each process that reads a notebook.
 sys.modules["rfc3987_syntax"] = None  # type: ignore[assignment]  # so that importing it fails, as if it were absent
@@ -49,7 +51,7 @@ def pytest_configure(config: pytest.Config) -> None:
 @pytest.hookimpl(optionalhook=True)  # also with `-p no:xdist`
 def pytest_xdist_auto_num_workers() -> int:
     """Return for `-n auto` one more than there are processors: many tests wait for a browser or a server."""
-    return (os.cpu_count() or 1) + 1
+    return usable_processors() + 1
 
 
 def pytest_report_collectionfinish(config: pytest.Config, items: list[pytest.Item]) -> list[str]:

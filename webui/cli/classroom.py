@@ -1,7 +1,6 @@
 """The commands for a class: grade a folder, make notebooks. They read arguments, ask the grader, and print."""
 
 import math
-import os
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -18,6 +17,7 @@ from exercises.grader.classroom.submissions import Sorted, files_below, keep, so
 from exercises.grader.explaining.page import Line
 from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.judging.runner import LARGEST_SEED
+from exercises.grader.running.interpreter import usable_processors
 from exercises.grader.running.workspace import working_folder
 from webui.cli.exercises import NO_SANDBOX, explained, warn
 from webui.cli.terminal import examples, say, show
@@ -96,7 +96,7 @@ def grade(  # noqa: PLR0917  click passes options by name
     run.results.prepare()
     with working_folder() as read, _progress(len(found.submissions)) as bar:
         keep(folder, found, read)
-        run.go(WorkerPool(read, exercises, seed), jobs or os.cpu_count() or 1, lambda _: bar.update(1))
+        run.go(WorkerPool(read, exercises, seed), jobs or usable_processors(), lambda _: bar.update(1))
     show(_summary(run, to))
     left_over = run.results.left_over()
     if left_over:

@@ -16,6 +16,7 @@ import click
 from exercises.grader.explaining.page import Line
 from exercises.grader.judging.catalogue import Exercise, catalogue, find
 from exercises.grader.proving.verify import skipped, verify
+from exercises.grader.running.interpreter import usable_processors
 from jobqueue.simulation.missions import MISSIONS
 from jobqueue.simulation.missions.proofs import FILE, NotProvenError, Proof, as_toml, proofs, prove
 from webui.cli.exercises import explained
@@ -92,7 +93,7 @@ def _side_by_side(exercises: Sequence[Exercise], *, tell: bool, write: bool) -> 
     longest_first = sorted(exercises, key=_weight, reverse=True)
     stop_politely()
     running: set[subprocess.Popen[str]] = set()
-    pool = ThreadPoolExecutor(os.cpu_count() or 1, initializer=_take_a_processor, initargs=(count(),))
+    pool = ThreadPoolExecutor(usable_processors(), initializer=_take_a_processor, initargs=(count(),))
     try:
         waiting = {pool.submit(_elsewhere, exercise, running, write): exercise for exercise in longest_first}
         for number, future in enumerate(as_completed(waiting), 1):

@@ -1,6 +1,5 @@
 """Grades the kit's own texts, several side by side; each text once, as long as nothing changes that decides."""
 
-import os
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
@@ -14,6 +13,7 @@ from exercises.grader.judging.catalogue import Exercise, patient
 from exercises.grader.judging.diagnosis import diagnose
 from exercises.grader.judging.records import CheckResult, Result, SourceLine, Verdict
 from exercises.grader.proving.cache import GradingCache
+from exercises.grader.running.interpreter import usable_processors
 from exercises.grader.running.workspace import Host, host
 
 MOST_HOSTS = 3
@@ -146,7 +146,7 @@ def grading_pool(exercise: Exercise, hosts: int | None = None) -> Iterator[Gradi
 
     By default there is one more than there are processors, within reason: hosts wait now and then.
     """
-    number = hosts or min(os.cpu_count() or 1, MOST_HOSTS) + 1
+    number = hosts or min(usable_processors(), MOST_HOSTS) + 1
     with ExitStack() as stack:
         found = GradingPool(exercise, [stack.enter_context(host()) for _ in range(number)])
         stack.callback(found.close)

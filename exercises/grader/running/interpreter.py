@@ -12,6 +12,11 @@ from exercises.grader.running.process_tree import MARK
 PACKAGE_ROOT = Path(__file__).resolve().parents[3]
 
 
+def usable_processors() -> int:
+    """Count the processors that this process can use. Under `taskset`, that may not be all."""
+    return len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
+
+
 def spawn(working_folder: Path, mark: str) -> subprocess.Popen[bytes]:
     """Start Python for an answer, in a process group of its own."""
     # -P keeps the learner's folder off the import path: a file named json.py there must break nothing.
