@@ -11,7 +11,7 @@ import nbformat
 import pytest
 from nbclient import NotebookClient
 
-from exercises.grader.classroom.notebook import BadNotebookError, as_python, newest_answer
+from exercises.grader.classroom.notebook import BadNotebookError, answer_in, as_python, newest_answer, notebook
 from exercises.grader.classroom.single import grade
 from exercises.grader.judging.catalogue import find
 from tests.notebooks.conftest import NOTEBOOKS, ROOT
@@ -142,6 +142,17 @@ OLD = "class TokenQueue: ..."
 def test_a_cell_that_only_looks_like_an_answer_displaces_none(later: str) -> None:
     """The answer is found even if all of it is indented, which Jupyter allows."""
     assert newest_answer(find("ex03"), [" class TokenQueue: pass\n", later]) == "class TokenQueue: pass\n"
+
+
+@pytest.mark.parametrize("is_filled_in", [True, False])
+def test_the_marked_answer_cell_wins_over_a_later_definition(is_filled_in: bool) -> None:
+    """The later cell counts only while the marked one still has the starter."""
+    exercise = find("ex03")
+    cells, later = notebook(exercise)["cells"], exercise.text("solution.py")
+    if is_filled_in:
+        next(cell for cell in cells if cell["id"] == "answer")["source"] = OLD
+    content = json.dumps({"cells": [*cells, {"cell_type": "code", "source": later}]})
+    assert answer_in(exercise, content.encode()) == (OLD if is_filled_in else later)
 
 
 @pytest.mark.parametrize(
