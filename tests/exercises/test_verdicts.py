@@ -4,6 +4,7 @@
 """
 
 import tomllib
+from collections import Counter
 from pathlib import Path
 
 import pytest
@@ -94,6 +95,16 @@ def test_words_are_written_once() -> None:
             if "words" not in entry:
                 words = (entry["title"], entry["sentence"], tuple(entry["hints"]))
                 assert home.setdefault(words, exercise.id) == exercise.id, words
+
+
+def test_a_hint_is_written_in_one_file() -> None:
+    """A hint that several exercises give has a name in misconceptions.toml."""
+    shared = tomllib.loads(EXERCISES[0].text("../misconceptions.toml"))
+    files = [[{"hints": shared.pop("hints").values()}, *shared.values()]]
+    files += [tomllib.loads(exercise.text("mutants.toml"))["mutant"] for exercise in EXERCISES]
+    written = [{hint for entry in entries for hint in entry.get("hints", ())} for entries in files]
+    homes = Counter(hint for hints in written for hint in hints if not hint.isidentifier())
+    assert [hint for hint in homes if homes[hint] > 1] == []
 
 
 def test_what_is_written_can_be_read_back(tmp_path: Path) -> None:

@@ -116,7 +116,7 @@ def read_misconception(
     Args:
         entry: The entry. With `words`, the title, sentence and hints that it leaves out are in `shared`.
         verdicts: What each form fails, by the id of the idea.
-        shared: The words about ideas that are met in several exercises.
+        shared: The words about ideas that are met in several exercises, and single `hints` by name.
     """
     words = {**shared[entry["words"]], **entry} if "words" in entry else entry
     forms = [entry, *entry.get("form", [])]
@@ -125,7 +125,7 @@ def read_misconception(
         entry["id"],
         words["title"],
         words["sentence"],
-        tuple(words["hints"]),
+        tuple(shared["hints"][hint] if hint.isidentifier() else hint for hint in words["hints"]),
         tuple(
             _form({"killed_by": entry["killed_by"], **form}, found)
             for form, found in zip(forms, written, strict=False)
