@@ -134,16 +134,16 @@ class Counter:
         return self.n
 
 
-class ClassCounter(Counter):
+class ClassCounter:
     """The same for an attribute of the class."""
 
     n = 0
 
-    def __init__(self):
-        pass
-
     def poll(self, worker):
         ClassCounter.n += 1
+
+    def look(self):
+        return self.n
 
 
 class GlobalCounter(Counter):
@@ -157,7 +157,7 @@ class GlobalCounter(Counter):
         return SEEN
 
 
-class ItemCounter(Counter):
+class ItemCounter:
     """The same for an item, on one line with the look."""
 
     def __init__(self):
