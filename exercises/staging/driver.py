@@ -17,7 +17,7 @@ from exercises.grader.running.wire import Handle
 
 # Fields that hold an instant. A story tells every instant as seconds, so that 13.0 s is never a number of jobs.
 INSTANTS = {"run_at", "next_run_at", "lease_until", "failed_at", "deadline", "new end", "now"}
-NEW_ID = "job id"  # what a method returns that submits: J1, J2, ... in this order
+NEW_ID = "job id"  # what a submit returns: J1, J2, ... in this order
 UNCHECKED = object()  # a step doesn't say what must come back
 
 # Two ways in which any poll can fail.
@@ -64,7 +64,7 @@ class AnswerClass:
     methods: tuple[Method, ...] = ()
     steps: tuple[Callable[..., Any], ...] = ()  # those that need code: functions of the driver
     clock: bool = False  # whether it's created with one
-    settings: Mapping[str, int] = field(default_factory=dict)  # what else with, unless a story says otherwise
+    settings: Mapping[str, int] = field(default_factory=dict)  # its other arguments; a story can give others
     error: str = ""  # what a refused report raises
     view: tuple[str, ...] = ()  # the fields of a view that drawn stories compare
     lease: tuple[str, ...] = ()  # and those of a lease
