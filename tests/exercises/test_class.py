@@ -177,8 +177,8 @@ def test_the_command_ends_at_ctrl_c_with_a_summary(folder: Path) -> None:
     code = (
         # Who runs the tests in the background has Ctrl-C ignored, and so would what they start.
         "import signal; signal.signal(signal.SIGINT, signal.default_int_handler)\n"
-        "from exercises.grader.classroom import grading\n"
-        f"grading.COMMAND = {FAKE_COMMAND!r}\n"
+        "from exercises.grader.classroom import class_run\n"
+        f"class_run.COMMAND = {FAKE_COMMAND!r}\n"
         "from webui.cli.classroom import grade\n"
         f"grade([{str(folder)!r}, '--jobs', '2'])\n"
     )

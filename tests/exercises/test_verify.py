@@ -223,7 +223,7 @@ def test_a_broken_check_is_the_graders_fault_never_the_learners(copy: Path) -> N
     shutil.rmtree(copy / "alternatives")  # one right answer shows it
     edit(
         copy / "checks.py",
-        "    walk(case, KIND, _followed, WIDTHS, turns=40)",
+        "    walk(case, KIND, _followed, WIDTHS, calls=40)",
         "    1 / 0",
     )
     problems = list(PARTS["right answers"](load(copy)))
