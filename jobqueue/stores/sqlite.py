@@ -22,12 +22,10 @@ from jobqueue.errors import NOT_DONE, PERHAPS_DONE, StoreError
 from jobqueue.events import FORKED
 from jobqueue.stores.database import CHANGED_MEANWHILE, SQLITE, Dialect, Row, Write
 from jobqueue.stores.schema import migrate
+from jobqueue.stores.sqlite_files import SqliteFiles
 
 APPLICATION_ID = 0x6A6F626B
 """Marks a file as one of ours: the letters "jobk" in the place that SQLite has for it."""
-
-Identity = tuple[int, int]
-"""What distinguishes a file from every other one that has had its name: its device and its number there."""
 
 SYNCHRONOUS = ("full", "normal", "off")
 
@@ -38,8 +36,6 @@ _WAIT_MILLIS = 5
 _PAUSE_MILLIS = 3 * _WAIT_MILLIS
 _GLANCE_MILLIS = 5
 """So often who waits for a change looks for one: it takes some microseconds, and locks nothing."""
-_PARTS = ("", "-wal", "-shm")
-"""What the names of a database's files end in."""
 
 _INHERITED: list[sqlite3.Connection] = []
 """Connections of a parent process. A child neither uses nor closes them: both would harm the parent's."""
@@ -64,9 +60,7 @@ class SqliteDatabase:
         self._synchronous = synchronous
         self._busy_timeout_millis = busy_timeout_millis
         self._connection: sqlite3.Connection | None = None
-        self._file: Identity | None = None  # which file it was that was opened first
-        self._parts: list[Identity | None] | None = None  # of the present connection
-        self._size = 0  # of the database file, when it was looked at last
+        self._files = SqliteFiles(self._place)
         self._writes = False
         self._version: int | None = None  # of the file's content, when a change was waited for last
         self._tracer: Callable[[str], object] | None = None
@@ -88,7 +82,7 @@ class SqliteDatabase:
         """
         self._begin("BEGIN IMMEDIATE")
         self._writes = True
-        if self._parts is None:
+        if self._files.known is None:
             self.check_files("begin")
 
     def begin_briefly(self) -> None:
@@ -225,9 +219,8 @@ class SqliteDatabase:
         return self._connection
 
     def _connect(self) -> sqlite3.Connection:
-        if self._file is not None and self._looked_at()[0][0] != self._file:
-            raise self._moved("", "begin")  # to connect would make an empty file, or take another one for ours
-        self._parts = None
+        if fault := self._files.fault_before_connecting():
+            raise self._refusal("begin", fault)  # to connect would make an empty file, or take another for ours
         connection = sqlite3.connect(
             self._place,
             timeout=self._busy_timeout_millis / 1000,
@@ -252,47 +245,14 @@ class SqliteDatabase:
         return connection
 
     def check_files(self, doing: str = "answer") -> None:
-        """Refuse to go on with files that were deleted, moved, replaced or overwritten.
-
-        The system lets a program use a file that was deleted: all that it writes there is gone with it. SQLite
-        doesn't notice either when another file's content is copied over a database in use: it goes on with the
-        pages that it remembers, and what it writes then fits neither content. While the file is in use it only
-        grows, so a smaller one was overwritten. (A copy that isn't smaller looks like a checkpoint.)
-        """
-        found, size = self._looked_at()
-        if self._parts is None:  # the first transaction of a connection: SQLite has made them all
-            self._parts, self._file, self._size = found, found[0], 0
-        if found != self._parts:
+        """Refuse to go on with files that were deleted, moved, replaced or overwritten."""
+        if fault := self._files.fault():
             self.rollback()
-            parts = zip(_PARTS, found, self._parts, strict=True)
-            raise self._moved(next(part for part, now, then in parts if now != then), doing)
-        if size < self._size:
-            self.rollback()
-            raise self._refusal(doing, "", f"overwritten ({self._size} bytes became {size})")
-        self._size = size
+            raise self._refusal(doing, fault)
 
-    def _looked_at(self) -> tuple[list[Identity | None], int]:
-        """Return which files there are, and the size of the first. A link that took a place is another file."""
-        found: list[Identity | None] = []
-        size = 0
-        for part in _PARTS:
-            try:
-                status = os.lstat(self._place + part)
-            except OSError:
-                found.append(None)
-            else:
-                found.append((status.st_dev, status.st_ino))
-                size = size if part else status.st_size
-        return found, size
-
-    def _moved(self, part: str, doing: str) -> StoreError:
-        is_there = os.path.lexists(self._place + part)
-        became = "replaced by another file" if is_there else "deleted or moved"
-        return self._refusal(doing, part, became)
-
-    def _refusal(self, doing: str, part: str, became: str) -> StoreError:
+    def _refusal(self, doing: str, fault: str) -> StoreError:
         return StoreError(
-            f"cannot {doing} {self._path}: {self._place}{part} was {became} while it was open; "
+            f"cannot {doing} {self._path}: {fault} while it was open; "
             "nothing was acknowledged; "
             "stop every program that uses it, put the files back, then start them again"
         )
@@ -338,7 +298,7 @@ class SqliteDatabase:
     def _failure(self, doing: str, error: sqlite3.Error) -> StoreError:
         """Return the `StoreError` that says what was tried, and what the database says of it."""
         is_busy = _is_busy(error)
-        if not is_busy and self._parts is not None:
+        if not is_busy and self._files.known is not None:
             self.check_files(doing)  # this may be the reason
         hint = f"; others kept it busy for {self._busy_timeout_millis} ms" if is_busy else ""
         # After a commit that failed half-way, the next program may find it complete.
