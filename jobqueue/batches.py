@@ -104,13 +104,18 @@ def complete_many(queue: Steps, items: Iterable[tuple[Any, ...]]) -> list[Refusa
     Raises:
         TypeError: an argument is of a wrong type; nothing is reported.
     """
+    return complete_each(queue, checked("items", items, success_of))
+
+
+def complete_each(queue: Steps, reports: list[Report | ValueError]) -> list[Refusal | None]:
+    """Report successes whose arguments have been checked."""
 
     def complete(report: Report, now: int) -> None:
         job = queue._held(report.job_id, report.token, "complete")
         changes = queue._rules.completed(job, now, report.text)
         queue._put(job, changes, now, EventKind.COMPLETED, token=report.token)
 
-    return _report_each(queue, checked("items", items, success_of), complete)
+    return _report_each(queue, reports, complete)
 
 
 def fail_many(queue: Steps, items: Iterable[tuple[Any, ...]]) -> list[Refusal | None]:

@@ -99,7 +99,11 @@ class PlainSchedule:
 
     def started(self, job: Job) -> None:
         """Count a hand-out of its band."""
-        self._handed_out[HIGH if job.priority > 0 else LOW if job.priority else NORMAL] += 1
+        self.count(job.priority)
+
+    def count(self, priority: int) -> None:
+        """Count a hand-out of a job with this priority."""
+        self._handed_out[HIGH if priority > 0 else LOW if priority else NORMAL] += 1
 
     def ended(self, job: Job, outcome: Outcome, *, permanent: bool) -> None:
         """Nothing is counted."""

@@ -219,6 +219,10 @@ class Database(Protocol):
         """Return the rows of one of the statements that transactions begin with."""
         ...
 
+    def read_alone(self, sql: str, values: Mapping[str, Any]) -> list[Row]:
+        """Return the rows of a transaction's only statement; a server can commit in the same round trip."""
+        ...
+
     def write_last(self, write: Write, values: Mapping[str, Any]) -> None:
         """Change one row, at the latest with the commit; if there is no such row, that is a `StoreError`."""
         ...

@@ -10,9 +10,11 @@ from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache
 from itertools import groupby
 from operator import itemgetter
+from random import randrange
 from typing import Any
 
 from jobqueue.stores.database import Write
+from jobqueue.stores.job_counts import ADD_UP
 
 # Read committed: each statement sees what was committed before it began, and what it waited for.
 BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED"
@@ -37,8 +39,38 @@ NOTIFY = f"""
         ELSE pg_notify('{CHANNEL}', {{schema}}) IS NULL END
 """
 
+UPKEEP_AFTER = 500
+"""After so many statements and jobs, a commit does the upkeep."""
+
 _PREPARABLE = {"SELECT", "WITH", "INSERT", "UPDATE", "DELETE"}
 _PARAMETER = re.compile(r":([a-z_0-9]+)")
+
+
+class Envelope:
+    """What a connection sends around the statements of its transactions, written out for its schema."""
+
+    def __init__(self, schema: str, busy_timeout_millis: int) -> None:
+        self.quoted_schema = '"' + schema.replace('"', '""') + '"'
+        settings = (
+            # Temporary tables last: those of somebody who shares the session could have our tables' names.
+            ("search_path", f"{self.quoted_schema}, pg_temp"),
+            ("lock_timeout", str(max(1, busy_timeout_millis))),
+            *SETTINGS,
+        )
+        calls = (f"set_config('{name}', {_written(value)}, true)" for name, value in settings)
+        self.settings = f"SELECT {', '.join(calls)}"
+        listen = f"LISTEN {CHANNEL}; SELECT pg_advisory_lock_shared({LISTENERS})"
+        self.listen, self.notice, self.add_up = (
+            text.format(schema=_written(schema)) for text in (listen, NOTIFY, ADD_UP)
+        )
+        self.sent = randrange(UPKEEP_AFTER)  # noqa: S311 - some programs submit one job and end
+
+    def upkeep(self) -> list[str]:
+        """Return what this commit should do as well: mostly nothing, so it's not worth preparing."""
+        if self.sent < UPKEEP_AFTER:
+            return []
+        self.sent = 0
+        return [self.add_up]
 
 
 @lru_cache(maxsize=1024)

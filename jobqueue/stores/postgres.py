@@ -1,14 +1,12 @@
 """PostgreSQL: a server that many machines share. A transaction locks the rows that it changes, and no others.
 
-With default options, while nothing is due, each operation is two messages, and so is a batch, whose jobs are
-written by one statement. (The first SELECT also says what is due next, and the time.)
+Round trips cost most. With default options and nothing due, a call or a batch takes one or two messages:
 
-    submit    BEGIN, SELECT                                              INSERT INTO jobs, COMMIT
-    poll      BEGIN, SELECT the best ready job FOR UPDATE SKIP LOCKED    UPDATE jobs, COMMIT
-    complete  BEGIN, SELECT this job FOR UPDATE                          UPDATE jobs, COMMIT
-    view      BEGIN, SELECT this job                                     COMMIT
+    submit, poll, complete    BEGIN, one statement, COMMIT                 (see `fast_path`)
+    other calls               BEGIN, SELECT the job FOR UPDATE    then     UPDATE jobs, COMMIT
 
-All other reports run what `complete` does. A COMMIT that lets a job wait also wakes idle workers.
+A call that the fast path hands back, such as a refused completion, takes one more. A COMMIT that lets a job
+wait also wakes idle workers.
 
 It needs the extra `postgres`, which brings the driver.
 """
@@ -17,34 +15,21 @@ import secrets
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from itertools import count
-from random import randrange
 from typing import Any
 
 import psycopg
-from psycopg import sql as composing
 from psycopg.pq import TransactionStatus
 
 from jobqueue.arguments import check_name
+from jobqueue.clock import MonotonicClock
 from jobqueue.errors import NOT_DONE, PERHAPS_DONE, StoreError
 from jobqueue.events import FORKED
 from jobqueue.stores.database import CHANGED_MEANWHILE, POSTGRES, DeadlockError, Dialect, Row, Write
-from jobqueue.stores.job_counts import ADD_UP
-from jobqueue.stores.messages import (
-    BEGIN,
-    CHANNEL,
-    LISTENERS,
-    NOTIFY,
-    SETTINGS,
-    calling,
-    can_be_prepared,
-    preparing,
-    together,
-    with_named,
-)
+from jobqueue.stores.messages import BEGIN, Envelope, calling, can_be_prepared, preparing, together, with_named
 from jobqueue.stores.schema import open_schema
 
-ADDED_UP_AFTER = 500
-"""After so many statements a commit adds up how the counts of jobs have changed."""
+FRESH_MILLIS = 1000
+"""A connection that was idle for longer can have been dropped by a firewall, without a word."""
 
 _INHERITED: list[psycopg.Connection[Row]] = []
 """Connections of a parent process. To close one here would end the parent's session."""
@@ -81,23 +66,14 @@ class PostgresDatabase:
         self._url = url
         self._schema = check_name("schema", schema)
         self._busy_timeout_millis = busy_timeout_millis
-        quoted = composing.Identifier(schema).as_string(None)
-        settings = (
-            # Temporary tables last: those of somebody who shares the session could have our tables' names.
-            ("search_path", f"{quoted}, pg_temp"),
-            ("lock_timeout", str(max(1, busy_timeout_millis))),
-            *SETTINGS,
-        )
-        calls = (composing.SQL("set_config({}, {}, true)").format(*setting) for setting in settings)
-        self._settings = f"SELECT {composing.SQL(', ').join(calls).as_string(None)}"
-        self._notice = self._in_schema(NOTIFY)
+        self._envelope = Envelope(self._schema, busy_timeout_millis)
         self._prefix = ""  # of the names of our prepared statements; alone, that of the settings
         self._names: dict[str, str] = {}  # of the statements that are prepared there
         self._unused = count()
         self._later: list[tuple[Write, Mapping[str, Any]]] = []  # what the next message begins with
         self._begins = False  # the transaction that was asked for has not begun yet
         self._notifies = self._listens = False
-        self._sent = randrange(ADDED_UP_AFTER)  # noqa: S311 - some programs submit one job and end
+        self._clock, self._answered_at = MonotonicClock(), 0
         self._connect_timeout_seconds = connect_timeout_seconds
         self._connection: psycopg.Connection[Row] | None = None
         self._tracer: Callable[[str], object] | None = None
@@ -114,7 +90,7 @@ class PostgresDatabase:
     def begin(self) -> None:
         """Begin a transaction; the server learns of it with the first statement."""
         self.rollback()  # should an interrupt have come between an earlier begin and its end
-        self._begins = True
+        self._begins, self._notifies = True, False
 
     def _begin_now(self) -> None:
         """Begin the transaction that was asked for, over a new connection if the old one is gone."""
@@ -139,7 +115,7 @@ class PostgresDatabase:
                 return
             self.rollback()
             self._prefix, self._names = "", {}
-        self._send(BEGIN, self._settings)
+        self._send(BEGIN, self._envelope.settings)
 
     begin_reading = begin_briefly = begin  # no transaction waits for a lock to begin here
 
@@ -152,20 +128,20 @@ class PostgresDatabase:
     def commit(self) -> None:
         """Make what was written last; what waits to be written goes in the same message."""
         begins, self._begins = self._begins, False
-        notifies, self._notifies = self._notifies, False
-        if begins:
-            return  # nothing was asked of the server
-        with self._failing("commit"):
-            self._trace("COMMIT")
-            also = [self._call(self._notice, {}) if self._prefix else self._notice] if notifies else []
-            if self._sent >= ADDED_UP_AFTER:
-                self._sent = 0
-                also.append(self._in_schema(ADD_UP))  # too rare to be prepared
-            self._send(*also, "COMMIT")
+        if not begins:  # else the server has no transaction open
+            with self._failing("commit"):
+                self._trace("COMMIT")
+                self._send(*self._ending())
+
+    def _ending(self) -> list[str]:
+        """Return the statements that end a transaction."""
+        notice = self._envelope.notice
+        also = [self._call(notice, {}) if self._prefix else notice] if self._notifies else []
+        return [*also, *self._envelope.upkeep(), "COMMIT"]
 
     def rollback(self) -> None:
         """Undo what was written; if that fails the connection is given up, and the server does it."""
-        self._begins, self._notifies = False, False
+        self._begins = False
         self._later.clear()
         connection = self._connection
         if connection is None:
@@ -199,6 +175,31 @@ class PostgresDatabase:
                     self._trace(BEGIN, sql)
                     return rows
             return self._run(sql, values).fetchall()
+
+    def read_alone(self, sql: str, values: Mapping[str, Any]) -> list[Row]:
+        """Return all rows of a transaction's only statement: BEGIN, it and COMMIT go in one message."""
+        if self._begins and sql in self._names and self._is_alive():
+            with self._failing("commit"), suppress(psycopg.errors.InvalidSqlStatementName):
+                texts = BEGIN, f"EXECUTE {self._prefix}", self._call(sql, values), *self._ending()
+                rows = self._send(*texts, answer=2).fetchall()
+                self._envelope.sent += len(rows)
+                self._trace(BEGIN, sql, "COMMIT")
+                return rows
+            self.rollback()  # it's another session, and nothing was done
+            self._begins = True
+        return self.read_first(sql, values)
+
+    def _is_alive(self) -> bool:
+        """Return whether the server has just answered, and hasn't hung up since.
+
+        A lost message with a COMMIT can't be sent again. So a doubtful connection first gets one without.
+        """
+        if self._connection is not None and self._clock.now() - self._answered_at < FRESH_MILLIS:
+            with suppress(psycopg.OperationalError):
+                for _ in ("the server's last words", "the end of the stream"):
+                    self._connection.pgconn.consume_input()
+                return True
+        return False
 
     def write(self, sql: str, values: Mapping[str, Any]) -> int:
         """Return how many rows were changed."""
@@ -255,13 +256,9 @@ class PostgresDatabase:
             connection = self._connected()
             if not self._listens:
                 self._listens = True
-                connection.execute(f"LISTEN {CHANNEL}")
-                connection.execute(self._in_schema(f"SELECT pg_advisory_lock_shared({LISTENERS})"))
+                connection.execute(self._envelope.listen)
             notices = connection.notifies(timeout=millis / 1000, stop_after=1)
             return any(notice.payload == self._schema for notice in notices)
-
-    def _in_schema(self, text: str) -> str:
-        return text.format(schema=composing.Literal(self._schema).as_string(None))
 
     # -- connecting --------------------------------------------------------------------------------------
 
@@ -275,15 +272,16 @@ class PostgresDatabase:
             self._send()
         return self._connected().execute(with_named(sql), values or None)
 
-    def _send(self, *texts: str) -> psycopg.Cursor[Row]:
-        """Send what waits and these statements in one message; return the answer to the last of them."""
-        self._sent += len(self._later) + len(texts)
+    def _send(self, *texts: str, answer: int | None = None) -> psycopg.Cursor[Row]:
+        """Send what waits and these statements in one message; return one's answer, by default the last."""
+        self._envelope.sent += len(self._later) + len(texts)
         later = [self._call(*call) for call in together(self._later)] if self._later else []
         self._later.clear()
         self._connected()
         cursor = self._cursor.execute("; ".join((*later, *texts)), prepare=False)
-        while cursor.nextset():
-            pass
+        self._answered_at = self._clock.now()
+        for _ in range(len(later) + (len(texts) - 1 if answer is None else answer)):
+            cursor.nextset()
         return cursor
 
     def _call(self, sql: str, values: Mapping[str, Any]) -> str:
@@ -322,13 +320,13 @@ class PostgresDatabase:
             prepare_threshold=None,
         )
         self._prefix, self._names = f"jobkit_{secrets.token_hex(8)}", {}
-        connection.execute(f"PREPARE {self._prefix} AS {self._settings}")
+        connection.execute(f"PREPARE {self._prefix} AS {self._envelope.settings}")
         self._cursor = connection.cursor()  # one for all messages: a new one looks up its converters again
         return connection
 
     def open(self) -> None:
         """Make the tables, or bring those of an older version up to date: all of it or nothing."""
-        open_schema(self, self._schema, composing.Identifier(self._schema).as_string(None))
+        open_schema(self, self._schema, self._envelope.quoted_schema)
 
     @contextmanager
     def _failing(self, doing: str) -> Iterator[None]:

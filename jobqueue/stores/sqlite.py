@@ -151,7 +151,7 @@ class SqliteDatabase:
         except sqlite3.Error as error:
             raise self._failure("read", error) from error
 
-    read_first = read
+    read_first = read_alone = read
 
     def write_last(self, write: Write, values: Mapping[str, Any]) -> None:
         """Change one row."""

@@ -100,8 +100,10 @@ def log() -> EventLog:
 
 
 @pytest.fixture
-def queue(make_queue: Factory, clock: ManualClock, log: EventLog) -> JobQueue:
+def queue(make_queue: Factory, clock: ManualClock, request: pytest.FixtureRequest) -> JobQueue:
     """Return a queue with three attempts per job and backoffs of 1, 2, 4, ... up to 60 seconds."""
+    # A log only if the test reads it: with one, a durable queue never takes its fast path.
+    log = request.getfixturevalue("log") if "log" in request.fixturenames else None
     return make_queue(clock, RetryPolicy(3, 1000, 60_000), log=log)
 
 

@@ -99,13 +99,14 @@ def test_statements_are_prepared_only_where_they_last(postgres: Any, clock: Any)
     del queue._database.begin
     queue.submit("mail")
     assert prepared() == 0
-    assert len(statements_of(queue, lambda: queue.poll("w", 1000))) == 2, "no more statements than before"
+    assert len(statements_of(queue, lambda: queue.poll("w", 1000))) == 1, "no more statements than before"
 
 
-def test_an_operation_is_two_messages_to_the_server(
+def test_an_operation_is_one_or_two_messages_to_the_server(
     postgres: Place, clock: ManualClock, monkeypatch: Any
 ) -> None:
-    """And so is a batch, whatever its size, and its jobs are written by one statement beside the notice."""
+    """And so is a batch, whatever its size, and its jobs are written by one statement."""
+    monkeypatch.setattr("jobqueue.stores.postgres.FRESH_MILLIS", 10**9)
     queue, sent = postgres.open(clock, POLICY), list[str]()
     execute = psycopg.Cursor.execute
     leases: list[Any] = []
@@ -123,7 +124,10 @@ def test_an_operation_is_two_messages_to_the_server(
         "poll": lambda: leases.append(queue.poll("w", 1000)),
         "renew": lambda: queue.renew(*reports()[-1], 2000),
         "complete": lambda: queue.complete(*reports().pop()),
-        "poll many": lambda: leases.__setitem__(slice(None), queue.poll_many("w", 1000, 4)),
+        "poll again": lambda: leases.append(queue.poll("w", 1000, types=["mail", "fax"])),
+        "release": lambda: queue.release(*reports().pop()),
+        "poll many": lambda: leases.__setitem__(slice(None), queue.poll_many("w", 1000, 10)),
+        "poll in vain": lambda: queue.poll("w", 1000),
         "complete many": lambda: queue.complete_many(reports()),
     }
     for call in calls.values():
@@ -134,8 +138,8 @@ def test_an_operation_is_two_messages_to_the_server(
         sent.clear()
         call()
         counts[name] = len(sent)
-        assert max(message.count("EXECUTE ") for message in sent) <= 2
-    assert counts == dict.fromkeys(calls, 2)
+        assert max(message.count("EXECUTE ") for message in sent) <= 3, "with the settings and the notice"
+    assert counts == dict.fromkeys(calls, 1) | dict.fromkeys(["submit many", "renew", "release"], 2)
 
 
 def test_a_refusal_leaves_what_is_prepared(postgres: Place, clock: ManualClock) -> None:

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import (
+    EventLog,
     JobQueue,
     Limits,
     ManualClock,
@@ -185,7 +186,7 @@ def test_a_connection_that_is_cut_leaves_nothing_half_done(postgres: Place, cloc
     """At whichever call: a step that is an error has not happened, and made again it succeeds."""
     errors, other = 0, postgres.open(clock, POLICY)
     for at in range(1, 17):
-        queue = postgres.open(clock, POLICY)
+        queue = postgres.open(clock, POLICY, log=EventLog())  # so each step reads, writes, then commits
         first = queue.submit("other", run_at_millis=10**9)
         number = int(first[1:]) + 1
         cut(queue, at)

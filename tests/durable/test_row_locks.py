@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import ManualClock, RedriveRow, RetryPolicy, StaleTokenError, StoreError, WeightedBands
-from jobqueue.stores.job_counts import ADD_UP
 from tests.contract.observing import everything, outcome, polled
 from tests.contract.together import run_together
 from tests.durable.conftest import POLICY
@@ -140,12 +139,12 @@ def test_workers_operators_and_sweeps_meet_no_deadlock(postgres: Any) -> None:
 
 def test_one_adds_up_the_counts_while_others_go_on(postgres: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     """Somebody is in the middle of it: no commit waits, every figure is exact, and nothing piles up."""
-    monkeypatch.setattr("jobqueue.stores.postgres.ADDED_UP_AFTER", 1)
+    monkeypatch.setattr("jobqueue.stores.messages.UPKEEP_AFTER", 1)
     queue, other = (postgres.open(ManualClock(), ONE_TRY, busy_timeout_millis=500) for _ in range(2))
     queue.submit_many(["mail"] * 3)
     slow = queue._database
     slow.begin()
-    slow.write(slow._in_schema(ADD_UP), {})
+    slow.write(slow._envelope.add_up, {})
     for number in (1, 2):
         other.submit("fax")
         other.cancel(f"J{number}")

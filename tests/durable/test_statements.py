@@ -328,7 +328,7 @@ def test_figures_read_no_jobs_that_wait_or_have_finished(postgres: Any, clock: M
     database.write(
         "UPDATE jobs SET status = 'SUCCEEDED' WHERE status IN ('RUNNING', 'DEAD') AND number > 9", {}
     )
-    database.write(database._in_schema(job_counts.ADD_UP), {})  # as after each few hundred statements
+    database.write(database._envelope.add_up, {})  # as after each few hundred statements
     database.commit()
     database.write("ANALYZE", {})
     for text, values in ((job_counts.STATS, {}), (job_counts.QUEUED, {"tenant": ""})):

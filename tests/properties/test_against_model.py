@@ -162,7 +162,8 @@ class StoreAgainstModel(AgainstModel):
             super().queue_and_model_show_the_same()
 
     def made(self, *args: Any, **options: Any) -> JobQueue:
-        """Return a queue over an empty store."""
+        """Return a queue over an empty store; without a log, which would keep it off the fast path."""
+        del options["log"]
         self.folder = tempfile.TemporaryDirectory()
         self.place = PLACES[self.kind](Path(self.folder.name))
         return self.place.open(*args, **options)

@@ -1,0 +1,251 @@
+"""The fast path of a durable queue: decide first, then write if the assumptions hold.
+
+The general path reads a job, asks a rule, and writes. But most submits, polls and completions go the same way,
+whichever job they are about. So this asks the same rules in advance, about a blank job at instant 0, and the
+database applies their answer: compare-and-set, in one round trip.
+
+It assumes that nothing is due or paused, that nobody listens to events, and that no rule would refuse. If that
+is wrong, it changes nothing and the general path does the call. You can skip this file on a first reading.
+"""
+
+import json
+import re
+from collections.abc import Callable, Iterable
+from dataclasses import replace
+from functools import lru_cache
+from typing import Any, NamedTuple, TypeVar
+
+from jobqueue import batches
+from jobqueue.arguments import LARGEST_INTEGER, check_integer, check_name
+from jobqueue.batches import Refusal, Report
+from jobqueue.lifecycle import Lifecycle
+from jobqueue.model import RUNNING, Job
+from jobqueue.scheduling.lanes import Asked
+from jobqueue.scheduling.plain import PlainSchedule
+from jobqueue.store import POLLING, SUBMITTING, Access, access_of_poll
+from jobqueue.stores import fast_statements as sql
+from jobqueue.stores.database import SQLITE, Database, DeadlockError, Row
+from jobqueue.stores.durable import DurableQueue
+from jobqueue.stores.rows import position_of, values_of
+from jobqueue.submission import JobRequest, job_request
+from jobqueue.views import Lease
+
+Columns = tuple[str, ...]
+Values = dict[str, Any]
+Poll = tuple[int, Asked, int]
+"""How many jobs a poll asks for, of which types, and how many attempts a job has."""
+T = TypeVar("T")
+Writer = Callable[[Database, Columns, Values, T], list[Row]]
+
+_TOKEN = re.compile("(J([1-9][0-9]{0,15})):([1-9][0-9]{0,15})")
+_BLANK = Job(0, "", "", 0, "", 1, 0, 0)
+_FAR = LARGEST_INTEGER // 2
+"""Below this, an instant plus a duration can't reach the end of time, where the rules would cut it."""
+
+
+class WrongAssumptionError(Exception):
+    """Undoes a transaction of the fast path."""
+
+
+class FastQueue(DurableQueue):
+    """A durable queue that tries the fast path first, unless an option needs to see each job."""
+
+    def __init__(self, database: Database, *args: Any, **options: Any) -> None:
+        super().__init__(database, *args, **options)
+        schedule, is_sqlite = self._session.schedule, database.dialect is SQLITE
+        is_plain = type(self._rules) is Lifecycle and self._keep_finished is None and self._admits is None
+        self._plain = schedule if is_plain and isinstance(schedule, PlainSchedule) else None
+        self._poll = _poll_sqlite if is_sqlite else _poll_postgres
+        self._complete = _complete_sqlite if is_sqlite else _complete_postgres
+
+    def submit(  # noqa: D102 - as in `JobQueue`, and so are the other four
+        self,
+        type: str,
+        payload: str | None = "",
+        priority: int = 0,
+        run_at_millis: int | None = None,
+        *,
+        tenant: str = "default",
+        deadline_millis: int | None = None,
+        cost: int = 1,
+    ) -> str:
+        if self._plain is not None and run_at_millis is None and deadline_millis is None:
+            asked = job_request(type, payload, priority, None, tenant, None, cost)
+            decision = _submitted(self._rules, asked.type, asked.priority, asked.tenant, asked.cost)
+            if rows := self._apply(SUBMITTING, decision, _submit, asked.payload):
+                return f"J{rows[0][1]}"
+        return super().submit(
+            type, payload, priority, run_at_millis, tenant=tenant, deadline_millis=deadline_millis, cost=cost
+        )
+
+    def poll(  # noqa: D102
+        self,
+        worker_id: str,
+        lease_millis: int,
+        *,
+        types: Iterable[str] | None = None,
+        tenants: Iterable[str] | None = None,
+    ) -> Lease | None:
+        leases = self.poll_many(worker_id, lease_millis, 1, types=types, tenants=tenants)
+        return leases[0] if leases else None
+
+    def poll_many(  # noqa: D102
+        self,
+        worker_id: str,
+        lease_millis: int,
+        limit: int,
+        *,
+        types: Iterable[str] | None = None,
+        tenants: Iterable[str] | None = None,
+        enough_characters: int | None = None,
+    ) -> list[Lease]:
+        worker_id = check_name("worker_id", worker_id)
+        lease_millis = check_integer("lease_millis", lease_millis, low=1)
+        limit = check_integer("limit", limit, low=1)
+        access = access_of_poll(types, tenants)
+        has_room = enough_characters is None or (limit == 1 and enough_characters > 0)
+        if self._plain is not None and tenants is None and has_room and lease_millis < _FAR:
+            decision = _leased(self._rules, worker_id, lease_millis)
+            most = self._rules.retry.policy.max_attempts
+            if rows := self._apply(access, decision, self._poll, (limit, access.types, most)):
+                return [_lease(row, decision.values, self._plain) for row in rows if row[1] is not None]
+        asked: Values = {"types": access.types, "tenants": access.tenants}
+        return super().poll_many(worker_id, lease_millis, limit, **asked, enough_characters=enough_characters)
+
+    def complete(self, job_id: str, token: str, result: str | None = None) -> None:  # noqa: D102
+        if not self._complete_all([batches.success_of((job_id, token, result))]):
+            super().complete(job_id, token, result)
+
+    def complete_many(self, items: Iterable[tuple[Any, ...]]) -> list[Refusal | None]:  # noqa: D102
+        reports = batches.checked("items", items, batches.success_of)
+        return [None] * len(reports) if self._complete_all(reports) else batches.complete_each(self, reports)
+
+    def _complete_all(self, reports: list[Report | ValueError]) -> bool:
+        """Complete all of these jobs or none; return which."""
+        if self._plain is None or not reports:
+            return False
+        held: dict[str, Values] = {}
+        for report in reports:
+            if isinstance(report, ValueError) or report.job_id in held:
+                return False
+            token = _TOKEN.fullmatch(report.token)
+            if token is None or token[1] != report.job_id:
+                return False
+            held[report.job_id] = {"number": int(token[2]), "generation": int(token[3]), "result": report.text}
+        return bool(self._apply(POLLING, _completed(self._rules), self._complete, [*held.values()]))
+
+    def _apply(self, access: Access, decision: "Decision", write: Writer[T], asked: T) -> list[Row]:
+        """Write a decision in a transaction; return its rows, which begin with the instant, or none."""
+        if self._dispatcher.listening:
+            return []
+        try:
+            with self._connections.first.store.transaction(access):
+                connection = self._connections.current
+                now = connection.now
+                if not self._asks_database:
+                    connection.now = now = max(now, check_integer("time.now()", self._time.now()))
+                values = {**decision.values, "now": now, "asks_server": int(self._asks_database)}
+                is_usual = now < _FAR and not self._dispatcher.listening  # again, now that we have the lock
+                rows = write(connection.session.database, decision.columns, values, asked) if is_usual else []
+                if not rows:
+                    raise WrongAssumptionError  # noqa: TRY301 - through the transaction, to undo it
+                connection.now = rows[0][0]
+                return rows
+        except (WrongAssumptionError, DeadlockError):
+            return []
+
+
+def _lease(row: Row, decided: Values, schedule: PlainSchedule) -> Lease:
+    """Return the lease of a job that was handed out, and count it."""
+    now, number, type_, attempts, generation, payload, tenant, checkpoint, priority = row
+    schedule.count(priority)
+    attempts, generation = attempts + decided["attempts"], generation + decided["generation"]
+    token, until = f"J{number}:{generation}", now + decided["lease_until"]
+    return Lease(
+        f"J{number}",
+        token,
+        type_,
+        payload,
+        attempts,
+        until,
+        generation,
+        decided["worker_id"],
+        tenant,
+        checkpoint,
+    )
+
+
+# -- asking the rules in advance ---------------------------------------------------------------------------
+
+
+class Decision(NamedTuple):
+    """The columns that a rule changes in a blank job at instant 0, and the parameters that write them."""
+
+    columns: Columns
+    values: Values
+
+
+@lru_cache(maxsize=256)
+def _submitted(rules: Lifecycle, type_: str, priority: int, tenant: str, cost: int) -> Decision:
+    job = JobRequest(type_, "", priority, None, tenant, None, cost).job(0, 0)
+    return _decision(values_of(job, position_of(rules, job, 0, None)))
+
+
+@lru_cache(maxsize=256)
+def _leased(rules: Lifecycle, worker_id: str, lease_millis: int) -> Decision:
+    changes = rules.leased(_BLANK, 0, worker_id, lease_millis)
+    after = position_of(rules, replace(_BLANK, **changes), 0, None)
+    return _decision({**changes, "is_ready": after.is_ready, "due_at": after.due_at})
+
+
+@lru_cache(maxsize=256)
+def _completed(rules: Lifecycle) -> Decision:
+    changes = rules.completed(replace(_BLANK, status=RUNNING), 0)
+    del changes["result"]  # each report brings its own
+    return _decision({**changes, "due_at": position_of(rules, replace(_BLANK, **changes), 0, None).due_at})
+
+
+def _decision(columns: Values) -> Decision:
+    # SQLite's driver is slow to bind an enum.
+    plain = {name: str(value) if isinstance(value, str) else value for name, value in columns.items()}
+    return Decision(tuple(columns), plain)
+
+
+# -- writing their answer; no rows means that an assumption was wrong --------------------------------------
+
+
+def _submit(database: Database, columns: Columns, values: Values, payload: str) -> list[Row]:
+    values["payload"] = payload
+    database.notify_at_commit()
+    return database.read_alone(sql.submit(database.dialect, columns), values)
+
+
+def _poll_postgres(database: Database, columns: Columns, values: Values, poll: Poll) -> list[Row]:
+    values["most"], types, values["most_attempts"] = poll
+    values["types"] = types and json.dumps([*types])
+    return database.read_alone(sql.postgres_poll(columns, has_types=types is not None), values)
+
+
+def _poll_sqlite(database: Database, columns: Columns, values: Values, poll: Poll) -> list[Row]:
+    values["most"], types, most_attempts = poll
+    rows = database.read(sql.SQLITE_NEXT, values)
+    for _, number, type_, attempts, generation, *_ in rows:
+        if attempts >= most_attempts or (types is not None and type_ not in types):
+            return []
+        values["number"] = number
+        if generation:
+            database.write(sql.SQLITE_KEEP_ATTEMPT, values)
+        database.write(sql.sqlite_lease(columns), values)
+    return rows or database.read(sql.SQLITE_CALM, values)
+
+
+def _complete_postgres(database: Database, columns: Columns, values: Values, held: list[Values]) -> list[Row]:
+    values |= {"most": len(held), "reports": json.dumps(held)}
+    return database.read_alone(sql.postgres_complete(columns), values)
+
+
+def _complete_sqlite(database: Database, columns: Columns, values: Values, held: list[Values]) -> list[Row]:
+    for report in held:
+        if not database.write(sql.sqlite_complete(columns), values | report):
+            return []
+    return [(values["now"],)]

@@ -1,0 +1,155 @@
+"""The fast path leaves the same rows as the general one, and steps aside when it can't."""
+
+from __future__ import annotations
+
+from collections import Counter
+from random import Random
+from typing import TYPE_CHECKING, Any
+
+import pytest
+
+from jobqueue import EventLog, ManualClock, RetryPolicy, StoreError
+from jobqueue.arguments import LARGEST_INTEGER
+from jobqueue.store import READING
+from jobqueue.stores.rows import COLUMNS
+from tests.contract.observing import outcome
+from tests.databases import PLACES
+from tests.durable.conftest import POLICY
+from tests.durable.test_connections import losing_commits
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from pathlib import Path
+
+
+def tables(queue: Any) -> list[Any]:
+    """Return every column of every job and attempt, and the order in which jobs finished."""
+    texts = (
+        f"SELECT {', '.join(COLUMNS)} FROM jobs ORDER BY number",
+        "SELECT * FROM past_attempts ORDER BY number, generation",
+        "SELECT number FROM jobs WHERE finish_order IS NOT NULL ORDER BY finish_order",
+    )
+    with queue._session(READING):
+        return [queue._session.read(text) for text in texts]
+
+
+def drawn_call(random: Random, now: int, held: list[Any]) -> Callable[[Any], Any]:
+    """Return a random call; reports are about recent leases, stale or not."""
+    pick = random.choice
+    job = pick("aab"), pick(["", "it's \\ é"]), pick([0, 0, 0, 1, -1]), pick([*[None] * 6, now + 300, now - 9])
+    more = {"tenant": pick("xy"), "cost": pick([1, 7]), "deadline_millis": pick([None, None, None, now + 900])}
+    asked = pick("vw"), pick([300, 1000, 1000, 1000, LARGEST_INTEGER])
+    types, result, job_id = pick([None, None, ["a"], ["a", "b"]]), pick([None, '"ok"']), pick(held)[0]
+    one, other = pick(held[-3:]), pick(held[-3:])
+    calls: list[Callable[[Any], Any]] = [
+        *[lambda queue: queue.submit(*job, **more)] * 4,
+        *[lambda queue: [queue.poll(*asked, types=types)]] * 2,
+        lambda queue: queue.poll_many(*asked, 3, types=types),
+        lambda queue: queue.complete(*one, result),
+        lambda queue: queue.complete_many(iter([(*one, result), other])),
+        lambda queue: queue.complete(job_id, one[1]),
+        lambda queue: queue.fail(*one, result),
+        lambda queue: queue.release(*one),
+        lambda queue: queue.renew(*one, 500, result),
+        lambda queue: queue.retry_dead(job_id),
+        lambda queue: queue.cancel(job_id),
+        lambda queue: (queue.view(job_id), queue.history(job_id), queue.payload(job_id)),
+        lambda queue: queue.pause("b") if types == ["a"] else queue.resume("b"),
+    ]
+    return pick(calls)
+
+
+@pytest.mark.parametrize("kind", PLACES)
+@pytest.mark.parametrize("seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(2, 40))])
+def test_both_paths_give_the_same_answers_and_rows(kind: str, seed: int, tmp_path: Path) -> None:
+    """The same 300 calls go to two stores; one queue has a log, so it always takes the general path."""
+    random, clock, held = Random(seed), ManualClock(-500), [("J1", "J1:1")]  # noqa: S311 - a story, no secret
+    places = PLACES[kind](tmp_path), PLACES[kind](tmp_path)
+    rules = {"policy": RetryPolicy(2, 0 if seed % 2 else 100, 100), "max_run_millis": 700 if seed % 2 else None}
+    fast: Any = places[0].open(clock, **rules)
+    general = places[1].open(clock, **rules, log=EventLog())
+    apply, tried = fast._apply, Counter[Any]()
+
+    def counting(*args: Any) -> Any:
+        rows = apply(*args)
+        tried[args[2], bool(rows)] += 1
+        return rows
+
+    fast._apply = counting
+    for step in range(300):
+        clock.advance(random.choice([0, 0, 0, 100]))
+        call = drawn_call(random, clock.now(), held)
+        answer = outcome(call, fast)
+        assert repr(answer) == repr(outcome(call, general)), step
+        assert tables(fast) == tables(general), step
+        leases = answer if isinstance(answer, list) else []
+        held += [(lease.job_id, lease.token) for lease in leases if hasattr(lease, "lease_until")]
+    assert fast.stats() == general.stats()
+    assert len(tried) == 6, "submit, poll and complete each took the fast path, and each stepped aside"
+    for place in places:
+        place.close()
+
+
+def warm(place: Any, monkeypatch: pytest.MonkeyPatch) -> Any:
+    """Return a queue whose next submit is one message; it has J1."""
+    monkeypatch.setattr("jobqueue.stores.postgres.FRESH_MILLIS", 10**9)
+    queue = place.open(ManualClock(), POLICY)
+    queue.submit("mail")
+    return queue
+
+
+@pytest.mark.parametrize("after", [False, True], ids=["before", "after"])
+def test_a_lost_message_is_never_sent_again(postgres: Any, monkeypatch: Any, after: Any) -> None:
+    """It has the COMMIT in it, so a second one could make a second job."""
+    queue = warm(postgres, monkeypatch)
+    losing_commits(queue, after=after)
+    with pytest.raises(StoreError, match="may have gone through"):
+        queue.submit("mail")
+    assert len(queue.list_jobs()) == 1 + after
+
+
+def test_a_connection_that_the_server_ended_is_made_again(postgres: Any, monkeypatch: Any) -> None:
+    """The queue notices before it sends anything, so the call succeeds."""
+    queue, other = warm(postgres, monkeypatch), postgres.open(ManualClock(), POLICY)
+    pid = queue._database._connected().info.backend_pid
+    assert other._database.read(f"SELECT pg_terminate_backend({pid}, 20000)", {}) == [(True,)]
+    assert queue.submit("mail") == "J2"
+
+
+def test_a_session_that_lost_its_prepared_statements_adds_the_job_once(postgres: Any, monkeypatch: Any) -> None:
+    """As behind a pooler that gives the queue another session for the first time."""
+    queue = warm(postgres, monkeypatch)
+    queue._database._connected().execute("DISCARD ALL")
+    assert (queue.submit("mail"), len(queue.list_jobs())) == ("J2", 2)
+
+
+def test_plans_for_a_tiny_table_read_no_more_once_it_has_grown(postgres: Any, clock: ManualClock) -> None:
+    """The planner knows of one job, and there are 2,000, of which 500 run: a cycle fetches only a few rows."""
+    queue = postgres.open(clock, POLICY)
+
+    def rows_of_a_cycle() -> int:
+        before = rows_read(queue)
+        for types in (None, ["mail"]):
+            queue.submit("mail")
+            lease = queue.poll("w", 1000, types=types)
+            queue.complete(lease.job_id, lease.token)
+        return rows_read(queue) - before
+
+    queue.list_jobs(), queue.stats(), queue.next_up(1), queue.submit("mail")  # more indexes to choose from
+    queue._database.write(f"VACUUM (FULL, ANALYZE) {postgres.options['schema']}.jobs", {})
+    rows_of_a_cycle()
+    queue.submit_many(["mail"] * 2000)
+    queue.poll_many("w", 1000, 500)
+    rows_of_a_cycle()  # reads past the old versions of those 500, once
+    assert 0 < rows_of_a_cycle() < 50
+
+
+def rows_read(queue: Any) -> int:
+    """Return how many index entries and rows of the jobs have been read so far, by the server's statistics."""
+    queue._database.read("SELECT pg_stat_force_next_flush()", {})
+    text = """
+        SELECT sum(pg_stat_get_tuples_returned(indexrelid)) + pg_stat_get_tuples_returned(indrelid)
+        FROM pg_index WHERE indrelid = to_regclass('jobs') GROUP BY indrelid
+    """
+    with queue._session(READING):
+        return int(queue._session.read(text)[0][0])
