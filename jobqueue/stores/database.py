@@ -12,8 +12,6 @@ from jobqueue.errors import StoreError
 
 Row = tuple[Any, ...]
 
-_WORDS = ("lock", "skip", "materialized", "wanted_or_null", "clock", "greatest", "position")
-
 CHANGED_MEANWHILE = "the job was changed by somebody else meanwhile"
 
 
@@ -51,6 +49,7 @@ class Dialect:
         lock_all: the statements that keep everybody else from writing jobs until this transaction ends.
         names: the rows of a JSON array of names.
         numbers: the rows of a JSON array of integers.
+        is_listed: whether a job is in the JSON array `:numbers`; never a join, which could read all jobs.
         next_ending: the number of the next job to finish.
         has_index: whether there is an index `:name`.
         new_numbers: the numbers for `:jobs` new jobs; NULL where a job gets its number as it is added.
@@ -73,6 +72,7 @@ class Dialect:
     lock_all: tuple[str, ...]
     names: str
     numbers: str
+    is_listed: str
     next_ending: str
     has_index: str
     new_numbers: str
@@ -85,19 +85,8 @@ class Dialect:
 
     def sql(self, text: str, **parts: str) -> str:
         """Return a statement in the database's own words; `{names:types}` stands for the rows of `:types`."""
-        words = {name: getattr(self, name) for name in _WORDS}
         lists = {"names": _Listed(self.names), "numbers": _Listed(self.numbers)}
-        return text.format(
-            **words,
-            **lists,
-            next_ending=self.next_ending,
-            has_index=self.has_index,
-            new_numbers=self.new_numbers,
-            last_number=self.last_number,
-            job_of_head=self.job_of_head,
-            jobs_of_heads=self.jobs_of_heads,
-            **parts,
-        )
+        return text.format_map({name: getattr(self, name) for name in self.__slots__} | lists | parts)
 
 
 class _Listed(str):
@@ -122,6 +111,7 @@ SQLITE = Dialect(
     lock_all=(),
     names="SELECT value FROM json_each(:{0})",
     numbers="SELECT value FROM json_each(:{0})",
+    is_listed="number IN (SELECT value FROM json_each(:numbers))",
     next_ending="(SELECT coalesce(max(finish_order), 0) + 1 FROM jobs WHERE finish_order IS NOT NULL)",
     has_index="EXISTS (SELECT 1 FROM sqlite_master WHERE name = :name)",
     new_numbers="NULL",
@@ -155,6 +145,7 @@ POSTGRES = Dialect(
     ),
     names="SELECT jsonb_array_elements_text(CAST(:{0} AS jsonb))",
     numbers="SELECT CAST(jsonb_array_elements_text(CAST(:{0} AS jsonb)) AS bigint)",
+    is_listed="number = ANY (ARRAY(SELECT CAST(json_array_elements_text(:numbers) AS bigint)))",
     next_ending="nextval('endings')",
     has_index="to_regclass(:name) IS NOT NULL",
     new_numbers="nextval('jobs_number_seq') FROM generate_series(1, :jobs)",

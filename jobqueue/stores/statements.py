@@ -45,7 +45,7 @@ _JOB_TO_CHANGE = f"SELECT {columns()} FROM jobs WHERE number = :number {{lock}}"
 
 # A transaction waits for the locks of several jobs in the order of their numbers, and only while it has locked
 # no other job. So no two wait for each other in a circle.
-_JOBS = f"SELECT {columns()} FROM jobs WHERE number IN ({{numbers:numbers}})"
+_JOBS = f"SELECT {columns()} FROM jobs WHERE {{is_listed}}"
 LOCK_JOBS = f"{_JOBS} ORDER BY number {{lock}}"
 
 # is_ready: neither what runs nor what waits for its instant is even looked at, however much there is of it.
@@ -81,7 +81,7 @@ LOCK_DUE = f"{_JOBS} AND due_at + 0 <= :now ORDER BY number {{lock}}"
 LOCK_FREE = f"{_JOBS} ORDER BY number {{skip}}"
 
 # The same, only to look at.
-LISTED = f"SELECT {_LISTED} FROM jobs WHERE number IN ({{numbers:numbers}}) ORDER BY number"
+LISTED = f"SELECT {_LISTED} FROM jobs WHERE {{is_listed}} ORDER BY number"
 
 # is_ready again: it may have been taken between choosing and locking. {skip}: then there are others.
 LOCK_READY = f"SELECT {columns()} FROM jobs WHERE number = :number AND is_ready = 1 {{skip}}"
@@ -168,11 +168,14 @@ def update(dialect: Dialect, changed: tuple[str, ...], *, finishes: bool, keeps_
     one = f"WITH {past} changed AS ({one} RETURNING 1) SELECT 1 / count(*) FROM changed"
     past_names = [f"past_{name}" for name in ATTEMPT_COLUMNS] if keeps_past else []
     given = _given([*changed, *_WAS, *past_names], *([f"{dialect.next_ending} AS ending"] if finishes else []))
+    # The condition is always true, but the planner then expects one row. It looks each job up, even in a table
+    # that it takes for small.
+    source = "FROM (SELECT * FROM given WHERE was_number + 0 = was_number OFFSET 0) AS given"
     into = f"INSERT INTO past_attempts ({', '.join(ATTEMPT_COLUMNS)}) SELECT {', '.join(past_names)} FROM given"
     return Write(
         one,
         f"""{given}, {f"past AS ({into})," if keeps_past else ""}
-        changed AS ({_update(changed, "given.", "given.ending" if finishes else "", "FROM given")} RETURNING 1)
+        changed AS ({_update(changed, "given.", "given.ending" if finishes else "", source)} RETURNING 1)
         SELECT 1 / CAST(count(*) = (SELECT count(*) FROM given) AS integer) FROM changed""",
     )
 

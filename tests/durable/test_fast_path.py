@@ -133,6 +133,7 @@ def test_plans_for_a_tiny_table_read_no_more_once_it_has_grown(postgres: Any, cl
             queue.submit("mail")
             lease = queue.poll("w", 1000, types=types)
             queue.complete(lease.job_id, lease.token)
+        queue.fail_many([(lease.job_id, lease.token) for lease in queue.poll_many("w", 1000, 2)])
         return rows_read(queue) - before
 
     queue.list_jobs(), queue.stats(), queue.next_up(1), queue.submit("mail")  # more indexes to choose from
