@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from typing import Any, NamedTuple, Protocol
 
 from jobqueue.errors import StoreError
+from jobqueue.stores import floors
 
 Row = tuple[Any, ...]
 
@@ -50,6 +51,8 @@ class Dialect:
         names: the rows of a JSON array of names.
         numbers: the rows of a JSON array of integers.
         is_listed: whether a job is in the JSON array `:numbers`; never a join, which could read all jobs.
+        line_floor: a condition that all ready jobs meet, and that says where in their index to start.
+        due_floor: the same for the jobs that have a `due_at`.
         next_ending: the number of the next job to finish.
         has_index: whether there is an index `:name`.
         new_numbers: the numbers for `:jobs` new jobs; NULL where a job gets its number as it is added.
@@ -73,6 +76,8 @@ class Dialect:
     names: str
     numbers: str
     is_listed: str
+    line_floor: str
+    due_floor: str
     next_ending: str
     has_index: str
     new_numbers: str
@@ -112,6 +117,8 @@ SQLITE = Dialect(
     names="SELECT value FROM json_each(:{0})",
     numbers="SELECT value FROM json_each(:{0})",
     is_listed="number IN (SELECT value FROM json_each(:numbers))",
+    line_floor="",
+    due_floor="",
     next_ending="(SELECT coalesce(max(finish_order), 0) + 1 FROM jobs WHERE finish_order IS NOT NULL)",
     has_index="EXISTS (SELECT 1 FROM sqlite_master WHERE name = :name)",
     new_numbers="NULL",
@@ -146,6 +153,8 @@ POSTGRES = Dialect(
     names="SELECT jsonb_array_elements_text(CAST(:{0} AS jsonb))",
     numbers="SELECT CAST(jsonb_array_elements_text(CAST(:{0} AS jsonb)) AS bigint)",
     is_listed="number = ANY (ARRAY(SELECT CAST(json_array_elements_text(:numbers) AS bigint)))",
+    line_floor=floors.LINE_FLOOR,
+    due_floor=floors.DUE_FLOOR,
     next_ending="nextval('endings')",
     has_index="to_regclass(:name) IS NOT NULL",
     new_numbers="nextval('jobs_number_seq') FROM generate_series(1, :jobs)",

@@ -35,7 +35,7 @@ def _assignments(columns: Iterable[str], now: str) -> str:
 def _nothing_due(now: str) -> str:
     """Return the assumption that all of them make. It also means that no running job's lease has expired."""
     # Not NOT EXISTS: a planner that takes the table for small makes that a join, and reads the whole index.
-    return f"(SELECT due_at FROM jobs WHERE due_at <= {now} ORDER BY due_at LIMIT 1) IS NULL"
+    return f"(SELECT due_at FROM jobs WHERE due_at <= {now} {{due_floor}} ORDER BY due_at LIMIT 1) IS NULL"
 
 
 _NOTHING_PAUSED = "NOT EXISTS (SELECT 1 FROM paused)"
@@ -99,7 +99,7 @@ def sqlite_complete(columns: tuple[str, ...]) -> str:
 @cache
 def postgres_poll(columns: tuple[str, ...], *, has_types: bool) -> str:
     """Return the statement that leases the next jobs; it returns no row if an assumption is wrong."""
-    ready = "FROM jobs WHERE is_ready = 1"
+    ready = "FROM jobs WHERE is_ready = 1 {line_floor}"
     is_asked = "type IN ({names:types})" if has_types else "true"
     # Read without a lock: even a short one on another worker's type would make that worker skip its job.
     others_first = (

@@ -13,6 +13,7 @@ from operator import itemgetter
 from random import randrange
 from typing import Any
 
+from jobqueue.stores import floors
 from jobqueue.stores.database import Write
 from jobqueue.stores.job_counts import ADD_UP
 
@@ -60,8 +61,8 @@ class Envelope:
         calls = (f"set_config('{name}', {_written(value)}, true)" for name, value in settings)
         self.settings = f"SELECT {', '.join(calls)}"
         listen = f"LISTEN {CHANNEL}; SELECT pg_advisory_lock_shared({LISTENERS})"
-        self.listen, self.notice, self.add_up = (
-            text.format(schema=_written(schema)) for text in (listen, NOTIFY, ADD_UP)
+        self.listen, self.notice, self.add_up, self.raise_floor = (
+            text.format(schema=_written(schema)) for text in (listen, NOTIFY, ADD_UP, floors.UPKEEP)
         )
         self.sent = randrange(UPKEEP_AFTER)  # noqa: S311 - some programs submit one job and end
 
@@ -70,7 +71,7 @@ class Envelope:
         if self.sent < UPKEEP_AFTER:
             return []
         self.sent = 0
-        return [self.add_up]
+        return [self.add_up, self.raise_floor]
 
 
 @lru_cache(maxsize=1024)

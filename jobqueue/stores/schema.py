@@ -9,7 +9,7 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 
 from jobqueue.errors import StoreError
-from jobqueue.stores import job_counts
+from jobqueue.stores import floors, job_counts
 from jobqueue.stores.database import Database
 
 VERSION_1 = (
@@ -130,8 +130,10 @@ VERSION_5 = {
     for name, tables in job_counts.TABLES.items()
 }
 
+VERSION_6 = {"SQLite": (), "PostgreSQL": floors.SCHEMA}
+
 Migration = Sequence[str] | Mapping[str, Sequence[str]]
-MIGRATIONS: Sequence[Migration] = (VERSION_1, (), (), (), VERSION_5)
+MIGRATIONS: Sequence[Migration] = (VERSION_1, (), (), (), VERSION_5, VERSION_6)
 """What leads from each version to the next, from an empty store on; 2 to 4 had other indexes and counts."""
 
 WORDS = {

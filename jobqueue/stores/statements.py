@@ -31,7 +31,7 @@ _LISTED = columns().replace("payload", "'' AS payload").replace("checkpoint", "N
 # -- the first statement of a transaction ------------------------------------------------------------------
 
 # Is anything due? One look at the first entry of the index of what is.
-_NEXT_DUE = "(SELECT due_at FROM jobs WHERE due_at IS NOT NULL ORDER BY due_at, number LIMIT 1)"
+_NEXT_DUE = "(SELECT due_at FROM jobs WHERE due_at IS NOT NULL {due_floor} ORDER BY due_at, number LIMIT 1)"
 
 # Each row is: what is due next, the clock, something that only some transactions ask for, and a job.
 # The clock is read after the job's lock was obtained.
@@ -53,7 +53,7 @@ LOCK_JOBS = f"{_JOBS} ORDER BY number {{lock}}"
 # {skip}: of two that ask at once the second takes the next job, rather than wait for the first.
 _NEXT = f"""
     SELECT {columns()} FROM jobs
-    WHERE is_ready = 1 AND NOT EXISTS (SELECT 1 FROM paused)
+    WHERE is_ready = 1 {{line_floor}} AND NOT EXISTS (SELECT 1 FROM paused)
     ORDER BY {ORDER} LIMIT :most {{skip}}
 """
 _IS_PAUSED = "EXISTS (SELECT 1 FROM paused)"
@@ -87,7 +87,8 @@ LISTED = f"SELECT {_LISTED} FROM jobs WHERE {{is_listed}} ORDER BY number"
 LOCK_READY = f"SELECT {columns()} FROM jobs WHERE number = :number AND is_ready = 1 {{skip}}"
 
 DUE = f"""
-    SELECT due_at, number FROM jobs WHERE due_at <= :now ORDER BY due_at, number LIMIT {SWEPT_AT_ONCE}
+    SELECT due_at, number FROM jobs WHERE due_at <= :now {{due_floor}}
+    ORDER BY due_at, number LIMIT {SWEPT_AT_ONCE}
 """
 
 KEY = "SELECT number FROM jobs WHERE tenant = :tenant AND request_key = :request_key"

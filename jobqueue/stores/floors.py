@@ -1,0 +1,84 @@
+"""Keeps polls on PostgreSQL fast while an old snapshot, such as a backup's, is open.
+
+The server must keep each row version that the snapshot could see, and its index entries. So a poll would read
+past all jobs that were done since. A floor says where to start instead: no ready job is before it in line, and
+nothing is due before its instant. The newest row of `floors` counts. Normally that's the bottom, the defaults.
+
+The upkeep raises the floor while there is an old snapshot. During that time a trigger keeps it true: a job that
+lands below it, because it's urgent or was released, puts it back to the bottom in the same transaction.
+"""
+
+_LINE = "rank0, rank1, rank2, number"
+_NEWEST = "FROM floors ORDER BY id DESC LIMIT 1"
+
+LINE_FLOOR = f"AND ({_LINE}) >= (SELECT {_LINE} {_NEWEST})"
+DUE_FLOOR = f"AND due_at >= (SELECT due_at {_NEWEST})"
+
+_BOTTOM = "BIGINT NOT NULL DEFAULT -9223372036854775807"
+_IS_GUARDED = """(
+    SELECT tgenabled <> 'D' FROM pg_trigger WHERE tgrelid = to_regclass('jobs') AND tgname = 'guards_floor')"""
+
+SCHEMA = (
+    f"""
+    CREATE TABLE floors (
+        id BIGINT GENERATED ALWAYS AS IDENTITY PRIMARY KEY, at TIMESTAMPTZ NOT NULL DEFAULT now(),
+        rank0 {_BOTTOM}, rank1 {_BOTTOM}, rank2 {_BOTTOM}, number {_BOTTOM}, due_at {_BOTTOM})
+    """,
+    "INSERT INTO floors DEFAULT VALUES",
+    # Even without a row, the INSERT takes a lock. Writers share it, and `raise_floor` waits for their commits.
+    # At a stricter isolation, as in a change by hand, it could see an old floor: then it always resets.
+    f"""
+    CREATE FUNCTION guard_floor() RETURNS trigger LANGUAGE plpgsql SET search_path FROM CURRENT AS $$
+    BEGIN
+        INSERT INTO floors (at) SELECT at FROM (SELECT * {_NEWEST}) AS floor
+        WHERE NEW.due_at < due_at
+           OR NEW.is_ready = 1 AND (NEW.rank0, NEW.rank1, NEW.rank2, NEW.number) < ({_LINE})
+           OR current_setting('transaction_isolation') <> 'read committed';
+        RETURN NULL;
+    END $$
+    """,
+    """
+    CREATE TRIGGER guards_floor AFTER INSERT OR UPDATE ON jobs FOR EACH ROW
+    WHEN (NEW.is_ready = 1 OR NEW.due_at IS NOT NULL) EXECUTE FUNCTION guard_floor()
+    """,
+    "ALTER TABLE jobs DISABLE TRIGGER guards_floor",
+    # Any floor up to the first job is true. It stays below the newest jobs and the last second, because the
+    # next jobs will probably land there. Writers wait behind it, so it gives up quickly if it can't get a lock.
+    f"""
+    CREATE FUNCTION raise_floor(is_needed boolean) RETURNS void LANGUAGE plpgsql SET lock_timeout = 10 AS $$
+    BEGIN
+        IF is_needed THEN
+            IF NOT {_IS_GUARDED} THEN
+                ALTER TABLE jobs ENABLE TRIGGER guards_floor;
+            END IF;
+            LOCK TABLE floors IN SHARE ROW EXCLUSIVE MODE;
+            INSERT INTO floors ({_LINE}, due_at)
+            SELECT {_LINE}, (
+                SELECT coalesce(min(due_at), recent) FROM jobs WHERE due_at < recent {DUE_FLOOR})
+            FROM CAST(extract(epoch FROM now()) * 1000 - 1000 AS bigint) AS recent, (
+                (SELECT {_LINE} FROM jobs WHERE is_ready = 1 {LINE_FLOOR} ORDER BY {_LINE} LIMIT 1)
+                UNION ALL
+                SELECT {_LINE} FROM (SELECT * FROM jobs ORDER BY number DESC LIMIT 100) AS newest
+                WHERE band IS NOT NULL) AS places
+            ORDER BY {_LINE} LIMIT 1;
+        ELSIF {_IS_GUARDED} AND (SELECT at {_NEWEST}) < now() - interval '1 minute' THEN
+            ALTER TABLE jobs DISABLE TRIGGER guards_floor;
+            DELETE FROM floors;
+            INSERT INTO floors DEFAULT VALUES;
+        END IF;
+    EXCEPTION WHEN lock_not_available OR deadlock_detected OR insufficient_privilege THEN
+        RETURN;
+    END $$
+    """,
+)
+
+# Old: for a second, as far as we're allowed to know, and by 100 transactions. An autovacuum has no user.
+# The advisory lock: one connection at a time, or one could raise the floor while another removes its guard.
+UPKEEP = """
+    SELECT raise_floor(EXISTS (
+        SELECT 1 FROM pg_stat_activity
+        WHERE datname = current_database() AND usesysid IS NOT NULL
+          AND greatest(age(backend_xmin), age(backend_xid)) > 100
+          AND coalesce(xact_start < now() - interval '1 second', true)))
+    WHERE pg_try_advisory_xact_lock(hashtextextended({schema} || ' floors', 0))
+"""
