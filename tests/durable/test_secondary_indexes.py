@@ -204,6 +204,7 @@ def test_a_store_of_version_3_keeps_its_histories(fresh: Place, clock: ManualClo
         "ALTER TABLE jobs RENAME COLUMN redrive_count TO era",
         old_report,
         "DROP INDEX jobs_in_vain",
+        *(() if is_sqlite else ("DROP TABLE floors", "DROP FUNCTION guard_floor, raise_floor CASCADE")),
         "PRAGMA user_version = 3" if is_sqlite else "UPDATE jobkit_version SET version = 3",
     ):
         database.write(text, {})

@@ -40,7 +40,7 @@ def moved_behind_a_link(file: Any) -> None:
 @pytest.mark.parametrize("harm", [taken_away, replaced, moved_behind_a_link])
 @pytest.mark.parametrize("is_quiet", [False, True], ids=["new folder", "quiet folder"])
 def test_a_file_that_is_no_longer_there_acknowledges_nothing(
-    sqlite: Any, clock: ManualClock, harm: Any, part: Any, *, is_quiet: bool
+    sqlite: Place, clock: ManualClock, harm: Any, part: Any, *, is_quiet: bool
 ) -> None:
     """A deleted file can still be written to, and all of it is lost: submit and view are refused instead.
 
@@ -49,7 +49,8 @@ def test_a_file_that_is_no_longer_there_acknowledges_nothing(
     queue = sqlite.open(clock, POLICY)
     queue.submit("mail")
     if is_quiet:  # from then on it looks at the folder, not at each file
-        assert any(queue.view("J1") and queue._database._files._is_quiet for _ in range(100_000))
+        files = vars(queue)["_database"]._files
+        assert any(queue.view("J1") and files._is_quiet for _ in range(100_000))
     harm(Path(sqlite.url.removeprefix("sqlite:///") + part))
     for call in (
         lambda: queue.cancel("J2"),
