@@ -57,7 +57,7 @@ def submit_many(queue: Steps, jobs: Iterable[str | Mapping[str, Any]]) -> list[s
     good = [asked for asked in requests if isinstance(asked, JobRequest)]
     keys = {(asked.tenant, asked.request_key) for asked in good if asked.request_key is not None}
     is_sure = not keys and all(asked.deadline_millis is None for asked in good)
-    access = Access(submits=True, request_keys=keys, adds=len(good) if is_sure else 0)
+    access = Access(operation="submit", submits=True, request_keys=keys, adds=len(good) if is_sure else 0)
     return _each(queue, access, requests, submit)
 
 
@@ -115,7 +115,7 @@ def complete_each(queue: Steps, reports: list[Report | ValueError]) -> list[Refu
         changes = queue._rules.completed(job, now, report.text)
         queue._put(job, changes, now, EventKind.COMPLETED, token=report.token)
 
-    return _report_each(queue, reports, complete)
+    return _report_each(queue, reports, complete, "complete")
 
 
 def fail_many(queue: Steps, items: Iterable[tuple[Any, ...]]) -> list[Refusal | None]:
@@ -138,7 +138,7 @@ def fail_many(queue: Steps, items: Iterable[tuple[Any, ...]]) -> list[Refusal | 
         changes = queue._rules.failed(job, now, report.text or "", permanent=report.permanent)
         queue._put(job, changes, now, token=report.token)
 
-    return _report_each(queue, checked("items", items, failure_of), fail)
+    return _report_each(queue, checked("items", items, failure_of), fail, "fail")
 
 
 def renew_many(queue: Steps, items: Iterable[tuple[Any, ...]], lease_millis: int) -> list[Lease | Refusal]:
@@ -162,17 +162,17 @@ def renew_many(queue: Steps, items: Iterable[tuple[Any, ...]], lease_millis: int
         longer = queue._rules.renewed(job, now, lease_millis, None)
         return lease_of(queue._put(job, longer, now, EventKind.RENEWED, token=report.token))
 
-    return _report_each(queue, checked("items", items, holder_of), renew, payload=True)
+    return _report_each(queue, checked("items", items, holder_of), renew, "renew")
 
 
 # -- each item -------------------------------------------------------------------------------------------------
 
 
 def _report_each(
-    queue: Steps, reports: list[Report | ValueError], act: Callable[[Report, int], R], *, payload: bool = False
+    queue: Steps, reports: list[Report | ValueError], act: Callable[[Report, int], R], operation: str
 ) -> list[R | Refusal]:
     job_ids = {report.job_id for report in reports if isinstance(report, Report)}
-    return _each(queue, Access(job_ids=job_ids, payload=payload), reports, act)
+    return _each(queue, Access(job_ids=job_ids, operation=operation), reports, act)
 
 
 def _each(

@@ -205,8 +205,8 @@ class Lifecycle:
             "rest_millis": None,
             "failed_at": None,
             "dead_reason": None,
-            "payload": job.payload if payload is None else payload,
             "deadline": job.deadline if deadline is None else deadline,
+            **({} if payload is None else {"payload": payload}),
         }
 
     # -- tokens ------------------------------------------------------------------------------------------

@@ -41,7 +41,8 @@ def submit_once(  # noqa: PLR0917 - the signature of submit, with a key before i
     """
     request_key = check_name("request_key", request_key)
     asked = job_request(type, payload, priority, run_at_millis, tenant, deadline_millis, cost, request_key)
-    with queue._store.transaction(Access(submits=True, request_keys=[(asked.tenant, request_key)])):
+    access = Access(operation="submit", submits=True, request_keys=[(asked.tenant, request_key)])
+    with queue._store.transaction(access):
         return accept_once(queue, asked, queue._expire_due())
 
 
@@ -199,7 +200,7 @@ assert set(_STORIES) == {RUNNING, DEAD, *FINISHED}  # noqa: S101 - each state bu
 def payload(queue: Steps, job_id: str) -> str:
     """Return the job's payload."""
     job_id = check_string("job_id", job_id)
-    with queue._store.transaction(Access(job_id, reads=True, payload=True)):
+    with queue._store.transaction(Access(job_id, "payload", reads=True)):
         queue._expire_due()
         return queue._find(job_id).payload
 
@@ -207,7 +208,7 @@ def payload(queue: Steps, job_id: str) -> str:
 def history(queue: Steps, job_id: str) -> list[Attempt]:
     """Return one record for each time the job was handed out, oldest first."""
     job_id = check_string("job_id", job_id)
-    with queue._store.transaction(Access(job_id, reads=True)):
+    with queue._store.transaction(Access(job_id, "history", reads=True)):
         queue._expire_due()
         return queue._store.attempts(queue._find(job_id))
 

@@ -122,7 +122,7 @@ class JobQueue:
     def cancel(self, job_id: str) -> None:
         """Cancel a PENDING job, also one that waits for a retry; any other is an `IllegalStateError`."""
         job_id = check_string("job_id", job_id)
-        with self._store.transaction(Access(job_id)):
+        with self._store.transaction(Access(job_id, "cancel")):
             now = self._expire_due()
             job = self._find(job_id)
             self._put(job, self._rules.cancelled(job, now), now, EventKind.CANCELLED)
@@ -158,7 +158,7 @@ class JobQueue:
         if result is not None:
             result = check_text("result", result)
         job_id, token = check_string("job_id", job_id), check_string("token", token)
-        with self._store.transaction(Access(job_id)):
+        with self._store.transaction(Access(job_id, "complete")):
             now = self._expire_due()
             job = self._held(job_id, token, "complete")
             self._put(job, self._rules.completed(job, now, result), now, EventKind.COMPLETED, token=token)
@@ -172,7 +172,7 @@ class JobQueue:
         check_flag("permanent", permanent)
         text = error_text(error)
         job_id, token = check_string("job_id", job_id), check_string("token", token)
-        with self._store.transaction(Access(job_id)):
+        with self._store.transaction(Access(job_id, "fail")):
             now = self._expire_due()
             job = self._held(job_id, token, "fail")
             self._put(job, self._rules.failed(job, now, text, permanent=permanent), now, token=token)
@@ -186,7 +186,7 @@ class JobQueue:
         if checkpoint is not None:
             checkpoint = check_text("checkpoint", checkpoint)
         job_id, token = check_string("job_id", job_id), check_string("token", token)
-        with self._store.transaction(Access(job_id, payload=True)):
+        with self._store.transaction(Access(job_id, "renew")):
             now = self._expire_due()
             job = self._held(job_id, token, "renew")
             longer = self._rules.renewed(job, now, lease_millis, checkpoint)
@@ -195,7 +195,7 @@ class JobQueue:
     def release(self, job_id: str, token: str) -> None:
         """Give back a job that was not started: as if it had not been handed out, but for the token."""
         job_id, token = check_string("job_id", job_id), check_string("token", token)
-        with self._store.transaction(Access(job_id)):
+        with self._store.transaction(Access(job_id, "release")):
             now = self._expire_due()
             job = self._held(job_id, token, "release")
             self._put(job, self._rules.released(job, now), now, token=token)
@@ -205,7 +205,7 @@ class JobQueue:
     def view(self, job_id: str) -> JobView:
         """Return the job as it is now."""
         job_id = check_string("job_id", job_id)
-        with self._store.transaction(Access(job_id, reads=True)):
+        with self._store.transaction(Access(job_id, "view", reads=True)):
             now = self._expire_due()
             job = self._find(job_id)
             return view_of(job, self._store.blocked_by(job, now))

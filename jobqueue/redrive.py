@@ -89,7 +89,7 @@ def redrive_obstacle(
 def retry_dead(queue: Steps, job_id: str) -> None:
     """Bring a DEAD job back: PENDING and ready now, with a new set of attempts; its history stays."""
     job_id = check_string("job_id", job_id)
-    with queue._store.transaction(Access(job_id, payload=True)):
+    with queue._store.transaction(Access(job_id, "redrive")):
         now = queue._expire_due()
         job = queue._find(job_id)
         _check_redrive(job, now, is_corrected=False, deadline=None, operation="retry_dead")
@@ -125,7 +125,7 @@ def redrive(
         payload = check_text("payload", payload)
     if deadline_millis is not None:
         deadline_millis = check_integer("deadline_millis", deadline_millis)
-    with queue._store.transaction(Access(job_id, payload=True)):
+    with queue._store.transaction(Access(job_id, "redrive")):
         now = queue._expire_due()
         job = queue._find(job_id)
         if deadline_millis is not None and job.status is DEAD:
@@ -206,7 +206,7 @@ def redrivable(queue: Steps, ids: Iterable[str], *, spread_millis: int = 0) -> l
 def redrives(queue: Steps, job_id: str) -> list[Redrive]:
     """Return the job's redrives, oldest first."""
     job_id = check_string("job_id", job_id)
-    with queue._store.transaction(Access(job_id, reads=True)):
+    with queue._store.transaction(Access(job_id, "redrives", reads=True)):
         queue._expire_due()
         return queue._store.redrives(queue._find(job_id))
 

@@ -26,6 +26,7 @@ class Access(NamedTuple):
 
     Attributes:
         job_id: it is about this job, and may change it.
+        operation: its name, such as `fail`; a store can leave out the fields that it doesn't use.
         reads: it changes nothing, but for what time has decided.
         polls: it will pick jobs to hand out,
         types: of these types only,
@@ -37,10 +38,10 @@ class Access(NamedTuple):
         job_ids: it is about all of these jobs, and may change them.
         needs: how else it looks for jobs, for which a store may have to get ready: by `types`, `lanes`, for
             `lists`, `figures`, or what has `finished`.
-        payload: it uses the payload or checkpoint of the jobs that it names; else a store can leave them out.
     """
 
     job_id: str = ""
+    operation: str = ""
     reads: bool = False
     polls: bool = False
     types: Asked = None
@@ -51,7 +52,6 @@ class Access(NamedTuple):
     adds: int = 0
     job_ids: Collection[str] = ()
     needs: str = ""
-    payload: bool = False
 
     def details(self) -> dict[str, Any]:
         """Return what an event says of the poll that it answers."""
@@ -64,7 +64,7 @@ Transactions = Callable[[Access], AbstractContextManager[object]]
 
 READING, CHANGING = Access(reads=True), Access()
 LISTING, COUNTING = Access(reads=True, needs="lists"), Access(reads=True, needs="figures")
-SUBMITTING, POLLING = Access(submits=True, adds=1), Access(polls=True)
+SUBMITTING, POLLING = Access(submits=True, adds=1), Access(operation="poll", polls=True)
 SUBMITTING_PERHAPS = Access(submits=True)
 
 
@@ -78,7 +78,7 @@ def access_of_poll(types: Iterable[str] | None, tenants: Iterable[str] | None) -
         return POLLING  # as nearly always
     needs = "types" if tenants is None else "lanes"
     types, tenants = check_asked("types", types), check_asked("tenants", tenants)
-    return Access(polls=True, types=types, tenants=tenants, needs=needs)
+    return Access(operation="poll", polls=True, types=types, tenants=tenants, needs=needs)
 
 
 SEARCHED_ERROR = 1000

@@ -4,11 +4,12 @@ One text of SQL serves both; where they differ, it has a name in braces, and a `
 it. Parameters are written `:name`. No database driver is imported here.
 """
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any, NamedTuple, Protocol
 
 from jobqueue.errors import StoreError
+from jobqueue.store import Access
 from jobqueue.stores import floors
 
 Row = tuple[Any, ...]
@@ -28,6 +29,21 @@ class Write(NamedTuple):
     one: str
     many: str = ""
     also: str = ""
+
+
+@dataclass(slots=True)
+class Transaction:
+    """A transaction as a `with` block: what begins it, and what ends it, given the block's error."""
+
+    begin: Callable[[Access], None]
+    end: Callable[[BaseException | None], None]
+    access: Access
+
+    def __enter__(self) -> None:
+        self.begin(self.access)
+
+    def __exit__(self, kind: object, fault: BaseException | None, trace: object) -> None:
+        self.end(fault)
 
 
 class DeadlockError(StoreError):

@@ -82,9 +82,7 @@ class DurableQueue(JobQueue):
         self, database: Database, dispatcher: WaitingDispatcher, schedule: PlainSchedule | LaneSchedule
     ) -> Connection:
         options = self._options
-        session = Session(
-            database, dispatcher, schedule, options.limits, asks_database_for_time=self._asks_database
-        )
+        session = Session(database, dispatcher, schedule, options, asks_database_for_time=self._asks_database)
         needs = {
             "lanes": isinstance(schedule, LaneSchedule),
             "figures": options.limits.limits_submits,
@@ -128,7 +126,8 @@ class DurableQueue(JobQueue):
 
     def subscribe(self, subscriber: Subscriber) -> Callable[[], None]:
         """Hand every later event to `subscriber`; while there is one, threads take turns."""
-        with self._connections.alone():
+        # Between transactions: one that began without a listener hasn't read all that events need.
+        with self._connections.alone(), self._session.lock:
             return super().subscribe(subscriber)
 
     def oldest_transaction_millis(self) -> int | None:

@@ -53,7 +53,7 @@ class FastQueue(DurableQueue):
     def __init__(self, database: Database, *args: Any, **options: Any) -> None:
         super().__init__(database, *args, **options)
         schedule, is_sqlite = self._session.schedule, database.dialect is SQLITE
-        is_plain = type(self._rules) is Lifecycle and self._keep_finished is None and self._admits is None
+        is_plain = self._session.is_plain and self._keep_finished is None and self._admits is None
         self._plain = schedule if is_plain and isinstance(schedule, PlainSchedule) else None
         self._poll = _poll_sqlite if is_sqlite else _poll_postgres
         self._complete = _complete_sqlite if is_sqlite else _complete_postgres

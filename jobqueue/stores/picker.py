@@ -82,9 +82,8 @@ class PlainPicker:
         while found := self._session.read(
             text if tenants is None else selection.BEST_OF_TENANTS, **asked, taken=json.dumps(taken)
         ):
-            locked = self._session.jobs(statements.LOCK_READY, number=found[0][0])
-            if locked:
-                return locked[0]
+            if locked := self._session.job(statements.LOCK_READY, found[0][0]):
+                return locked
             taken.append(found[0][0])
         return None
 

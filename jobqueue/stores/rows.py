@@ -39,6 +39,37 @@ COLUMNS = (*FIELDS, *Position._fields)
 ATTEMPT_COLUMNS = ("number", *Attempt.__dataclass_fields__)
 NOWHERE = Position()
 
+_HOLDER = "generation worker_id lease_until outcome ended_at"  # to check a token, and to say why it's stale
+_ATTEMPT = "attempts generation worker_id started_at ended_at outcome last_error redrive_count"
+_LEASE = "type payload attempts tenant checkpoint"
+_RANK = "is_ready rank0 rank1 rank2"
+_BACK_IN_LINE = f"type priority tenant cost attempts deadline band is_retry {_RANK}"
+_USED = {
+    "submit": "request_key content_hash",
+    "poll": f"{_ATTEMPT} {_LEASE} {_RANK} priority",
+    "complete": _HOLDER,
+    "renew": f"{_HOLDER} {_LEASE} started_at",
+    "fail": f"{_HOLDER} {_BACK_IN_LINE} rest_millis",
+    "release": f"{_HOLDER} {_BACK_IN_LINE} run_at pending_since",
+    "cancel": "generation tenant is_ready",
+    "redrive": f"{_ATTEMPT} {_BACK_IN_LINE} dead_reason",
+    "view": "type priority attempts run_at last_error tenant cost deadline request_key submitted_at generation"
+    " worker_id lease_until finished_at failed_at dead_reason redrive_count result",
+    "history": _ATTEMPT,
+    "payload": "payload",
+    "redrives": "",
+}
+COLUMNS_OF = {
+    name: tuple(dict.fromkeys(f"number status due_at {used}".split())) for name, used in _USED.items()
+}
+"""What each operation reads of a job, with default options and nobody listening to events."""
+
+WIDE_COLUMNS_OF = {
+    name: tuple(each for each in COLUMNS if each in used or each not in {"payload", "checkpoint"})
+    for name, used in COLUMNS_OF.items()
+}
+"""What it reads otherwise: events, schedulers and other rules can use any field but the two long ones."""
+
 _FIELDS_OF = attrgetter(*FIELDS)
 _STATUSES = {status.value: status for status in JobStatus}
 _OUTCOMES = {None: None} | {outcome.value: outcome for outcome in Outcome}
@@ -98,11 +129,19 @@ class StoredJob:
     position: Position
 
 
-def stored_job_from(row: Row) -> StoredJob:
-    """Return the job and the place that a row of `COLUMNS` is of."""
-    job = Job(*row[: len(FIELDS)])
-    job.status, job.outcome = _STATUSES[job.status], _OUTCOMES[job.outcome]
-    return StoredJob(job, Position._make(row[len(FIELDS) :]))
+def stored_job_from(row: Row, columns: tuple[str, ...] = COLUMNS) -> StoredJob:
+    """Return the job and the position in a row. Using a field that wasn't read is an `AttributeError`."""
+    if columns is COLUMNS:
+        job, position = Job(*row[: len(FIELDS)]), Position._make(row[len(FIELDS) :])
+    else:
+        job, values = Job.__new__(Job), dict(zip(columns, row, strict=True))
+        position = Position._make(map(values.pop, Position._fields, NOWHERE))
+        for name, value in values.items():
+            setattr(job, name, value)
+    job.status = _STATUSES[job.status]
+    if "outcome" in columns:
+        job.outcome = _OUTCOMES[job.outcome]
+    return StoredJob(job, position)
 
 
 def numbers_of(job_ids: Iterable[str]) -> Iterator[int]:

@@ -13,18 +13,18 @@ from typing import Any
 from jobqueue.arguments import number_of
 from jobqueue.errors import REFUSALS, UnknownJobError
 from jobqueue.events import FORKED
+from jobqueue.lifecycle import Lifecycle
 from jobqueue.model import PENDING, Job
-from jobqueue.scheduling.limits import Limits
+from jobqueue.options import QueueOptions
 from jobqueue.scheduling.plain import PlainSchedule
 from jobqueue.scheduling.schedule import LaneSchedule
 from jobqueue.store import READING, Access
 from jobqueue.stores import statements
-from jobqueue.stores.database import Database, DeadlockError, Row
+from jobqueue.stores.database import Database, DeadlockError, Row, Transaction
 from jobqueue.stores.job_counts import COUNTING
 from jobqueue.stores.notifications import DatabaseNotifier, WaitingDispatcher
-from jobqueue.stores.rows import StoredJob, numbers_of, stored_job_from
+from jobqueue.stores.rows import COLUMNS, COLUMNS_OF, WIDE_COLUMNS_OF, StoredJob, numbers_of, stored_job_from
 from jobqueue.stores.secondary_indexes import SecondaryIndexes
-from jobqueue.stores.statements import WITHOUT_PAYLOAD
 
 _BEFORE_JOB = 3
 """So many values come before the job in a row of the first statement."""
@@ -34,21 +34,6 @@ TRIES_AGAINST_DEADLOCK = 4
 
 LONGEST_WAIT_FOR_A_FORK = 10.0
 """Seconds."""
-
-
-class Transaction:
-    """One step of a session, as a block."""
-
-    __slots__ = ("_access", "_session")
-
-    def __init__(self, session: "Session", access: Access) -> None:
-        self._session, self._access = session, access
-
-    def __enter__(self) -> None:
-        self._session.enter(self._access)
-
-    def __exit__(self, kind: object, fault: BaseException | None, trace: object) -> None:
-        self._session.leave(fault)
 
 
 class Session:
@@ -63,7 +48,7 @@ class Session:
         database: Database,
         dispatcher: WaitingDispatcher,
         schedule: PlainSchedule | LaneSchedule,
-        limits: Limits,
+        options: QueueOptions,
         *,
         asks_database_for_time: bool,
     ) -> None:
@@ -79,7 +64,8 @@ class Session:
         self.dispatcher = dispatcher
         self.notifier = DatabaseNotifier(database)
         self.record_refusal: Callable[[Exception], None] = lambda _: None
-        self._limits_submits = limits.max_queued is not None or limits.max_queued_per_tenant is not None
+        self._limits_submits = options.limits.limits_submits
+        self.is_plain = isinstance(schedule, PlainSchedule) and options.lifecycle is Lifecycle
         # Lanes tell the types apart, too.
         self.indexes = SecondaryIndexes(database, {"types"} if isinstance(schedule, LaneSchedule) else ())
         self._asks_database_for_time = asks_database_for_time
@@ -96,8 +82,8 @@ class Session:
 
     def stop_to_fork(self) -> None:
         """Let no transaction, and no connection that a child would spoil by having it, be there twice."""
-        is_ours = self._lock._is_owned()  # type: ignore[attr-defined]  # noqa: SLF001 - as a Condition does
-        self._is_forking = not is_ours and self._lock.acquire(timeout=LONGEST_WAIT_FOR_A_FORK)
+        is_ours = self.lock._is_owned()  # type: ignore[attr-defined]  # noqa: SLF001 - as a Condition does
+        self._is_forking = not is_ours and self.lock.acquire(timeout=LONGEST_WAIT_FOR_A_FORK)
         if self._is_forking:
             self.database.before_fork()
 
@@ -105,23 +91,23 @@ class Session:
         """Go on in the parent."""
         if self._is_forking:
             self._is_forking = False
-            self._lock.release()
+            self.lock.release()
 
     def begin_in_child(self) -> None:
         """Start fresh: the thread that had the lock, if one had it, is only in the parent."""
         # Ctrl-C can leave a thread with the lock. With this kind it can go on, and then lets go of all of it.
-        self._lock = threading.RLock()
-        self._let_go = self._lock._release_save  # type: ignore[attr-defined]  # noqa: SLF001 - as a Condition does
+        self.lock = threading.RLock()
+        self._let_go = self.lock._release_save  # type: ignore[attr-defined]  # noqa: SLF001 - as a Condition does
         self.is_open = self._is_forking = False
 
-    def __call__(self, access: Access) -> "Transaction":
+    def __call__(self, access: Access) -> Transaction:
         """Return a block in which all is one step: all of it is kept, or nothing."""
-        return Transaction(self, access)
+        return Transaction(self.enter, self.leave, access)
 
     def enter(self, access: Access) -> None:
         """Begin a transaction, when those of other threads are over."""
         try:
-            self._lock.acquire()
+            self.lock.acquire()
             if self.is_open:  # Ctrl-C has kept this thread from ending it
                 self._give_up()
             self._access = access
@@ -162,11 +148,11 @@ class Session:
         """End a transaction, let other threads and processes in, and begin another one with the same access."""
         access = self._access
         self._commit()
-        self._lock.release()
+        self.lock.release()
         try:
             self.database.let_others_in()
         finally:
-            self._lock.acquire()
+            self.lock.acquire()
             self._access = access
         self._begin()
 
@@ -254,11 +240,21 @@ class Session:
         """Return the jobs of a statement that selects `COLUMNS`; they may be changed in this transaction."""
         return [self.keep(stored_job_from(row)) for row in self.read(text, **values)]
 
+    def job(self, text: str, number: int) -> Job | None:
+        """Return the one job of a statement, with the fields that this transaction uses."""
+        columns = self._columns()
+        rows = self._read_first(text, columns, number=number)
+        return self.keep(stored_job_from(rows[0], columns)) if rows else None
+
+    def _columns(self) -> tuple[str, ...]:
+        is_narrow = self.is_plain and not self.dispatcher.listening
+        return (COLUMNS_OF if is_narrow else WIDE_COLUMNS_OF).get(self._access.operation, COLUMNS)
+
     def lock_jobs(self, text: str, /, **values: Any) -> list[Job]:
         """Return jobs as `jobs` does, once nobody else has locked them; nothing has been written yet."""
         return [self.keep(stored_job_from(row)) for row in self._read_locked(text, **values)]
 
-    def _read_locked(self, text: str, /, **values: Any) -> list[Row]:
+    def _read_locked(self, text: str, columns: tuple[str, ...] = (), /, **values: Any) -> list[Row]:
         """Return the rows of a statement that waits for locks; nothing has been written yet.
 
         Our own transactions never wait for each other in a circle. A stranger may close one, and the
@@ -266,11 +262,11 @@ class Session:
         """
         for _ in range(TRIES_AGAINST_DEADLOCK):
             try:
-                return self._read_first(text, **values)
+                return self._read_first(text, columns, **values)
             except DeadlockError:
                 self._give_up()
                 self._begin()
-        return self._read_first(text, **values)
+        return self._read_first(text, columns, **values)
 
     def keep(self, stored: StoredJob) -> Job:
         """Remember a row as it is in the database now, and return its job."""
@@ -302,7 +298,8 @@ class Session:
 
     def look(self) -> None:
         """Read what is due next, the database's time, and what the transaction is about, in one statement."""
-        rows = self._first_rows() or self._read_first(statements.LOOK)
+        columns = self._columns()
+        rows = self._first_rows(columns) or self._read_first(statements.LOOK)
         self.has_looked, self.next_due = True, rows[0][0]
         if self._asks_database_for_time:
             # Of several rows the last one was read when all were locked.
@@ -310,7 +307,7 @@ class Session:
         has_jobs = len(rows[0]) > _BEFORE_JOB and rows[0][_BEFORE_JOB] is not None
         ranks = []
         for row in rows if has_jobs else ():
-            stored = stored_job_from(row[_BEFORE_JOB:])
+            stored = stored_job_from(row[_BEFORE_JOB:], columns)
             _, _, _, rank0, rank1, rank2, due_at = stored.position
             ranks.append((rank0, rank1, rank2, self.keep(stored).number))
             # Waiting for the lock may have shown a newer version of this job than of the others.
@@ -322,23 +319,23 @@ class Session:
             if self.is_paused:
                 self.indexes.ask_for("types")
 
-    def _first_rows(self) -> list[Row]:
+    def _first_rows(self, columns: tuple[str, ...]) -> list[Row]:
         """Return the rows of the first statement; those that can be changed are locked, in their order."""
         access = self._access
         if access.job_id and (number := number_of(access.job_id)):
             text = statements.LOOK_AT_JOB if self._writes else statements.READ_JOB
-            return self._read_locked(text if access.payload else WITHOUT_PAYLOAD[text], number=number)
+            return self._read_locked(text, columns, number=number)
         if access.job_ids:
             text, numbers = statements.LOOK_AT_JOBS, json.dumps(sorted(numbers_of(access.job_ids)))
-            return self._read_locked(text if access.payload else WITHOUT_PAYLOAD[text], numbers=numbers)
+            return self._read_locked(text, columns, numbers=numbers)
         if access.adds and not self._limits_submits and not self.numbers:
             rows = self._read_first(statements.LOOK_TO_ADD, jobs=access.adds)
             self.numbers = [row[2] for row in reversed(rows) if row[2] is not None]
             return rows
         asks_for_any = access.polls and access.types is None and access.tenants is None
         if asks_for_any and not isinstance(self.schedule, LaneSchedule):
-            return self._read_first(statements.LOOK_AT_NEXT, most=access.most)
+            return self._read_first(statements.LOOK_AT_NEXT, columns, most=access.most)
         return []
 
-    def _read_first(self, text: str, /, **values: Any) -> list[Row]:
-        return self.database.read_first(statements.in_words_of(self.database.dialect, text), values)
+    def _read_first(self, text: str, columns: tuple[str, ...] = (), /, **values: Any) -> list[Row]:
+        return self.database.read_first(statements.in_words_of(self.database.dialect, text, columns), values)

@@ -67,7 +67,6 @@ def _look(wanted: str, also: str = "NULL") -> str:
 
 LOOK = f"SELECT {_NEXT_DUE}, {{clock}}, {_IS_PAUSED}"
 READ_JOB, LOOK_AT_JOB, LOOK_AT_JOBS = map(_look, (JOB, _JOB_TO_CHANGE, LOCK_JOBS))
-WITHOUT_PAYLOAD = {text: text.replace(columns(), _LISTED) for text in (READ_JOB, LOOK_AT_JOB, LOOK_AT_JOBS)}
 LOOK_AT_NEXT = _look(_NEXT, _IS_PAUSED)
 
 # For a transaction that adds jobs which nothing can refuse: else a refusal would use up a number.
@@ -148,9 +147,9 @@ INSERT_ATTEMPT = (
 
 
 @lru_cache(maxsize=512)
-def in_words_of(dialect: Dialect, text: str) -> str:
-    """Return a statement in the words of a database."""
-    return dialect.sql(text)
+def in_words_of(dialect: Dialect, text: str, used: tuple[str, ...] = ()) -> str:
+    """Return a statement in the words of a database; of a job it reads the `used` columns, or all."""
+    return dialect.sql(text.replace(columns(), ", ".join(used)) if used else text)
 
 
 @lru_cache(maxsize=512)

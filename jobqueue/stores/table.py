@@ -105,7 +105,7 @@ class DurableStore:
         stored = self._session.stored(number)
         if stored is not None:
             return stored.job
-        return next(iter(self._session.jobs(statements.JOB, number=number)), None)
+        return self._session.job(statements.JOB, number)
 
     def find(self, job_ids: Iterable[str]) -> list[Job]:
         """Return those of these jobs that exist, in submission order, without their payloads."""
@@ -155,11 +155,11 @@ class DurableStore:
         before = job.status
         was = identity_of(job)
         # The row has the latest attempt. The one before it gets a record of its own when the next begins.
-        has_past = job.worker_id is not None and ("started_at" in changes or before is DEAD)
+        has_past = ("started_at" in changes or before is DEAD) and job.worker_id is not None
         past = latest_attempt(job) if has_past else None
         changed: Values = {}
         for name, value in changes.items():
-            if getattr(job, name) != value:
+            if getattr(job, name, ...) != value:  # a field that wasn't read can have changed
                 setattr(job, name, value)
                 changed[name] = value
         position = position_of(self._rules, job, now, session.schedule.aging_millis, stored.position)
@@ -167,7 +167,7 @@ class DurableStore:
         if job.status is RUNNING and before is not RUNNING:
             self._picker.started(job)
         elif before is RUNNING and job.status is not RUNNING and job.outcome is not None:
-            self._picker.ended(job, job.outcome, permanent=job.dead_reason == PERMANENT)
+            self._picker.ended(job, job.outcome, permanent=changes.get("dead_reason") == PERMANENT)
 
     def _write(
         self, stored: StoredJob, position: Position, values: Values, was: Values, past: Attempt | None = None

@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 from collections import Counter
+from contextlib import suppress
 from random import Random
 from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from jobqueue import EventLog, ManualClock, RetryPolicy, StoreError
+from jobqueue import EventLog, ManualClock, RequestKeyConflictError, RetryPolicy, StaleTokenError, StoreError
 from jobqueue.arguments import LARGEST_INTEGER
 from jobqueue.store import READING
-from jobqueue.stores.rows import COLUMNS
+from jobqueue.stores.rows import COLUMNS, COLUMNS_OF, FIELDS
 from tests.contract.observing import outcome
 from tests.databases import PLACES
 from tests.durable.conftest import POLICY
@@ -88,6 +89,41 @@ def test_both_paths_give_the_same_answers_and_rows(kind: str, seed: int, tmp_pat
     assert len(tried) == 6, "submit, poll and complete each took the fast path, and each stepped aside"
     for place in places:
         place.close()
+
+
+def test_the_general_path_reads_only_fields_that_it_uses(sqlite: Any, clock: Any, monkeypatch: Any) -> None:
+    """Without any one of an operation's fields, some call of a job's story fails."""
+    queue = sqlite.open(clock, RetryPolicy(2, 0, 0))
+    queue._apply = lambda *_: []
+
+    def look(job_id: str, stale_token: str) -> None:
+        queue.view(job_id), queue.history(job_id), queue.payload(job_id)
+        for report in (queue.complete, queue.fail, queue.release, lambda *held: queue.renew(*held, 1)):
+            with pytest.raises(StaleTokenError):
+                report(job_id, stale_token)
+
+    def story(key: str) -> None:
+        job_id = queue.submit_once(key, key).job_id
+        with pytest.raises(RequestKeyConflictError):
+            queue.submit_once(key, "other")
+        for report in (queue.release, queue.fail, lambda *_: clock.advance(1000)):
+            token = queue.poll("w", 1000, types=[key]).token
+            look(job_id, "wrong")
+            queue.renew(job_id, token, 1000)
+            report(job_id, token)
+            look(job_id, token)
+        queue.retry_dead(job_id)
+        queue.cancel(job_id)
+
+    story("all")
+    unused = []
+    for name, columns in COLUMNS_OF.items():
+        for field in {*columns} & {*FIELDS} - {"number", "status"}:
+            with monkeypatch.context() as patch, suppress(AttributeError):
+                patch.setitem(COLUMNS_OF, name, tuple(each for each in columns if each != field))
+                story(f"{name} {field}")
+                unused.append((name, field))
+    assert unused == []
 
 
 def warm(place: Any, monkeypatch: pytest.MonkeyPatch) -> Any:
