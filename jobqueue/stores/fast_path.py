@@ -26,6 +26,7 @@ from jobqueue.store import POLLING, SUBMITTING, Access, access_of_poll
 from jobqueue.stores import fast_statements as sql
 from jobqueue.stores.database import SQLITE, Database, DeadlockError, Row
 from jobqueue.stores.durable import DurableQueue
+from jobqueue.stores.messages import ROWS_AT_ONCE
 from jobqueue.stores.rows import position_of, values_of
 from jobqueue.submission import JobRequest, job_request
 from jobqueue.views import Lease
@@ -122,7 +123,7 @@ class FastQueue(DurableQueue):
 
     def _complete_all(self, reports: list[Report | ValueError]) -> bool:
         """Complete all of these jobs or none; return which."""
-        if self._plain is None or not reports:
+        if self._plain is None or not 0 < len(reports) <= ROWS_AT_ONCE:
             return False
         held: dict[str, Values] = {}
         for report in reports:

@@ -129,14 +129,15 @@ def postgres_poll(columns: tuple[str, ...], *, has_types: bool) -> str:
 def postgres_complete(columns: tuple[str, ...]) -> str:
     """Return the statement that completes all jobs of `:reports` or none, and returns the instant for each."""
     # {skip}: it never waits for a row, so the clock that it has read is still right when it writes.
-    # OFFSET 0: it looks each job up by its number, whatever the planner knows of the jobs that run.
+    # OFFSET 0, ANY: it looks each job up. In a join, a planner that takes the table for small reads all of it.
     return POSTGRES.sql(f"""{_CALM},
         held AS MATERIALIZED (
             SELECT given.number, given.result, {{next_ending}} AS ending
             FROM calm, json_to_recordset(:reports) AS given(number bigint, generation bigint, result text),
             LATERAL (SELECT generation, status FROM jobs WHERE number = given.number OFFSET 0 {{skip}}) AS job
             WHERE job.generation = given.generation AND job.status = 'RUNNING')
-        UPDATE jobs SET {_assignments(columns, "now")}, result = held.result, finish_order = ending
-        FROM held, calm WHERE jobs.number = held.number AND (SELECT count(*) FROM held) = :most
+        UPDATE jobs SET {_assignments(columns, "now")},
+            (result, finish_order) = (SELECT result, ending FROM held WHERE held.number = jobs.number)
+        FROM calm WHERE number = ANY (ARRAY(SELECT number FROM held)) AND (SELECT count(*) FROM held) = :most
         RETURNING now
     """)

@@ -40,6 +40,9 @@ NOTIFY = f"""
         ELSE pg_notify('{CHANNEL}', {{schema}}) IS NULL END
 """
 
+ROWS_AT_ONCE = 100
+"""How many jobs one statement writes at most: the server can compare each of them with each other one."""
+
 UPKEEP_AFTER = 500
 """After so many statements and jobs, a commit does the upkeep."""
 
@@ -134,7 +137,8 @@ def together(
         rows = [values for _, values in group]
         jobs = {values.get("was_number", values.get("number")) for values in rows}
         if write.many and len(rows) > 1 and len(jobs) == len(rows):  # one statement changes a row once
-            yield write.many, {"rows": json.dumps(rows)}
+            for first in range(0, len(rows), ROWS_AT_ONCE):
+                yield write.many, {"rows": json.dumps(rows[first : first + ROWS_AT_ONCE])}
         else:
             yield from ((write.one, values) for values in rows)
 

@@ -168,14 +168,14 @@ def update(dialect: Dialect, changed: tuple[str, ...], *, finishes: bool, keeps_
     one = f"WITH {past} changed AS ({one} RETURNING 1) SELECT 1 / count(*) FROM changed"
     past_names = [f"past_{name}" for name in ATTEMPT_COLUMNS] if keeps_past else []
     given = _given([*changed, *_WAS, *past_names], *([f"{dialect.next_ending} AS ending"] if finishes else []))
-    # The condition is always true, but the planner then expects one row. It looks each job up, even in a table
-    # that it takes for small.
-    source = "FROM (SELECT * FROM given WHERE was_number + 0 = was_number OFFSET 0) AS given"
+    many = _update(changed, "given.", "given.ending" if finishes else "", "FROM given")
+    # The join alone lets a planner that takes the table for small read all of it.
+    many += " AND jobs.number = ANY (ARRAY(SELECT was_number FROM given))"
     into = f"INSERT INTO past_attempts ({', '.join(ATTEMPT_COLUMNS)}) SELECT {', '.join(past_names)} FROM given"
     return Write(
         one,
         f"""{given}, {f"past AS ({into})," if keeps_past else ""}
-        changed AS ({_update(changed, "given.", "given.ending" if finishes else "", source)} RETURNING 1)
+        changed AS ({many} RETURNING 1)
         SELECT 1 / CAST(count(*) = (SELECT count(*) FROM given) AS integer) FROM changed""",
     )
 
