@@ -10,19 +10,19 @@ is wrong, it changes nothing and the general path does the call. You can skip th
 
 import json
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from functools import lru_cache
 from typing import Any, NamedTuple, TypeVar
 
 from jobqueue import batches
-from jobqueue.arguments import LARGEST_INTEGER, check_integer, check_name
-from jobqueue.batches import Refusal, Report
+from jobqueue.arguments import LARGEST_INTEGER, check_integer, check_name, check_string, check_text
+from jobqueue.batches import Refusal
 from jobqueue.lifecycle import Lifecycle
 from jobqueue.model import RUNNING, Job
 from jobqueue.scheduling.lanes import Asked
 from jobqueue.scheduling.plain import PlainSchedule
-from jobqueue.store import POLLING, SUBMITTING, Access, access_of_poll
+from jobqueue.store import SUBMITTING, Access, access_of_poll
 from jobqueue.stores import fast_statements as sql
 from jobqueue.stores.database import SQLITE, Database, DeadlockError, Row
 from jobqueue.stores.durable import DurableQueue
@@ -40,6 +40,7 @@ Writer = Callable[[Database, Columns, Values, T], list[Row]]
 
 _TOKEN = re.compile("(J([1-9][0-9]{0,15})):([1-9][0-9]{0,15})")
 _BLANK = Job(0, "", "", 0, "", 1, 0, 0)
+_COMPLETING = Access(polls=True)  # like a poll, it can use any connection and locks its rows itself
 _FAR = LARGEST_INTEGER // 2
 """Below this, an instant plus a duration can't reach the end of time, where the rules would cut it."""
 
@@ -114,26 +115,30 @@ class FastQueue(DurableQueue):
         return super().poll_many(worker_id, lease_millis, limit, **asked, enough_characters=enough_characters)
 
     def complete(self, job_id: str, token: str, result: str | None = None) -> None:  # noqa: D102
-        if not self._complete_all([batches.success_of((job_id, token, result))]):
+        text = None if result is None else check_text("result", result)
+        if not self._complete_all(
+            [(check_string("job_id", job_id), check_string("token", token), text, False)]
+        ):
             super().complete(job_id, token, result)
 
     def complete_many(self, items: Iterable[tuple[Any, ...]]) -> list[Refusal | None]:  # noqa: D102
         reports = batches.checked("items", items, batches.success_of)
         return [None] * len(reports) if self._complete_all(reports) else batches.complete_each(self, reports)
 
-    def _complete_all(self, reports: list[Report | ValueError]) -> bool:
+    def _complete_all(self, reports: Sequence[tuple[str, str, str | None, bool] | ValueError]) -> bool:
         """Complete all of these jobs or none; return which."""
         if self._plain is None or not 0 < len(reports) <= ROWS_AT_ONCE:
             return False
         held: dict[str, Values] = {}
         for report in reports:
-            if isinstance(report, ValueError) or report.job_id in held:
+            if isinstance(report, ValueError):
                 return False
-            token = _TOKEN.fullmatch(report.token)
-            if token is None or token[1] != report.job_id:
+            job_id, token, result, _ = report
+            parts = _TOKEN.fullmatch(token)
+            if parts is None or parts[1] != job_id or job_id in held:
                 return False
-            held[report.job_id] = {"number": int(token[2]), "generation": int(token[3]), "result": report.text}
-        return bool(self._apply(POLLING, _completed(self._rules), self._complete, [*held.values()]))
+            held[job_id] = {"number": int(parts[2]), "generation": int(parts[3]), "result": result}
+        return bool(self._apply(_COMPLETING, _completed(self._rules), self._complete, [*held.values()]))
 
     def _apply(self, access: Access, decision: "Decision", write: Writer[T], asked: T) -> list[Row]:
         """Write a decision in a transaction; return its rows, which begin with the instant, or none."""
@@ -247,6 +252,7 @@ def _complete_postgres(database: Database, columns: Columns, values: Values, hel
 
 def _complete_sqlite(database: Database, columns: Columns, values: Values, held: list[Values]) -> list[Row]:
     for report in held:
-        if not database.write(sql.sqlite_complete(columns), values | report):
+        values |= report
+        if not database.write(sql.sqlite_complete(columns), values):
             return []
     return [(values["now"],)]

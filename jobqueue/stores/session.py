@@ -187,7 +187,11 @@ class Session:
 
     def _commit(self) -> None:
         try:
-            if self._writes and any(stored.job.status is PENDING for stored in self._stored.values()):
+            if (
+                self._writes
+                and self._stored
+                and any(row.job.status is PENDING for row in self._stored.values())
+            ):
                 self.database.notify_at_commit()
             self.database.commit()
         except BaseException:

@@ -1,14 +1,15 @@
 """SQLite: one file, nothing to install. Writers take turns; a commit is on disk before it is acknowledged.
 
-What runs with default options while nothing is due (the first SELECT also says what is due next):
+What runs with default options while nothing is due (the first statement also checks that):
 
-    submit    BEGIN IMMEDIATE    SELECT                        INSERT INTO jobs    COMMIT
+    submit    BEGIN IMMEDIATE                                  INSERT INTO jobs    COMMIT
     poll      BEGIN IMMEDIATE    SELECT the best ready job     UPDATE jobs         COMMIT
-    complete  BEGIN IMMEDIATE    SELECT this job               UPDATE jobs         COMMIT
+    complete  BEGIN IMMEDIATE                                  UPDATE jobs         COMMIT
+    fail      BEGIN IMMEDIATE    SELECT this job               UPDATE jobs         COMMIT
     view      BEGIN, SELECT 1    SELECT this job                                   COMMIT
 
-All other reports run what `complete` does. Each operation writes 3 pages to the log, as long as nobody has
-asked for what needs more indexes: see `secondary_indexes`. A third of the time is Python's.
+The first three take the `fast_path`; other reports run what `fail` does. In a profile the commit costs most,
+even without a sync: it writes 3 pages to the log, or more with `secondary_indexes`. A quarter is Python's.
 """
 
 import os
@@ -230,10 +231,13 @@ class SqliteDatabase:
         )
         try:
             self._check_it_is_ours(connection)
+            # A commit writes whole pages, so a new file gets pages of half the usual size.
+            connection.execute("PRAGMA page_size = 2048")
             self._use_wal(connection)
             connection.execute(f"PRAGMA synchronous = {self._synchronous}")
             # Copying the log into the file more rarely saves a tenth of the time; it grows to 16 MB.
-            connection.execute("PRAGMA wal_autocheckpoint = 4000")
+            (page_size,) = connection.execute("PRAGMA page_size").fetchone()
+            connection.execute(f"PRAGMA wal_autocheckpoint = {2**24 // page_size}")
             connection.execute("PRAGMA foreign_keys = ON")
             # A walk along the lanes needs small tables of its own: to make them in files takes far longer.
             connection.execute("PRAGMA temp_store = MEMORY")
