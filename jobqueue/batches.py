@@ -112,7 +112,7 @@ def complete_each(queue: Steps, reports: list[Report | ValueError]) -> list[Refu
 
     def complete(report: Report, now: int) -> None:
         job = queue._held(report.job_id, report.token, "complete")
-        changes = queue._rules.completed(job, now, report.text)
+        changes = queue._lifecycle.completed(job, now, report.text)
         queue._put(job, changes, now, EventKind.COMPLETED, token=report.token)
 
     return _report_each(queue, reports, complete, "complete")
@@ -135,7 +135,7 @@ def fail_many(queue: Steps, items: Iterable[tuple[Any, ...]]) -> list[Refusal | 
 
     def fail(report: Report, now: int) -> None:
         job = queue._held(report.job_id, report.token, "fail")
-        changes = queue._rules.failed(job, now, report.text or "", permanent=report.permanent)
+        changes = queue._lifecycle.failed(job, now, report.text or "", permanent=report.permanent)
         queue._put(job, changes, now, token=report.token)
 
     return _report_each(queue, checked("items", items, failure_of), fail, "fail")
@@ -159,7 +159,7 @@ def renew_many(queue: Steps, items: Iterable[tuple[Any, ...]], lease_millis: int
 
     def renew(report: Report, now: int) -> Lease:
         job = queue._held(report.job_id, report.token, "renew")
-        longer = queue._rules.renewed(job, now, lease_millis, None)
+        longer = queue._lifecycle.renewed(job, now, lease_millis, None)
         return lease_of(queue._put(job, longer, now, EventKind.RENEWED, token=report.token))
 
     return _report_each(queue, checked("items", items, holder_of), renew, "renew")

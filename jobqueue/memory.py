@@ -111,13 +111,13 @@ class MemoryStore(Indexes):
 
     newest = None
 
-    def __init__(self, options: QueueOptions, rules: Lifecycle, dispatcher: EventDispatcher) -> None:
+    def __init__(self, options: QueueOptions, lifecycle: Lifecycle, dispatcher: EventDispatcher) -> None:
         super().__init__(options)
         self.last_batch = 0
         self._is_plain = isinstance(self.schedule, PlainSchedule)  # which counts nothing that runs
         self.dispatcher = dispatcher
         self.notifier = Notifier()
-        self._rules = rules
+        self._lifecycle = lifecycle
         self._transaction = Transaction(dispatcher, self._make_indexes)
         self._redrives: dict[str, list[Redrive]] = {}
 
@@ -199,7 +199,7 @@ class MemoryStore(Indexes):
         # One call of C sets them all, so neither Ctrl-C nor a fork finds a job half changed.
         any(map(setattr, repeat(job), changes, changes.values()))
         if after is RUNNING:
-            due_at = self._rules.due_at(job, None, is_ready=False)
+            due_at = self._lifecycle.due_at(job, None, is_ready=False)
             if due_at is not None:
                 self._timers.put(job.number, (due_at, job.number))
             if before is not RUNNING:
@@ -286,11 +286,11 @@ class MemoryStore(Indexes):
 
     def _wait(self, job: Job, now: int) -> None:
         """Put a PENDING job among the timers, or into the schedule if it's ready."""
-        is_ready = self._rules.is_ready(job, now)
+        is_ready = self._lifecycle.is_ready(job, now)
         if is_ready:
             self.schedule.add(job, now)
         ages = is_ready and self.schedule.aging_millis is not None
-        due_at = self._rules.due_at(
+        due_at = self._lifecycle.due_at(
             job, self.schedule.next_age_at(job, now) if ages else None, is_ready=is_ready
         )
         if due_at is not None:
@@ -329,7 +329,7 @@ class MemoryStore(Indexes):
 
     def blocked_by(self, job: Job, now: int) -> str | None:
         """Return what holds this one ready job back: its type's retry budget."""
-        return "budget" if self._rules.is_ready(job, now) and self.schedule.holds_for_budget(job) else None
+        return "budget" if self._lifecycle.is_ready(job, now) and self.schedule.holds_for_budget(job) else None
 
     def paused(self) -> list[str]:
         """Return the paused types by name."""

@@ -86,7 +86,7 @@ def next_up(queue: Steps, n: int) -> list[str]:
     n = check_integer("n", n, low=0)
     with queue._store.transaction(READING):
         queue._expire_due()
-        return [f"J{number}" for number in queue._store.next_up(n, queue._rules.retry.policy.max_attempts)]
+        return [f"J{number}" for number in queue._store.next_up(n, queue._lifecycle.retry.policy.max_attempts)]
 
 
 def waiting_until(queue: Steps, n: int) -> list[int]:
@@ -109,7 +109,7 @@ def why_not(queue: Steps, job_id: str) -> str:
             return f"it is {job.status}: {_STORIES[job.status](job)}"
         if job.run_at > now:
             return f"due in {job.run_at - now} ms"
-        most = queue._rules.retry.policy.max_attempts
+        most = queue._lifecycle.retry.policy.max_attempts
         if queue._store.next_up(1, most) == [job.number]:
             return "it is next"
         if job.attempts >= most:

@@ -69,7 +69,7 @@ class QueueOptions:
         """Return the arguments for another queue with the same options."""
         return {name: getattr(self, name) for name in self.__slots__}
 
-    def rules(self) -> Lifecycle:
+    def new_lifecycle(self) -> Lifecycle:
         """Return the rules of a queue with these options."""
         return self.lifecycle(RetryRule(self.policy, self.jitter), self.max_run_millis)
 

@@ -79,7 +79,7 @@ class JobQueue:
             key_life_millis,
             lifecycle,
         )
-        self._rules = options.rules()
+        self._lifecycle = options.new_lifecycle()
         self._store = self._open_store(log)
         self._dispatcher = self._store.dispatcher
         self._recorder = Recorder(self._dispatcher, self._store.get, self._store.attempt)
@@ -91,7 +91,7 @@ class JobQueue:
             log.attach(partial(replay.rebuilt, self._fresh, self._began_at))
 
     def _open_store(self, log: EventLog | None) -> Store:
-        return MemoryStore(self._options, self._rules, EventDispatcher(log))
+        return MemoryStore(self._options, self._lifecycle, EventDispatcher(log))
 
     # -- producers ---------------------------------------------------------------------------------------
 
@@ -125,7 +125,7 @@ class JobQueue:
         with self._store.transaction(Access(job_id, "cancel")):
             now = self._expire_due()
             job = self._find(job_id)
-            self._put(job, self._rules.cancelled(job, now), now, EventKind.CANCELLED)
+            self._put(job, self._lifecycle.cancelled(job, now), now, EventKind.CANCELLED)
 
     # -- workers -----------------------------------------------------------------------------------------
 
@@ -161,7 +161,7 @@ class JobQueue:
         with self._store.transaction(Access(job_id, "complete")):
             now = self._expire_due()
             job = self._held(job_id, token, "complete")
-            self._put(job, self._rules.completed(job, now, result), now, EventKind.COMPLETED, token=token)
+            self._put(job, self._lifecycle.completed(job, now, result), now, EventKind.COMPLETED, token=token)
 
     def fail(self, job_id: str, token: str, error: object = None, *, permanent: bool = False) -> None:
         """Report failure: the job is retried after its backoff, or becomes a dead letter.
@@ -175,7 +175,7 @@ class JobQueue:
         with self._store.transaction(Access(job_id, "fail")):
             now = self._expire_due()
             job = self._held(job_id, token, "fail")
-            self._put(job, self._rules.failed(job, now, text, permanent=permanent), now, token=token)
+            self._put(job, self._lifecycle.failed(job, now, text, permanent=permanent), now, token=token)
 
     def renew(self, job_id: str, token: str, lease_millis: int, checkpoint: str | None = None) -> Lease:
         """Extend the lease to `lease_millis` from now, if that is later than it ends anyway; same token.
@@ -189,7 +189,7 @@ class JobQueue:
         with self._store.transaction(Access(job_id, "renew")):
             now = self._expire_due()
             job = self._held(job_id, token, "renew")
-            longer = self._rules.renewed(job, now, lease_millis, checkpoint)
+            longer = self._lifecycle.renewed(job, now, lease_millis, checkpoint)
             return lease_of(self._put(job, longer, now, EventKind.RENEWED, token=token))
 
     def release(self, job_id: str, token: str) -> None:
@@ -198,7 +198,7 @@ class JobQueue:
         with self._store.transaction(Access(job_id, "release")):
             now = self._expire_due()
             job = self._held(job_id, token, "release")
-            self._put(job, self._rules.released(job, now), now, token=token)
+            self._put(job, self._lifecycle.released(job, now), now, token=token)
 
     # -- anybody -----------------------------------------------------------------------------------------
 
@@ -271,7 +271,7 @@ class JobQueue:
             until = self._now
             for job, at in self._store.due(until):
                 is_running = job.status is RUNNING
-                changes = self._rules.expired(job, until) if is_running else self._rules.missed(job)
+                changes = self._lifecycle.expired(job, until) if is_running else self._lifecycle.missed(job)
                 self._put(job, changes, changes.get("ended_at") or at)  # no attempt ends with a missed deadline
                 ended += 1
         if self._store.newest is not None:  # only a database has a clock of its own, read after every lock
@@ -287,7 +287,7 @@ class JobQueue:
     def _held(self, job_id: str, token: str, operation: str) -> Job:
         """Return a job to the holder of its current lease, or refuse the token."""
         job = self._find(job_id)
-        self._rules.check_token(job, token, operation)
+        self._lifecycle.check_token(job, token, operation)
         return job
 
     def _accept(self, request: JobRequest, now: int) -> str:
@@ -303,12 +303,14 @@ class JobQueue:
 
     def _hand_out(self, worker_id: str, lease_millis: int, access: Access, now: int) -> Lease | None:
         """Lease the next job of the types and tenants asked for to a worker; None if none is eligible."""
-        most = self._rules.retry.policy.max_attempts
+        most = self._lifecycle.retry.policy.max_attempts
         while (job := self._store.pick(access.types, access.tenants, most)) and job.attempts >= most:
-            self._put(job, self._rules.exhausted(job, now), now)  # `most` was lowered since its last failure
+            self._put(
+                job, self._lifecycle.exhausted(job, now), now
+            )  # `most` was lowered since its last failure
         if job is None:
             return None
-        changes = self._rules.leased(job, now, worker_id, lease_millis)
+        changes = self._lifecycle.leased(job, now, worker_id, lease_millis)
         return lease_of(self._put(job, changes, now, EventKind.LEASED, access.details))
 
     def _put(  # noqa: PLR0917 - what the rule said, when, and what to call it

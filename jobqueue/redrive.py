@@ -223,7 +223,7 @@ def _redrive(
     run_at: int | None = None,
     batch: int | None = None,
 ) -> Redrive:
-    changes = queue._rules.redriven(job, now, payload=payload, deadline=deadline, run_at=run_at)
+    changes = queue._lifecycle.redriven(job, now, payload=payload, deadline=deadline, run_at=run_at)
     has_new = payload is not None
     count, start, until = changes["redrive_count"], changes["run_at"], changes["deadline"]
     done = Redrive(job.id, count, now, start, actor, note, has_new, until, batch)

@@ -19,7 +19,7 @@ from jobqueue.transitions import Changes
 from jobqueue.views import Redrive
 
 
-def changes_of(event: Event, job: Job, ending: Event | None, rules: Lifecycle) -> Changes | None:  # noqa: PLR0911 - one return per arrow
+def changes_of(event: Event, job: Job, ending: Event | None, lifecycle: Lifecycle) -> Changes | None:  # noqa: PLR0911 - one return per arrow
     """Return what an event changed of its job; None if it changed nothing by itself.
 
     `ending` is the event before: for a scheduled retry or a dead letter it says how the attempt ended.
@@ -27,26 +27,26 @@ def changes_of(event: Event, job: Job, ending: Event | None, rules: Lifecycle) -
     at, details = event.at, event.detail
     match event.kind:
         case EventKind.LEASED:
-            return rules.leased(job, at, str(event.worker_id), details["lease_until"] - at)
+            return lifecycle.leased(job, at, str(event.worker_id), details["lease_until"] - at)
         case EventKind.RENEWED:
-            return rules.renewed(job, at, details["lease_until"] - at, details["checkpoint"])
+            return lifecycle.renewed(job, at, details["lease_until"] - at, details["checkpoint"])
         case EventKind.COMPLETED:
-            return rules.completed(job, at, details["result"])
+            return lifecycle.completed(job, at, details["result"])
         case EventKind.RELEASED if job.deadline is None or at < job.deadline:
-            return rules.released(job, at)
+            return lifecycle.released(job, at)
         case EventKind.RETRY_SCHEDULED if ending:
-            return rules.to_retry(job, at, *_ending(ending), run_at=details["run_at"])
+            return lifecycle.to_retry(job, at, *_ending(ending), run_at=details["run_at"])
         case EventKind.DEAD_LETTERED if job.status is PENDING:
-            return rules.missed(job) if details["reason"] == DEADLINE else rules.exhausted(job, at)
+            return lifecycle.missed(job) if details["reason"] == DEADLINE else lifecycle.exhausted(job, at)
         case EventKind.DEAD_LETTERED if ending and ending.kind is EventKind.RELEASED:
-            return rules.released(job, at)
+            return lifecycle.released(job, at)
         case EventKind.DEAD_LETTERED if ending:
-            return rules.to_bury(job, at, *_ending(ending), reason=details["reason"])
+            return lifecycle.to_bury(job, at, *_ending(ending), reason=details["reason"])
         case EventKind.REDRIVEN:
             run_at, payload, deadline = (details[name] for name in ("run_at", "payload", "deadline"))
-            return rules.redriven(job, at, payload=payload, deadline=deadline, run_at=run_at)
+            return lifecycle.redriven(job, at, payload=payload, deadline=deadline, run_at=run_at)
         case EventKind.CANCELLED:
-            return rules.cancelled(job, at)
+            return lifecycle.cancelled(job, at)
     return None
 
 
@@ -92,23 +92,23 @@ def rebuilt(
     end = last if now is None else now
     clock = ManualClock(min(began_at, end))
     queue = fresh(clock)
-    queue._now = _redo_all(events, queue._store, queue._rules, queue._recorder.counts) or queue._now
+    queue._now = _redo_all(events, queue._store, queue._lifecycle, queue._recorder.counts) or queue._now
     clock.advance_to(max(began_at, end))
     return queue
 
 
-def _redo_all(events: Iterable[Event], store: Store, rules: Lifecycle, counts: Counter[str]) -> int | None:
+def _redo_all(events: Iterable[Event], store: Store, lifecycle: Lifecycle, counts: Counter[str]) -> int | None:
     """Repeat the changes that the events record, each at its instant; return the last instant."""
     ending = None
     for event in events:
-        _redo(event, ending, store, rules, counts)
+        _redo(event, ending, store, lifecycle, counts)
         ending = event
     if ending is not None:
         next(iter(store.due(ending.at)), None)  # the last instant is over
     return None if ending is None else ending.at
 
 
-def _redo(event: Event, ending: Event | None, store: Store, rules: Lifecycle, counts: Counter[str]) -> None:
+def _redo(event: Event, ending: Event | None, store: Store, lifecycle: Lifecycle, counts: Counter[str]) -> None:
     details = event.detail
     # Jobs become ready or gain a band on the way there; what ends is recorded by events of its own.
     next(iter(store.due(event.at)), None)
@@ -128,7 +128,7 @@ def _redo(event: Event, ending: Event | None, store: Store, rules: Lifecycle, co
             store.record(redrive_of(event))
         case EventKind.REFUSED:
             counts["refused_tokens"] += details["token"] is not None
-    changes = None if job is None else changes_of(event, job, ending, rules)
+    changes = None if job is None else changes_of(event, job, ending, lifecycle)
     if job is not None and changes is not None:
         before = job.status
         store.put(job, changes, event.at)

@@ -19,7 +19,7 @@ class Steps(Protocol):
     """The steps of a queue, of which the operations here are made, too."""
 
     _store: Store
-    _rules: Lifecycle
+    _lifecycle: Lifecycle
     _recorder: Recorder
     _now: int
 

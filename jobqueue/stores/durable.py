@@ -95,7 +95,7 @@ class DurableQueue(JobQueue):
             if isinstance(schedule, LaneSchedule)
             else PlainPicker(session, schedule)
         )
-        return Connection(session, DurableStore(session, picker, self._rules, options.key_life_millis))
+        return Connection(session, DurableStore(session, picker, self._lifecycle, options.key_life_millis))
 
     def _another(self) -> Connection:
         """Return one more connection; polls in turns, and events, are for the first alone."""

@@ -73,7 +73,7 @@ class FastQueue(DurableQueue):
     ) -> str:
         if self._plain is not None and run_at_millis is None and deadline_millis is None:
             asked = job_request(type, payload, priority, None, tenant, None, cost)
-            decision = _submitted(self._rules, asked.type, asked.priority, asked.tenant, asked.cost)
+            decision = _submitted(self._lifecycle, asked.type, asked.priority, asked.tenant, asked.cost)
             if rows := self._apply(SUBMITTING, decision, _submit, asked.payload):
                 return f"J{rows[0][1]}"
         return super().submit(
@@ -107,8 +107,8 @@ class FastQueue(DurableQueue):
         access = access_of_poll(types, tenants)
         has_room = enough_characters is None or (limit == 1 and enough_characters > 0)
         if self._plain is not None and tenants is None and has_room and lease_millis < _FAR:
-            decision = _leased(self._rules, worker_id, lease_millis)
-            most = self._rules.retry.policy.max_attempts
+            decision = _leased(self._lifecycle, worker_id, lease_millis)
+            most = self._lifecycle.retry.policy.max_attempts
             if rows := self._apply(access, decision, self._poll, (limit, access.types, most)):
                 return [_lease(row, decision.values, self._plain) for row in rows if row[1] is not None]
         asked: Values = {"types": access.types, "tenants": access.tenants}
@@ -138,7 +138,7 @@ class FastQueue(DurableQueue):
             if parts is None or parts[1] != job_id or job_id in held:
                 return False
             held[job_id] = {"number": int(parts[2]), "generation": int(parts[3]), "result": result}
-        return bool(self._apply(_COMPLETING, _completed(self._rules), self._complete, [*held.values()]))
+        return bool(self._apply(_COMPLETING, _completed(self._lifecycle), self._complete, [*held.values()]))
 
     def _apply(self, access: Access, decision: "Decision", write: Writer[T], asked: T) -> list[Row]:
         """Write a decision in a transaction; return its rows, which begin with the instant, or none."""
@@ -192,23 +192,23 @@ class Decision(NamedTuple):
 
 
 @lru_cache(maxsize=256)
-def _submitted(rules: Lifecycle, type_: str, priority: int, tenant: str, cost: int) -> Decision:
+def _submitted(lifecycle: Lifecycle, type_: str, priority: int, tenant: str, cost: int) -> Decision:
     job = JobRequest(type_, "", priority, None, tenant, None, cost).job(0, 0)
-    return _decision(values_of(job, position_of(rules, job, 0, None)))
+    return _decision(values_of(job, position_of(lifecycle, job, 0, None)))
 
 
 @lru_cache(maxsize=256)
-def _leased(rules: Lifecycle, worker_id: str, lease_millis: int) -> Decision:
-    changes = rules.leased(_BLANK, 0, worker_id, lease_millis)
-    after = position_of(rules, replace(_BLANK, **changes), 0, None)
+def _leased(lifecycle: Lifecycle, worker_id: str, lease_millis: int) -> Decision:
+    changes = lifecycle.leased(_BLANK, 0, worker_id, lease_millis)
+    after = position_of(lifecycle, replace(_BLANK, **changes), 0, None)
     return _decision({**changes, "is_ready": after.is_ready, "due_at": after.due_at})
 
 
 @lru_cache(maxsize=256)
-def _completed(rules: Lifecycle) -> Decision:
-    changes = rules.completed(replace(_BLANK, status=RUNNING), 0)
+def _completed(lifecycle: Lifecycle) -> Decision:
+    changes = lifecycle.completed(replace(_BLANK, status=RUNNING), 0)
     del changes["result"]  # each report brings its own
-    return _decision({**changes, "due_at": position_of(rules, replace(_BLANK, **changes), 0, None).due_at})
+    return _decision({**changes, "due_at": position_of(lifecycle, replace(_BLANK, **changes), 0, None).due_at})
 
 
 def _decision(columns: Values) -> Decision:

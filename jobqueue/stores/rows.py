@@ -76,13 +76,13 @@ _OUTCOMES = {None: None} | {outcome.value: outcome for outcome in Outcome}
 
 
 def position_of(
-    rules: Lifecycle, job: Job, now: int, aging_millis: int | None, before: Position = NOWHERE
+    lifecycle: Lifecycle, job: Job, now: int, aging_millis: int | None, before: Position = NOWHERE
 ) -> Position:
     """Return where a job waits at the instant `now`, given where it waited before."""
-    if not rules.is_ready(job, now):
-        return Position(0, *before[1:-1], rules.due_at(job, None, is_ready=False))
+    if not lifecycle.is_ready(job, now):
+        return Position(0, *before[1:-1], lifecycle.due_at(job, None, is_ready=False))
     age_at = next_age_at(band_of(job.priority), job.ready_since, now, aging_millis)
-    return ready_position(job, now, aging_millis, rules.due_at(job, age_at, is_ready=True))
+    return ready_position(job, now, aging_millis, lifecycle.due_at(job, age_at, is_ready=True))
 
 
 def ready_position(job: Job, now: int, aging_millis: int | None, due_at: int | None = None) -> Position:

@@ -53,7 +53,7 @@ class DurableStore:
     - a request key: one to find it, one to read its job, and one lock in PostgreSQL
     """
 
-    def __init__(self, session: Session, picker: Picker, rules: Lifecycle, key_life_millis: int) -> None:
+    def __init__(self, session: Session, picker: Picker, lifecycle: Lifecycle, key_life_millis: int) -> None:
         self.dispatcher, self.on_refusal = session.dispatcher, session.on_refusal
         self.notifier = session.notifier
         self.transaction: store.Transactions = session.__call__
@@ -64,7 +64,7 @@ class DurableStore:
         self.pick, self.why_not = picker.pick, picker.why_not
         self._session = session
         self._picker = picker
-        self._rules = rules
+        self._lifecycle = lifecycle
         self._retention = Retention(key_life_millis)
         self._key_life_millis = key_life_millis
         self._instant: int | None = None  # at which jobs move by themselves just now
@@ -136,7 +136,7 @@ class DurableStore:
 
     def add(self, job: Job, now: int) -> str:
         """Write a new job, which the database numbers, and return its id."""
-        position = position_of(self._rules, job, now, self._session.schedule.aging_millis)
+        position = position_of(self._lifecycle, job, now, self._session.schedule.aging_millis)
         values = values_of(job, position)
         write = statements.insert(self._session.database.dialect, tuple(values))
         if job.number:
@@ -162,7 +162,7 @@ class DurableStore:
             if getattr(job, name, ...) != value:  # a field that wasn't read can have changed
                 setattr(job, name, value)
                 changed[name] = value
-        position = position_of(self._rules, job, now, session.schedule.aging_millis, stored.position)
+        position = position_of(self._lifecycle, job, now, session.schedule.aging_millis, stored.position)
         self._write(stored, position, changed, was, past)
         if job.status is RUNNING and before is not RUNNING:
             self._picker.started(job)
@@ -261,7 +261,7 @@ class DurableStore:
             yield job, instant
         else:
             # It becomes ready, or gains a band, at its own instant: see `MemoryStore.due`.
-            after = position_of(self._rules, job, instant, self._session.schedule.aging_millis, position)
+            after = position_of(self._lifecycle, job, instant, self._session.schedule.aging_millis, position)
             self._write(stored, after, {}, identity_of(job))
 
     def _join(self, line: list[tuple[int, int]], number: int, now: int) -> None:
@@ -315,7 +315,7 @@ class DurableStore:
 
     def blocked_by(self, job: Job, now: int) -> str | None:
         """Return what keeps a ready job back for a reason of its own: its type's retry budget."""
-        return "budget" if self._rules.is_ready(job, now) and self._picker.holds_for_budget(job) else None
+        return "budget" if self._lifecycle.is_ready(job, now) and self._picker.holds_for_budget(job) else None
 
     def paused(self) -> list[str]:
         """Return the paused types by name."""

@@ -61,7 +61,7 @@ def submit_as(queue: JobQueue, status: str) -> str:
 
 def use_policy(queue: JobQueue, policy: RetryPolicy) -> None:
     """Let a queue go on with another policy, and its replay too: as if it had been opened anew with that."""
-    queue._rules.retry = replace(queue._rules.retry, policy=policy)
+    queue._lifecycle.retry = replace(queue._lifecycle.retry, policy=policy)
     queue._options = replace(queue._options, policy=policy)
 
 

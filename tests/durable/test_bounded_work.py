@@ -122,7 +122,7 @@ def test_what_only_reads_waits_for_nobody_who_writes(sqlite: Any, clock: Any) ->
     before = [read() for read in reads]
     with other._session(CHANGING):
         job = other._store.get("J1")
-        other._store.put(job, other._rules.cancelled(job, 0), 0)
+        other._store.put(job, other._lifecycle.cancelled(job, 0), 0)
         assert [read() for read in reads] == before
         with pytest.raises(StoreError):
             queue.submit("mail")

@@ -19,7 +19,7 @@ from tests.durable.conftest import POLICY
 if TYPE_CHECKING:
     from tests.databases import Place
 
-RULES = Lifecycle(RetryRule(POLICY))
+LIFECYCLE = Lifecycle(RetryRule(POLICY))
 
 
 def row_of(queue: Any, number: Any) -> Any:
@@ -47,7 +47,7 @@ def test_a_sweep_that_read_before_a_completion_does_not_write_over_it(place: Pla
     clock.advance_to(999)
     one.complete("J1", lease.token, "r")
     clock.advance_to(1000)
-    assert put_late(two, read, lambda job: RULES.expired(job, 1000), 1000)
+    assert put_late(two, read, lambda job: LIFECYCLE.expired(job, 1000), 1000)
     view = one.view("J1")
     assert (view.status, view.attempts, view.result, view.last_error) == ("SUCCEEDED", 1, "r", None)
     assert [row.outcome for row in two.history("J1")] == ["succeeded"]
@@ -63,7 +63,7 @@ def test_a_late_report_leaves_the_new_owners_row_as_it_is(place: Place, clock: M
     lease = polled(two, "b", 4000)
     before = row_of(two, 1)
     clock.advance_to(5002)
-    assert put_late(one, read, lambda job: RULES.failed(job, 5002, "x"), 5002)
+    assert put_late(one, read, lambda job: LIFECYCLE.failed(job, 5002, "x"), 5002)
     assert row_of(two, 1) == before
     assert (lease.generation, two.view("J1").worker_id, two.view("J1").lease_until) == (2, "b", 9000)
 
@@ -121,7 +121,7 @@ def test_cancel_and_claim_in_either_order(place: Place, clock: ManualClock) -> N
     one.submit("mail")
     read = row_of(one, 1)
     polled(two)
-    assert put_late(one, read, lambda job: RULES.cancelled(job, 0), 0)
+    assert put_late(one, read, lambda job: LIFECYCLE.cancelled(job, 0), 0)
     assert one.view("J1").status == "RUNNING"
     one.submit("mail")
     one.cancel("J2")

@@ -296,7 +296,7 @@ def test_a_pick_may_be_of_some_tenants_only(place: Any, clock: Any, options: Any
             list(queue._store.due(0))
             job = queue._store.pick(None, frozenset("bc"))
             if job is not None:
-                queue._store.put(job, queue._rules.leased(job, 0, "w", 1000), 0)
+                queue._store.put(job, queue._lifecycle.leased(job, 0, "w", 1000), 0)
                 found.append(job.id)
     assert found == ["J2", "J3", "J4"]
     assert [queue.view(job_id).status for job_id in ("J1", "J5")] == ["PENDING", "PENDING"]

@@ -34,7 +34,7 @@ TOKENS = st.sampled_from([*["latest"] * 12, "older", "oldest", "next", "foreign"
 TYPES = st.sampled_from([None, None, None, {"a"}, {"b"}, {"a", "b"}, {"c"}])
 TENANTS = st.sampled_from("xyz")
 
-RULES = st.builds(
+MODEL_OPTIONS = st.builds(
     ModelOptions,
     max_attempts=st.integers(1, 3),
     jitter=st.sampled_from([None, None, "full", "equal", "decorrelated"]),
@@ -98,7 +98,9 @@ class RandomWalk(RuleBasedStateMachine):
         """Return an empty queue."""
         return JobQueue(*args, **options)
 
-    @initialize(rules=RULES, is_plain=st.sampled_from([True, False, False]), backoff=BACKOFFS, jobs=JOBS)
+    @initialize(
+        rules=MODEL_OPTIONS, is_plain=st.sampled_from([True, False, False]), backoff=BACKOFFS, jobs=JOBS
+    )
     def begin(self, rules: Any, is_plain: Any, backoff: Any, jobs: Any) -> None:
         """Start with a queue of some rules, often with more jobs than have one digit."""
         if is_plain:  # the defaults deserve their share of the walks

@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 from jobqueue import EventLog, JobQueue, ManualClock, RetryPolicy
 from tests.contract.observing import everything, outcome
 from tests.databases import PLACES, need_postgres
-from tests.properties.random_walk import BACKOFFS, RULES
+from tests.properties.random_walk import BACKOFFS, MODEL_OPTIONS
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -85,7 +85,7 @@ def test_a_batch_is_so_many_calls_at_one_instant(store: str) -> None:
     shrinks = [Phase.explicit, Phase.generate, *([Phase.shrink] if store == "memory" else [])]
 
     @settings(max_examples=EXAMPLES[store], derandomize=True, deadline=None, phases=shrinks)
-    @given(rules=RULES, backoff=BACKOFFS, steps=st.lists(STEPS, min_size=4, max_size=14))
+    @given(rules=MODEL_OPTIONS, backoff=BACKOFFS, steps=st.lists(STEPS, min_size=4, max_size=14))
     def compared(rules: Any, backoff: Any, steps: Any) -> None:
         lives = []
         for call in (in_batches, one_by_one):

@@ -84,7 +84,7 @@ class ChecksThenActs(JobQueue):
         return super()._expire_due()
 
     def _next(self) -> list[int]:
-        return self._store.next_up(1, self._rules.retry.policy.max_attempts)
+        return self._store.next_up(1, self._lifecycle.retry.policy.max_attempts)
 
     def _seen_at(self, instant: int) -> Job | None:
         """Return the job that a look at an instant chose, as it is now."""
@@ -100,5 +100,5 @@ class ChecksThenActs(JobQueue):
             return super()._hand_out(worker_id, lease_millis, access, now)  # nobody came in between
         if job is None:
             return None
-        changes = self._rules.leased(replace(job, status=PENDING), now, worker_id, lease_millis)
+        changes = self._lifecycle.leased(replace(job, status=PENDING), now, worker_id, lease_millis)
         return lease_of(self._put(job, changes, now, EventKind.LEASED, access.details))
