@@ -11,7 +11,7 @@ from types import FunctionType
 from typing import Any, TypeVar
 
 from jobqueue.arguments import check_name, check_text, error_text
-from jobqueue.heartbeat import Heartbeat, Held
+from jobqueue.heartbeat import Heartbeat, HeldLease
 from jobqueue.views import Lease
 
 _BIT_MILLIS = 50
@@ -25,7 +25,7 @@ class PermanentError(Exception):
 class Context:
     """What a handler gets: the job, and whether the worker still holds it."""
 
-    def __init__(self, held: Held, heart: Heartbeat) -> None:
+    def __init__(self, held: HeldLease, heart: Heartbeat) -> None:
         self._held = held
         self._heart = heart
         self._is_stopped = threading.Event()
@@ -94,7 +94,7 @@ def handlers_in(names: Mapping[str, Any]) -> dict[str, Handler]:
 class Run:
     """One run of a handler, and how it ended: with a result, or with a failure in words."""
 
-    def __init__(self, held: Held, heart: Heartbeat, handler: Handler) -> None:
+    def __init__(self, held: HeldLease, heart: Heartbeat, handler: Handler) -> None:
         self.held = held
         self.context = Context(held, heart)
         self._handler = handler

@@ -24,7 +24,7 @@ LOOK_MILLIS = 200
 
 
 @dataclass(slots=True, eq=False)
-class Held:
+class HeldLease:
     """One lease that a worker holds.
 
     Args:
@@ -70,17 +70,17 @@ class Heartbeat:
         self._tell = tell
         self._lock = threading.Lock()
         self._beating = threading.Lock()
-        self._held: dict[str, Held] = {}
+        self._held: dict[str, HeldLease] = {}
         self.denied: PermissionError | None = None
 
-    def hold(self, lease: Lease, asked_at: int) -> Held:
+    def add(self, lease: Lease, asked_at: int) -> HeldLease:
         """Start renewing a lease that was requested at `asked_at`."""
-        held = Held(lease, asked_at + self._lease_millis, asked_at + self._lease_millis // RENEW_PARTS)
+        held = HeldLease(lease, asked_at + self._lease_millis, asked_at + self._lease_millis // RENEW_PARTS)
         with self._lock:
             self._held[lease.job_id] = held
         return held
 
-    def drop(self, held: Held) -> bool:
+    def drop(self, held: HeldLease) -> bool:
         """Stop renewing a lease that was reported, released or lost. Return False if that already happened."""
         with self._lock:
             if self._held.get(held.lease.job_id) is not held:
@@ -88,7 +88,7 @@ class Heartbeat:
             del self._held[held.lease.job_id]
             return True
 
-    def is_lost(self, held: Held) -> bool:
+    def is_lost(self, held: HeldLease) -> bool:
         """Return whether a lease may be lost; then the worker must not use it any more."""
         # Ask the clock, not the renewing thread: that one may hang in a request that never ends.
         return held.is_refused or self._time.now() >= held.confirmed_until - self._margin_millis
@@ -118,7 +118,7 @@ class Heartbeat:
             coming = [held.renew_at for held in every if not self.is_lost(held)]
             return max(1, min(coming, default=self._time.now() + self._third) - self._time.now())
 
-    def _renew_together(self, due: list[Held]) -> None:
+    def _renew_together(self, due: list[HeldLease]) -> None:
         """Renew some leases in one call."""
         renew_many = getattr(self._queue, "renew_many", None)
         if len(due) == 1 or renew_many is None:
@@ -140,7 +140,7 @@ class Heartbeat:
             for held in mine:
                 held.lock.release()
 
-    def renew(self, held: Held, checkpoint: str | None = None) -> bool:
+    def renew(self, held: HeldLease, checkpoint: str | None = None) -> bool:
         """Renew one lease now; return False if it could not be done."""
         with held.lock:
             if self.is_lost(held):
@@ -154,7 +154,7 @@ class Heartbeat:
                 answer = error
             return self._take_in(held, asked_at, answer)
 
-    def _take_in(self, held: Held, asked_at: int, answer: Lease | Exception) -> bool:
+    def _take_in(self, held: HeldLease, asked_at: int, answer: Lease | Exception) -> bool:
         """Note what the queue answered to a renewal; return whether the lease was renewed."""
         before = held.lease
         if isinstance(answer, StoreError | PermissionError):
@@ -177,7 +177,7 @@ class Heartbeat:
 
     # -- handlers and reports ----------------------------------------------------------------------------
 
-    def keep(self, held: Held, checkpoint: str) -> bool:
+    def keep(self, held: HeldLease, checkpoint: str) -> bool:
         """Renew one lease now and store a checkpoint with it; return False, and never raise, if that failed."""
         try:
             return self.renew(held, check_text("checkpoint", checkpoint))

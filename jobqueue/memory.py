@@ -329,7 +329,7 @@ class MemoryStore(Indexes):
 
     def blocked_by(self, job: Job, now: int) -> str | None:
         """Return what holds this one ready job back: its type's retry budget."""
-        return "budget" if self._lifecycle.is_ready(job, now) and self.schedule.holds_for_budget(job) else None
+        return "budget" if self._lifecycle.is_ready(job, now) and self.schedule.blocked_by_budget(job) else None
 
     def paused(self) -> list[str]:
         """Return the paused types by name."""

@@ -188,7 +188,7 @@ class Worker:
         limit = max(free, self._batch)
         leases = self._queue.poll_many(self.worker_id, self._lease_millis, limit, types=self._types, **waits)
         runs = [
-            Run(self._heart.hold(lease, asked_at), self._heart, self._handlers[lease.type]) for lease in leases
+            Run(self._heart.add(lease, asked_at), self._heart, self._handlers[lease.type]) for lease in leases
         ]
         for run in runs:
             self._tell("leased", run.lease, "")

@@ -198,7 +198,7 @@ class ActiveLimits:
         ]
         running = {type_ for type_, _ in self.by_type}  # a type of which nothing runs is at no limit
         full = [type_ for type_ in running if self._is_at_dispatch_limit(type_)]
-        held = [type_ for type_ in running if self.holds_for_budget(type_)]
+        held = [type_ for type_ in running if self.blocked_by_budget(type_)]
         tenants = [tenant for tenant in self.by_tenant if self.is_full(tenant)]
         return Closed(bands, [*self.paused, *full], held, tenants, everyone=limits.max_running_per_tenant == 0)
 
@@ -222,7 +222,7 @@ class ActiveLimits:
         """Restore what was saved."""
         self._order, self._dispatched = learnt  # type: ignore[misc]
 
-    def holds_for_budget(self, type_: str) -> bool:
+    def blocked_by_budget(self, type_: str) -> bool:
         """Return whether the retries of a type wait for its budget."""
         return self.budget is not None and not self.budget.allows(
             self.by_type[type_, False], self.by_type[type_, True]

@@ -114,7 +114,7 @@ class PlainSchedule:
     def load(self, position: object) -> None:
         """Nothing was saved."""
 
-    def holds_for_budget(self, job: Job) -> bool:  # noqa: ARG002
+    def blocked_by_budget(self, job: Job) -> bool:  # noqa: ARG002
         """No budget here."""
         return False
 

@@ -77,7 +77,7 @@ class Schedule(Protocol):
         """Return what holds a ready job back, or how far it is from being next; None if unknown."""
         ...
 
-    def holds_for_budget(self, job: Job) -> bool:
+    def blocked_by_budget(self, job: Job) -> bool:
         """Return whether a ready job waits for the retry budget of its type."""
         ...
 
@@ -229,9 +229,9 @@ class LaneSchedule:
             return place_in_line(before, "" if self.is_strict else f" of tenant {ticket.tenant}")
         return f"it is the next of tenant {ticket.tenant} in band {shown}; other tenants have their turn first"
 
-    def holds_for_budget(self, job: Job) -> bool:
+    def blocked_by_budget(self, job: Job) -> bool:
         """Return whether a ready job waits for the retry budget of its type."""
-        return job.attempts > 0 and self.active.holds_for_budget(job.type)
+        return job.attempts > 0 and self.active.blocked_by_budget(job.type)
 
     def promised_share(self) -> Mapping[str, float]:
         """Return the shares of the cycle."""

@@ -36,7 +36,7 @@ class Picker(Protocol):
         """Return what keeps a ready job back, or how many come before it."""
         ...
 
-    def holds_for_budget(self, job: Job) -> bool:
+    def blocked_by_budget(self, job: Job) -> bool:
         """Return whether a ready job waits for the retry budget of its type."""
         ...
 
@@ -107,7 +107,7 @@ class PlainPicker:
         )
         return place_in_line(before[0][0])
 
-    def holds_for_budget(self, job: Job) -> bool:  # noqa: ARG002 - there is no budget
+    def blocked_by_budget(self, job: Job) -> bool:  # noqa: ARG002 - there is no budget
         """There is no budget."""
         return False
 
@@ -188,12 +188,12 @@ class LanePicker:
     def _spent(self, most_attempts: int) -> Spent:
         return lambda number: self._session.jobs(statements.JOB, number=number)[0].attempts >= most_attempts
 
-    def holds_for_budget(self, job: Job) -> bool:
+    def blocked_by_budget(self, job: Job) -> bool:
         """Return whether a ready job waits for the retry budget of its type."""
         if self._schedule.active.budget is None or job.attempts == 0:
             return False
         self._count_running()
-        return self._schedule.holds_for_budget(job)
+        return self._schedule.blocked_by_budget(job)
 
     def started(self, job: Job) -> None:
         """Count a running job, and remember its number among this object's hand-outs."""

@@ -315,7 +315,7 @@ class DurableStore:
 
     def blocked_by(self, job: Job, now: int) -> str | None:
         """Return what keeps a ready job back for a reason of its own: its type's retry budget."""
-        return "budget" if self._lifecycle.is_ready(job, now) and self._picker.holds_for_budget(job) else None
+        return "budget" if self._lifecycle.is_ready(job, now) and self._picker.blocked_by_budget(job) else None
 
     def paused(self) -> list[str]:
         """Return the paused types by name."""
