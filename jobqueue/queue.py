@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable
 from functools import partial
 from typing import Self
 
-from jobqueue import batches, operator, replay, waiting
+from jobqueue import batches, operator, replay, wakeups
 from jobqueue import redrive as dead_jobs
 from jobqueue.arguments import (
     LARGEST_INTEGER,
@@ -235,7 +235,7 @@ class JobQueue:
     sweep = operator.sweep
     payload = operator.payload
     history = operator.history
-    listening = waiting.listening
+    listening = wakeups.listening
     pause = operator.pause
     resume = operator.resume
     paused = operator.paused

@@ -117,8 +117,8 @@ def attempt_from(row: Row) -> Attempt:
 
 def redrive_from(job_id: str, row: Row) -> Redrive:
     """Return the record of a redrive that a row is of."""
-    era, at, run_at, actor, note, has_new_payload, deadline, batch = row
-    return Redrive(job_id, era, at, run_at, actor, note, bool(has_new_payload), deadline, batch)
+    redrive_count, at, run_at, actor, note, has_new_payload, deadline, batch = row
+    return Redrive(job_id, redrive_count, at, run_at, actor, note, bool(has_new_payload), deadline, batch)
 
 
 @dataclass(slots=True)

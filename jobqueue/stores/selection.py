@@ -113,23 +113,23 @@ def _next_head(same: int = 0, unless: str = "false", but: str = "") -> str:
         unless: ends the walk at a lane.
         but: leaves out jobs.
     """
-    kept, columns = LANE.split(", ")[:same], LANE.split(", ")[same:]
+    fixed, columns = LANE.split(", ")[:same], LANE.split(", ")[same:]
     here = {name: f"jobs.{name}" for name in columns}
     if "tenant" in columns:
         here["type"] = "CASE WHEN jobs.tenant IN ({names:full_tenants}) THEN :beyond ELSE jobs.type END"
     return f"""
-        SELECT CASE WHEN {unless} THEN NULL ELSE {_next_along(kept, here, but)} END
+        SELECT CASE WHEN {unless} THEN NULL ELSE {_next_along(fixed, here, but)} END
         FROM head CROSS JOIN {{job_of_head}} WHERE jobs.number = head.number
     """
 
 
-def _next_along(kept: Sequence[str], here: Mapping[str, str], but: str = "") -> str:
+def _next_along(fixed: Sequence[str], here: Mapping[str, str], but: str = "") -> str:
     """Return the query for the first job whose columns come after `here`, where some others are as in `jobs`.
 
     One search for each column that may be another one, the last column first. A comparison of whole rows would
     be one search only to read: SQLite looks up its first column and walks through the rest.
     """
-    same = "".join(f"AND later.{name} = jobs.{name} " for name in kept)
+    same = "".join(f"AND later.{name} = jobs.{name} " for name in fixed)
     columns, searches = list(here), []
     for place in reversed(range(len(columns))):
         within = "".join(f"AND later.{name} = {here[name]} " for name in columns[:place])

@@ -16,7 +16,7 @@ ORDER = "rank0, rank1, rank2, number"
 LANE = "band, tenant, type, is_retry"
 
 SWEPT_AT_ONCE = 500
-"""How many jobs one transaction settles: more would keep others waiting, and a crash would undo more."""
+"""How many jobs one transaction sweeps: more would keep others waiting, and a crash would undo more."""
 
 
 def columns(prefix: str = "") -> str:
@@ -74,7 +74,7 @@ LOOK_TO_ADD = f"SELECT {_NEXT_DUE}, {{clock}}, {{new_numbers}}"
 
 # -- reading jobs ------------------------------------------------------------------------------------------
 
-# due_at again: while this waited, somebody else may have settled them. + 0: it is no reason to search by it.
+# due_at again: while this waited, somebody else may have swept them. + 0: it is no reason to search by it.
 LOCK_DUE = f"{_JOBS} AND due_at + 0 <= :now ORDER BY number {{lock}}"
 # {skip}: without waiting, for a transaction that has locked other jobs already.
 LOCK_FREE = f"{_JOBS} ORDER BY number {{skip}}"

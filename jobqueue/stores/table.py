@@ -1,4 +1,4 @@
-"""The jobs of a durable queue: found, changed and settled by SQL, one transaction for each call.
+"""The jobs of a durable queue: found, changed and expired by SQL, one transaction for each call.
 
 It decides nothing: what may happen to a job, and where it waits, is said by the same rules as in memory.
 """

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import JobQueue, Limits, ManualClock, StrictPriority, WeightedBands
-from tests.contract.observing import banded, polled, polled_ids
+from tests.contract.observations import banded, polled, polled_ids
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from jobqueue import EventLog, JobQueue, JobQueueError, ManualClock, RetryPolicy, UnknownJobError
-from tests.contract.observing import everything, outcome, polled
+from tests.contract.observations import everything, outcome, polled
 
 checked_first = pytest.mark.one_store("arguments are checked before any store is asked")
 

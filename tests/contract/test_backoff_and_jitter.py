@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import EventLog, Jitter, JobQueue, ManualClock, RetryPolicy
-from tests.contract.observing import polled
+from tests.contract.observations import polled
 
 if TYPE_CHECKING:
     from collections.abc import Callable

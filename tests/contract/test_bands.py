@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import JobQueue, Limits, ManualClock, WeightedBands
-from tests.contract.observing import PRIORITIES, banded, bands_served, fill, polled, polled_ids
+from tests.contract.observations import PRIORITIES, banded, bands_served, fill, polled, polled_ids
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -19,7 +19,7 @@ from jobqueue import (
     Submission,
     UnknownJobError,
 )
-from tests.contract.observing import banded, bands_served, everything, fill, fill_tenants, polled
+from tests.contract.observations import banded, bands_served, everything, fill, fill_tenants, polled
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import DispatchLimit, JobQueue, ManualClock, RetryBudget, RetryPolicy
-from tests.contract.observing import polled
+from tests.contract.observations import polled
 
 if TYPE_CHECKING:
     from collections.abc import Callable

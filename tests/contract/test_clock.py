@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy, StaleTokenError, SystemClock
-from tests.contract.observing import polled
+from tests.contract.observations import polled
 from tests.contract.together import run_interrupted, run_together
 
 if TYPE_CHECKING:

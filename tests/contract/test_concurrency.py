@@ -15,7 +15,7 @@ import pytest
 
 from jobqueue import JobQueue, Limits, ManualClock, RetryPolicy, StaleTokenError, WeightedBands
 from tests.cases import one_in
-from tests.contract.observing import outcome, polled
+from tests.contract.observations import outcome, polled
 from tests.contract.together import is_struck, run_interrupted, run_together
 
 if TYPE_CHECKING:

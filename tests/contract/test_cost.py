@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import DeficitRoundRobin, JobQueue, Limits, ManualClock, RetryPolicy, WeightedBands
-from tests.contract.observing import banded, polled_ids, tenants_served
+from tests.contract.observations import banded, polled_ids, tenants_served
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import IllegalStateError, JobQueue, ManualClock, RetryPolicy, StaleTokenError
-from tests.contract.observing import everything, polled, polled_ids, submit_as
+from tests.contract.observations import everything, polled, polled_ids, submit_as
 
 if TYPE_CHECKING:
     from collections.abc import Callable

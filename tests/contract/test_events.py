@@ -17,7 +17,7 @@ from jobqueue import (
     StaleTokenError,
     UnknownJobError,
 )
-from tests.contract.observing import outcome, polled
+from tests.contract.observations import outcome, polled
 
 if TYPE_CHECKING:
     from collections.abc import Callable

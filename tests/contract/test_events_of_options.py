@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import EventLog, JobQueue, Limits, ManualClock, RetryPolicy
-from tests.contract.observing import outcome, polled
+from tests.contract.observations import outcome, polled
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from jobqueue import Attempt, EventLog, JobQueue, JobStatus, JobView, ManualClock, StaleTokenError
-from tests.contract.observing import everything, outcome, polled
+from tests.contract.observations import everything, outcome, polled
 
 
 def row(number: Any, worker_id: Any, started_at: Any, *ending: Any) -> Any:

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from jobqueue import EventLog, JobQueue, Lease, ManualClock, RetryPolicy, StaleTokenError
-from tests.contract.observing import everything, outcome, polled, polled_ids
+from tests.contract.observations import everything, outcome, polled, polled_ids
 
 pytestmark = pytest.mark.over_http
 

@@ -16,7 +16,15 @@ from jobqueue import (
     StrictPriority,
     WeightedBands,
 )
-from tests.contract.observing import banded, bands_served, fill, fill_tenants, outcome, polled, tenants_served
+from tests.contract.observations import (
+    banded,
+    bands_served,
+    fill,
+    fill_tenants,
+    outcome,
+    polled,
+    tenants_served,
+)
 from tests.contract.together import run_together
 
 if TYPE_CHECKING:

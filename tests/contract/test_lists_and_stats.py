@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import EventLog, JobQueue, ManualClock, RetryPolicy, WeightedBands, store
-from tests.contract.observing import banded, fill, outcome, polled, submit_as
+from tests.contract.observations import banded, fill, outcome, polled, submit_as
 from tests.contract.together import run_together
 
 if TYPE_CHECKING:

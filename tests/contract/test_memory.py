@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy, UnknownJobError
-from tests.contract.observing import everything, polled, seen
+from tests.contract.observations import everything, polled, seen
 
 if TYPE_CHECKING:
     from collections.abc import Callable

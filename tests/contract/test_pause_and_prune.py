@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import EventLog, JobQueue, ManualClock, RetryPolicy, UnknownJobError, WeightedBands
-from tests.contract.observing import banded, bands_served, everything, polled, polled_ids
+from tests.contract.observations import banded, bands_served, everything, polled, polled_ids
 
 if TYPE_CHECKING:
     from collections.abc import Callable

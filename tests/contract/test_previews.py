@@ -18,7 +18,7 @@ from jobqueue import (
     UnknownJobError,
     WeightedBands,
 )
-from tests.contract.observing import (
+from tests.contract.observations import (
     banded,
     bands_served,
     everything,

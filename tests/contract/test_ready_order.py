@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy
-from tests.contract.observing import polled, polled_ids
+from tests.contract.observations import polled, polled_ids
 
 if TYPE_CHECKING:
     from collections.abc import Callable

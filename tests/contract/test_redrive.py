@@ -15,7 +15,7 @@ from jobqueue import (
     StaleTokenError,
     UnknownJobError,
 )
-from tests.contract.observing import everything, polled, polled_ids, submit_as
+from tests.contract.observations import everything, polled, polled_ids, submit_as
 
 WHO = {"actor": "ann", "note": "mailbox mended"}
 

@@ -15,7 +15,7 @@ from jobqueue import (
     StaleTokenError,
     WeightedBands,
 )
-from tests.contract.observing import everything, polled, polled_ids, submit_as
+from tests.contract.observations import everything, polled, polled_ids, submit_as
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -19,7 +19,7 @@ from jobqueue import (
     WeightedBands,
 )
 from tests.cases import one_in
-from tests.contract.observing import everything, outcome, polled
+from tests.contract.observations import everything, outcome, polled
 
 if TYPE_CHECKING:
     from collections.abc import Callable

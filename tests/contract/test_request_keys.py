@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import EventLog, JobQueue, Limits, ManualClock, RequestKeyConflictError, RetryPolicy, Submission
-from tests.contract.observing import everything, outcome, polled, submit_as
+from tests.contract.observations import everything, outcome, polled, submit_as
 from tests.contract.together import run_together
 
 if TYPE_CHECKING:

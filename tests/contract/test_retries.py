@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import DeficitRoundRobin, EventLog, JobQueue, ManualClock, RetryBudget, RetryPolicy, WeightedBands
-from tests.contract.observing import polled, use_policy
+from tests.contract.observations import polled, use_policy
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import EventLog, JobQueue, ManualClock, RetryPolicy
-from tests.contract.observing import outcome, polled
+from tests.contract.observations import outcome, polled
 from tests.contract.together import run_interrupted, run_together
 
 if TYPE_CHECKING:

@@ -17,7 +17,7 @@ from jobqueue import (
     StrictPriority,
     WeightedBands,
 )
-from tests.contract.observing import banded, fill_tenants, polled_ids, tenants_served
+from tests.contract.observations import banded, fill_tenants, polled_ids, tenants_served
 
 if TYPE_CHECKING:
     from collections.abc import Callable

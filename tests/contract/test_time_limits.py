@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import EventLog, IllegalStateError, JobQueue, ManualClock, RetryPolicy, StaleTokenError
-from tests.contract.observing import polled
+from tests.contract.observations import polled
 
 if TYPE_CHECKING:
     from collections.abc import Callable

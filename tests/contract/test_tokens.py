@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import IllegalStateError, JobQueue, ManualClock, RetryPolicy, StaleTokenError, UnknownJobError
-from tests.contract.observing import everything, outcome, polled, submit_as
+from tests.contract.observations import everything, outcome, polled, submit_as
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -8,7 +8,7 @@ import pytest
 
 from jobqueue import AdmissionError, DeficitRoundRobin, Limits, StoreError, WeightedBands, store
 from jobqueue.store import CHANGING, READING
-from tests.contract.observing import polled
+from tests.contract.observations import polled
 from tests.databases import sqlite_place
 from tests.durable.conftest import POLICY, fill
 

@@ -13,7 +13,7 @@ from jobqueue.retry import RetryRule
 from jobqueue.store import CHANGING
 from jobqueue.stores import statements
 from jobqueue.stores.rows import COLUMNS, stored_job_from
-from tests.contract.observing import everything, outcome, polled, polled_ids
+from tests.contract.observations import everything, outcome, polled, polled_ids
 from tests.durable.conftest import POLICY
 
 if TYPE_CHECKING:
@@ -31,9 +31,9 @@ def row_of(queue: Any, number: Any) -> Any:
 def put_late(queue: Any, read: Any, change: Any, at: Any) -> Any:
     """Write what `change` makes of a row that was read earlier; return whether it was refused."""
     with suppress(StoreError), queue._session(CHANGING):
-        kept = stored_job_from(read)
-        queue._session.keep(kept)
-        queue._store.put(kept.job, change(kept.job), at)
+        stored = stored_job_from(read)
+        queue._session.keep(stored)
+        queue._store.put(stored.job, change(stored.job), at)
         return False
     return True
 
@@ -168,9 +168,9 @@ def test_the_numbers_are_those_that_python_computed(place: Any, clock: Any, atte
     queue = place.open(clock, RetryPolicy(10**6, 1000, 2**40))
     queue.submit("mail")
     with queue._session(CHANGING):
-        kept = stored_job_from(queue._session.read(statements.JOB, number=1)[0])
-        queue._session.keep(kept)
-        queue._store.put(kept.job, {"attempts": attempts - 1}, 0)
+        stored = stored_job_from(queue._session.read(statements.JOB, number=1)[0])
+        queue._session.keep(stored)
+        queue._store.put(stored.job, {"attempts": attempts - 1}, 0)
     queue.fail("J1", polled(queue).token)
     assert (queue.view("J1").attempts, queue.view("J1").next_run_at) == (attempts, 2**40)
 

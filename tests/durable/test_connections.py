@@ -10,7 +10,7 @@ import pytest
 
 from jobqueue import IllegalStateError, JobQueue, Limits, ManualClock, RetryPolicy, StoreError, WeightedBands
 from jobqueue.store import READING
-from tests.contract.observing import everything, outcome, polled
+from tests.contract.observations import everything, outcome, polled
 from tests.databases import Place, postgres_url
 from tests.durable.conftest import POLICY
 from tests.durable.test_statements import statements_of

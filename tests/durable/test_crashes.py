@@ -11,7 +11,7 @@ import pytest
 
 from jobqueue import ManualClock
 from tests.cases import one_in
-from tests.contract.observing import polled
+from tests.contract.observations import polled
 from tests.contract.together import is_struck, run_together
 from tests.databases import PLACES, Place
 from tests.durable import child

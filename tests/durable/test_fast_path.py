@@ -13,7 +13,7 @@ from jobqueue import EventLog, ManualClock, RequestKeyConflictError, RetryPolicy
 from jobqueue.arguments import LARGEST_INTEGER
 from jobqueue.store import READING
 from jobqueue.stores.rows import COLUMNS, COLUMNS_OF, FIELDS
-from tests.contract.observing import outcome
+from tests.contract.observations import outcome
 from tests.databases import PLACES
 from tests.durable.conftest import POLICY
 from tests.durable.test_connections import losing_commits

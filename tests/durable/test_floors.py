@@ -9,7 +9,7 @@ import pytest
 
 from jobqueue import ManualClock, RetryPolicy
 from jobqueue.store import CHANGING
-from tests.contract.observing import polled
+from tests.contract.observations import polled
 from tests.durable.stranger import stranger
 from tests.durable.test_fast_path import rows_read
 

@@ -22,7 +22,7 @@ from jobqueue import (
     WeightedBands,
 )
 from jobqueue.store import Access
-from tests.contract.observing import outcome, polled
+from tests.contract.observations import outcome, polled
 from tests.contract.together import run_together
 from tests.databases import Place, restart_server
 from tests.durable.conftest import POLICY

@@ -18,7 +18,7 @@ from jobqueue import (
     UnknownJobError,
     WeightedBands,
 )
-from tests.contract.observing import everything, outcome, polled, polled_ids, submit_as
+from tests.contract.observations import everything, outcome, polled, polled_ids, submit_as
 from tests.durable.conftest import POLICY
 
 if TYPE_CHECKING:

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import ManualClock, RedriveRow, RetryPolicy, StaleTokenError, StoreError, WeightedBands
-from tests.contract.observing import everything, outcome, polled
+from tests.contract.observations import everything, outcome, polled
 from tests.contract.together import run_together
 from tests.durable.conftest import POLICY
 from tests.durable.stranger import no_deadlock, stranger

@@ -12,7 +12,7 @@ from jobqueue import AdmissionError, JobQueue, Limits, ManualClock, RetryPolicy,
 from jobqueue.stores import schema
 from jobqueue.stores.postgres import PostgresDatabase
 from jobqueue.stores.sqlite import SqliteDatabase
-from tests.contract.observing import outcome, submit_as
+from tests.contract.observations import outcome, submit_as
 from tests.contract.together import run_together
 from tests.databases import Place, postgres_url
 from tests.durable.conftest import POLICY

@@ -9,7 +9,7 @@ import pytest
 
 from jobqueue import Limits, ManualClock, StoreError, WeightedBands
 from jobqueue.clock import MonotonicClock
-from tests.contract.observing import everything, outcome, polled, submit_as
+from tests.contract.observations import everything, outcome, polled, submit_as
 from tests.contract.together import run_together
 from tests.databases import Place, need_postgres, sqlite_place
 from tests.durable.conftest import POLICY

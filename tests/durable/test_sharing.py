@@ -17,7 +17,7 @@ from jobqueue import (
     WeightedBands,
 )
 from jobqueue.store import CHANGING, Access
-from tests.contract.observing import outcome, polled, polled_ids, submit_as, tenants_served
+from tests.contract.observations import outcome, polled, polled_ids, submit_as, tenants_served
 from tests.contract.together import run_together
 from tests.durable.conftest import POLICY, fill
 from tests.durable.ledger import lines_of, started

@@ -13,7 +13,7 @@ import pytest
 
 from jobqueue import EventLog, RetryPolicy, StaleTokenError, StoreError, SystemClock, WeightedBands, Worker
 from jobqueue.stores.postgres import PostgresDatabase
-from tests.contract.observing import outcome, polled
+from tests.contract.observations import outcome, polled
 from tests.contract.together import run_together
 from tests.databases import Place, postgres_url, restart_server
 from tests.durable.conftest import POLICY

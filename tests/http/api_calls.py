@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy
 from jobqueue.client import QueueClient
-from tests.contract.observing import everything
+from tests.contract.observations import everything
 from webui import create_app
 from webui.auth import Access, Grant, Role
 from webui.live.service import Service

@@ -47,7 +47,7 @@ LAYERS = (
         "jobqueue.steps",
         "jobqueue.batches",
         "jobqueue.operator",
-        "jobqueue.waiting",
+        "jobqueue.wakeups",
         "jobqueue.redrive",
         "jobqueue.replay",
     ),

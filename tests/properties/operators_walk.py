@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 from hypothesis.stateful import rule
 
 from jobqueue import RetryPolicy
-from tests.contract.observing import use_policy
+from tests.contract.observations import use_policy
 from tests.properties.random_walk import PICKS, WAITS, RandomWalk
 
 

@@ -11,7 +11,7 @@ from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
 
 from jobqueue import EventLog, JobQueue, ManualClock, RetryPolicy
-from tests.contract.observing import everything, outcome
+from tests.contract.observations import everything, outcome
 from tests.databases import PLACES, need_postgres
 from tests.properties.random_walk import BACKOFFS, MODEL_OPTIONS
 
