@@ -305,9 +305,7 @@ class JobQueue:
         """Lease the next job of the types and tenants asked for to a worker; None if none is eligible."""
         most = self._lifecycle.retry.policy.max_attempts
         while (job := self._store.pick(access.types, access.tenants, most)) and job.attempts >= most:
-            self._put(
-                job, self._lifecycle.exhausted(job, now), now
-            )  # `most` was lowered since its last failure
+            self._put(job, self._lifecycle.exhausted(job, now), now)  # `most` was lowered since it failed
         if job is None:
             return None
         changes = self._lifecycle.leased(job, now, worker_id, lease_millis)

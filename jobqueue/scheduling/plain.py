@@ -35,7 +35,7 @@ class PlainSchedule:
         self._ready: IndexedHeap[int] = IndexedHeap()
         self._by_type: StrictLines[str] | None = None
         self._by_tenant: StrictLines[Line] | None = None
-        self._handed_out = dict.fromkeys(BANDS, 0)
+        self.handed_out = dict.fromkeys(BANDS, 0)
 
     def __len__(self) -> int:
         return len(self._ready)
@@ -99,11 +99,7 @@ class PlainSchedule:
 
     def started(self, job: Job) -> None:
         """Count a hand-out of its band."""
-        self.count(job.priority)
-
-    def count(self, priority: int) -> None:
-        """Count a hand-out of a job with this priority."""
-        self._handed_out[HIGH if priority > 0 else LOW if priority else NORMAL] += 1
+        self.handed_out[HIGH if job.priority > 0 else LOW if job.priority else NORMAL] += 1
 
     def ended(self, job: Job, outcome: Outcome, *, permanent: bool) -> None:
         """Nothing is counted."""
@@ -124,7 +120,7 @@ class PlainSchedule:
 
     def actual_share(self) -> Mapping[str, float]:
         """Return each band's share of the hand-outs so far."""
-        return shares(self._handed_out)
+        return shares(self.handed_out)
 
     def next_up(self, most: int, spent: Spent) -> list[int]:
         """Return the best jobs in order."""

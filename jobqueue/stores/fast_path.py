@@ -20,6 +20,7 @@ from jobqueue.arguments import LARGEST_INTEGER, check_integer, check_name, check
 from jobqueue.batches import Refusal
 from jobqueue.lifecycle import Lifecycle
 from jobqueue.model import RUNNING, Job
+from jobqueue.scheduling.bands import band_of
 from jobqueue.scheduling.lanes import Asked
 from jobqueue.scheduling.plain import PlainSchedule
 from jobqueue.store import SUBMITTING, Access, access_of_poll
@@ -164,7 +165,7 @@ class FastQueue(DurableQueue):
 def _lease(row: Row, decided: Values, schedule: PlainSchedule) -> Lease:
     """Return the lease of a job that was handed out, and count it."""
     now, number, type_, attempts, generation, payload, tenant, checkpoint, priority = row
-    schedule.count(priority)
+    schedule.handed_out[band_of(priority)] += 1
     attempts, generation = attempts + decided["attempts"], generation + decided["generation"]
     token, until = f"J{number}:{generation}", now + decided["lease_until"]
     return Lease(
