@@ -43,8 +43,8 @@ NOTIFY = f"""
 ROWS_AT_ONCE = 100
 """How many jobs one statement writes at most: the server can compare each of them with each other one."""
 
-UPKEEP_AFTER = 500
-"""After so many statements and jobs, a commit does the upkeep."""
+UPKEEP_AFTER = 1000
+"""After so many messages and jobs, a commit does the upkeep."""
 
 _PREPARABLE = {"SELECT", "WITH", "INSERT", "UPDATE", "DELETE"}
 _PARAMETER = re.compile(r":([a-z_0-9]+)")

@@ -274,7 +274,7 @@ class PostgresDatabase:
 
     def _send(self, *texts: str, answer: int | None = None) -> psycopg.Cursor[Row]:
         """Send what waits and these statements in one message; return one's answer, by default the last."""
-        self._envelope.sent += len(self._later) + len(texts)
+        self._envelope.sent += len(self._later) + 1
         later = [self._call(*call) for call in together(self._later)] if self._later else []
         self._later.clear()
         self._connected()

@@ -37,7 +37,7 @@ Values = dict[str, object]
 class DurableStore:
     """The jobs in a database, as the transaction that goes on sees and changes them.
 
-    With default options and nothing due, a call takes two statements beside BEGIN and COMMIT: one that looks
+    Off the `fast_path`, with nothing due, a call takes two statements beside BEGIN and COMMIT: one that looks
     (what is due, what the clock says, the job that the call is about), and one that writes the job. For a
     retry, SQLite has a third, which writes the attempt before it. What an option adds, whatever lies in the
     store:

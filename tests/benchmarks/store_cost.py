@@ -127,7 +127,7 @@ def ceiling(title: str, contestants: list[Contestant], place: NewPlace, batch: i
     ours: Any
     with contestants[0].opens(place()) as ours, contestants[1].opens(place()) as theirs:
         database = ours._queue._database
-        for name in ("begin", "read_first", "write_last", "commit"):
+        for name in ("begin", "read", "write", "read_alone", "commit"):
             setattr(database, name, timed(getattr(database, name)))
         for _ in range(9):
             for subject in (ours, theirs):
@@ -138,15 +138,22 @@ def ceiling(title: str, contestants: list[Contestant], place: NewPlace, batch: i
     print(f"{title}: {statistics.median(ratios):.2f} x without any time for rules and records")
 
 
-def old_snapshot(contestant: Contestant, place: str) -> None:
-    """Print how 50,000 jobs in batches of ten slow down while another transaction stays open."""
+def old_snapshot(contestant: Contestant, place: str, batch: int, *, urgent: bool = False) -> None:
+    """Print how 50,000 jobs slow down while another transaction stays open; `urgent`: one in 100 is."""
+    subject: Any
+
+    def work() -> None:
+        for _ in range(100):
+            subject.submit(["text"] * (100 - urgent), 100)
+            if urgent:
+                subject._queue.submit("mail", priority=1)
+            subject.work(batch)
+
     with contestant.opens(place) as subject, psycopg.connect(place) as backup:
         backup.execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT 1")
-        fifths = []
-        for _ in range(5):
-            subject.submit(["text"] * 10_000, 100)
-            fifths.append(median_millis(lambda: subject.work(10), 1))
-    print(f"{contestant.name}, beside an old snapshot: last fifth {fifths[0] / fifths[-1]:.2f} x the first")
+        fifths = [median_millis(work, 1) for _ in range(5)]
+    title = f"{contestant.name}, batch {batch}{', some urgent' * urgent}, beside an old snapshot"
+    print(f"{title}: last fifth {fifths[0] / fifths[-1]:.2f} x the first")
 
 
 def limits() -> None:
@@ -157,8 +164,9 @@ def limits() -> None:
         if new is not None:
             for batch in (1, 10):
                 ceiling(f"PostgreSQL, batch {batch}", [*postgres.BY_SEVERAL], new, batch)
-            for contestant in postgres.BY_SEVERAL:
-                old_snapshot(contestant, new())
+                old_snapshot(postgres.BY_SEVERAL[0], new(), batch)
+            old_snapshot(postgres.BY_SEVERAL[0], new(), 10, urgent=True)
+            old_snapshot(postgres.BY_SEVERAL[1], new(), 10)
 
 
 def main() -> None:

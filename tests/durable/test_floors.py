@@ -85,7 +85,7 @@ def test_a_writer_that_waited_for_the_upkeep_sees_the_new_floor(queue: Any, post
 
 
 def test_a_poll_beside_an_old_snapshot_does_not_read_what_is_done(queue: Any, postgres: Any) -> None:
-    """The queue notices the snapshot by itself: after 1,000 jobs or more, a poll reads fewer than 400."""
+    """The queue notices the snapshot by itself: after 1,000 jobs or more, a poll reads fewer than 500."""
     floor_after(queue, *REMOVE)
     with stranger(postgres) as backup:
         backup._connection.execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT 1")
@@ -96,4 +96,4 @@ def test_a_poll_beside_an_old_snapshot_does_not_read_what_is_done(queue: Any, po
                 break
         before = rows_read(queue)
         polled(queue)
-        assert 0 < rows_read(queue) - before < 400
+        assert 0 < rows_read(queue) - before < 500
