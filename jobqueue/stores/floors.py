@@ -6,7 +6,10 @@ nothing is due before its instant. The newest row of `floors` counts. Normally t
 
 The upkeep raises the floor while there is an old snapshot. During that time a trigger keeps it true: a job that
 lands below it, because it's urgent or was released, puts it back to the bottom in the same transaction.
+Only a connection of the tables' owner can switch that trigger on.
 """
+
+from jobqueue.stores.job_counts import TRIGGER_BEGINS
 
 _LINE = "rank0, rank1, rank2, number"
 _NEWEST = "FROM floors ORDER BY id DESC LIMIT 1"
@@ -28,8 +31,7 @@ SCHEMA = (
     # Even without a row, the INSERT takes a lock. Writers share it, and `raise_floor` waits for their commits.
     # At a stricter isolation, as in a change by hand, it could see an old floor: then it always resets.
     f"""
-    CREATE FUNCTION guard_floor() RETURNS trigger LANGUAGE plpgsql SET search_path FROM CURRENT AS $$
-    BEGIN
+    CREATE FUNCTION guard_floor() {TRIGGER_BEGINS}
         INSERT INTO floors (at) SELECT at FROM (SELECT * {_NEWEST}) AS floor
         WHERE NEW.due_at < due_at
            OR NEW.is_ready = 1 AND (NEW.rank0, NEW.rank1, NEW.rank2, NEW.number) < ({_LINE})
@@ -66,7 +68,7 @@ SCHEMA = (
             DELETE FROM floors;
             INSERT INTO floors DEFAULT VALUES;
         END IF;
-    EXCEPTION WHEN lock_not_available OR deadlock_detected OR insufficient_privilege THEN
+    EXCEPTION WHEN lock_not_available OR deadlock_detected THEN
         RETURN;
     END $$
     """,
@@ -75,10 +77,13 @@ SCHEMA = (
 # Old: for a second, as far as we're allowed to know, and by 100 transactions. An autovacuum has no user.
 # The advisory lock: one connection at a time, or one could raise the floor while another removes its guard.
 UPKEEP = """
-    SELECT raise_floor(EXISTS (
-        SELECT 1 FROM pg_stat_activity
-        WHERE datname = current_database() AND usesysid IS NOT NULL
-          AND greatest(age(backend_xmin), age(backend_xid)) > 100
-          AND coalesce(xact_start < now() - interval '1 second', true)))
-    WHERE pg_try_advisory_xact_lock(hashtextextended({schema} || ' floors', 0))
+    DO $$ BEGIN
+        PERFORM raise_floor(EXISTS (
+            SELECT 1 FROM pg_stat_activity
+            WHERE (age(backend_xid) > 100 OR age(backend_xmin) > 100 AND datname = current_database())
+              AND usesysid IS NOT NULL AND coalesce(xact_start < now() - interval '1 second', true)))
+        WHERE pg_try_advisory_xact_lock(hashtextextended(current_schema() || ' floors', 0));
+    EXCEPTION WHEN insufficient_privilege THEN
+        RETURN;
+    END $$
 """

@@ -71,12 +71,16 @@ _SQLITE = (
 
 # -- PostgreSQL --------------------------------------------------------------------------------------------
 
+TRIGGER_BEGINS = """RETURNS trigger LANGUAGE plpgsql SET search_path = '' AS $$
+    BEGIN
+        PERFORM set_config('search_path', quote_ident(TG_TABLE_SCHEMA) || ', pg_temp', true);"""
+"""A trigger works in its table's schema: a change by hand has another search_path, and schemas get renamed."""
+
 _POSTGRES = (
     f"INSERT INTO counted {_COUNTED}",
-    # One job less where it was, and one more where it is. A change by hand comes with another search_path.
+    # One job less where it was, and one more where it is.
     f"""
-    CREATE FUNCTION note_steps() RETURNS trigger LANGUAGE plpgsql SET search_path FROM CURRENT AS $$
-    BEGIN
+    CREATE FUNCTION note_steps() {TRIGGER_BEGINS}
         IF TG_OP = 'TRUNCATE' THEN
             DELETE FROM steps;
             DELETE FROM counted;

@@ -64,8 +64,8 @@ class Envelope:
         calls = (f"set_config('{name}', {_written(value)}, true)" for name, value in settings)
         self.settings = f"SELECT {', '.join(calls)}"
         listen = f"LISTEN {CHANNEL}; SELECT pg_advisory_lock_shared({LISTENERS})"
-        self.listen, self.notice, self.add_up, self.raise_floor = (
-            text.format(schema=_written(schema)) for text in (listen, NOTIFY, ADD_UP, floors.UPKEEP)
+        self.listen, self.notice, self.add_up = (
+            text.format(schema=_written(schema)) for text in (listen, NOTIFY, ADD_UP)
         )
         self.sent = randrange(UPKEEP_AFTER)  # noqa: S311 - some programs submit one job and end
 
@@ -74,7 +74,7 @@ class Envelope:
         if self.sent < UPKEEP_AFTER:
             return []
         self.sent = 0
-        return [self.add_up, self.raise_floor]
+        return [self.add_up, floors.UPKEEP]
 
 
 @lru_cache(maxsize=1024)
@@ -138,7 +138,7 @@ def together(
         jobs = {values.get("was_number", values.get("number")) for values in rows}
         if write.many and len(rows) > 1 and len(jobs) == len(rows):  # one statement changes a row once
             for first in range(0, len(rows), ROWS_AT_ONCE):
-                yield write.many, {"rows": json.dumps(rows[first : first + ROWS_AT_ONCE])}
+                yield write.many, {"rows": json.dumps(rows[first : first + ROWS_AT_ONCE], ensure_ascii=False)}
         else:
             yield from ((write.one, values) for values in rows)
 

@@ -7,8 +7,9 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from jobqueue import ManualClock, RetryPolicy
+from jobqueue import ManualClock, RetryPolicy, open_queue
 from jobqueue.store import CHANGING
+from jobqueue.stores.floors import UPKEEP
 from tests.contract.observations import polled
 from tests.durable.stranger import stranger
 from tests.durable.test_fast_path import rows_read
@@ -97,3 +98,24 @@ def test_a_poll_beside_an_old_snapshot_does_not_read_what_is_done(queue: Any, po
         before = rows_read(queue)
         polled(queue)
         assert 0 < rows_read(queue) - before < 500
+
+
+def test_the_guard_follows_a_schema_that_is_renamed(queue: Any, postgres: Any, clock: ManualClock) -> None:
+    """So does the trigger that counts jobs."""
+    old = postgres.options["schema"]
+    queue.stats()
+    queue._database.write(f"ALTER SCHEMA {old} RENAME TO {old}_new", {})
+    try:
+        with open_queue(postgres.url, clock, RetryPolicy(3, 0, 0), schema=f"{old}_new") as renamed:
+            assert renamed.submit("mail", priority=1) == polled(renamed).job_id
+    finally:
+        queue._database.write(f"ALTER SCHEMA {old}_new RENAME TO {old}", {})
+
+
+def test_a_role_that_cannot_do_the_upkeep_still_commits(queue: Any, postgres: Any) -> None:
+    """It leaves the floor as it is."""
+    with stranger(postgres) as other:
+        other._connection.execute("REVOKE ALL ON FUNCTION raise_floor FROM PUBLIC; SET ROLE pg_read_all_data")
+        assert other._connection.execute(UPKEEP).statusmessage == "DO"
+        other.go()
+    assert floor_after(queue) == 3
