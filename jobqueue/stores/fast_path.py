@@ -21,7 +21,6 @@ from jobqueue.batches import Refusal
 from jobqueue.lifecycle import Lifecycle
 from jobqueue.model import RUNNING, Job
 from jobqueue.scheduling.bands import band_of
-from jobqueue.scheduling.lanes import Asked
 from jobqueue.scheduling.plain import PlainSchedule
 from jobqueue.store import SUBMITTING, Access, access_of_poll
 from jobqueue.stores import fast_statements as sql
@@ -34,8 +33,8 @@ from jobqueue.views import Lease
 
 Columns = tuple[str, ...]
 Values = dict[str, Any]
-Poll = tuple[int, Asked, int]
-"""How many jobs a poll asks for, of which types, and how many attempts a job has."""
+Poll = tuple[int, str | None, int]
+"""How many jobs a poll asks for, of which types as a JSON array, and how many attempts a job has."""
 T = TypeVar("T")
 Writer = Callable[[Database, Columns, Values, T], list[Row]]
 
@@ -106,11 +105,13 @@ class FastQueue(DurableQueue):
         lease_millis = check_integer("lease_millis", lease_millis, low=1)
         limit = check_integer("limit", limit, low=1)
         access = access_of_poll(types, tenants)
-        has_room = enough_characters is None or (limit == 1 and enough_characters > 0)
-        if self._plain is not None and tenants is None and has_room and lease_millis < _FAR:
+        is_small = limit <= ROWS_AT_ONCE if enough_characters is None else limit == 1 and enough_characters > 0
+        is_usual = is_small and tenants is None and lease_millis < _FAR and not self._session.is_paused
+        if self._plain is not None and is_usual:
             decision = _leased(self._lifecycle, worker_id, lease_millis)
             most = self._lifecycle.retry.policy.max_attempts
-            if rows := self._apply(access, decision, self._poll, (limit, access.types, most)):
+            names = None if access.types is None else json.dumps([*access.types])
+            if rows := self._apply(access, decision, self._poll, (limit, names, most)):
                 return [_lease(row, decision.values, self._plain) for row in rows if row[1] is not None]
         asked: Values = {"types": access.types, "tenants": access.tenants}
         return super().poll_many(worker_id, lease_millis, limit, **asked, enough_characters=enough_characters)
@@ -228,26 +229,29 @@ def _submit(database: Database, columns: Columns, values: Values, payload: str) 
 
 
 def _poll_postgres(database: Database, columns: Columns, values: Values, poll: Poll) -> list[Row]:
-    values["most"], types, values["most_attempts"] = poll
-    values["types"] = types and json.dumps([*types])
-    return database.read_alone(sql.postgres_poll(columns, has_types=types is not None), values)
+    values["most"], values["types"], values["most_attempts"] = poll
+    return database.read_alone(sql.postgres_poll(columns, has_types=values["types"] is not None), values)
 
 
 def _poll_sqlite(database: Database, columns: Columns, values: Values, poll: Poll) -> list[Row]:
-    values["most"], types, most_attempts = poll
-    rows = database.read(sql.SQLITE_NEXT, values)
-    for _, number, type_, attempts, generation, *_ in rows:
-        if attempts >= most_attempts or (types is not None and type_ not in types):
+    values["most"], values["types"], most_attempts = poll
+    next_jobs, is_calm = sql.sqlite_next(has_types=values["types"] is not None)
+    rows = database.read(next_jobs, values)
+    for _, number, _, attempts, generation, *_ in rows:
+        if attempts >= most_attempts:
             return []
         values["number"] = number
         if generation:
             database.write(sql.SQLITE_KEEP_ATTEMPT, values)
         database.write(sql.sqlite_lease(columns), values)
-    return rows or database.read(sql.SQLITE_CALM, values)
+    return rows or database.read(is_calm, values)
 
 
 def _complete_postgres(database: Database, columns: Columns, values: Values, held: list[Values]) -> list[Row]:
-    values |= {"most": len(held), "reports": json.dumps(held)}
+    # The results go separately: they can be long, and the server reads the reports once for each job.
+    values["results"] = json.dumps([report.pop("result") for report in held], ensure_ascii=False)
+    values["reports"] = json.dumps([report | {"place": place} for place, report in enumerate(held)])
+    values["most"] = len(held)
     return database.read_alone(sql.postgres_complete(columns), values)
 
 

@@ -70,12 +70,18 @@ def submit(dialect: Dialect, columns: tuple[str, ...]) -> str:
 
 # -- SQLite ------------------------------------------------------------------------------------------------
 
-SQLITE_CALM = SQLITE.sql(f"SELECT :now, NULL WHERE {_nothing_due(':now')} AND {_NOTHING_PAUSED}")
-# LIMIT 0 ends it at once: as a condition, the assumptions could be checked for each ready job.
-SQLITE_NEXT = f"""
-    SELECT :now, {_LEASED} FROM jobs WHERE is_ready = 1 ORDER BY {ORDER} LIMIT :most * EXISTS ({SQLITE_CALM})
-"""
 SQLITE_KEEP_ATTEMPT = f"{_KEEP_ATTEMPT} FROM jobs WHERE number = :number AND worker_id IS NOT NULL"
+
+
+@cache
+def sqlite_next(*, has_types: bool) -> tuple[str, str]:
+    """Return the statement that reads the next jobs if the assumptions hold, and one that says if they do."""
+    line = f"FROM jobs WHERE is_ready = 1 ORDER BY {ORDER} LIMIT :most"
+    calm = f"SELECT :now, NULL WHERE {_nothing_due(':now')} AND {_NOTHING_PAUSED}"
+    if has_types:
+        calm += f" AND NOT EXISTS (SELECT 1 FROM (SELECT type {line}) WHERE type NOT IN ({{names:types}}))"
+    # LIMIT 0 ends it at once: as a condition, the assumptions could be checked for each ready job.
+    return SQLITE.sql(f"SELECT :now, {_LEASED} {line} * EXISTS ({calm})"), SQLITE.sql(calm)
 
 
 @cache
@@ -95,28 +101,35 @@ def sqlite_complete(columns: tuple[str, ...]) -> str:
 
 # -- PostgreSQL --------------------------------------------------------------------------------------------
 
+_HEAD = 16
+"""How many jobs a poll for some types passes over at most: other types, or locked by other workers."""
+
 
 @cache
 def postgres_poll(columns: tuple[str, ...], *, has_types: bool) -> str:
     """Return the statement that leases the next jobs; it returns no row if an assumption is wrong."""
-    ready = "FROM jobs WHERE is_ready = 1 {line_floor}"
-    is_asked = "type IN ({names:types})" if has_types else "true"
-    # Read without a lock: even a short one on another worker's type would make that worker skip its job.
-    others_first = (
-        f"SELECT 1 FROM (SELECT type {ready} ORDER BY {ORDER} LIMIT :most) AS head WHERE NOT {is_asked}"
+    line = f"FROM jobs WHERE is_ready = 1 {{line_floor}} AND EXISTS (SELECT 1 FROM open) ORDER BY {ORDER}"
+    read = (
+        f"{_LEASED}, rank0, rank1, rank2, worker_id, started_at, ended_at, outcome, last_error, redrive_count"
     )
+    head, locked, is_enough = "", f"SELECT {read} {line} LIMIT :most {{skip}}", "true"
+    if has_types:
+        # Only the head of the line is searched: any number of other types' jobs can wait behind it.
+        # OFFSET 0: it locks one job after the other, and none of another type, which its workers would skip.
+        head = f"head AS MATERIALIZED (SELECT number, type {line} LIMIT :most + {_HEAD}),"
+        locked = f"""
+            SELECT job.*
+            FROM (SELECT number FROM head WHERE (type IN ({{names:types}})) IS TRUE OFFSET 0) AS asked,
+            LATERAL (SELECT {read} FROM jobs WHERE number = asked.number AND is_ready + 0 = 1 {{skip}}) AS job
+            LIMIT :most"""
+        is_enough = f"(SELECT count(*) FROM next) = :most OR (SELECT count(*) FROM head) < :most + {_HEAD}"
     # ended_at: between our look at the clock and our lock, somebody can have leased and released the job.
-    # IS TRUE keeps the types a filter, so that the walk stays in the order of the line.
     return POSTGRES.sql(f"""{_CALM},
-        open AS MATERIALIZED (SELECT now FROM calm WHERE {_NOTHING_PAUSED} AND NOT EXISTS ({others_first})),
-        next AS MATERIALIZED (
-            SELECT {_LEASED}, rank0, rank1, rank2,
-                worker_id, started_at, ended_at, outcome, last_error, redrive_count
-            {ready} AND ({is_asked}) IS TRUE AND EXISTS (SELECT 1 FROM open)
-            ORDER BY {ORDER} LIMIT :most {{skip}}),
+        open AS MATERIALIZED (SELECT now FROM calm WHERE {_NOTHING_PAUSED}),
+        {head} next AS MATERIALIZED ({locked}),
         usual AS MATERIALIZED (
-            SELECT now FROM open
-            WHERE NOT EXISTS (SELECT 1 FROM next WHERE attempts >= :most_attempts OR ended_at > now)),
+            SELECT now FROM open WHERE ({is_enough})
+            AND NOT EXISTS (SELECT 1 FROM next WHERE attempts >= :most_attempts OR ended_at > now)),
         past AS ({_KEEP_ATTEMPT} FROM next, usual WHERE worker_id IS NOT NULL),
         leased AS (
             UPDATE jobs SET {_assignments(columns, "now")} FROM usual
@@ -132,12 +145,13 @@ def postgres_complete(columns: tuple[str, ...]) -> str:
     # OFFSET 0, ANY: it looks each job up. In a join, a planner that takes the table for small reads all of it.
     return POSTGRES.sql(f"""{_CALM},
         held AS MATERIALIZED (
-            SELECT given.number, given.result, {{next_ending}} AS ending
-            FROM calm, json_to_recordset(:reports) AS given(number bigint, generation bigint, result text),
+            SELECT given.number, given.place, {{next_ending}} AS ending
+            FROM calm, json_to_recordset(:reports) AS given(number bigint, generation bigint, place integer),
             LATERAL (SELECT generation, status FROM jobs WHERE number = given.number OFFSET 0 {{skip}}) AS job
             WHERE job.generation = given.generation AND job.status = 'RUNNING')
         UPDATE jobs SET {_assignments(columns, "now")},
-            (result, finish_order) = (SELECT result, ending FROM held WHERE held.number = jobs.number)
+            (result, finish_order) = (
+                SELECT CAST(:results AS jsonb) ->> place, ending FROM held WHERE held.number = jobs.number)
         FROM calm WHERE number = ANY (ARRAY(SELECT number FROM held)) AND (SELECT count(*) FROM held) = :most
         RETURNING now
     """)

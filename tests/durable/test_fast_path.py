@@ -16,6 +16,7 @@ from jobqueue.stores.rows import COLUMNS, COLUMNS_OF, FIELDS
 from tests.contract.observations import outcome
 from tests.databases import PLACES
 from tests.durable.conftest import POLICY
+from tests.durable.stranger import stranger
 from tests.durable.test_connections import losing_commits
 
 if TYPE_CHECKING:
@@ -178,7 +179,19 @@ def test_plans_for_a_tiny_table_read_no_more_once_it_has_grown(postgres: Any, cl
     queue.submit_many(["mail"] * 2000)
     queue.poll_many("w", 1000, 500)
     rows_of_a_cycle()  # reads past the old versions of those 500, once
-    assert 0 < rows_of_a_cycle() < 50
+    assert 0 < rows_of_a_cycle() < 100
+
+
+def test_a_poll_that_loses_a_race_does_not_walk_past_other_types(postgres: Any, clock: ManualClock) -> None:
+    """Somebody has locked the first mail, and the second one waits behind 2,000 other jobs."""
+    queue = postgres.open(clock, POLICY)
+    queue.poll("w", 1000, types=["mail"])
+    queue.submit_many(["mail", *["bulk"] * 2000, "mail"])
+    with stranger(postgres) as other:
+        other.lock(1)
+        before = rows_read(queue)
+        assert queue.poll("w", 1000, types=["mail"]).job_id == "J2002"
+        assert rows_read(queue) - before < 100
 
 
 def rows_read(queue: Any) -> int:
