@@ -83,7 +83,8 @@ LOCK_FREE = f"{_JOBS} ORDER BY number {{skip}}"
 LISTED = f"SELECT {_LISTED} FROM jobs WHERE {{is_listed}} ORDER BY number"
 
 # is_ready again: it may have been taken between choosing and locking. {skip}: then there are others.
-LOCK_READY = f"SELECT {columns()} FROM jobs WHERE number = :number AND is_ready = 1 {{skip}}"
+# + 0: else a planner that knows of no ready jobs reads through an index of all of them.
+LOCK_READY = f"SELECT {columns()} FROM jobs WHERE number = :number AND is_ready + 0 = 1 {{skip}}"
 
 DUE = f"""
     SELECT due_at, number FROM jobs WHERE due_at <= :now {{due_floor}}
