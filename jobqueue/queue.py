@@ -274,7 +274,7 @@ class JobQueue:
                 changes = self._lifecycle.expired(job, until) if is_running else self._lifecycle.missed(job)
                 self._put(job, changes, changes.get("ended_at") or at)  # no attempt ends with a missed deadline
                 ended += 1
-        if self._store.newest is not None:  # only a database has a clock of its own, read after every lock
+        if self._store.newest is not None:  # a database reads the clock again after it has waited
             self._now = max(self._now, self._store.newest)
         return ended
 

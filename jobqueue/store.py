@@ -150,7 +150,7 @@ class Store(Protocol):
 
     @property
     def newest(self) -> int | None:
-        """The database's time at the last look, which came after every lock; None if it is not asked."""
+        """The newest instant that the store has read itself, after waiting for locks; None if it hasn't."""
         ...
 
     @property

@@ -4,7 +4,7 @@ One text of SQL serves both; where they differ, it has a name in braces, and a `
 it. Parameters are written `:name`. No database driver is imported here.
 """
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, NamedTuple, Protocol
 
@@ -44,6 +44,16 @@ class Transaction:
 
     def __exit__(self, kind: object, fault: BaseException | None, trace: object) -> None:
         self.end(fault)
+
+
+def locks_of(access: Access, *, limits_submits: bool, in_lanes: bool) -> Iterator[str]:
+    """Yield what a transaction must not do at the same time as another one, always in this order."""
+    for tenant, request_key in sorted(access.request_keys):
+        yield f"key:{tenant}:{request_key}"
+    if access.submits and limits_submits:
+        yield "submits"
+    if access.polls and in_lanes:
+        yield "polls"  # counted and handed out in one step: else two would each take the last free place
 
 
 class DeadlockError(StoreError):
@@ -172,7 +182,10 @@ POSTGRES = Dialect(
     line_floor=floors.LINE_FLOOR,
     due_floor=floors.DUE_FLOOR,
     next_ending="nextval('endings')",
-    has_index="to_regclass(:name) IS NOT NULL",
+    # Not to_regclass: it can answer from a cache that is older than the lock that we've just waited for.
+    has_index="""EXISTS (
+        SELECT 1 FROM pg_class
+        WHERE relname = :name AND relnamespace = to_regnamespace(quote_ident(current_schema())))""",
     new_numbers="nextval('jobs_number_seq') FROM generate_series(1, :jobs)",
     # Beside what a crash left out, where the number of the newest job that is still there would miss much more.
     last_number="(SELECT CASE WHEN is_called THEN last_value ELSE 0 END FROM jobs_number_seq)",

@@ -82,7 +82,7 @@ class DurableQueue(JobQueue):
         self, database: Database, dispatcher: WaitingDispatcher, schedule: PlainSchedule | LaneSchedule
     ) -> Connection:
         options = self._options
-        session = Session(database, dispatcher, schedule, options, asks_database_for_time=self._asks_database)
+        session = Session(database, dispatcher, schedule, options, None if self._asks_database else self._time)
         needs = {
             "lanes": isinstance(schedule, LaneSchedule),
             "figures": options.limits.limits_submits,

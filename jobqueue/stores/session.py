@@ -6,11 +6,12 @@ not.
 
 import json
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
-from jobqueue.arguments import number_of
+from jobqueue.arguments import check_integer, number_of
+from jobqueue.clock import TimeSource
 from jobqueue.errors import REFUSALS, UnknownJobError
 from jobqueue.events import FORKED
 from jobqueue.lifecycle import Lifecycle
@@ -20,7 +21,7 @@ from jobqueue.scheduling.plain import PlainSchedule
 from jobqueue.scheduling.schedule import LaneSchedule
 from jobqueue.store import READING, Access
 from jobqueue.stores import statements
-from jobqueue.stores.database import Database, DeadlockError, Row, Transaction
+from jobqueue.stores.database import Database, DeadlockError, Row, Transaction, locks_of
 from jobqueue.stores.job_counts import COUNTING
 from jobqueue.stores.notifications import DatabaseNotifier, WaitingDispatcher
 from jobqueue.stores.rows import COLUMNS, COLUMNS_OF, WIDE_COLUMNS_OF, StoredJob, numbers_of, stored_job_from
@@ -49,8 +50,7 @@ class Session:
         dispatcher: WaitingDispatcher,
         schedule: PlainSchedule | LaneSchedule,
         options: QueueOptions,
-        *,
-        asks_database_for_time: bool,
+        clock: TimeSource | None,
     ) -> None:
         self.database = database
         self.schedule = schedule
@@ -68,7 +68,8 @@ class Session:
         self.is_plain = isinstance(schedule, PlainSchedule) and options.lifecycle is Lifecycle
         # Lanes tell the types apart, too.
         self.indexes = SecondaryIndexes(database, {"types"} if isinstance(schedule, LaneSchedule) else ())
-        self._asks_database_for_time = asks_database_for_time
+        self._clock = clock  # None for the database's own
+        self._reads_clock = True
         self._access = READING
         self._stored: dict[int, StoredJob] = {}
         self._position: object = None
@@ -110,7 +111,7 @@ class Session:
             self.lock.acquire()
             if self.is_open:  # Ctrl-C has kept this thread from ending it
                 self._give_up()
-            self._access = access
+            self._access, self._reads_clock = access, True
             self.numbers.clear()
             if access.needs:
                 self.indexes.ask_for(access.needs)
@@ -144,17 +145,23 @@ class Session:
             self._let_go()
             self.dispatcher.deliver()
 
-    def renew(self) -> None:
+    def renew(self, *, pauses: bool = True, reads_clock: bool = True) -> None:
         """End a transaction, let other threads and processes in, and begin another one with the same access."""
         access = self._access
         self._commit()
         self.lock.release()
         try:
-            self.database.let_others_in()
+            if pauses:
+                self.database.let_others_in()
         finally:
             self.lock.acquire()
-            self._access = access
+            self._access, self._reads_clock = access, reads_clock
         self._begin()
+        if reads_clock and self._clock is not None:  # the wait for the lock can have been long
+            self._saw(check_integer("time.now()", self._clock.now()))
+
+    def _saw(self, now: int) -> None:
+        self.newest = now if self.newest is None else max(self.newest, now)
 
     def unlock(self) -> None:
         """Let go of the row that this transaction has locked, if it has; nothing has been written yet.
@@ -162,7 +169,7 @@ class Session:
         Before the transaction waits for what is due: somebody who has that may wait for this row.
         """
         if self._stored and self.database.dialect.lock:
-            self.renew()
+            self.renew(reads_clock=self._reads_clock)
 
     def begin_to_write(self) -> bool:
         """Return whether a transaction that only meant to read begins to write; what it has read may be old."""
@@ -179,8 +186,10 @@ class Session:
         (self.database.begin if writes else self.database.begin_reading)()
         self.is_open = True
         try:
-            for name in self._locks() if writes and self.database.dialect.lock else ():
-                self.database.lock(name)
+            if writes and self.database.dialect.lock:
+                in_lanes = isinstance(self.schedule, LaneSchedule)
+                for name in locks_of(self._access, limits_submits=self._limits_submits, in_lanes=in_lanes):
+                    self.database.lock(name)
         except BaseException:
             self._give_up()
             raise
@@ -215,15 +224,6 @@ class Session:
         self._stored.clear()
         self.candidates.clear()
         self.has_looked, self.next_due = False, None
-
-    def _locks(self) -> Iterator[str]:
-        """Yield what this transaction must not do at the same time as another one, always in this order."""
-        for tenant, request_key in sorted(self._access.request_keys):
-            yield f"key:{tenant}:{request_key}"
-        if self._access.submits and self._limits_submits:
-            yield "submits"
-        if self._access.polls and isinstance(self.schedule, LaneSchedule):
-            yield "polls"  # counted and handed out in one step: else two would each take the last free place
 
     # -- statements --------------------------------------------------------------------------------------
 
@@ -305,9 +305,8 @@ class Session:
         columns = self._columns()
         rows = self._first_rows(columns) or self._read_first(statements.LOOK)
         self.has_looked, self.next_due = True, rows[0][0]
-        if self._asks_database_for_time:
-            # Of several rows the last one was read when all were locked.
-            self.newest = rows[-1][1] if self.newest is None else max(self.newest, rows[-1][1])
+        if self._reads_clock and self._clock is None:
+            self._saw(rows[-1][1])  # of several rows the last one was read when all were locked
         has_jobs = len(rows[0]) > _BEFORE_JOB and rows[0][_BEFORE_JOB] is not None
         ranks = []
         for row in rows if has_jobs else ():

@@ -72,7 +72,7 @@ class DurableStore:
 
     @property
     def newest(self) -> int | None:
-        """The database's time at the last look, which came after every lock; None if it is not asked."""
+        """The newest instant that the store has read itself, after waiting for locks; None if it hasn't."""
         return self._session.newest
 
     @property
@@ -213,7 +213,7 @@ class DurableStore:
         return self._due(now)
 
     def _due(self, now: int) -> Iterator[tuple[Job, int]]:
-        session, has_swept = self._session, False
+        session, has_swept, caught_up = self._session, False, 0
         while True:
             if not session.has_looked:
                 session.look()
@@ -225,13 +225,15 @@ class DurableStore:
             if session.begin_to_write():
                 continue
             session.unlock()
-            yield from self._due_at_once(now)
-            has_swept = True
-            session.renew()
+            due = [(instant, number) for instant, number in session.read(statements.DUE, now=now)]
+            yield from self._due_at_once(due, now)
+            has_swept, is_full = True, len(due) == statements.SWEPT_AT_ONCE
+            caught_up += not is_full
+            # After it has caught up twice, its time stands still: else a steady stream would never let it end.
+            session.renew(pauses=is_full, reads_clock=caught_up <= 1)
 
-    def _due_at_once(self, now: int) -> Iterator[tuple[Job, int]]:
+    def _due_at_once(self, due: list[tuple[int, int]], now: int) -> Iterator[tuple[Job, int]]:
         session = self._session
-        due = [(instant, number) for instant, number in session.read(statements.DUE, now=now)]
         # What comes after the last of a full batch has to wait for others, which are not in it.
         is_full = len(due) == statements.SWEPT_AT_ONCE
         numbers = sorted(number for _, number in due)

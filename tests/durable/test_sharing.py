@@ -14,6 +14,7 @@ from jobqueue import (
     RequestKeyConflictError,
     RetryPolicy,
     StaleTokenError,
+    SystemClock,
     WeightedBands,
 )
 from jobqueue.store import CHANGING, Access
@@ -244,7 +245,7 @@ def test_threads_get_in_between_batches(
 
     monkeypatch.setattr(type(queue._database), "let_others_in", let_others_in)
     assert queue.sweep() == 700
-    assert len(renewed) == 2
+    assert len(renewed) == 1, "after the one full batch; the renewal swept the second"
 
 
 def test_processes_get_in_between_batches(sqlite: Any, clock: Any) -> None:
@@ -300,3 +301,28 @@ def test_a_pick_may_be_of_some_tenants_only(place: Any, clock: Any, options: Any
                 found.append(job.id)
     assert found == ["J2", "J3", "J4"]
     assert [queue.view(job_id).status for job_id in ("J1", "J5")] == ["PENDING", "PENDING"]
+
+
+def test_a_lease_starts_after_the_wait_behind_a_sweep(place: Any, clock: Any) -> None:
+    """Each wait for the lock takes 1.0 s here, and a poll that has swept must wait once more."""
+    queue = place.open(clock, POLICY)
+    queue.submit("mail", run_at_millis=1)
+    begin = queue._database.begin
+    queue._database.begin = lambda: (begin(), clock.advance(1000))
+    assert queue.poll("w", 500).lease_until == clock.now() + 500
+
+
+def test_a_steady_stream_of_due_jobs_does_not_keep_a_poll_waiting(place: Any) -> None:
+    """Whenever the poll looks, another job has just become due; it takes its job after a few rounds."""
+    queue, other = place.open(SystemClock(), POLICY), place.open(ManualClock(), POLICY)
+    begin, begun = queue._database.begin, list[str]()
+
+    def begin_after_another_is_due() -> None:
+        assert len(begun) < 10
+        due_at = SystemClock().now() + 1
+        begun.append(other.submit("mail", run_at_millis=due_at))
+        assert any(SystemClock().now() >= due_at for _ in range(10**8))
+        begin()
+
+    queue._database.begin = begin_after_another_is_due
+    assert queue.poll("w", 60_000).job_id == "J1"
