@@ -1,7 +1,7 @@
 """The waiting room of ex01, in the words of the task. What an answer must promise is in exercise.toml."""
 
 import random
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -14,6 +14,7 @@ from exercises.staging.story_tables import checks
 
 ACTS = {"submit": 5, "best": 3, "take": 4, "give back": 2}
 STEPS = 60
+INSTANTS = (0, 500, 999, 1_000, 1_001)
 
 # Python's own words, from 3.11 on. An error of another kind, or raised on purpose, means something else.
 _NOTHING_TO_CHOOSE = (
@@ -49,11 +50,11 @@ Step = tuple[str, int, int]
 
 def any_story(case: Case) -> None:
     """Compare calls drawn at random with the rules: what is done, and two numbers for it."""
-    tell_drawn(case, (1, 2, 3), lambda chance: drawn(chance, ACTS, STEPS, _numbers), _tell)
+    tell_drawn(case, (1, 2, 3), _draw, _tell)
 
 
-def _numbers(chance: random.Random) -> tuple[int, int]:
-    return chance.randint(-2, 2), chance.choice((0, 500, 999, 1_000, 1_001))
+def _draw(chance: random.Random) -> Iterator[Step]:
+    return drawn(chance, ACTS, STEPS, lambda _: (chance.randint(-2, 2), chance.choice(INSTANTS)))
 
 
 def _tell(case: Case, story: Sequence[Step]) -> None:

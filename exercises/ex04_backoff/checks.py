@@ -1,14 +1,15 @@
 """The backoff of ex04, in the words of the task. What an answer must promise is in exercise.toml."""
 
 import random
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from functools import partial
+from itertools import count
 from pathlib import Path
 
 from exercises.grader.judging.case import Broken, Case, source_line
 from exercises.grader.judging.records import SourceLine
 from exercises.grader.running.process import NoAnswer
-from exercises.staging.drawn_stories import tell_drawn
+from exercises.staging.drawn_stories import drawn, tell_drawn
 from exercises.staging.driver import AnswerClass, Driver, Method, named_failures
 from exercises.staging.story_tables import checks
 
@@ -38,10 +39,10 @@ def draws(
     rests: Driver, kind: str, first: int | None, job: str = "J1", *, generation: int = 1, seed: int = 7
 ) -> int:
     """Draw one rest; it must be a whole number."""
-    drawn = rests.ask(kind, first, seed, job, generation, expected="a whole number")
-    if type(drawn) is not int:
-        rests.case.broken("a wait that is an int", repr(drawn), NOT_INT)
-    return drawn
+    got = rests.ask(kind, first, seed, job, generation, expected="a whole number")
+    if type(got) is not int:
+        rests.case.broken("a wait that is an int", repr(got), NOT_INT)
+    return got
 
 
 def within(
@@ -59,11 +60,11 @@ def within(
     return found
 
 
-def check_range(rests: Driver, drawn: int, least: int, most: int) -> None:
+def check_range(rests: Driver, got: int, least: int, most: int) -> None:
     """Require that a rest lies in its range."""
-    if not least <= drawn <= most:
-        how = MORE if drawn > most else LESS
-        rests.case.broken(f"a wait from {least} to {most} ms", f"a wait of {drawn} ms", how)
+    if not least <= got <= most:
+        how = MORE if got > most else LESS
+        rests.case.broken(f"a wait from {least} to {most} ms", f"a wait of {got} ms", how)
 
 
 def uses(rests: Driver, kind: str, first: int | None, least: int, most: int) -> None:
@@ -85,10 +86,10 @@ def spreads(rests: Driver, kind: str, first: int | None, least: int, most: int) 
 
 def same_again(rests: Driver, kind: str, first: int | None) -> None:
     """Draw once more, after other draws, and from another object: each time it must be the same."""
-    drawn = draws(rests, kind, first)
+    got = draws(rests, kind, first)
     draws(rests, kind, first, "J2")
-    rests.case.same("wait for J1", drawn, draws(rests, kind, first))
-    rests.case.same("wait for J1", drawn, draws(backoff(rests.case), kind, first))
+    rests.case.same("wait for J1", got, draws(rests, kind, first))
+    rests.case.same("wait for J1", got, draws(backoff(rests.case), kind, first))
 
 
 def seed_counts(rests: Driver, kind: str, first: int | None) -> None:
@@ -98,13 +99,13 @@ def seed_counts(rests: Driver, kind: str, first: int | None) -> None:
 
 def generation_counts(rests: Driver, kind: str, first: int | None) -> None:
     """Draw for several hand-outs of one job; not all rests may be alike."""
-    drawn = [draws(backoff(rests.case), kind, first, generation=one) for one in range(1, 9)]
-    _differs(rests, drawn, "generation")
+    got = [draws(backoff(rests.case), kind, first, generation=one) for one in range(1, 9)]
+    _differs(rests, got, "generation")
 
 
-def _differs(rests: Driver, drawn: list[int], what: str) -> None:
-    if len(set(drawn)) == 1:
-        rests.case.broken(f"waits that differ by the {what}", f"{drawn[0]} ms each time", f"no {what}")
+def _differs(rests: Driver, got: list[int], what: str) -> None:
+    if len(set(got)) == 1:
+        rests.case.broken(f"waits that differ by the {what}", f"{got[0]} ms each time", f"no {what}")
 
 
 BACKOFF = AnswerClass(
@@ -173,29 +174,31 @@ def any_numbers(case: Case) -> None:
     tell_drawn(case, (1, 2), _draw, _tell)
 
 
-Numbers = tuple[int, int, int, int]
+Numbers = tuple[str, int, int, int, int]
 
 
-def _draw(chance: random.Random) -> list[Numbers]:
-    """Steps: base, cap, attempt or rest before, number of the job."""
-    drawn = []
-    for number in range(1, 25):
+def _draw(chance: random.Random) -> Iterator[Numbers]:
+    """Draw failures, each with a base, a cap, the attempt or previous backoff, and the number of the job."""
+    jobs = count(1)
+
+    def details(_: str) -> tuple[int, ...]:
         base = chance.choice((0, 1, 7, 1_000, 2**52 + 1))
         cap = base + chance.choice((0, 1, 5, 2**30, 2**53 - 1 - base))
-        drawn.append((base, min(cap, 2**53 - 1), chance.randint(1, 70), number))
-    return drawn
+        return base, cap, chance.randint(1, 70), next(jobs)
+
+    return drawn(chance, {"fail": 1}, 24, details)
 
 
 def _tell(case: Case, numbers: Sequence[Numbers]) -> None:
-    for base, cap, attempt, number in numbers:
+    for _, base, cap, attempt, number in numbers:
         rests = backoff(case, base, cap)
         whole = min(cap, base * 2 ** (attempt - 1))
         rests.rest(attempt, gives=whole)
         most = max(base, min(cap, 3 * attempt))
         ranges = {"full": (0, whole), "equal": (whole // 2, whole), "decorrelated": (base, most)}
         for kind, (least, most) in ranges.items():
-            drawn = draws(rests, kind, attempt, f"J{number}", generation=number, seed=number)
-            check_range(rests, drawn, least, most)
+            got = draws(rests, kind, attempt, f"J{number}", generation=number, seed=number)
+            check_range(rests, got, least, most)
 
 
 CODE = (happy_path, very_many, decorrelated_at_first, decorrelated_spreads, any_numbers)

@@ -1,7 +1,7 @@
 """The queue with dead letters of ex05. What an answer must promise is in exercise.toml."""
 
 import random
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from functools import partial
 from pathlib import Path
 
@@ -58,16 +58,15 @@ Step = tuple[str, int, int]
 
 def any_story(case: Case) -> None:
     """Tell calls drawn at random."""
-    tell_drawn(case, (1, 2), _draw, _tell, BY_PLACE)
+    tell_drawn(case, (4, 15), _draw, _tell, BY_PLACE)
 
 
-def _draw(chance: random.Random) -> list[Step]:
+def _draw(chance: random.Random) -> Iterator[Step]:
     """What is done, when, and a number that chooses for what."""
-
-    def details(chance: random.Random) -> tuple[int, int]:
-        return chance.choice((0, 0, 1, 1_000, 2_000)), chance.randrange(1_000)
-
-    return drawn(chance, ACTS, STEPS, details, timed=True)
+    gaps = (0, 0, 1, 1_000, 2_000)
+    return drawn(
+        chance, ACTS, STEPS, lambda _: [chance.randrange(1_000)], lambda now: now + chance.choice(gaps)
+    )
 
 
 def _tell(case: Case, story: Sequence[Step]) -> None:

@@ -303,7 +303,7 @@ def anything(case: Case) -> None:
     for _ in range(TIMES):
         noted = Noted(WholeQueue(case, tokens=True))
         try:
-            walk(noted, chance, calls=60)
+            walk(noted, chance, calls=66)
         except Broken as broken:
             case.shows_hidden = True
             retell(case, partial(WholeQueue, tokens=True), noted.steps, broken, TIMED)

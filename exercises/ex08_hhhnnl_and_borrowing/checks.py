@@ -1,13 +1,13 @@
 """The banded queue of ex08, in the words of the task. What an answer must promise is in exercise.toml."""
 
 import random
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from functools import partial
 from pathlib import Path
 from typing import Any
 
 from exercises.grader.judging.case import Case
-from exercises.staging.drawn_stories import tell_drawn
+from exercises.staging.drawn_stories import drawn, tell_drawn
 from exercises.staging.driver import NEW_ID, AnswerClass, Driver, Method
 from exercises.staging.story_tables import checks
 
@@ -96,20 +96,19 @@ def any_story(case: Case) -> None:
     tell_drawn(case, (1, 2, 3), _draw, _tell)
 
 
-def _draw(chance: random.Random) -> list[str | int]:
-    """The cycle, then steps: a priority to submit, or "poll"."""
-    cycle = "".join(chance.choices(BANDS, k=chance.randint(1, 7)))
-    return [f"cycle {cycle}", *(chance.choice(("poll", "poll", chance.randint(-2, 2))) for _ in range(STEPS))]
+def _draw(chance: random.Random) -> Iterator[tuple[str, Any]]:
+    """Draw the cycle, then the calls, each with a priority that only a submit uses."""
+    yield "cycle", "".join(chance.choices(BANDS, k=chance.randint(1, 7)))
+    yield from drawn(chance, {"poll": 2, "submit": 1}, STEPS, lambda _: [chance.randint(-2, 2)])
 
 
-def _tell(case: Case, story: Sequence[str | int]) -> None:
-    cycles = [step.removeprefix("cycle ") for step in story if isinstance(step, str) and step != "poll"]
-    cycle = cycles[0] if cycles else "HHHNNL"
+def _tell(case: Case, story: Sequence[tuple[str, Any]]) -> None:
+    cycle = dict(story).get("cycle", "HHHNNL")
     queue, slot = Driver(QUEUE, case, cycle), 0
-    for step in story:
-        if isinstance(step, int):
-            queue.submit(step)
-        elif step == "poll":
+    for act, priority in story:
+        if act == "submit":
+            queue.submit(priority)
+        elif act == "poll":
             order = [(slot + one) % len(cycle) for one in range(len(cycle))]
             there = [place for place in order if waiting(queue, cycle[place])]
             others = [band for band in BANDS if waiting(queue, band)]

@@ -2,7 +2,7 @@
 
 import random
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -147,13 +147,10 @@ def any_story(case: Case) -> None:
     tell_drawn(case, (1, 2, 3), _draw, _tell)
 
 
-def _draw(chance: random.Random) -> list[Step]:
+def _draw(chance: random.Random) -> Iterator[Step]:
     """The quantum and the limit, then steps: what is done, and two numbers that choose for whom and what."""
-    settings = ("settings", chance.choice((0, 3, 5, 20)), chance.choice((0, 0, 2, 3)))
-    return [
-        settings,
-        *drawn(chance, ACTS, STEPS, lambda chance: (chance.randrange(1_000), chance.randint(1, 9))),
-    ]
+    yield "settings", chance.choice((0, 3, 5, 20)), chance.choice((0, 0, 2, 3))
+    yield from drawn(chance, ACTS, STEPS, lambda _: (chance.randrange(1_000), chance.randint(1, 9)))
 
 
 def _tell(case: Case, story: Sequence[Step]) -> None:

@@ -1,7 +1,7 @@
 """The checks of ex12 that need code: seams between words, and drawn stories. The rest is in exercise.toml."""
 
 import random
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -47,14 +47,10 @@ PAYLOADS = ("Ada 30", "Ada 3", "")
 ALIKE = 2  # so many names of each kind are in one story
 
 
-def _draw_requests(chance: random.Random) -> list[Step]:
+def _draw_requests(chance: random.Random) -> Iterator[Step]:
     names = [chance.sample(some, ALIKE) for some in (KEYS, TYPES, PAYLOADS, TENANTS)]
     names[0].append("")
-
-    def details(chance: random.Random) -> Step:
-        return chance.randrange(1_000), *map(chance.choice, names)
-
-    return drawn(chance, REQUESTS, STEPS, details)
+    return drawn(chance, REQUESTS, STEPS, lambda _: (chance.randrange(1_000), *map(chance.choice, names)))
 
 
 def _tell_requests(case: Case, story: Sequence[Step]) -> None:
@@ -89,13 +85,9 @@ JOBS = 30
 CUTS = ("before", "after")
 
 
-def _draw_deliveries(chance: random.Random) -> list[Step]:
-    accounts = chance.sample(ACCOUNTS, ALIKE)
-
-    def details(chance: random.Random) -> Step:
-        return chance.randrange(1, JOBS), chance.choice(accounts), chance.choice(AMOUNTS), chance.choice(CUTS)
-
-    return drawn(chance, DELIVERIES, STEPS, details)
+def _draw_deliveries(chance: random.Random) -> Iterator[Step]:
+    choices = (range(1, JOBS), chance.sample(ACCOUNTS, ALIKE), AMOUNTS, CUTS)
+    return drawn(chance, DELIVERIES, STEPS, lambda _: map(chance.choice, choices))
 
 
 def _tell_deliveries(case: Case, story: Sequence[Step]) -> None:

@@ -8,7 +8,7 @@ import logging
 import random
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from itertools import accumulate, combinations
+from itertools import combinations
 from typing import Any, Generic, TypeVar
 
 from exercises.grader.judging.case import Broken, Case
@@ -16,9 +16,10 @@ from exercises.grader.judging.case import Broken, Case
 LOG = logging.getLogger(__name__)
 MOST_TRIES = 200  # a shortest story is worth some hundredths of a second, not the learner's patience
 SHORT = 12  # so few steps are tried two by two as well
+SAME_INSTANT_SHARE = 0.4
 
 Step = TypeVar("Step")
-Draw = Callable[[random.Random], Sequence[Step]]
+Draw = Callable[[random.Random], Iterable[Step]]
 Tell = Callable[[Case, Sequence[Step]], None]
 GAPS = (0, 1, 1_000, 10_000)  # between two steps, in place of a longer one
 
@@ -39,19 +40,33 @@ def drawn(
     chance: random.Random,
     acts: Mapping[str, int],
     steps: int,
-    details: Callable[[random.Random], tuple[Any, ...]],
-    *,
-    timed: bool = False,
-) -> list[tuple[Any, ...]]:
-    """Draw a story: so many steps, each an act, as often as its weight says, and its details.
+    details: Callable[[str], Iterable[Any]],
+    next_instant: Callable[[int], int] | None = None,
+) -> Iterator[tuple[Any, ...]]:
+    """Draw a story step by step: `(act, *details)`, or `(act, now, *details)` if time passes in it.
 
-    `timed`: the first detail is how long nothing happens before; in the story it is the instant.
+    A step is drawn only when you ask for it, so it can depend on what the earlier steps did to an oracle.
+
+    Args:
+        chance: The source of random numbers.
+        acts: What can happen, each with its weight.
+        steps: How many steps to draw.
+        details: Draws the details of an act.
+        next_instant: Draws the instant of a step, given that of the step before. Time starts at 0.
     """
-    story = [(act, *details(chance)) for act in chance.choices([*acts], [*acts.values()], k=steps)]
-    if timed:
-        instants = accumulate(step[1] for step in story)
-        story = [(act, now, *more) for now, (act, _, *more) in zip(instants, story, strict=True)]
-    return story
+    now = 0
+    for _ in range(steps):
+        when = [now := next_instant(now)] if next_instant else []
+        (act,) = chance.choices([*acts], [*acts.values()])
+        yield act, *when, *details(act)
+
+
+def around(chance: random.Random, now: int, due: Iterable[int]) -> int:
+    """Draw the next instant: now, a little later, or within a millisecond of something that is due."""
+    if chance.random() < SAME_INSTANT_SHARE:
+        return now
+    near = [at + shift for at in due for shift in (-1, 0, 0, 0, 1) if at + shift >= now]
+    return chance.choice([now + 1_000, now + 2_000, *near])
 
 
 def tell_drawn(
@@ -67,22 +82,14 @@ def tell_drawn(
         timed: How steps tell their instants, if they have some.
     """
     for seed in seeds:
-        story = draw(random.Random(seed))  # noqa: S311  a story, no secret
+        story = list(draw(random.Random(seed)))  # noqa: S311  a story, no secret
         LOG.info("seed %d: a story of %d steps", seed, len(story))
-        tell_shortest(case, seed, story, tell, timed)
-
-
-def tell_shortest(
-    case: Case, seed: int, story: Sequence[Step], tell: Tell[Step], timed: Timed[Step] | None = None
-) -> None:
-    """Tell one story. If it goes wrong, drop what can be dropped, and end the check with what is left."""
-    broken = _broken_by(case, story, tell)
-    if broken is not None:
-        kept, broken, trace = shortest(case, story, tell, broken, timed)
-        enough = "this 1 is" if len(kept) == 1 else f"these {len(kept)} are"
-        head = f"(drawn with seed {seed}; of its {len(story)} steps {enough} enough)"
-        case.retell((head, *trace))
-        raise broken
+        broken = _broken_by(case, story, tell)
+        if broken is not None:
+            kept, broken, trace = shortest(case, story, tell, broken, timed)
+            enough = "this 1 is" if len(kept) == 1 else f"these {len(kept)} are"
+            case.retell((f"(drawn with seed {seed}; of its {len(story)} steps {enough} enough)", *trace))
+            raise broken
 
 
 def shortest(

@@ -98,6 +98,11 @@ class Oracle:
             self._failed(job, job.lease_until, EXPIRED)
         return len(due)
 
+    def timers(self, now: int) -> list[int]:
+        """The instants at which leases end and waiting jobs become ready."""
+        ends = [job.lease_until for job in self.jobs.values() if job.status == RUNNING]
+        return ends + [job.run_at for job in self.jobs.values() if job.status == PENDING and job.run_at > now]
+
     def is_holder(self, now: int, number: int, shown: Any) -> bool:
         """Whether this hand-out holds the job now."""
         self.expire_due(now)

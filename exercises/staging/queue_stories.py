@@ -4,20 +4,18 @@ Each is told to an answer beside the oracle, which know what must come back. So 
 nobody has thought of.
 """
 
-import logging
 import random
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import Any, Protocol
 
 from exercises.grader.judging.case import Case
-from exercises.staging.drawn_stories import Timed, tell_shortest
+from exercises.staging.drawn_stories import Timed, around, drawn, tell_drawn
 from exercises.staging.oracle import Job, Oracle
 
-LOG = logging.getLogger(__name__)
 LEASES = (1, 1_000, 1_000, 4_000, 10_000)  # lengths that differ let the lease that began last end first
 WORKERS = ("A", "B", "C")
-SAME_INSTANT_SHARE = 0.4
 HEARD_SHARE = 0.3  # of the holders of a job about which somebody else has just reported
 PAYLOADS = (
     "payload {}",
@@ -110,18 +108,14 @@ def walk(
             telling.tell(step)
 
     for seed, width in widths.items():
-        story = draw(kind, seed, width, calls)
-        LOG.info("seed %d: a story of %d steps", seed, len(story))
-        tell_shortest(case, seed, story, tell, TIMED)
+        tell_drawn(case, [seed], partial(draw, kind, width, calls), tell, TIMED)
 
 
-def draw(kind: Kind, seed: int, width: int, calls: int) -> list[Step]:
-    """Draw a story. The same seed draws the same one everywhere."""
-    drawing = _Drawing(kind, random.Random(seed), kind.new_oracle())  # noqa: S311  a story, no secret
-    for _ in range(calls):
-        while sum(job.status in OPEN for job in drawing.model.jobs.values()) < width:
-            drawing.add("submit")
-        drawing.add_call()
+def draw(kind: Kind, width: int, calls: int, chance: random.Random) -> list[Step]:
+    """Draw a story of so many calls, which ends with a look at every job."""
+    drawing = _Drawing(kind, width, chance, kind.new_oracle())
+    for act, _, job, details in drawn(chance, kind.acts, calls, drawing.details, drawing.advance):
+        drawing.add_call(act, job, details)
     for number in drawing.model.jobs:
         drawing.add("view", job=drawing.submits[number - 1])
     return drawing.story
@@ -132,6 +126,7 @@ class _Drawing:
     """A story as far as it is drawn. It follows the model, to come near to what is delicate."""
 
     kind: Kind
+    width: int
     chance: random.Random
     model: Oracle
     now: int = 0
@@ -139,26 +134,33 @@ class _Drawing:
     submits: list[int] = field(default_factory=list)
     polls: dict[int, list[int]] = field(default_factory=dict)
 
-    def add_call(self) -> None:
-        """Let time pass or not, let somebody call, look at the job in question or at another one."""
-        self.now = self._next_instant()
-        act = self.chance.choices([*self.kind.acts], [*self.kind.acts.values()])[0]
-        job = self._job()
+    def advance(self, now: int) -> int:
+        """Submit jobs until enough are open, then move on to the instant of the next call."""
+        while sum(job.status in OPEN for job in self.model.jobs.values()) < self.width:
+            self.add("submit")
+        if self.kind.leases:
+            self.now = around(self.chance, now, self.model.timers(now))
+        return self.now
+
+    def details(self, act: str) -> tuple[int, dict[str, Any]]:
+        """Draw the job in question, and the fields that a step of this act needs."""
+        job, details = self._job(), dict[str, Any]()
+        if act in {"poll", "renew"} and self.kind.leases:
+            details["lease_millis"] = self.chance.choice(self.kind.leases)
         if act == "poll":
-            lease = self.chance.choice(self.kind.leases) if self.kind.leases else 0
-            self.add(act, worker=self.chance.choice(WORKERS), lease_millis=lease)
-        elif act in REPORTS:
-            more = {"lease_millis": self.chance.choice(self.kind.leases)} if act == "renew" else {}
-            held = self.model.jobs[job].hand_out
-            self.add(act, job=self.submits[job - 1], shown=self._token(job), **more)
-            if (
-                held is not None
-                and self.model.jobs[job].hand_out == held
-                and self.chance.random() < HEARD_SHARE
-            ):
-                self.add("complete", job=self.submits[job - 1], shown=held)
-        elif act != "view":
-            self.add(act)
+            details["worker"] = self.chance.choice(WORKERS)
+        if act in REPORTS:
+            details |= {"job": self.submits[job - 1], "shown": self._token(job)}
+        return job, details
+
+    def add_call(self, act: str, job: int, details: Mapping[str, Any]) -> None:
+        """Add a call. Sometimes the job's holder completes it afterwards, or somebody looks at a job."""
+        held = self.model.jobs[job].hand_out
+        if act != "view":
+            self.add(act, **details)
+        still_held = held is not None and self.model.jobs[job].hand_out == held
+        if act in REPORTS and still_held and self.chance.random() < HEARD_SHARE:
+            self.add("complete", job=self.submits[job - 1], shown=held)
         if self.chance.random() < self.kind.looks:
             looked_at = self.chance.choice([job, job, *self.model.jobs])
             self.add("view", job=self.submits[looked_at - 1])
@@ -184,16 +186,6 @@ class _Drawing:
 
     def _id(self, step: Step) -> int:
         return self.submits.index(step.job or 0) + 1
-
-    def _next_instant(self) -> int:
-        """Now, a little later, or around the end of a lease or the time of a retry."""
-        if not self.kind.leases or self.chance.random() < SAME_INSTANT_SHARE:
-            return self.now
-        jobs = self.model.jobs.values()
-        ends = [job.lease_until for job in jobs if job.status == "RUNNING"]
-        ends += [job.run_at for job in jobs if job.status == "PENDING" and job.run_at > self.now]
-        around = [end + shift for end in ends for shift in (-1, 0, 0, 0, 1) if end + shift >= self.now]
-        return self.chance.choice([self.now + 1_000, self.now + 2_000, *around])
 
     def _job(self) -> int:
         """Rather one that is held, or whose lease is over and nobody has noticed yet, else any."""

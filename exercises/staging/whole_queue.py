@@ -7,10 +7,12 @@ oracle helps to say in which way: which of the known mistakes would give what it
 import random
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
+from itertools import chain
 from typing import Any
 
 from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.records import How
+from exercises.staging.drawn_stories import around, drawn
 from exercises.staging.driver import (
     GETS_NOTHING,
     AnswerClass,
@@ -29,6 +31,7 @@ STALE, ILLEGAL, UNKNOWN = "StaleTokenError", "IllegalStateError", "UnknownJobErr
 MADE_UP = "a made-up token"
 SETTINGS = {"max_attempts": 3, "base_backoff": 1_000, "max_backoff": 60_000}
 QUEUE = AnswerClass("JobQueue", clock=True, settings=SETTINGS, error=STALE)
+ACTS = {"submit": 3, "poll": 12, "report": 8, "renew": 4, "cancel": 1, "retry_dead": 3, "view": 3, "dead": 3}
 
 
 class WholeQueue:
@@ -313,32 +316,26 @@ class Noted:
 
 def walk(noted: Noted, chance: random.Random, calls: int) -> None:
     """Call whatever comes up, at and around the instants at which something is due."""
-    queue, names = noted.queue, list[str]()
-    for number in range(calls):
-        if pause := _pause(queue, chance):
-            noted.at(queue.now + pause)
-        jobs = list(queue.oracle.jobs)
-        act = chance.choice(("submit", "poll", "poll", "poll", "report", "report", "renew", "other", "look"))
-        if act == "submit" or not jobs:
-            due = chance.choice((None, None, (queue.now // 1_000 + chance.randint(0, 4)) * 1_000))
-            noted.submit(priority=chance.randint(-1, 1), run_at=due)
-        elif act == "poll":
-            name = f"lease {number}"
-            got = noted.poll(chance.choice("AB"), chance.choice((1, 500, 1_000, 5_000)), called=name)
-            names += [name] if got.job_id else []
-        elif act == "report" and names:
-            noted.report(chance.choice((names[-1], chance.choice(names))), chance.choice((None, "x", "y")))
-        elif act == "renew" and names:
-            noted.renew(chance.choice(names[-2:]), chance.choice((1, 700, 4_000)))
-        elif act == "other":
-            chance.choice((noted.cancel, noted.retry_dead, noted.retry_dead, noted.view))(chance.choice(jobs))
-        else:
-            noted.dead()
-            noted.view(chance.choice(jobs))
+    queue, leases = noted.queue, list[str]()
 
+    def details(act: str) -> tuple[Any, ...]:
+        match act:
+            case "submit":
+                run_at = chance.choice((None, None, (queue.now // 1_000 + chance.randint(0, 4)) * 1_000))
+                return "mail", "", chance.randint(-1, 1), run_at
+            case "poll":
+                return chance.choice("AB"), chance.choice((1, 500, 1_000, 5_000)), f"lease {len(noted.steps)}"
+            case "report":
+                return chance.choice((leases[-1], chance.choice(leases))), chance.choice((None, "x", "y"))
+            case "renew":
+                return chance.choice(leases[-2:]), chance.choice((1, 700, 4_000))
+        return () if act == "dead" else (chance.choice([*queue.oracle.jobs]),)
 
-def _pause(queue: WholeQueue, chance: random.Random) -> int:
-    ends = [job.lease_until for job in queue.oracle.jobs.values() if job.status == RUNNING]
-    starts = [job.run_at for job in queue.oracle.jobs.values() if job.status == PENDING]
-    around = [at + shift - queue.now for at in ends + starts for shift in (-1, 0, 1) if at + shift >= queue.now]
-    return chance.choice([0, 0, *around, chance.randint(1, 2_000)])
+    start = [("submit", 0), ("poll", 0, *details("poll"))]  # the other acts need a job and a lease
+    rest = drawn(chance, ACTS, calls, details, lambda now: around(chance, now, queue.oracle.timers(now)))
+    for act, now, *args in chain(start, rest):
+        if now > queue.now:
+            noted.at(now)
+        got = getattr(noted, act)(*args)
+        if act == "poll" and got.job_id:
+            leases.append(args[-1])

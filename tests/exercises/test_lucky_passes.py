@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from functools import partial
 from pathlib import Path, PurePosixPath
+from random import Random
 from typing import TypeVar
 
 import pytest
@@ -152,15 +153,15 @@ def test_the_same_answer_gets_the_same_story_again() -> None:
 
 def test_seeds_and_sizes_of_the_stories_are_logged(caplog: pytest.LogCaptureFixture) -> None:
     """A story can be drawn again by its seed alone."""
-    with caplog.at_level(logging.INFO, logger="exercises.staging.queue_stories"):
+    with caplog.at_level(logging.INFO, logger="exercises.staging.drawn_stories"):
         walked(SOLUTION)
     assert [text.partition(": a story of ")[0] for text in caplog.messages] == [f"seed {n}" for n in WIDTHS]
-    assert draw(KIND, 7, 3, 40) == draw(KIND, 7, 3, 40) != draw(KIND, 8, 3, 40)
+    assert draw(KIND, 3, 40, Random(7)) == draw(KIND, 3, 40, Random(7)) != draw(KIND, 3, 40, Random(8))  # noqa: S311
 
 
 def test_the_drawn_stories_come_to_what_is_delicate() -> None:
     """Five hand-outs and more; real and made-up tokens for both reports; ends of leases and around them."""
-    stories = [draw(KIND, seed, width, 40) for seed, width in WIDTHS.items()]
+    stories = [draw(KIND, width, 40, Random(seed)) for seed, width in WIDTHS.items()]  # noqa: S311
     assert all(sum(step.act == "poll" for step in story) >= 5 for story in stories)
     assert max(sum(step.act == "submit" for step in story) for story in stories) >= 12
     for act in ("complete", "fail"):
