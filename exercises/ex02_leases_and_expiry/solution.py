@@ -1,4 +1,4 @@
-"""ex02, leases and expiry: one right answer. Every method begins with the settling of what is due."""
+"""ex02, leases and expiry: one right answer. Every method first expires the leases that are due."""
 
 from dataclasses import dataclass
 from enum import StrEnum

@@ -1,4 +1,4 @@
-"""ex07, the whole queue: one right answer. Every call takes the lock, settles what is due, then looks."""
+"""ex07, the whole queue: one right answer. Every call takes the lock, expires what is due, then looks."""
 
 import threading
 from dataclasses import dataclass

@@ -242,7 +242,7 @@ def test_a_senseless_retention_is_refused(make_queue: Any, value: Any, error: ty
 def test_arguments_are_checked_before_anything_expires(
     queue: JobQueue, clock: ManualClock, log: EventLog, call: Callable[[JobQueue], Any]
 ) -> None:
-    """A call with bad arguments does not even settle a lease that is over."""
+    """A call with bad arguments does not even expire a lease that is over."""
     queue.submit("mail")
     polled(queue, lease_millis=1000)
     clock.advance_to(1000)
@@ -251,10 +251,10 @@ def test_arguments_are_checked_before_anything_expires(
     assert [event.kind for event in log.events] == ["submitted", "leased"]
 
 
-def test_what_is_due_is_settled_before_the_id_is_looked_up(
+def test_what_is_due_expires_before_the_id_is_looked_up(
     queue: JobQueue, clock: ManualClock, log: EventLog
 ) -> None:
-    """A call for an unknown job is refused after it has settled what was due."""
+    """A call for an unknown job is refused after it has expired what was due."""
     queue.submit("mail")
     polled(queue, lease_millis=1000)
     clock.advance_to(1000)

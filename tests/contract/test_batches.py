@@ -103,7 +103,7 @@ def test_failures_are_retried_or_buried_each_by_itself(queue: JobQueue) -> None:
     assert [view.status for view in views] == ["PENDING", "PENDING", "DEAD", "RUNNING"]
 
 
-def test_a_lease_that_is_over_is_settled_before_all(queue: JobQueue, clock: ManualClock) -> None:
+def test_a_lease_that_is_over_expires_first(queue: JobQueue, clock: ManualClock) -> None:
     """At its end each report is late."""
     queue.submit_many(["mail"] * 2)
     queue.poll_many("w", 1000, 2)

@@ -195,7 +195,7 @@ def test_a_job_can_die_and_come_back_again_and_again(one_try: JobQueue, clock: M
 
 
 def test_a_lease_that_ends_now_can_be_redriven_now(one_try: JobQueue, clock: ManualClock) -> None:
-    """What is due is settled first, so at lease_until the job is dead and may come back."""
+    """The call sweeps first, so at lease_until the job is dead and may come back."""
     one_try.submit("mail")
     polled(one_try, lease_millis=1000)
     clock.advance_to(999)

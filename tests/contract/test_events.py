@@ -128,7 +128,7 @@ def test_a_job_that_is_forgotten_is_recorded_as_dropped(
 def test_events_are_numbered_without_gaps_and_their_instants_never_decrease(
     queue: JobQueue, clock: ManualClock, log: EventLog
 ) -> None:
-    """Numbers count from 1; late settled expiries come before the event of the call that noticed them."""
+    """Numbers count from 1; expiries come before the event of the call that noticed them."""
     queue.submit("mail")
     queue.submit("mail")
     polled(queue, lease_millis=3000)

@@ -89,7 +89,7 @@ def test_at_its_end_a_lease_is_over_although_nobody_else_came(
     assert [(row.attempt, row.ended_at) for row in queue.history("J1")] == [(1, 1000)]
 
 
-def test_a_poll_at_the_instant_settles_the_expiry_first(queue: JobQueue, clock: ManualClock) -> None:
+def test_a_poll_at_the_instant_expires_the_lease_first(queue: JobQueue, clock: ManualClock) -> None:
     """At lease_until the job waits for its backoff; the poll that notices does not get it."""
     queue.submit("mail")
     polled(queue, lease_millis=1000)
@@ -121,10 +121,10 @@ def test_two_late_expiries_queue_up_by_the_ends_of_their_leases(queue: JobQueue,
 
 
 @pytest.mark.not_over_http("events stay where the queue is")
-def test_what_is_due_is_settled_by_instant_then_by_submission_order(
+def test_what_is_due_expires_by_instant_then_by_submission_order(
     queue: JobQueue, clock: ManualClock, log: EventLog
 ) -> None:
-    """Leases that end at one instant are settled in submission order, not in the order of hand-out."""
+    """Leases that end at one instant expire in submission order, not in the order of hand-out."""
     for priority in (0, 1, 2):
         queue.submit("mail", priority=priority)
     polled(queue, lease_millis=2000)
@@ -139,10 +139,10 @@ def test_what_is_due_is_settled_by_instant_then_by_submission_order(
 @pytest.mark.each_over_stores
 @pytest.mark.parametrize("name", OPERATIONS)
 @pytest.mark.not_over_http("events stay where the queue is")
-def test_every_operation_first_settles_what_is_due(
+def test_every_operation_first_expires_what_is_due(
     queue: JobQueue, clock: ManualClock, log: EventLog, name: str
 ) -> None:
-    """Whoever touches the queue first after the end of a lease finds the expiry settled, refused or not."""
+    """The first call after the end of a lease expires it, even if the call is refused."""
     queue.submit("mail")
     queue.submit("mail", run_at_millis=500_000)
     polled(queue, lease_millis=1000)
@@ -154,7 +154,7 @@ def test_every_operation_first_settles_what_is_due(
 
 
 @pytest.mark.parametrize("name", [name for name in OPERATIONS if name != "poll"])
-def test_no_operation_settles_a_lease_that_still_runs(queue: JobQueue, clock: ManualClock, name: str) -> None:
+def test_no_operation_expires_a_lease_that_still_runs(queue: JobQueue, clock: ManualClock, name: str) -> None:
     """One millisecond before its end the lease is untouched by whatever others do."""
     queue.submit("mail")
     queue.submit("mail", run_at_millis=500_000)
@@ -181,7 +181,7 @@ def test_nobody_sees_a_running_job_whose_lease_is_over(
 
 
 def test_sweep_says_how_many_leases_it_ended(queue: JobQueue, clock: ManualClock) -> None:
-    """Sweep counts what it settled itself, once."""
+    """Sweep counts what it expired itself, once."""
     for _ in range(3):
         queue.submit("mail")
     for lease_millis in (1000, 2000, 3000):
@@ -309,7 +309,7 @@ def test_an_expiry_is_like_a_failure_reported_at_that_instant(
 
 
 def test_a_lease_that_ends_at_the_instant_zero_ends_there(make_queue: Any, log: Any) -> None:
-    """Zero is an instant like any other: a renewal of another job settles it first."""
+    """Zero is an instant like any other: a renewal of another job expires it first."""
     clock = ManualClock(-10)
     queue = make_queue(clock, RetryPolicy(3, 1000, 60_000), log=log)
     for lease_millis in (10, 50):

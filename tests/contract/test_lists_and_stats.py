@@ -118,7 +118,7 @@ def test_only_ascii_letters_are_the_same_large_and_small(one_try: JobQueue) -> N
     assert ids(one_try.list_jobs(q="\xe4PFEL")) == ["J2"]
 
 
-def test_a_list_settles_what_is_due(one_try: JobQueue, clock: ManualClock) -> None:
+def test_a_list_expires_what_is_due(one_try: JobQueue, clock: ManualClock) -> None:
     """Like every other look: nobody sees a RUNNING job whose lease is over."""
     one_try.submit("mail")
     polled(one_try, lease_millis=1000)

@@ -83,7 +83,7 @@ def test_only_hand_outs_stop(make_queue: Callable[..., JobQueue], clock: ManualC
     assert queue.poll("w", 1000) is None
 
 
-def test_a_lease_that_ends_meanwhile_is_settled_and_not_handed_out(line: Any, clock: ManualClock) -> None:
+def test_a_lease_that_ends_meanwhile_expires_and_is_not_handed_out(line: Any, clock: ManualClock) -> None:
     """The sweep goes on; the retry waits for the resume."""
     line.submit("mail")
     polled(line, lease_millis=1000)

@@ -131,7 +131,7 @@ def test_it_leaves_out_what_is_not_due_paused_or_held(
     assert queue.next_up(9) == ["J1", "J3"] or queue.next_up(9) == ["J3", "J1"]
 
 
-def test_it_settles_what_is_due_first(queue: JobQueue, clock: ManualClock) -> None:
+def test_it_expires_what_is_due_first(queue: JobQueue, clock: ManualClock) -> None:
     """A lease that is over and a job that is due are seen like by a poll."""
     queue.submit("mail")
     polled(queue, lease_millis=1000)

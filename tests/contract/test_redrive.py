@@ -135,7 +135,7 @@ def test_an_unknown_job_can_not_be_redriven(one_try: Any) -> None:
     ],
 )
 def test_what_is_recorded_is_checked(one_try: JobQueue, details: Any, error: Any) -> None:
-    """Refused by name, before anything is settled; the job stays dead."""
+    """Refused by name, before the sweep; the job stays dead."""
     bury(one_try, 1)
     with pytest.raises(error, match=next(iter(details))):
         one_try.redrive("J1", **{**WHO, **details})

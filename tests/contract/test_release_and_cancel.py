@@ -218,7 +218,7 @@ def test_only_a_pending_job_can_be_cancelled(one_try: JobQueue, status: str) -> 
 
 
 def test_a_lease_that_ends_now_can_be_cancelled_now(queue: JobQueue, clock: ManualClock) -> None:
-    """At lease_until the expiry is settled first, so the job is PENDING; just before, it still runs."""
+    """At lease_until the lease expires first, so the job is PENDING; just before, it still runs."""
     queue.submit("mail")
     polled(queue, lease_millis=1000)
     clock.advance_to(999)
@@ -230,7 +230,7 @@ def test_a_lease_that_ends_now_can_be_cancelled_now(queue: JobQueue, clock: Manu
 
 
 def test_a_job_whose_last_lease_ends_now_cannot_be_cancelled(one_try: JobQueue, clock: ManualClock) -> None:
-    """The settled expiry has made it DEAD."""
+    """The expiry has made it DEAD."""
     one_try.submit("mail")
     polled(one_try, lease_millis=1000)
     clock.advance_to(1000)

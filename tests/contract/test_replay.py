@@ -82,7 +82,7 @@ def test_a_replay_stands_at_the_instant_of_the_last_event(
 def test_a_replay_at_a_later_instant_finds_what_is_due_by_then(
     queue: JobQueue, clock: ManualClock, log: EventLog
 ) -> None:
-    """The copy's clock stands at the instant asked for, and settling happens as in any queue."""
+    """The copy's clock stands at the instant asked for, and leases expire as in any queue."""
     queue.submit("mail")
     polled(queue, lease_millis=1000)
     copy = log.replay(5000)

@@ -179,7 +179,7 @@ def test_a_missed_deadline_is_reported_alone_and_as_nobodys_attempt(
     assert [event.kind for event in log.events[-2:]] == ["retry_scheduled", "dead_lettered"]
 
 
-def test_expiries_and_deadlines_are_settled_by_instant_then_submission_order(
+def test_expiries_and_deadlines_are_swept_by_instant_then_submission_order(
     make_queue: Callable[..., JobQueue], clock: ManualClock, log: EventLog
 ) -> None:
     """J2's lease ends at 1000, J1 and J3 miss their deadlines at 2000 and 1000."""

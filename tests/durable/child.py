@@ -94,8 +94,8 @@ def drain(queue: Any, reported: dict[str, Any]) -> None:
 
 
 def sweep(queue: Any, _details: dict[str, Any]) -> None:
-    """Settle all that is due, and tell how much this process has settled."""
-    tell("settled", queue.sweep())
+    """Sweep, and report how many jobs this process has swept."""
+    tell("swept", queue.sweep())
 
 
 def hold(queue: Any, reported: dict[str, Any]) -> None:

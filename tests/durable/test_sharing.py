@@ -178,7 +178,7 @@ def test_readers_see_no_lease_that_is_over_while_others_sweep(place: Place, cloc
 
 
 def due_yet(queue: Any) -> Any:
-    """Return how many jobs have missed their deadline of 1000, and nobody has settled that."""
+    """Return how many jobs have missed their deadline of 1000, and haven't been swept yet."""
     database = queue._database
     database.begin_reading()
     ((found,),) = database.read("SELECT count(*) FROM jobs WHERE due_at <= 1000", {})
@@ -207,8 +207,8 @@ CALLS = {
 
 
 @pytest.mark.parametrize("call", CALLS)
-def test_a_call_about_one_job_settles_one_batch(place: Place, clock: ManualClock, call: Any) -> None:
-    """1,200 deadlines are due: it settles 500 of them, and answers what it would if it had settled all."""
+def test_a_call_about_one_job_sweeps_one_batch(place: Place, clock: ManualClock, call: Any) -> None:
+    """1,200 deadlines are due: it sweeps 500 of them, and answers what it would if it had swept all."""
     queue = with_deadlines(place, clock, 1200)
     CALLS[call](queue)
     assert due_yet(queue) == 700
@@ -231,7 +231,7 @@ def test_a_report_that_comes_too_late_is_refused_however_much_is_due(place: Plac
 def test_threads_get_in_between_batches(
     place: Place, clock: ManualClock, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """While one thread settles 1,200 deadlines, another one's renewal is answered after each batch."""
+    """While one thread sweeps 1,200 deadlines, another one's renewal is answered after each batch."""
     queue = with_deadlines(place, clock, 1200)
     pause, renewed = type(queue._database).let_others_in, []
 
@@ -249,7 +249,7 @@ def test_threads_get_in_between_batches(
 
 
 def test_processes_get_in_between_batches(sqlite: Any, clock: Any) -> None:
-    """While another process settles 10,000 deadlines, renewals are answered, again and again."""
+    """While another process sweeps 10,000 deadlines, renewals are answered, again and again."""
     queue = with_deadlines(sqlite, clock, 10_000)
     child = started(sqlite, "sweep", now=1000)
     assert child.stdout.readline() == "opened\n"  # type: ignore[union-attr]
@@ -257,8 +257,8 @@ def test_processes_get_in_between_batches(sqlite: Any, clock: Any) -> None:
     while left[-1] and len(left) < 100:
         CALLS["renew"](queue)
         left.append(due_yet(queue))
-    ((_, settled),) = lines_of(child)
-    assert int(settled) >= 1000, "the sweep had its turns, too"
+    ((_, swept),) = lines_of(child)
+    assert int(swept) >= 1000, "the sweep had its turns, too"
     assert len([due for due in left[1:] if due]) >= 3
 
 

@@ -133,7 +133,7 @@ TURNS: dict[str, dict[str, tuple[str, tuple[Edit, ...]]]] = {
     },
     "ex07": {
         **{
-            f"{name} does not settle": ("one_call_does_not_settle", (without_expiry(name),))
+            f"{name} does not sweep": ("one_call_does_not_sweep", (without_expiry(name),))
             for name in ("complete", "cancel", "renew", "retry_dead", "dead_letters")
         },
         "an error of its own": (

@@ -169,7 +169,7 @@ def test_an_open_transaction_is_reported_where_it_is_known(api: Api) -> None:
 
 
 def test_the_sweeper_sweeps_and_ends(store: Any, clock: Any) -> None:
-    """A lease that is over is settled although nobody calls; after the end there is no thread."""
+    """A lease that is over expires although nobody calls; after the end there is no thread."""
     api = Api(store, clock)
     store.submit("mail")
     store.poll("w", 1000)

@@ -333,7 +333,7 @@ class NaiveQueue(NaiveViews):
         return job.request_key is not None and at < job.submitted_at + self.rules.key_life
 
     def found(self, now: int, job_id: str) -> NaiveJob:
-        """Settle, then look the job up."""
+        """Sweep, then look the job up."""
         self.expire_due(now)
         for job in self.jobs:
             if job.id == job_id:

@@ -66,7 +66,7 @@ class OperatorsWalk(RandomWalk):
     def lower_the_maximum(self, wait: Any) -> None:
         """Allow one attempt less, as a queue that is opened with another policy does."""
         now = self.wait(wait)
-        # What is due ends by the old policy in both: whoever looks at the queue alone would settle it there.
+        # What is due ends by the old policy in both: whoever looks at the queue alone would expire it there.
         self.compare("sweep", self.queue.sweep, lambda: self.model.expire_due(now))
         rules = self.model.rules
         if rules.max_attempts > 1:

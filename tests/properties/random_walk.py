@@ -290,7 +290,7 @@ class RandomWalk(RuleBasedStateMachine):
 
     @rule(wait=WAITS)
     def sweep(self, wait: Any) -> None:
-        """Settle what is due and count it."""
+        """Expire what is due and count it."""
         now = self.wait(wait)
         self.compare("sweep", self.queue.sweep, lambda: self.model.expire_due(now))
 

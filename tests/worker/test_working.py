@@ -212,7 +212,7 @@ def test_a_checkpoint_reaches_the_next_attempt(queue: JobQueue, make_worker: Any
 def test_it_asks_only_for_types_that_it_has_handlers_for(
     queue: JobQueue, make_worker: Any, clock: ManualClock
 ) -> None:
-    """P died with a pdf; Q, who can only mail, settles its expiry and leaves it alone; the next P gets it."""
+    """P died with a pdf; Q, who can only mail, expires the lease and leaves the job; the next P gets it."""
     queue.submit("pdf")
     queue.poll("P", 1000)
     clock.advance_to(2000)

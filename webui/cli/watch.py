@@ -15,7 +15,7 @@ from exercises.grader.judging.answers import read_regular
 POLL_SECONDS = 0.3
 SURE_MILLIS = 2_000  # even without an event: a folder that was replaced sends none
 DEBOUNCE_SECONDS = 0.05
-MOST_SETTLING = 20
+MOST_REREADS = 20
 DEBOUNCE_MILLIS = 200
 
 Looks = Callable[[Path], Iterator[None]]
@@ -72,7 +72,7 @@ def changed(path: Path, seen: bytes | None, most_bytes: int) -> bytes | None:
         OSError: It is there and cannot be read.
     """
     now = _contents(path, most_bytes)
-    for _ in range(MOST_SETTLING):
+    for _ in range(MOST_REREADS):
         if now == seen:
             break
         time.sleep(DEBOUNCE_SECONDS)

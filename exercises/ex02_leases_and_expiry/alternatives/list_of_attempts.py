@@ -54,7 +54,7 @@ class Attempt:
 
 
 class LeaseQueue:
-    """Nothing is ever settled, only counted."""
+    """No sweep changes a job: its attempts are only counted."""
 
     def __init__(self, clock: TimeSource, max_attempts: int, rest_millis: int) -> None:
         self.clock = clock

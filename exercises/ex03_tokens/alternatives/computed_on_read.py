@@ -1,4 +1,4 @@
-"""Another right answer: nothing is ever settled. Whether a lease is over is computed when somebody asks.
+"""Another right answer: it never sweeps. Each call computes whether a lease has expired.
 
 Tokens are counted for the whole queue, not per job. A job has a lease or has none; there is no status to keep.
 """

@@ -68,7 +68,7 @@ class JobQueue:
 
     @contextmanager
     def _turn(self) -> Iterator[int]:
-        """Let one thread in, with everything settled that is due."""
+        """Let one thread in, and expire the leases that are due."""
         with self._gate:
             now = self._now()
             while self._timers and self._timers[0][0] <= now:

@@ -1,6 +1,6 @@
 """Another right answer: jobs that never change. Each call replaces a job by its next version.
 
-Nothing is settled for good until somebody looks: `_now` gives a job as time has made it meanwhile.
+No expiry is stored until somebody looks: `_now` gives a job as time has made it meanwhile.
 """
 
 import functools
