@@ -91,16 +91,16 @@ class Fact(NamedTuple):
     generation: int
 
 
-def scenario(name: str, until: int | None = None, **rules: Any) -> World:
+def scenario(name: str, until: int | None = None, **options: Any) -> World:
     """Let the simulator play a scenario of the board, and return its world.
 
     Args:
         name: which one, such as "zombie".
         until: the instant at which to stop, in milliseconds; by default it is played to its end.
-        rules: rules of its queue to change, such as `retry_budget`.
+        options: options of its queue to change, such as `retry_budget`.
     """
     played = find_scenario(name)
-    world = World(replace(played, rules=replace(played.rules, **rules)))
+    world = World(replace(played, options=replace(played.options, **options)))
     if until is not None:
         world.advance_to(until)
         return world

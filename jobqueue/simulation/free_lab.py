@@ -106,7 +106,7 @@ class FreeLab:
             self.workers,
             self.tasks,
             outages=self.outages,
-            rules=rules.rules(),
+            options=rules.options(),
             work_millis=dict(self.durations),
         )
 

@@ -178,4 +178,4 @@ def _story(name: str, rules: RuleSettings | None, free: FreeLab | None) -> Scena
     if free is not None:
         return free.scenario(rules or RuleSettings())
     scenario = find_scenario(name)
-    return scenario if rules is None else replace(scenario, policy=rules.policy(), rules=rules.rules())
+    return scenario if rules is None else replace(scenario, policy=rules.policy(), options=rules.options())

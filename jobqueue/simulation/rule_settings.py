@@ -60,7 +60,7 @@ _BANDS = {"H": "max_running_high", "N": "max_running_normal", "L": "max_running_
 
 @dataclass(frozen=True, slots=True)
 class RuleSettings:
-    """The retry policy and all other rules as one flat record; `OPTION_FIELDS` describes the fields."""
+    """The retry policy and the queue's other options as one flat record; `OPTION_FIELDS` describes the fields."""
 
     max_attempts: int = 3
     base_backoff_millis: int = 1000
@@ -85,39 +85,39 @@ class RuleSettings:
     def __post_init__(self) -> None:
         """Refuse settings that no queue accepts."""
         self.policy()
-        self.rules()
+        self.options()
 
     @classmethod
     def of(cls, scenario: Scenario) -> "RuleSettings":
         """Return a story's own settings."""
-        policy, rules = scenario.policy, scenario.rules
-        limits, budget, dispatch = rules.limits or Limits(), rules.retry_budget, rules.dispatch_limit
+        policy, options = scenario.policy, scenario.options
+        limits, budget, dispatch = options.limits or Limits(), options.retry_budget, options.dispatch_limit
         bands = limits.max_running_per_band or {}
         places: dict[str, Any] = {field: bands.get(band) for band, field in _BANDS.items()}
         return cls(
             policy.max_attempts,
             policy.base_backoff_millis,
             policy.max_backoff_millis,
-            jitter=rules.jitter.kind.value if rules.jitter else "",
-            jitter_seed=rules.jitter.seed if rules.jitter else 0,
+            jitter=options.jitter.kind.value if options.jitter else "",
+            jitter_seed=options.jitter.seed if options.jitter else 0,
             retry_budget_percent=budget.percent if budget else None,
             retry_budget_floor=budget.floor if budget else 1,
             dispatch_ceiling=dispatch.ceiling if dispatch else None,
             dispatch_floor=dispatch.floor if dispatch else 1,
-            max_run_millis=rules.max_run_millis,
+            max_run_millis=options.max_run_millis,
             max_running_per_tenant=limits.max_running_per_tenant,
             max_queued=limits.max_queued,
             max_queued_per_tenant=limits.max_queued_per_tenant,
             **places,
-            **_turns_of(rules.scheduler),
+            **_turns_of(options.scheduler),
         )
 
     def policy(self) -> RetryPolicy:
         """Return the retry policy."""
         return RetryPolicy(self.max_attempts, self.base_backoff_millis, self.max_backoff_millis)
 
-    def rules(self) -> ScenarioOptions:
-        """Return all other rules; what isn't set stays off."""
+    def options(self) -> ScenarioOptions:
+        """Return the queue's other options; what isn't set stays off."""
         budget, ceiling = self.retry_budget_percent, self.dispatch_ceiling
         return ScenarioOptions(
             scheduler=self._scheduler(),

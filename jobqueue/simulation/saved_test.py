@@ -54,8 +54,8 @@ def _story(recipe: Recipe) -> str:
     known = f'SCENARIOS["{recipe.name}"]'
     if recipe.rules is None:
         return known
-    policy, rules = code_of(recipe.rules.policy(), 3), code_of(recipe.rules.rules(), 3)
-    return f"replace(\n        {known},\n        policy={policy},\n        rules={rules},\n    )"
+    policy, options = code_of(recipe.rules.policy(), 3), code_of(recipe.rules.options(), 3)
+    return f"replace(\n        {known},\n        policy={policy},\n        options={options},\n    )"
 
 
 def _story_lines(story: str, seed: str) -> Iterator[str]:

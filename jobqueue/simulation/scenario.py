@@ -16,12 +16,12 @@ from jobqueue.scheduling import DispatchLimit, Limits, StrictPriority, WeightedB
 
 
 class FlawedQueue(JobQueue):
-    """A queue with the rules of its class; each flaw is a `Lifecycle` with one method overridden."""
+    """A queue with the lifecycle of its class; each flaw is a `Lifecycle` with one method overridden."""
 
-    rules: type[Lifecycle]
+    lifecycle: type[Lifecycle]
 
     def __init__(self, *args: Any, **options: Any) -> None:
-        super().__init__(*args, **{"lifecycle": self.rules, **options})
+        super().__init__(*args, **{"lifecycle": self.lifecycle, **options})
 
 
 class MishapKind(StrEnum):
@@ -139,8 +139,8 @@ class ScenarioOptions:
     dispatch_limit: DispatchLimit | None = None
     max_run_millis: int | None = None
 
-    def options(self) -> dict[str, Any]:
-        """Return the rules as a queue takes them."""
+    def as_keywords(self) -> dict[str, Any]:
+        """Return the options as a queue's keyword arguments."""
         return {each.name: getattr(self, each.name) for each in fields(self)}
 
 
@@ -188,7 +188,7 @@ class Scenario:
         story: what goes on, in two or three sentences.
         watch: what to look at, one line each.
         policy: the queue's retry policy.
-        rules: what else the queue is asked to do.
+        options: what else the queue is asked to do.
         work_millis: how long jobs of some types take, whichever worker does them.
         workers: who works.
         tasks: what is submitted.
@@ -211,7 +211,7 @@ class Scenario:
     tasks: tuple[Task, ...]
     outages: tuple[Outage, ...] = ()
     pokes: tuple[Poke, ...] = ()
-    rules: ScenarioOptions = field(default_factory=ScenarioOptions)
+    options: ScenarioOptions = field(default_factory=ScenarioOptions)
     work_millis: Mapping[str, int] = field(default_factory=dict)
     seed: int = 1
     teaser_at: int = 0
@@ -245,12 +245,12 @@ class Promises:
     @classmethod
     def of(cls, scenario: Scenario) -> "Promises":
         """Return what the queue of a scenario promises."""
-        rules, limits = scenario.rules, scenario.rules.limits or Limits()
-        limiting = (rules.retry_budget, rules.dispatch_limit, limits.max_running_per_tenant)
+        options, limits = scenario.options, scenario.options.limits or Limits()
+        limiting = (options.retry_budget, options.dispatch_limit, limits.max_running_per_tenant)
         return cls(
             scenario.policy,
-            rules.jitter,
-            rules.scheduler,
+            options.jitter,
+            options.scheduler,
             limits,
             any(limit is not None for limit in limiting) or bool(limits.max_running_per_band),
             max((habits.lease_millis for habits in scenario.workers), default=None),

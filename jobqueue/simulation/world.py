@@ -84,7 +84,7 @@ class World:
     def _open_queue(self) -> JobQueue:
         """Return the queue that the story is about: the right one, or one with a flaw."""
         kind = self.scenario.flaw.queue if self.scenario.flaw else JobQueue
-        return kind(self.clock, self.scenario.policy, log=self.log, **self.scenario.rules.options())
+        return kind(self.clock, self.scenario.policy, log=self.log, **self.scenario.options.as_keywords())
 
     # -- looking -----------------------------------------------------------------------------------------
 

@@ -108,7 +108,9 @@ def test_a_budget_keeps_new_payments_from_waiting_longer_and_longer() -> None:
     assert first_waits(lesson.scenario("retry_storm")) == [4500, 4500, 5500, 5500, 6500, 6500, 7500, 7500]
     assert first_waits(lesson.scenario("retry_storm_budget")) == [3500] * 8
     storm = find_scenario("retry_storm_budget")
-    ends = [play(replace(storm, rules=replace(storm.rules, retry_budget=b))).now() for b in (None, *budgets())]
+    ends = [
+        play(replace(storm, options=replace(storm.options, retry_budget=b))).now() for b in (None, *budgets())
+    ]
     assert ends == [18_000, 23_000, 18_000]
 
 

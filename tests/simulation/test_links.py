@@ -51,7 +51,7 @@ def test_rules_come_back_as_they_were(name: str) -> None:
     """What is read from a scenario gives its very policy and rules; changed ones come back from a link."""
     scenario = SCENARIOS[name]
     settings = RuleSettings.of(scenario)
-    assert (settings.policy(), settings.rules()) == (scenario.policy, scenario.rules)
+    assert (settings.policy(), settings.options()) == (scenario.policy, scenario.options)
     recipe = Recipe(name, 7, settings)
     assert decode(encode([recipe])) == (recipe,)
     assert whole_state(recipe.at_instant(9000).replay()) == whole_state(

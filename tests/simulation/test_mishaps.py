@@ -144,7 +144,7 @@ def test_a_refused_submit_of_a_story_is_reported_and_the_story_goes_on() -> None
     w = world(
         A,
         tasks=(Task(0, "mail", times=3), Task(5000, "mail")),
-        rules=ScenarioOptions(limits=Limits(max_queued=2)),
+        options=ScenarioOptions(limits=Limits(max_queued=2)),
     )
     w.advance_to(5000)
     assert [kind for _, kind, _ in reported(w, "refused")] == ["refused"]
@@ -165,7 +165,7 @@ def test_polls_that_a_pause_leaves_empty_are_no_steps() -> None:
 def test_polls_that_a_limit_leaves_empty_are_no_steps() -> None:
     """While one report runs, B asks each second and gets nothing: the next instant is the end of the report."""
     limits = Limits(max_running_per_tenant=1)
-    w = world(A, Habits("B"), tasks=mails(2), rules=ScenarioOptions(limits=limits))
+    w = world(A, Habits("B"), tasks=mails(2), options=ScenarioOptions(limits=limits))
     w.advance_to(500)
     assert w.next_at() == 3000
 

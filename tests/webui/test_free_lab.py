@@ -114,12 +114,16 @@ def test_everything_that_is_typed_is_in_the_story() -> None:
     assert (ada.mishap.kind, ada.mishap.after_millis, ada.mishap.lasts_millis) == (MishapKind.FREEZE, 300, 4000)
     assert (ada.mishap.times, grace.spread_millis, grace.first_poll_at) == (2, 1000, 2000)
     assert (dict(scenario.work_millis), scenario.outages[0].ends_at) == ({"film": 7500}, 3000)
-    rules = scenario.rules
-    assert rules.limits is not None
-    assert rules.retry_budget is not None
-    assert (rules.limits.max_running_per_tenant, rules.limits.max_queued) == (1, 50)
-    assert (rules.retry_budget.percent, rules.max_run_millis, scenario.policy.max_attempts) == (20, 30_000, 5)
-    assert (str(rules.scheduler), recipe.seed) != ("", None)
+    options = scenario.options
+    assert options.limits is not None
+    assert options.retry_budget is not None
+    assert (options.limits.max_running_per_tenant, options.limits.max_queued) == (1, 50)
+    assert (options.retry_budget.percent, options.max_run_millis, scenario.policy.max_attempts) == (
+        20,
+        30_000,
+        5,
+    )
+    assert (str(options.scheduler), recipe.seed) != ("", None)
     assert recipe.seed == 11
 
 

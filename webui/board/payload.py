@@ -33,7 +33,7 @@ def payload_of(story: Story, position: int = 0) -> dict[str, Any]:
         "short": ["flawed", "right"]
         if story.scenario.flaw and "branch" not in story.names[0]
         else ["this", "other"],
-        "bands": not isinstance(story.scenario.rules.scheduler, StrictPriority),
+        "bands": not isinstance(story.scenario.options.scheduler, StrictPriority),
         "shelf": shelf_of(story),
         "end": story.end,
         "parts": story.parts,

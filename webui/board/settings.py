@@ -37,7 +37,7 @@ def parameters_of(scenario: Scenario) -> list[tuple[str, str]]:
             "backoff",
             f"{seconds(policy.base_backoff_millis)}, doubling up to {seconds(policy.max_backoff_millis)}",
         ),
-        *_rule_rows(scenario.rules),
+        *_option_rows(scenario.options),
         *((f"a {name} takes", seconds(millis)) for name, millis in scenario.work_millis.items()),
         *((("seed", str(scenario.seed)),) if any(h.spread_millis for h in scenario.workers) else ()),
     ]
@@ -73,10 +73,10 @@ def _mishap_words(mishap: Mishap) -> str:
     return f"{what} {which}{lasts}"
 
 
-def _rule_rows(rules: ScenarioOptions) -> list[tuple[str, str]]:
+def _option_rows(options: ScenarioOptions) -> list[tuple[str, str]]:
     """Return what the queue is asked to do beyond its policy, as (what, how much)."""
     rows: list[tuple[str, str]] = []
-    scheduler = rules.scheduler
+    scheduler = options.scheduler
     if isinstance(scheduler, StrictPriority):
         rows.append(("who is next", "highest priority, then earliest due, then first submitted"))
     else:
@@ -85,23 +85,23 @@ def _rule_rows(rules: ScenarioOptions) -> list[tuple[str, str]]:
         rows.append(("tenants", f"by cost, {scheduler.tenants.quantum} a turn" if by_cost else "take turns"))  # type: ignore[attr-defined]
         if scheduler.aging_millis is not None:
             rows.append(("aging", f"one band up for each {seconds(scheduler.aging_millis)} of being ready"))
-    if rules.limits is not None:
-        bands = rules.limits.max_running_per_band or {}
+    if options.limits is not None:
+        bands = options.limits.max_running_per_band or {}
         rows += [(f"band {band}", f"at most {most} running") for band, most in bands.items()]
-        if rules.limits.max_running_per_tenant is not None:
-            rows.append(("each tenant", f"at most {rules.limits.max_running_per_tenant} running"))
-        if rules.limits.max_queued is not None:
-            rows.append(("the queue", f"at most {rules.limits.max_queued} waiting"))
-        if rules.limits.max_queued_per_tenant is not None:
-            rows.append(("each tenant's queue", f"at most {rules.limits.max_queued_per_tenant} waiting"))
-    if rules.jitter is not None:
-        rows.append(("jitter", f"{rules.jitter.kind}, seed {rules.jitter.seed}"))
-    if rules.retry_budget is not None:
-        budget = rules.retry_budget
+        if options.limits.max_running_per_tenant is not None:
+            rows.append(("each tenant", f"at most {options.limits.max_running_per_tenant} running"))
+        if options.limits.max_queued is not None:
+            rows.append(("the queue", f"at most {options.limits.max_queued} waiting"))
+        if options.limits.max_queued_per_tenant is not None:
+            rows.append(("each tenant's queue", f"at most {options.limits.max_queued_per_tenant} waiting"))
+    if options.jitter is not None:
+        rows.append(("jitter", f"{options.jitter.kind}, seed {options.jitter.seed}"))
+    if options.retry_budget is not None:
+        budget = options.retry_budget
         rows.append(("retry budget", f"{budget.floor} + {budget.percent} % of the running first attempts"))
-    if rules.dispatch_limit is not None:
-        dispatch = rules.dispatch_limit
+    if options.dispatch_limit is not None:
+        dispatch = options.dispatch_limit
         rows.append(("dispatch limit", f"from {dispatch.ceiling} of a type running, down to {dispatch.floor}"))
-    if rules.max_run_millis is not None:
-        rows.append(("longest run", seconds(rules.max_run_millis)))
+    if options.max_run_millis is not None:
+        rows.append(("longest run", seconds(options.max_run_millis)))
     return rows

@@ -20,7 +20,7 @@ class _LateByOne(Lifecycle):
 class LateByOne(FlawedQueue):
     """At the instant of its end a lease still counts: `>` where `>=` belongs."""
 
-    rules = _LateByOne
+    lifecycle = _LateByOne
 
 
 class SweepsOnlyInPoll(FlawedQueue):
@@ -29,7 +29,7 @@ class SweepsOnlyInPoll(FlawedQueue):
     The flaw is in the machinery, not in a rule: here not every operation expires what is due first.
     """
 
-    rules = Lifecycle
+    lifecycle = Lifecycle
     _polls = False
 
     def poll(self, worker_id: str, lease_millis: int, **options: Any) -> Lease | None:
@@ -55,7 +55,7 @@ class _DatesByTheSweep(Lifecycle):
 class DatesByTheSweep(SweepsOnlyInPoll):
     """A poll finds that a lease is over, and takes the moment of finding for the end."""
 
-    rules = _DatesByTheSweep
+    lifecycle = _DatesByTheSweep
 
 
 class _LeavesTheLastRunning(Lifecycle):
@@ -68,7 +68,7 @@ class _LeavesTheLastRunning(Lifecycle):
 class LeavesTheLastRunning(FlawedQueue):
     """An expiry leads back to PENDING, and where no attempt is left, nowhere."""
 
-    rules = _LeavesTheLastRunning
+    lifecycle = _LeavesTheLastRunning
 
 
 class _CountsAtTheEnd(Lifecycle):
@@ -82,7 +82,7 @@ class _CountsAtTheEnd(Lifecycle):
 class CountsAtTheEnd(FlawedQueue):
     """An attempt counts when its report comes in, so one whose worker died was none."""
 
-    rules = _CountsAtTheEnd
+    lifecycle = _CountsAtTheEnd
 
 
 class _RenewalsAddUp(Lifecycle):
@@ -96,7 +96,7 @@ class _RenewalsAddUp(Lifecycle):
 class RenewalsAddUp(FlawedQueue):
     """A renewal is added to the old end, so that renewals pile up."""
 
-    rules = _RenewalsAddUp
+    lifecycle = _RenewalsAddUp
 
 
 class _RenewsAfterTheEnd(Lifecycle):
@@ -114,4 +114,4 @@ class _RenewsAfterTheEnd(Lifecycle):
 class RenewsAfterTheEnd(FlawedQueue):
     """A renewal asks whether the token is the latest one, not whether its lease still runs."""
 
-    rules = _RenewsAfterTheEnd
+    lifecycle = _RenewsAfterTheEnd

@@ -19,7 +19,7 @@ class _DoublesTooEarly(Lifecycle):
 class DoublesTooEarly(FlawedQueue):
     """The first backoff is doubled already: attempts are counted from 1, and the power begins at 0."""
 
-    rules = _DoublesTooEarly
+    lifecycle = _DoublesTooEarly
 
 
 class _NoCap(Lifecycle):
@@ -30,7 +30,7 @@ class _NoCap(Lifecycle):
 class NoCap(FlawedQueue):
     """The backoff doubles without end."""
 
-    rules = _NoCap
+    lifecycle = _NoCap
 
 
 class _JitterOnTop(Lifecycle):
@@ -41,7 +41,7 @@ class _JitterOnTop(Lifecycle):
 class JitterOnTop(FlawedQueue):
     """Jitter is added after the cap, so backoffs grow beyond it."""
 
-    rules = _JitterOnTop
+    lifecycle = _JitterOnTop
 
 
 class _KeepsAttempts(Lifecycle):
@@ -52,7 +52,7 @@ class _KeepsAttempts(Lifecycle):
 class KeepsAttempts(FlawedQueue):
     """A redriven job keeps the attempts that it had used up."""
 
-    rules = _KeepsAttempts
+    lifecycle = _KeepsAttempts
 
 
 class WritesLater(EventLog):

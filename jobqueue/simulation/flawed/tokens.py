@@ -28,7 +28,7 @@ class _BelievesAnybody(Lifecycle):
 class BelievesAnybody(FlawedQueue):
     """The job's id alone is enough for a report."""
 
-    rules = _BelievesAnybody
+    lifecycle = _BelievesAnybody
 
 
 class _BelievesWhileRunning(Lifecycle):
@@ -40,7 +40,7 @@ class _BelievesWhileRunning(Lifecycle):
 class BelievesWhileRunning(FlawedQueue):
     """Any report is accepted while the job is RUNNING."""
 
-    rules = _BelievesWhileRunning
+    lifecycle = _BelievesWhileRunning
 
 
 class _CountsTokensAnew(Lifecycle):
@@ -51,7 +51,7 @@ class _CountsTokensAnew(Lifecycle):
 class CountsTokensAnew(FlawedQueue):
     """Each retry restarts the token count, so the next worker gets the last one's token."""
 
-    rules = _CountsTokensAnew
+    lifecycle = _CountsTokensAnew
 
 
 class _CountsTokensAnewAfterRedrive(Lifecycle):
@@ -65,7 +65,7 @@ class _CountsTokensAnewAfterRedrive(Lifecycle):
 class CountsTokensAnewAfterRedrive(FlawedQueue):
     """A redrive restarts the token count together with the attempts."""
 
-    rules = _CountsTokensAnewAfterRedrive
+    lifecycle = _CountsTokensAnewAfterRedrive
 
 
 GAP_MILLIS = 10

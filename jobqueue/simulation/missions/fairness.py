@@ -40,7 +40,7 @@ NOISY_NEIGHBOUR = Mission(
     ),
     lesson=_FAIRNESS,
     exercise="ex09",
-    rules=ScenarioOptions(scheduler=WeightedBands("N")),
+    options=ScenarioOptions(scheduler=WeightedBands("N")),
     bound=5,
 )
 
@@ -74,7 +74,7 @@ WRONG_TURN = Mission(
     ),
     lesson=_FAIRNESS,
     exercise="ex09",
-    rules=ScenarioOptions(scheduler=WeightedBands("HN")),
+    options=ScenarioOptions(scheduler=WeightedBands("HN")),
     bound=5,
 )
 
@@ -105,7 +105,7 @@ BATCH = Mission(
     ),
     lesson=_FAIRNESS,
     exercise="ex09",
-    rules=ScenarioOptions(limits=Limits(max_running_per_tenant=3)),
+    options=ScenarioOptions(limits=Limits(max_running_per_tenant=3)),
     bound=5,
 )
 

@@ -15,7 +15,7 @@ ZOMBIE = Mission(
     nudge="A's lease has to expire while A still holds J1.",
     flaw=Flaw(
         queue=flawed.BelievesAnybody,
-        changed=flawed.BelievesAnybody.rules,
+        changed=flawed.BelievesAnybody.lifecycle,
         breaks=(
             "This queue accepts every report with the job's id, even from a worker whose lease has expired."
         ),
@@ -70,7 +70,7 @@ TWO_HOLDERS = Mission(
     nudge="B has to get J1 while A still thinks it holds it.",
     flaw=Flaw(
         queue=flawed.BelievesWhileRunning,
-        changed=flawed.BelievesWhileRunning.rules,
+        changed=flawed.BelievesWhileRunning.lifecycle,
         breaks=(
             "This queue asks whether the job is running, but not who runs it. So the zombie's report ends B's"
             " attempt."
@@ -99,7 +99,7 @@ SAME_TOKEN = Mission(
     nudge="B has to get the very token that A still has.",
     flaw=Flaw(
         queue=flawed.CountsTokensAnew,
-        changed=flawed.CountsTokensAnew.rules,
+        changed=flawed.CountsTokensAnew.lifecycle,
         breaks=(
             "Each retry starts counting tokens at 1 again, so B gets the very token that A still has. The "
             "check is right, and still can't tell them apart."
@@ -135,7 +135,7 @@ LAST_INSTANT = Mission(
     nudge="A has to report at exactly 10.0 s.",
     flaw=Flaw(
         queue=flawed.LateByOne,
-        changed=flawed.LateByOne.rules,
+        changed=flawed.LateByOne.lifecycle,
         breaks=(
             "At the very instant at which the lease ends, this queue still accepts the report. Another worker"
             " could get the job at the same instant."
@@ -169,7 +169,7 @@ UNDEAD = Mission(
     nudge="An attempt that has failed has to come back to life.",
     flaw=Flaw(
         queue=flawed.RenewsAfterTheEnd,
-        changed=flawed.RenewsAfterTheEnd.rules,
+        changed=flawed.RenewsAfterTheEnd.lifecycle,
         breaks=(
             "A renewal brings an expired lease back to life. The attempt has failed already, and now it ends "
             "once more."

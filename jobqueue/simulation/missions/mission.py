@@ -45,7 +45,7 @@ LEASE_MILLIS = 10_000
 THREE_TRIES = RetryPolicy(3, 0, 0)
 """Three attempts without a backoff: fewer moves in which nothing happens."""
 
-NO_RULES = ScenarioOptions()
+NO_OPTIONS = ScenarioOptions()
 
 LAMPS = {lamp.name: lamp for lamp in (*INVARIANTS, ONE_EFFECT)}
 """What a mission can be about: every guarantee by name."""
@@ -121,7 +121,7 @@ class Mission:
         lesson: the notebook about the same idea.
         exercise: the exercise about the same idea.
         policy: the queue's retry policy.
-        rules: what else the queue is asked to do.
+        options: what else the queue is asked to do.
         bound: how many moves the search looks ahead.
         part: what has the flaw, in one word.
     """
@@ -139,7 +139,7 @@ class Mission:
     lesson: str
     exercise: str
     policy: RetryPolicy = THREE_TRIES
-    rules: ScenarioOptions = NO_RULES
+    options: ScenarioOptions = NO_OPTIONS
     bound: int = 6
     part: str = "queue"
 
@@ -159,7 +159,15 @@ class Mission:
         """Return the situation at the start as a story, for all that reads promises and policies from one."""
         workers = tuple(Habits(name, lease_millis=LEASE_MILLIS) for name in self.workers)
         return Scenario(
-            self.name, self.title, self.goal, self.story, (), self.policy, workers, self.jobs, rules=self.rules
+            self.name,
+            self.title,
+            self.goal,
+            self.story,
+            (),
+            self.policy,
+            workers,
+            self.jobs,
+            options=self.options,
         )
 
 

@@ -83,13 +83,13 @@ def own_name(recipe: Recipe, flaw: str, promise: str, bound: str) -> str:
     chosen = {"flaw": flaw, "promise": promise, "bound": bound}
     for part in PARTS:
         part.check(chosen[part.name])
-    scenario, needed = recipe.scenario(), FLAWS[flaw].rules
+    scenario, needed = recipe.scenario(), FLAWS[flaw].options
     jobs = sum(task.times for task in scenario.tasks)
     if jobs > MOST_JOBS:
         raise ValueError(f"bound: {jobs} jobs are too many for a search; it takes at most {MOST_JOBS}")
-    if needed.scheduler != StrictPriority() and scenario.rules.scheduler == StrictPriority():
+    if needed.scheduler != StrictPriority() and scenario.options.scheduler == StrictPriority():
         raise ValueError("flaw: this rule is about turns, so set a cycle of bands below, such as HN")
-    if needed.limits is not None and scenario.rules.limits is None:
+    if needed.limits is not None and scenario.options.limits is None:
         raise ValueError("flaw: this rule is about limits, so set one below, such as 2 running per tenant")
     if not LAMPS[promise].promised(Promises.of(scenario)):
         raise ValueError(f"promise: a queue with these rules doesn't promise that. {PARTS[1].help}")
@@ -135,7 +135,7 @@ def own_mission(name: str) -> Mission:
         lesson=source.lesson,
         exercise=source.exercise,
         policy=scenario.policy,
-        rules=scenario.rules,
+        options=scenario.options,
         bound=int(parts["bound"]),
     )
 

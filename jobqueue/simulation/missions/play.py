@@ -263,12 +263,12 @@ class Play:
 
     def _open(self, begin: Callable[[Callable[[ManualClock], JobQueue]], JobQueue]) -> None:
         """Open the queue, new or rebuilt, with a new log, and listen to it."""
-        rules = self.mission.rules
+        options = self.mission.options
         kind = JobQueue if self.right else self.mission.flaw.queue
 
         def fresh(clock: ManualClock) -> JobQueue:
             self.clock = clock
-            return kind(clock, self.mission.policy, **rules.options())
+            return kind(clock, self.mission.policy, **options.as_keywords())
 
         self.log = self._kind_of(EventLog)()
         self.queue = begin(fresh)

@@ -20,7 +20,7 @@ CRASH_LOOP = Mission(
     nudge="An attempt has to end without a report.",
     flaw=Flaw(
         queue=flawed.CountsAtTheEnd,
-        changed=flawed.CountsAtTheEnd.rules,
+        changed=flawed.CountsAtTheEnd.lifecycle,
         breaks=(
             "This queue counts an attempt when its report arrives. A worker that dies never reports, so a job"
             " that kills its workers is tried forever."
@@ -48,7 +48,7 @@ NO_CAP = Mission(
     nudge="J1 has to fail twice: only the second backoff would be longer than 4 s.",
     flaw=Flaw(
         queue=flawed.NoCap,
-        changed=flawed.NoCap.rules,
+        changed=flawed.NoCap.lifecycle,
         breaks=(
             "The backoff doubles without end. After a long outage jobs wait for hours, though everything "
             "works again."
@@ -81,7 +81,7 @@ FOREVER = Mission(
     nudge="The last attempt has to end without a report.",
     flaw=Flaw(
         queue=flawed.LeavesTheLastRunning,
-        changed=flawed.LeavesTheLastRunning.rules,
+        changed=flawed.LeavesTheLastRunning.lifecycle,
         breaks=(
             "When the last attempt expires there's no retry to schedule, so this queue does nothing. J1 is "
             "neither retried nor a dead letter: nobody will ever look at it again."
@@ -110,7 +110,7 @@ DEAD_ON_ARRIVAL = Mission(
     nudge="J1 has to use up its attempts, and come back without new ones.",
     flaw=Flaw(
         queue=flawed.KeepsAttempts,
-        changed=flawed.KeepsAttempts.rules,
+        changed=flawed.KeepsAttempts.lifecycle,
         breaks=(
             "A redrive makes J1 ready again, but not its attempts. The next poll finds that they're used up "
             "and buries it."
@@ -145,7 +145,7 @@ FIRST_LIFE = Mission(
     nudge="A has to hold a token from before the redrive, and B the same one from after it.",
     flaw=Flaw(
         queue=flawed.CountsTokensAnewAfterRedrive,
-        changed=flawed.CountsTokensAnewAfterRedrive.rules,
+        changed=flawed.CountsTokensAnewAfterRedrive.lifecycle,
         breaks=(
             "A redrive resets the attempts, which is right, and the token counter with them, which isn't. A "
             "worker that got stuck in the job's first life holds a valid token again."

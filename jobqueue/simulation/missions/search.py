@@ -51,7 +51,7 @@ def _past(play: Play) -> Hashable:
     ended, and what happened at this very instant: a queue that looks before it acts hasn't seen that yet.
     """
     events = [entry for entry in play.chronicle.entries if isinstance(entry, Event)]
-    is_simple = replace(play.mission.rules, limits=None) == ScenarioOptions()
+    is_simple = replace(play.mission.options, limits=None) == ScenarioOptions()
     if is_simple and not any(move.verb == "restarts" for move in play.mission.moves):
         endings = {event.job_id: event.kind for event in events if event.kind in ENDINGS}
         return tuple(endings.items()), tuple((e.kind, e.job_id) for e in events if e.at == play.now())

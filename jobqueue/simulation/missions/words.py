@@ -162,8 +162,8 @@ def words_of(mission: Mission) -> dict[str, str]:
     found = {word for word in _WORDS if re.search(rf"\b{word.removesuffix('e')}", texts)} | {*_STAGE}
     if {"passes", "succeeds"} <= verbs:
         found.add("zombie")  # the stage calls a worker that
-    if isinstance(mission.rules.scheduler, WeightedBands):
+    if isinstance(mission.options.scheduler, WeightedBands):
         found |= {"band", "tenant"}
-    if mission.rules.limits is not None:
+    if mission.options.limits is not None:
         found.add("tenant")
     return {word: meaning for word, meaning in _WORDS.items() if word in found}

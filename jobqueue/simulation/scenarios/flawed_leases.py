@@ -27,7 +27,7 @@ LATE_BY_ONE = flawed_story(
     "A reports at the exact instant its lease ends. Does the report count?",
     Flaw(
         queues.LateByOne,
-        queues.LateByOne.rules,
+        queues.LateByOne.lifecycle,
         ("at one instant two workers can think that they hold the job: one lease ends, the other begins"),
         "current_lease",
     ),
@@ -69,7 +69,7 @@ DATES_BY_THE_SWEEP = flawed_story(
     ("A lease expires at 5 s, and the next poll is at 60 s. When does this queue think the attempt failed?"),
     Flaw(
         queues.DatesByTheSweep,
-        queues.DatesByTheSweep.rules,
+        queues.DatesByTheSweep.lifecycle,
         "the backoff counts from the moment somebody polls, so a quiet queue delays every retry",
         "ends_in_time",
     ),
@@ -83,7 +83,7 @@ LEAVES_THE_LAST_RUNNING = flawed_story(
     "A picture crashes its worker three times. Where is its job after that?",
     Flaw(
         queues.LeavesTheLastRunning,
-        queues.LeavesTheLastRunning.rules,
+        queues.LeavesTheLastRunning.lifecycle,
         (
             "the job stays RUNNING forever, though no worker has it: nobody can take it, and no operator "
             "finds it"
@@ -117,7 +117,7 @@ COUNTS_AT_THE_END = flawed_story(
     "Three attempts are allowed, and the worker dies in each. How many does this queue make?",
     Flaw(
         queues.CountsAtTheEnd,
-        queues.CountsAtTheEnd.rules,
+        queues.CountsAtTheEnd.lifecycle,
         (
             "a job that kills its workers never becomes a dead letter: a dead worker can't report, so "
             "nothing is counted"
@@ -153,7 +153,7 @@ RENEWALS_ADD_UP = flawed_story(
     "A renews its 3 s lease every second and dies at 5.5 s. When does B get the job?",
     Flaw(
         queues.RenewalsAddUp,
-        queues.RenewalsAddUp.rules,
+        queues.RenewalsAddUp.lifecycle,
         ("each renewal adds a whole lease to the last one, so a dead worker keeps its job for the sum of them"),
         "lease_length",
     ),
@@ -187,7 +187,7 @@ RENEWS_AFTER_THE_END = flawed_story(
     ),
     Flaw(
         queues.RenewsAfterTheEnd,
-        queues.RenewsAfterTheEnd.rules,
+        queues.RenewsAfterTheEnd.lifecycle,
         "an attempt that has already failed comes back to life, and will end a second time",
         "current_lease",
     ),

@@ -15,7 +15,7 @@ BELIEVES_ANYBODY = flawed_story(
     ("A wakes up after its job went to B, and reports success by the job's id. Does the report count?"),
     Flaw(
         queues.BelievesAnybody,
-        queues.BelievesAnybody.rules,
+        queues.BelievesAnybody.lifecycle,
         "the zombie completes B's job, and then B completes it once more",
         "current_lease",
     ),
@@ -31,7 +31,7 @@ BELIEVES_WHILE_RUNNING = flawed_story(
     ),
     Flaw(
         queues.BelievesWhileRunning,
-        queues.BelievesWhileRunning.rules,
+        queues.BelievesWhileRunning.lifecycle,
         "the zombie's report is accepted, and the worker that holds the lease is refused",
         "current_lease",
     ),
@@ -44,7 +44,7 @@ COUNTS_TOKENS_ANEW = flawed_story(
     ("This queue checks tokens, but starts counting them again at each retry. Can it tell A from B?"),
     Flaw(
         queues.CountsTokensAnew,
-        queues.CountsTokensAnew.rules,
+        queues.CountsTokensAnew.lifecycle,
         "B gets the very token that A still has, so the zombie's report passes the check",
         "new_tokens",
     ),
@@ -58,7 +58,7 @@ DOUBLES_TOO_EARLY = flawed_story(
     "The base is 1 s. How long does the invoice back off after its first failure?",
     Flaw(
         queues.DoublesTooEarly,
-        queues.DoublesTooEarly.rules,
+        queues.DoublesTooEarly.lifecycle,
         "every backoff is twice as long as the policy says, from the first one on",
         "rests",
     ),
@@ -71,7 +71,7 @@ NO_CAP = flawed_story(
     "The backoff doubles each time, and the cap is 8 s. How long is the fifth one?",
     Flaw(
         queues.NoCap,
-        queues.NoCap.rules,
+        queues.NoCap.lifecycle,
         "after a long outage, jobs back off for hours although everything works again",
         "rests",
     ),
@@ -84,7 +84,7 @@ JITTER_ON_TOP = flawed_story(
     ("The cap is 8 s, and jitter spreads the retries. Can a job back off for longer than the cap?"),
     Flaw(
         queues.JitterOnTop,
-        queues.JitterOnTop.rules,
+        queues.JitterOnTop.lifecycle,
         "no job ever waits less than the full backoff, and the longest wait is twice the cap",
         "rests",
     ),
@@ -104,7 +104,7 @@ KEEPS_ATTEMPTS = flawed_story(
     ("A job has used all three attempts, and an operator redrives it. How many more does it get here?"),
     Flaw(
         queues.KeepsAttempts,
-        queues.KeepsAttempts.rules,
+        queues.KeepsAttempts.lifecycle,
         "the redriven job dies again before any worker gets it",
         "attempts_count",
     ),
@@ -117,7 +117,7 @@ COUNTS_TOKENS_ANEW_AFTER_REDRIVE = flawed_story(
     ("A redrive gives a job new attempts. This queue also restarts its tokens. Who still has token J1:1?"),
     Flaw(
         queues.CountsTokensAnewAfterRedrive,
-        queues.CountsTokensAnewAfterRedrive.rules,
+        queues.CountsTokensAnewAfterRedrive.lifecycle,
         "a zombie from before the redrive holds a token that is valid again",
         "new_tokens",
     ),

@@ -180,7 +180,7 @@ class WorldSource:
 
     def bands(self) -> Iterable[tuple[str, str, int]]:
         """Return the ready jobs with the band that their age has brought them to."""
-        scheduler, now = self.world.scenario.rules.scheduler, self.world.now()
+        scheduler, now = self.world.scenario.options.scheduler, self.world.now()
         if isinstance(scheduler, StrictPriority) or scheduler.aging_millis is None:
             return
         for job in self.world.watch.ledger.ready(now):

@@ -103,7 +103,7 @@ def story_of(recipe: Recipe, beside: Recipe | None = None) -> Story:
     asker = Asker(
         Scene.after([habits.name for habits in scenario.workers], ()),
         scenario.policy.max_attempts,
-        asks_when=scenario.rules.jitter is None,
+        asks_when=scenario.options.jitter is None,
     )
     numbers = [number for number, step in enumerate(steps) if step[0] is not None]
     asked = asker.questions(lists[0])
