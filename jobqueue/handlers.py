@@ -1,4 +1,4 @@
-"""One run of a handler and how its end is recorded, whatever it does; and the threads that handlers run in.
+"""Runs a handler in a thread and records how it ended.
 
 A handler's objects stay in the handler's thread: their code can raise or hang, even where it only says what
 they are. What comes out of here is plain text.

@@ -1,4 +1,4 @@
-"""The options of a queue, checked; each one is off by default. And which finished jobs are kept."""
+"""The options of a queue, all off by default, and the retention of finished jobs."""
 
 from bisect import bisect_left
 from collections import deque

@@ -1,4 +1,4 @@
-"""A submit, read and checked; and request keys: a repeated request makes only one job."""
+"""Parses and checks a submission. With a request key, a repeated request makes only one job."""
 
 import json
 from dataclasses import dataclass

@@ -1,4 +1,4 @@
-"""Who may: bearer tokens, each with a role and the tenants that it covers.
+"""Authorization: bearer tokens, each with a role and the tenants that it covers.
 
 A token is 256 random bits, so its plain SHA-256 is all that needs to be kept: there is no dictionary to guess
 it from, and a slow hash would only slow down every request. What is configured is the hash; the token itself is

@@ -1,4 +1,4 @@
-"""What holds for every request: who can ask for changes, a prefix, and what a page can load, compressed."""
+"""Protects every request: who can make changes, and what a page can load. Also prefixes and compression."""
 
 import gzip
 from collections.abc import Iterable

@@ -1,4 +1,4 @@
-"""ex04, backoff and jitter: one right answer. First the cap, then chance, and no number larger than needed."""
+"""ex04, backoff and jitter: one right answer. It caps first, then adds jitter, and avoids huge numbers."""
 
 import random
 

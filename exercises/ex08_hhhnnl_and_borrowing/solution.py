@@ -1,4 +1,4 @@
-"""ex08, HHHNNL and borrowing: one right answer. A place in the cycle, and one look around it."""
+"""ex08, HHHNNL and borrowing: one right answer. Each poll scans the cycle once, from the current slot."""
 
 from math import gcd
 

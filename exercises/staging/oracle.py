@@ -1,4 +1,4 @@
-"""What the rules say: a queue so plain that reading is checking. Each exercise switches on what it asks for.
+"""The oracle: a simple queue that answers are compared with. Each exercise switches on what it asks for.
 
 It is slow and naive on purpose. An answer is never compared with another clever queue, only with these rules.
 """

@@ -1,4 +1,4 @@
-"""Stories of a queue, drawn near to what is delicate: ends of leases, retries that are due, tokens of others.
+"""Random stories that aim at a queue's edge cases: expiring leases, due retries, other workers' tokens.
 
 Each is told to an answer beside the oracle, which know what must come back. So a story can find a mistake that
 nobody has thought of.

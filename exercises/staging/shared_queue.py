@@ -1,4 +1,4 @@
-"""Drives a queue that many threads share, by a single thread: what it does alone it has to do right, too."""
+"""Drives a thread-safe queue from a single thread, to check its behaviour without races."""
 
 from contextlib import AbstractContextManager, nullcontext
 from functools import partial

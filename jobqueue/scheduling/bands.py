@@ -1,4 +1,4 @@
-"""Weighted bands: high, normal and low get slots of a cycle; a job gains a band when it is ready for long."""
+"""Weighted bands: high, normal and low share the slots of a cycle; a job that waits long moves up a band."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

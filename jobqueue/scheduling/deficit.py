@@ -1,4 +1,4 @@
-"""Turns by cost: as much work for each tenant, not as many jobs.
+"""Deficit round robin: each tenant gets the same amount of work, not the same number of jobs.
 
 Each turn of a tenant adds a quantum to its credit, and its jobs are paid from that.
 """

@@ -1,4 +1,4 @@
-"""Bars: a share beside the promised one, an age beside others; for the board and the notebooks."""
+"""Bar charts of shares and ages, for the board and the notebooks."""
 
 from dataclasses import dataclass
 

@@ -1,4 +1,4 @@
-"""Travelling in time: a recipe being played, on by moving its world, back by replaying it.
+"""Plays a recipe: forward by advancing its world, backward by replaying it.
 
 Interventions after the present are kept, and happen again when the present comes to them.
 """

@@ -1,4 +1,4 @@
-"""Watching a queue: each event and each look is put to all invariants, and what breaks one is kept."""
+"""Checks each event and view of a queue against all invariants, and records the violations."""
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass

@@ -1,4 +1,4 @@
-"""The description of the API (OpenAPI 3.1), made of the same table and records that answer."""
+"""The OpenAPI 3.1 description, generated from the API's own routes and records."""
 
 from collections.abc import Mapping
 from dataclasses import is_dataclass

@@ -1,4 +1,4 @@
-"""What operators ask for: dead letters, redrives, pauses, figures, and how the service is."""
+"""The routes for operators: dead letters, redrives, pauses, statistics and health."""
 
 from collections.abc import Iterator, Mapping
 

@@ -1,4 +1,4 @@
-"""What producers ask for: submit, look, cancel."""
+"""The routes for producers: submit, view, cancel."""
 
 from collections.abc import Mapping
 from typing import Any

@@ -1,4 +1,4 @@
-"""What workers ask for: claim, also waiting for work; renew, and report."""
+"""The routes for workers: claim (with long polling), renew and report."""
 
 import json
 import select

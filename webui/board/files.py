@@ -1,4 +1,4 @@
-"""Boards that come from elsewhere, and leave for elsewhere: files, tests, pictures, the free lab."""
+"""Imports and exports boards as files, tests and pictures, and serves the free lab."""
 
 import hashlib
 from base64 import b64encode

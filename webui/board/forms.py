@@ -1,4 +1,4 @@
-"""Forms made of tables of parameters: what is typed becomes a number, or a sentence at its field."""
+"""Builds forms from tables of parameters, and parses each field into a value or an error message."""
 
 import re
 from collections.abc import Iterable, Mapping

@@ -1,4 +1,4 @@
-"""The pages that only show: gallery, boards, source code. Nothing here changes anything."""
+"""The read-only pages: gallery, boards, source code."""
 
 from functools import cache
 from importlib.resources import files

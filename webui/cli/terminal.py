@@ -1,4 +1,4 @@
-"""Prints everything that the command prints, with each control character written out instead of obeyed.
+"""Prints the command's output, with control characters escaped.
 
 Names, errors and paths are foreign text. An escape sequence in one could repaint the screen, and a line break
 could begin a line that looks like ours. No other module prints.

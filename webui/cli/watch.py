@@ -1,4 +1,4 @@
-"""When to look at a file again: at once where the system tells of changes, else a few times a second.
+"""Watches a file for changes: with system notifications where there are any, otherwise by polling.
 
 Nothing here decides whether a file has changed: who looks compares what it holds. So an event too many costs
 nothing, and a missed one (a network folder, a folder that was deleted and came back) is made up for by the next

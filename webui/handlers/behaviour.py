@@ -1,4 +1,4 @@
-"""Workers that behave badly on purpose, so that one can watch what the queue makes of it."""
+"""Workers that misbehave on purpose, so you can watch how the queue responds."""
 
 import os
 from collections.abc import Callable, Mapping

@@ -1,4 +1,4 @@
-"""The board for a notebook: where it is, and if nobody serves one yet, one in this very process.
+"""Finds the board for a notebook, or starts one in this process.
 
 It ends with the process, and there is never more than one. Importing this starts nothing.
 """

@@ -1,4 +1,4 @@
-"""Who is let in to the live pages: this machine itself, or, where tokens are configured, an operator's token.
+"""Access to the live pages: from this machine, or with an operator's token if tokens are configured.
 
 The token comes in a cookie that no script can read and no other site's page can send along.
 """

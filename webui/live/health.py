@@ -1,4 +1,4 @@
-"""Whether the queue is well, and if not, what is wrong; and the thread that sweeps it."""
+"""Health checks for the live queue, and the thread that sweeps it."""
 
 import logging
 import threading

@@ -1,4 +1,4 @@
-"""The live pages that only show, and the stream that tells them to look again. Nothing is changed here."""
+"""The read-only live pages, and the event stream that refreshes them."""
 
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any

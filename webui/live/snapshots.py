@@ -1,4 +1,4 @@
-"""Looking at a queue for many viewers: one statistics query for each tick, however many of them look."""
+"""Snapshots of a queue that all viewers share: one statistics query per tick."""
 
 import threading
 from collections import OrderedDict

@@ -1,4 +1,4 @@
-"""Another right answer: a dead job lies in a drawer of its own, and so does each that waits or runs."""
+"""Another right answer: separate containers for waiting, running and dead jobs."""
 
 from dataclasses import dataclass
 from enum import StrEnum

@@ -1,4 +1,4 @@
-"""Another right answer: tables and a heap of timers. A job is where its state says, what is due lies on top.
+"""Another right answer: tables of jobs by state, and a heap of timers with the earliest on top.
 
 Timers are never taken out early. One that is no longer true is known by the hand-out that it was made for.
 """

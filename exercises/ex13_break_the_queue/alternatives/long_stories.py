@@ -1,4 +1,4 @@
-"""ex13, another right answer: a few long stories, each of which a flawed queue tells otherwise somewhere."""
+"""ex13, another right answer: a few long stories; each flawed queue fails at least one."""
 
 from jobqueue import IllegalStateError, StaleTokenError
 

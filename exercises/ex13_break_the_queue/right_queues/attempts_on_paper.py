@@ -1,4 +1,4 @@
-"""Built from what was written down: a job has no state but its list of attempts, and all else is read from it.
+"""A right queue that stores only each job's attempts, and computes its state from them.
 
 Its tokens are numbers without a job's name, and its jobs are tuples in a list.
 """

@@ -1,4 +1,4 @@
-r"""The folder with the results of a class: which file is whose, written whole, never over anybody else's.
+r"""Writes a class's results to a folder, each file whole, without overwriting other people's files.
 
 class.html  grades.json  grades.csv  junit.xml           the class
 learners/ada.json  learners/ada.html                     one learner

@@ -1,4 +1,4 @@
-"""The clock of a timed challenge: started if wanted, never in the way. It counts and takes nothing away."""
+"""The optional clock of a timed challenge. It never costs points."""
 
 from exercises.grader import ExerciseError
 from exercises.grader.explaining.exercise_progress import ExerciseProgress

@@ -1,4 +1,4 @@
-"""Puts one result into words. The same lines serve every terminal; a line's tone is only a wish for colour."""
+"""Turns a result into the lines of a report. Each line has a tone, which a terminal can show as colour."""
 
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""Grades the kit's own texts, several side by side; each text once, as long as nothing changes that decides."""
+"""Grades the kit's own answers in parallel, and reuses cached results."""
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor

@@ -1,4 +1,4 @@
-"""The interpreter in which an answer runs: how it is started and signalled. What it is asked is `process`."""
+"""Starts and signals the interpreter in which an answer runs. `process` sends it the calls."""
 
 import os
 import signal

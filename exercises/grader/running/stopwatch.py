@@ -1,4 +1,4 @@
-"""Measures what one call takes of its time: what the answer computes, and what it sleeps or waits.
+"""Times one call of an answer: how long it computes, and how long it sleeps or waits.
 
 It never counts what the answer waits for a processor: how busy the machine is says nothing about an answer.
 """

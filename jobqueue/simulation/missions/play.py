@@ -1,4 +1,4 @@
-"""One play of a mission: the real queue, workers that do only what they are made to do, and what came of it.
+"""One play of a mission: the real queue, workers that the learner controls, and the outcome.
 
 A play is its list of moves and nothing else: the same moves lead to the same state, so going back, sharing and
 searching are all a matter of playing a list again.

@@ -1,4 +1,4 @@
-"""What the search has proven of each mission, as `proofs.toml` has it. Nothing else is claimed anywhere."""
+"""Reads what the search has proven about each mission from `proofs.toml`."""
 
 import json
 import tomllib

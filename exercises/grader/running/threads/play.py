@@ -1,4 +1,4 @@
-"""Runs one story under one schedule: make the object, what comes before, the threads, the look afterwards.
+"""Runs one story under one schedule: creates the object, sets it up, runs the threads, reads the result.
 
 Returns what each call gave, in plain values. Whether that is right is not decided here.
 """
