@@ -50,7 +50,7 @@ Step = tuple[str, int, int]
 
 def any_story(case: Case) -> None:
     """Compare calls drawn at random with the rules: what is done, and two numbers for it."""
-    tell_drawn(case, (1, 2, 3), _draw, _tell)
+    tell_drawn(case, (1, 2, 9), _draw, _tell)
 
 
 def _draw(chance: random.Random) -> Iterator[Step]:

@@ -36,7 +36,7 @@ CHECKS = checks(Path(__file__).parent, Shop, seams, seams_of_the_content)
 
 
 # Stories drawn at random: names that are alike, repeats at any time, power cuts, restarts.
-SEEDS, STEPS = (1, 2, 3, 4, 5, 6), 50
+SEEDS, STEPS = (1, 2, 3, 4, 5, 19), 50
 Step = tuple[Any, ...]
 
 REQUESTS = {"submit": 8, "repeat": 4, "submit another": 3, "finish": 3, "wait": 2}
