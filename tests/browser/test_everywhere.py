@@ -25,6 +25,8 @@ if TYPE_CHECKING:
 PAGES = {
     "start": "/",
     "code": "/code/jobqueue/clock.py#L10",
+    "lesson": "/lessons/02_leases_and_expiry",
+    "exercise": "/exercises/ex03",
     "missions": "/missions",
     "own mission": f"/free?search={example_of('by_status')}",
     "mission": "/missions/two_holders?made=a-polls.10-s-pass.b-polls",
@@ -46,6 +48,8 @@ PAGES = {
 ONE_OF_EACH_KIND = {
     "start",
     "code",
+    "lesson",
+    "exercise",
     "missions",
     "own mission",
     "mission",

@@ -11,7 +11,6 @@ from axe_playwright_python.sync_playwright import Axe  # type: ignore[import-unt
 from playwright.sync_api import Page, expect
 
 from jobqueue import JobQueue, RetryPolicy, SystemClock, WeightedBands
-from tests.cases import one_in
 from webui import create_app
 from webui.auth import own_tokens
 from webui.live.service import Service
@@ -61,10 +60,11 @@ def live(tmp_path: Path) -> Iterator[LiveSite]:
         service.health.stop()
 
 
-PATHS = ["/", "/sign-in", "/jobs", "/jobs?status=DEAD", "/jobs/J1", "/jobs/J4", "/jobs/J3", "/submit", "/dead"]
+PATHS = ["/", "/sign-in", "/jobs?status=DEAD", "/jobs/J3", "/submit", "/dead"]
+VARIANTS = [pytest.param(path, marks=pytest.mark.long) for path in ("/jobs", "/jobs/J1", "/jobs/J4")]
 
 
-@pytest.mark.parametrize("path", one_in(3, PATHS))
+@pytest.mark.parametrize("path", [*PATHS, *VARIANTS])
 def test_axe_finds_nothing(page: Page, live: LiveSite, path: str) -> None:
     """No violation of any rule, in both themes, on a desk and on a phone, where nothing is too wide."""
     page.emulate_media(reduced_motion="reduce")

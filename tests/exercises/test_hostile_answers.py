@@ -97,7 +97,7 @@ def names(tricks: list[Trick]) -> list[str]:
     return [trick.name for trick in tricks]
 
 
-@pytest.mark.parametrize("trick", one_in(2, TRICKS), ids=names(TRICKS))
+@pytest.mark.parametrize("trick", TRICKS, ids=names(TRICKS))
 def test_a_trick_in_one_method_costs_only_the_checks_that_call_it(trick: Trick) -> None:
     """The checks of the last task get the trick's verdict, all others pass, within the time."""
     before = time.monotonic()
@@ -123,7 +123,7 @@ def test_a_loop_is_shown_by_the_line_in_which_it_runs() -> None:
     assert hung.text in {"while True:", "self._clock.now()"}
 
 
-@pytest.mark.parametrize("trick", one_in(2, WRONG_ANSWERS), ids=names(WRONG_ANSWERS))
+@pytest.mark.parametrize("trick", WRONG_ANSWERS, ids=names(WRONG_ANSWERS))
 def test_a_wrong_answer_stays_wrong_whatever_it_does_around_it(trick: Trick) -> None:
     """What an answer prints, writes or raises never becomes a pass."""
     result = grade(with_fail(trick.code))
