@@ -24,7 +24,7 @@ from jobqueue import (
 )
 
 JOBS, TENANTS, TYPES, SLOW_COSTS = 100_000, 10_000, 5, 997
-POLLS, ROUNDS, CYCLES = 1000, 3, 500
+POLLS, ROUNDS, CYCLES = 200, 25, 500
 POLICY = RetryPolicy(3, 1000, 60_000)
 ALLOWED = 3.0
 
@@ -43,14 +43,16 @@ def filled(*, costs: int = 1, types: int = TYPES, **options: object) -> JobQueue
 
 
 def seconds_a_poll(queue: JobQueue, **options: object) -> float:
-    """Return the processor time of a poll: the best of some rounds of many, whether it finds a job or not."""
-    best = float("inf")
-    for _ in range(ROUNDS):
-        begin = time.process_time()
-        for _ in range(POLLS):
-            queue.poll("worker", 1_000_000_000, **options)  # type: ignore[arg-type]
-        best = min(best, time.process_time() - begin)
-    return best / POLLS
+    """Return the processor time of a poll, whether it finds a job or not."""
+    begin = time.process_time()
+    for _ in range(POLLS):
+        queue.poll("worker", 1_000_000_000, **options)  # type: ignore[arg-type]
+    return (time.process_time() - begin) / POLLS
+
+
+def poll_ratio(queue: JobQueue, base: JobQueue, **options: object) -> float:
+    """Return how many times as long a poll takes as one of `base`. The two take turns, against noise."""
+    return median(seconds_a_poll(queue, **options) / seconds_a_poll(base) for _ in range(ROUNDS))
 
 
 def all_paused() -> JobQueue:
@@ -146,14 +148,13 @@ def cycle_ratio(old: ModuleType, **options: object) -> float:
 
 def main() -> None:
     """Print one line for each case."""
-    strict = seconds_a_poll(filled())
-    print(f"{strict * 1e6:7.1f} µs  1.00  strict: {JOBS:,} ready jobs of {TENANTS:,} tenants")
+    print(f"1.00  strict: {JOBS:,} ready jobs of {TENANTS:,} tenants")
     for name, make, options in cases():
-        spent = seconds_a_poll(make(), **options)
-        print(f"{spent * 1e6:7.1f} µs  {spent / strict:4.2f}  {name}{' (!)' * (spent > ALLOWED * strict)}")
+        ratio = poll_ratio(make(), filled(), **options)
+        print(f"{ratio:4.2f}  {name}{' (!)' * (ratio > ALLOWED)}")
     for name, scheduler in (("strict", None), ("bands", WeightedBands())):
-        few, many = (seconds_a_poll(filled(types=types, scheduler=scheduler)) for types in (10, 10_000))
-        print(f"{many / few:4.2f} times as long with 10,000 types as with 10: {name}")
+        few, many = (filled(types=types, scheduler=scheduler) for types in (10, 10_000))
+        print(f"{poll_ratio(many, few):4.2f} times as long with 10,000 types as with 10: {name}")
     if len(sys.argv) > 1:
         old = package_in(Path(sys.argv[1]).resolve())
         print(f"{cycle_ratio(old):4.2f} times the older cycle with default options")
