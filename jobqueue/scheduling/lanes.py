@@ -7,7 +7,7 @@ limit leaves its groups at once, and returns when one of its leases ends.
 
 from bisect import bisect_right, insort
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
@@ -162,14 +162,13 @@ class Lanes:
 
     # -- finding -----------------------------------------------------------------------------------------
 
-    def groups(self, types: Asked = None) -> Iterator[tuple[GroupKey, Group]]:
-        """Yield the groups of some types, or of all, in which a tenant can be served."""
-        if types is None or len(types) * len(_KINDS) >= len(self._groups):
-            found = ((key, group) for key, group in self._groups.items() if types is None or key.type in types)
-        else:
+    def groups(self, types: Asked = None) -> list[tuple[GroupKey, Group]]:
+        """Return the groups of some types, or of all, in which a tenant can be served."""
+        found: Iterable[tuple[GroupKey, Group]] = self._groups.items()
+        if types is not None and len(types) * len(_KINDS) < len(self._groups):
             keys = (GroupKey(band, type_, is_retry) for band, is_retry in _KINDS for type_ in types)
             found = ((key, self._groups[key]) for key in keys if key in self._groups)
-        return ((key, group) for key, group in found if group.names)
+        return [(key, group) for key, group in found if group.names and (types is None or key.type in types)]
 
     def summaries(self) -> Mapping[str, Group] | None:
         """Return the groups of each band as one; None while there are only a few."""

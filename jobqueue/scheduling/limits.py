@@ -184,6 +184,10 @@ class ActiveLimits:
             return f"the retry budget of type {type_} is used up: {retries} running beside {first} first tries"
         return None
 
+    def is_all_open(self) -> bool:
+        """Return whether there is nothing that could hold a group back."""
+        return not (self.paused or self.dispatch or self.budget or self.limits.max_running_per_band)
+
     def is_band_open(self, band: str) -> bool | None:
         """Return whether all jobs of a band can be handed out, or none; None if that depends on their types."""
         if self.paused or self.dispatch is not None or self.budget is not None:

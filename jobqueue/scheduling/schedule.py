@@ -299,7 +299,8 @@ class LaneSchedule:
 
         If all types are served alike and there are many, each band's are one.
         """
-        if types is None and tenants is None and self.active.is_band_open("N") is not None:
+        is_all_open = self.active.is_all_open()
+        if types is None and tenants is None and (is_all_open or self.active.is_band_open("N") is not None):
             summaries = self._lanes.summaries()
             if summaries is not None:
                 return {
@@ -309,7 +310,7 @@ class LaneSchedule:
                 }
         groups: dict[str, list[Group]] = {}
         for key, group in self._lanes.groups(types):
-            if self.active.is_open(key):
+            if is_all_open or self.active.is_open(key):
                 part = group if tenants is None else group.only(tenants)
                 if part.names:
                     groups.setdefault(key.band, []).append(part)
