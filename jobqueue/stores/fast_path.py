@@ -118,9 +118,8 @@ class FastQueue(DurableQueue):
 
     def complete(self, job_id: str, token: str, result: str | None = None) -> None:  # noqa: D102
         text = None if result is None else check_text("result", result)
-        if not self._complete_all(
-            [(check_string("job_id", job_id), check_string("token", token), text, False)]
-        ):
+        job_id, token = check_string("job_id", job_id), check_string("token", token)
+        if not self._complete_all([(job_id, token, text, False)]):
             super().complete(job_id, token, result)
 
     def complete_many(self, items: Iterable[tuple[Any, ...]]) -> list[Refusal | None]:  # noqa: D102
