@@ -31,6 +31,7 @@ STALE, ILLEGAL, UNKNOWN = "StaleTokenError", "IllegalStateError", "UnknownJobErr
 MADE_UP = "a made-up token"
 SETTINGS = {"max_attempts": 3, "base_backoff": 1_000, "max_backoff": 60_000}
 QUEUE = AnswerClass("JobQueue", clock=True, settings=SETTINGS, error=STALE)
+RENEWED_SHARE = 0.3
 ACTS = {"submit": 3, "poll": 12, "report": 8, "renew": 4, "cancel": 1, "retry_dead": 3, "view": 3, "dead": 3}
 
 
@@ -339,3 +340,6 @@ def walk(noted: Noted, chance: random.Random, calls: int) -> None:
         got = getattr(noted, act)(*args)
         if act == "poll" and got.job_id:
             leases.append(args[-1])
+            if chance.random() < RENEWED_SHARE:  # a later renewal would mostly come too late to be accepted
+                noted.renew(leases[-1], 700)
+                noted.view(int(got.job_id[1:]))
