@@ -2,7 +2,8 @@
 
 The general path reads a job, asks a rule, and writes. But most submits, polls and completions go the same way,
 whichever job they are about. So this asks the same rules in advance, about a blank job at instant 0, and the
-database applies their answer: compare-and-set, in one round trip.
+database applies their answer: compare-and-set, in one round trip. Instants and counters in that answer are
+offsets: `lease_until` 500 means now + 500, and `attempts` 1 means one more.
 
 It assumes that nothing is due or paused, that nobody listens to events, and that no rule would refuse. If that
 is wrong, it changes nothing and the general path does the call. You can skip this file on a first reading.
@@ -10,14 +11,14 @@ is wrong, it changes nothing and the general path does the call. You can skip th
 
 import json
 import re
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from functools import lru_cache
 from typing import Any, NamedTuple, TypeVar
 
 from jobqueue import batches
 from jobqueue.arguments import LARGEST_INTEGER, check_integer, check_name, check_string, check_text
-from jobqueue.batches import Refusal
+from jobqueue.batches import Refusal, Report
 from jobqueue.lifecycle import Lifecycle
 from jobqueue.model import RUNNING, Job
 from jobqueue.scheduling.bands import band_of
@@ -105,13 +106,15 @@ class FastQueue(DurableQueue):
         lease_millis = check_integer("lease_millis", lease_millis, low=1)
         limit = check_integer("limit", limit, low=1)
         access = access_of_poll(types, tenants)
+        # The statement doesn't count characters. With room for any, a single job always fits.
         is_small = limit <= ROWS_AT_ONCE if enough_characters is None else limit == 1 and enough_characters > 0
         is_usual = is_small and tenants is None and lease_millis < _FAR and not self._session.is_paused
         if self._plain is not None and is_usual:
             decision = _leased(self._lifecycle, worker_id, lease_millis)
-            most = self._lifecycle.retry.policy.max_attempts
+            max_attempts = self._lifecycle.retry.policy.max_attempts
             names = None if access.types is None else json.dumps([*access.types])
-            if rows := self._apply(access, decision, self._poll, (limit, names, most)):
+            if rows := self._apply(access, decision, self._poll, (limit, names, max_attempts)):
+                # If no job is ready, there is one row with only the instant.
                 return [_lease(row, decision.values, self._plain) for row in rows if row[1] is not None]
         asked: Values = {"types": access.types, "tenants": access.tenants}
         return super().poll_many(worker_id, lease_millis, limit, **asked, enough_characters=enough_characters)
@@ -119,15 +122,15 @@ class FastQueue(DurableQueue):
     def complete(self, job_id: str, token: str, result: str | None = None) -> None:  # noqa: D102
         text = None if result is None else check_text("result", result)
         job_id, token = check_string("job_id", job_id), check_string("token", token)
-        if not self._complete_all([(job_id, token, text, False)]):
+        if not self._complete_all([Report(job_id, token, text)]):
             super().complete(job_id, token, result)
 
     def complete_many(self, items: Iterable[tuple[Any, ...]]) -> list[Refusal | None]:  # noqa: D102
         reports = batches.checked("items", items, batches.success_of)
         return [None] * len(reports) if self._complete_all(reports) else batches.complete_each(self, reports)
 
-    def _complete_all(self, reports: Sequence[tuple[str, str, str | None, bool] | ValueError]) -> bool:
-        """Complete all of these jobs or none; return which."""
+    def _complete_all(self, reports: list[Report | ValueError]) -> bool:
+        """Complete all of these jobs or none; return whether it was all."""
         if self._plain is None or not 0 < len(reports) <= ROWS_AT_ONCE:
             return False
         held: dict[str, Values] = {}
