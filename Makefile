@@ -27,7 +27,8 @@ fast: | plan-fast $(READY) ## the core, the contract in memory and the rules of 
 test: | plan-test $(READY) ## the tests, in under 5 minutes (browser tests are skipped where there is no Chromium)
 	@$(BIN)/python -m pytest $(SIDE_BY_SIDE) -m "not long and not slow"
 
-check: | plan-check $(READY) lint types notebooks-clean verify ## everything that continuous integration runs, the tests last
+check: | plan-check $(READY) ## everything that continuous integration runs, the tests last
+	@$(MAKE) --no-print-directory -j2 lint types notebooks-clean verify
 	@$(BIN)/python -m pytest $(SIDE_BY_SIDE)
 
 check-long: | plan-check-long $(READY) ## the heavy runs: soaks, long walks, many seeds
@@ -39,7 +40,7 @@ plan-fast:
 plan-test:
 	@echo "The tests: about 4 minutes on two processors. They are collected first, then each is a dot."
 plan-check:
-	@echo "Form, lint, types, notebooks, exercises, then all tests: about 10 minutes on two processors."
+	@echo "Form, lint, types, notebooks, exercises, then all tests: about 11 minutes on two processors."
 plan-check-long:
 	@echo "The heavy runs: about 35 minutes on two processors. Each is named with its rule; write the result into CONTRIBUTING.md."
 

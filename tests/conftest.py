@@ -27,6 +27,11 @@ settings.load_profile("steady")
 gc.set_threshold(50_000)
 
 
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    """Start with the workers' tests. They mostly wait, so at the end they'd leave the processors idle."""
+    items.sort(key=lambda item: item.path.parent.name != "worker")
+
+
 def pytest_collection_finish() -> None:
     """Keep the garbage collector away from modules and tests, which stay until the end."""
     gc.collect()
