@@ -244,12 +244,8 @@ class Database(Protocol):
         """Return the rows of a statement, all of them."""
         ...
 
-    def read_first(self, sql: str, values: Mapping[str, Any]) -> list[Row]:
-        """Return the rows of one of the statements that transactions begin with."""
-        ...
-
-    def read_alone(self, sql: str, values: Mapping[str, Any]) -> list[Row]:
-        """Return the rows of a transaction's only statement; a server can commit in the same round trip."""
+    def read_last(self, sql: str, values: Mapping[str, Any]) -> list[Row]:
+        """Return the rows of a transaction's last statement; a server can commit in the same round trip."""
         ...
 
     def write_last(self, write: Write, values: Mapping[str, Any]) -> None:
@@ -261,7 +257,7 @@ class Database(Protocol):
         ...
 
     def lock(self, name: str) -> None:
-        """Wait until no other transaction has the lock of this name, and have it until the end of this one."""
+        """Right after `begin`: let the first statement wait for the lock of this name, and keep it."""
         ...
 
     def again(self) -> "Database":

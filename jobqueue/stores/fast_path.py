@@ -227,12 +227,12 @@ def _decision(columns: Values) -> Decision:
 def _submit(database: Database, columns: Columns, values: Values, payload: str) -> list[Row]:
     values["payload"] = payload
     database.notify_at_commit()
-    return database.read_alone(sql.submit(database.dialect, columns), values)
+    return database.read_last(sql.submit(database.dialect, columns), values)
 
 
 def _poll_postgres(database: Database, columns: Columns, values: Values, poll: Poll) -> list[Row]:
     values["most"], values["types"], values["most_attempts"] = poll
-    return database.read_alone(sql.postgres_poll(columns, has_types=values["types"] is not None), values)
+    return database.read_last(sql.postgres_poll(columns, has_types=values["types"] is not None), values)
 
 
 def _poll_sqlite(database: Database, columns: Columns, values: Values, poll: Poll) -> list[Row]:
@@ -254,7 +254,7 @@ def _complete_postgres(database: Database, columns: Columns, values: Values, hel
     values["results"] = json.dumps([report.pop("result") for report in held], ensure_ascii=False)
     values["reports"] = json.dumps([report | {"place": place} for place, report in enumerate(held)])
     values["most"] = len(held)
-    return database.read_alone(sql.postgres_complete(columns), values)
+    return database.read_last(sql.postgres_complete(columns), values)
 
 
 def _complete_sqlite(database: Database, columns: Columns, values: Values, held: list[Values]) -> list[Row]:

@@ -109,9 +109,9 @@ class Histories:
         """Store the record of a redrive."""
         values = {name: getattr(redrive, name) for name in Redrive.__dataclass_fields__}
         values |= {"number": number_of(redrive.job_id), "has_new_payload": int(redrive.has_new_payload)}
-        self._session.write(statements.INSERT_REDRIVE, **values)
+        self._session.write_one(statements.INSERT_REDRIVE, **values)
         if redrive.batch is not None:
-            self._session.write(statements.REMEMBER_BATCH, batch=redrive.batch)
+            self._session.write_one(statements.REMEMBER_BATCH, batch=redrive.batch)
 
     def redrives(self, job: Job) -> list[Redrive]:
         """Return the records of a job, oldest first."""

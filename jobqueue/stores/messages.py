@@ -54,6 +54,7 @@ class Envelope:
     """What a connection sends around the statements of its transactions, written out for its schema."""
 
     def __init__(self, schema: str, busy_timeout_millis: int) -> None:
+        self._schema = schema
         self.quoted_schema = '"' + schema.replace('"', '""') + '"'
         settings = (
             # Temporary tables last: those of somebody who shares the session could have our tables' names.
@@ -68,6 +69,10 @@ class Envelope:
             text.format(schema=_written(schema)) for text in (listen, NOTIFY, ADD_UP)
         )
         self.sent = randrange(UPKEEP_AFTER)  # noqa: S311 - some programs submit one job and end
+
+    def locking(self, name: str) -> str:
+        """Return the statement that waits for the lock of this name, and keeps it until the commit."""
+        return f"SELECT pg_advisory_xact_lock(hashtextextended({_written(f'{self._schema}:{name}')}, 0))"
 
     def upkeep(self) -> list[str]:
         """Return what this commit should do as well: mostly nothing, so it's not worth preparing."""

@@ -71,8 +71,9 @@ class PostgresDatabase:
         self._names: dict[str, str] = {}  # of the statements that are prepared there
         self._unused = count()
         self._later: list[tuple[Write, Mapping[str, Any]]] = []  # what the next message begins with
-        self._begins = False  # the transaction that was asked for has not begun yet
-        self._notifies = self._listens = False
+        self._locks: list[str] = []  # what the transaction begins with
+        self._begins = False  # a transaction was asked for, but the server has none open
+        self._notifies = self._listens = self._only_reads = False
         self._clock, self._answered_at = MonotonicClock(), 0
         self._connect_timeout_seconds = connect_timeout_seconds
         self._connection: psycopg.Connection[Row] | None = None
@@ -90,7 +91,18 @@ class PostgresDatabase:
     def begin(self) -> None:
         """Begin a transaction; the server learns of it with the first statement."""
         self.rollback()  # should an interrupt have come between an earlier begin and its end
-        self._begins, self._notifies = True, False
+        self._begins, self._notifies, self._only_reads, self._locks = True, False, False, []
+
+    begin_briefly = begin  # no transaction waits for a lock to begin here
+
+    def begin_reading(self) -> None:
+        """Begin to read. Each statement has its own snapshot anyway, so each commits in its own message."""
+        self.begin()
+        self._only_reads = True
+
+    def lock(self, name: str) -> None:
+        """Begin with the lock of this name in this schema; the end of the transaction lets it go."""
+        self._locks.append(self._envelope.locking(name))
 
     def _begin_now(self) -> None:
         """Begin the transaction that was asked for, over a new connection if the old one is gone."""
@@ -108,16 +120,14 @@ class PostgresDatabase:
 
     def _begin(self) -> None:
         """Send the beginning alone; see whether what was prepared is there."""
-        self._trace(BEGIN)
+        self._trace(BEGIN, *self._locks)
         if self._connected() and self._prefix:
             with suppress(psycopg.errors.InvalidSqlStatementName):  # it is another session, or was made empty
-                self._send(BEGIN, f"EXECUTE {self._prefix}")
+                self._send(BEGIN, f"EXECUTE {self._prefix}", *self._locks)
                 return
             self.rollback()
             self._prefix, self._names = "", {}
-        self._send(BEGIN, self._envelope.settings)
-
-    begin_reading = begin_briefly = begin  # no transaction waits for a lock to begin here
+        self._send(BEGIN, self._envelope.settings, *self._locks)
 
     def let_others_in(self) -> None:
         """Nothing to do: who waits for a lock stands in line, and has it before anybody who asks later."""
@@ -155,39 +165,36 @@ class PostgresDatabase:
                 connection.close()
 
     def read(self, sql: str, values: Mapping[str, Any]) -> list[Row]:
-        """Return all rows."""
-        with self._failing("read"):
-            return self._run(sql, values).fetchall()
-
-    def read_first(self, sql: str, values: Mapping[str, Any]) -> list[Row]:
-        """Return all rows of a statement that transactions begin with: both go in one message."""
+        """Return all rows; a transaction's first statement goes in one message with its BEGIN."""
         with self._failing("read"):
             if self._begins and self._connection is not None and sql in self._names:
-                self._begins = False
                 try:
-                    rows = self._send(BEGIN, f"EXECUTE {self._prefix}", self._call(sql, values)).fetchall()
+                    return self._read_at_once(sql, values, ["COMMIT"] if self._only_reads else [])
                 except (psycopg.OperationalError, psycopg.errors.InvalidSqlStatementName) as error:
                     if isinstance(error, psycopg.OperationalError) and not self._is_lost():
                         raise
                     self.rollback()
                     self._begins = True  # nothing has been done yet: it starts again, step by step
-                else:
-                    self._trace(BEGIN, sql)
-                    return rows
             return self._run(sql, values).fetchall()
 
-    def read_alone(self, sql: str, values: Mapping[str, Any]) -> list[Row]:
-        """Return all rows of a transaction's only statement: BEGIN, it and COMMIT go in one message."""
-        if self._begins and sql in self._names and self._is_alive():
-            with self._failing("commit"), suppress(psycopg.errors.InvalidSqlStatementName):
-                texts = BEGIN, f"EXECUTE {self._prefix}", self._call(sql, values), *self._ending()
-                rows = self._send(*texts, answer=2).fetchall()
-                self._envelope.sent += len(rows)
-                self._trace(BEGIN, sql, "COMMIT")
-                return rows
+    def read_last(self, sql: str, values: Mapping[str, Any]) -> list[Row]:
+        """Return all rows of a transaction's last statement, which goes in one message with its COMMIT."""
+        if sql in self._names and (not self._begins or self._is_alive()):
+            lost_statements = [psycopg.errors.InvalidSqlStatementName] if self._begins else []
+            with self._failing("commit"), suppress(*lost_statements):
+                return self._read_at_once(sql, values, self._ending())
             self.rollback()  # it's another session, and nothing was done
             self._begins = True
-        return self.read_first(sql, values)
+        return self.read(sql, values)
+
+    def _read_at_once(self, sql: str, values: Mapping[str, Any], ending: list[str]) -> list[Row]:
+        """Send a prepared statement in one message with the beginning, if that's still to send, and an end."""
+        opening = [BEGIN, f"EXECUTE {self._prefix}", *self._locks] if self._begins else []
+        rows = self._send(*opening, self._call(sql, values), *ending, answer=len(opening)).fetchall()
+        self._envelope.sent += len(rows)
+        self._trace(*opening[:1], *opening[2:], sql, *ending[-1:])
+        self._begins = bool(ending)
+        return rows
 
     def _is_alive(self) -> bool:
         """Return whether the server has just answered, and hasn't hung up since.
@@ -214,13 +221,6 @@ class PostgresDatabase:
             self._later.append((write, values))
         else:
             self.write(write.one, values)
-
-    def lock(self, name: str) -> None:
-        """Wait for the lock of this name in this schema; the end of the transaction lets it go."""
-        with self._failing("lock"):
-            self._run(
-                "SELECT pg_advisory_xact_lock(hashtextextended(:name, 0))", {"name": f"{self._schema}:{name}"}
-            )
 
     def trace(self, tracer: Callable[[str], object] | None) -> None:
         """Call `tracer` with each statement before it runs."""

@@ -18,8 +18,8 @@ def _of(table: str, names: str) -> str:
 
 
 PAUSED = "SELECT type FROM paused ORDER BY type"
-PAUSE = "INSERT INTO paused (type) VALUES (:type) ON CONFLICT DO NOTHING"
-RESUME = "DELETE FROM paused WHERE type = :type"
+PAUSE = "INSERT INTO paused (type) VALUES (:type) ON CONFLICT DO NOTHING RETURNING type"
+RESUME = "DELETE FROM paused WHERE type = :type RETURNING type"
 
 # -- strict priority ---------------------------------------------------------------------------------------
 

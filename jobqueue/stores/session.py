@@ -21,7 +21,7 @@ from jobqueue.scheduling.plain import PlainSchedule
 from jobqueue.scheduling.schedule import LaneSchedule
 from jobqueue.store import READING, Access
 from jobqueue.stores import statements
-from jobqueue.stores.database import Database, DeadlockError, Row, Transaction, locks_of
+from jobqueue.stores.database import Database, DeadlockError, Row, Transaction, Write, locks_of
 from jobqueue.stores.job_counts import COUNTING
 from jobqueue.stores.notifications import DatabaseNotifier, WaitingDispatcher
 from jobqueue.stores.rows import COLUMNS, COLUMNS_OF, WIDE_COLUMNS_OF, StoredJob, numbers_of, stored_job_from
@@ -188,8 +188,11 @@ class Session:
         try:
             if writes and self.database.dialect.lock:
                 in_lanes = isinstance(self.schedule, LaneSchedule)
-                for name in locks_of(self._access, limits_submits=self._limits_submits, in_lanes=in_lanes):
+                locks = [*locks_of(self._access, limits_submits=self._limits_submits, in_lanes=in_lanes)]
+                for name in locks:
                     self.database.lock(name)
+                if locks and not self._access.request_keys:
+                    self.look()  # it waits for the locks here, before the queue reads its clock
         except BaseException:
             self._give_up()
             raise
@@ -239,6 +242,10 @@ class Session:
     def write(self, text: str, /, **values: Any) -> int:
         """Return how many rows a statement has changed."""
         return self.database.write(statements.in_words_of(self.database.dialect, text), values)
+
+    def write_one(self, text: str, /, **values: Any) -> None:
+        """Change one row, at the latest with the commit."""
+        self.database.write_last(Write(statements.in_words_of(self.database.dialect, text)), values)
 
     def jobs(self, text: str, /, **values: Any) -> list[Job]:
         """Return the jobs of a statement that selects `COLUMNS`; they may be changed in this transaction."""
@@ -341,4 +348,4 @@ class Session:
         return []
 
     def _read_first(self, text: str, columns: tuple[str, ...] = (), /, **values: Any) -> list[Row]:
-        return self.database.read_first(statements.in_words_of(self.database.dialect, text, columns), values)
+        return self.database.read(statements.in_words_of(self.database.dialect, text, columns), values)

@@ -152,7 +152,7 @@ class SqliteDatabase:
         except sqlite3.Error as error:
             raise self._failure("read", error) from error
 
-    read_first = read_alone = read
+    read_last = read
 
     def write_last(self, write: Write, values: Mapping[str, Any]) -> None:
         """Change one row."""

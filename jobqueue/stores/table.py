@@ -301,8 +301,8 @@ class DurableStore:
 
     def drop(self, job: Job) -> None:
         """Forget a job that has ended, with its history and its key; its attempts still count."""
-        self._session.write(statements.REMEMBER_ATTEMPTS, number=job.number)
-        self._session.write(statements.DELETE, number=job.number)
+        self._session.write_one(statements.REMEMBER_ATTEMPTS, number=job.number)
+        self._session.write_one(statements.DELETE, number=job.number)
         self._session.drop(job.number)
 
     # -- who is next, and looking ------------------------------------------------------------------------
@@ -326,7 +326,9 @@ class DurableStore:
     def set_paused(self, type_: str, *, paused: bool) -> bool:
         """Pause or resume a type, for all who use the store; return whether that changed anything."""
         self._session.database.notify_at_commit()
-        return self._session.write(selection.PAUSE if paused else selection.RESUME, type=type_) == 1
+        return bool(
+            self._session.database.read_last(selection.PAUSE if paused else selection.RESUME, {"type": type_})
+        )
 
     def stats(self, counts: Mapping[str, int], now: int) -> Stats:
         """Return the figures of this instant."""

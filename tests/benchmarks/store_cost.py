@@ -127,7 +127,7 @@ def ceiling(title: str, contestants: list[Contestant], place: NewPlace, batch: i
     ours: Any
     with contestants[0].opens(place()) as ours, contestants[1].opens(place()) as theirs:
         database = ours._queue._database
-        for name in ("begin", "read", "write", "read_alone", "commit"):
+        for name in ("begin", "read", "write", "read_last", "commit"):
             setattr(database, name, timed(getattr(database, name)))
         for _ in range(9):
             for subject in (ours, theirs):

@@ -30,7 +30,7 @@ class KillingDatabase:
 
     def __getattr__(self, name: str) -> Any:
         found = getattr(self._database, name)
-        if name not in {"begin", "commit", "read", "read_first", "read_alone", "write", "write_last"}:
+        if name not in {"begin", "commit", "read", "read_last", "write", "write_last"}:
             return found
 
         def call(*args: Any) -> Any:

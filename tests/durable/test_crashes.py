@@ -31,7 +31,7 @@ def calls_of_the_story(place: Any) -> Any:
     class Counting:
         def __getattr__(self, name: Any) -> Any:
             found = getattr(queue_database, name)
-            if name not in {"begin", "commit", "read", "read_first", "read_alone", "write", "write_last"}:
+            if name not in {"begin", "commit", "read", "read_last", "write", "write_last"}:
                 return found
             return lambda *args: (kinds.append(name), found(*args))[1]  # type: ignore[func-returns-value]
 

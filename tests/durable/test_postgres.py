@@ -160,7 +160,7 @@ def cut(queue: Any, at: Any) -> None:
     class Cutting:
         def __getattr__(self, name: Any) -> Any:
             found = getattr(database, name)
-            if name not in {"begin", "commit", "read_first", "write_last"}:
+            if name not in {"begin", "commit", "read", "write_last"}:
                 return found
 
             def call(*args: Any) -> Any:

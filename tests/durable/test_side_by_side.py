@@ -104,7 +104,7 @@ def break_at(queue: JobQueue, at: int) -> None:
 
     class Breaking:
         def __getattr__(self, name: str) -> Any:
-            if name in {"read", "read_first", "write", "write_last", "commit"} and next(count) == at:
+            if name in {"read", "write", "write_last", "commit"} and next(count) == at:
                 raise StoreError("the disk is full")
             return getattr(database, name)
 
