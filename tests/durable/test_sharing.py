@@ -20,8 +20,8 @@ from jobqueue import (
 from jobqueue.store import CHANGING, Access
 from tests.contract.observations import outcome, polled, polled_ids, submit_as, tenants_served
 from tests.contract.together import run_together
+from tests.durable.child import lines_of, started
 from tests.durable.conftest import POLICY, fill
-from tests.durable.ledger import lines_of, started
 
 if TYPE_CHECKING:
     from tests.databases import Place
