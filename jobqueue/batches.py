@@ -14,7 +14,7 @@ from jobqueue.errors import REFUSALS, JobQueueError, StoreError
 from jobqueue.events import EventKind
 from jobqueue.operator import accept_once
 from jobqueue.steps import Steps
-from jobqueue.store import Access, access_of_poll
+from jobqueue.store import Access, access_of_poll, access_of_submits
 from jobqueue.submission import JobRequest, Submission, job_request
 from jobqueue.views import Lease, lease_of
 
@@ -54,10 +54,7 @@ def submit_many(queue: Steps, jobs: Iterable[str | Mapping[str, Any]]) -> list[s
         return queue._accept(asked, now) if asked.request_key is None else accept_once(queue, asked, now)
 
     requests = checked("jobs", jobs, request_of)
-    good = [asked for asked in requests if isinstance(asked, JobRequest)]
-    keys = {(asked.tenant, asked.request_key) for asked in good if asked.request_key is not None}
-    is_sure = not keys and all(asked.deadline_millis is None for asked in good)
-    access = Access(operation="submit", submits=True, request_keys=keys, adds=len(good) if is_sure else 0)
+    access = access_of_submits(*(asked for asked in requests if isinstance(asked, JobRequest)))
     return _each(queue, access, requests, submit)
 
 

@@ -143,10 +143,6 @@ class MemoryStore(Indexes):
         known = (self._jobs[job_id] for job_id in job_ids if job_id in self._jobs)
         return sorted(known, key=lambda job: job.number)
 
-    def lock(self, job_ids: Iterable[str], *, waits: bool) -> list[Job]:  # noqa: ARG002 - there is one lock
-        """Return the jobs that exist, in submission order."""
-        return self.find(job_ids)
-
     def find_key(self, tenant: str, request_key: str) -> str | None:
         """Return the id of the job with this request key."""
         return self._keys.find(tenant, request_key)
@@ -321,7 +317,9 @@ class MemoryStore(Indexes):
         return list(islice((job.run_at for job in timed if job.status is PENDING and job.run_at > now), most))
 
     def why_not(self, job: Job, now: int, most_attempts: int) -> str | None:
-        """Return what holds a ready job back."""
+        """Return what holds a ready job back; None if it's next."""
+        if self.next_up(1, most_attempts) == [job.number]:
+            return None
         return self.schedule.why_not(job, now, self._spent(most_attempts))
 
     def _spent(self, most_attempts: int) -> Callable[[int], bool]:

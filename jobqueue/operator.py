@@ -15,7 +15,7 @@ from jobqueue.events import EventKind
 from jobqueue.model import CANCELLED, DEAD, FINISHED, PENDING, RUNNING, SUCCEEDED, JobStatus
 from jobqueue.statistics import Stats
 from jobqueue.steps import Steps
-from jobqueue.store import CHANGING, COUNTING, LISTING, READING, Access, Search
+from jobqueue.store import CHANGING, COUNTING, LISTING, READING, Access, Search, access_of_submits
 from jobqueue.submission import JobRequest, Submission, check_same, job_request
 from jobqueue.views import Attempt, JobView, view_of
 
@@ -41,8 +41,7 @@ def submit_once(  # noqa: PLR0917 - the signature of submit, with a key before i
     """
     request_key = check_name("request_key", request_key)
     asked = job_request(type, payload, priority, run_at_millis, tenant, deadline_millis, cost, request_key)
-    access = Access(operation="submit", submits=True, request_keys=[(asked.tenant, request_key)])
-    with queue._store.transaction(access):
+    with queue._store.transaction(access_of_submits(asked)):
         return accept_once(queue, asked, queue._expire_due())
 
 
@@ -50,7 +49,7 @@ def accept_once(queue: Steps, asked: JobRequest, now: int) -> Submission:
     """Find the job that has the key of a request, or make one."""
     known = queue._store.find_key(asked.tenant, asked.request_key or "")
     job = None if known is None else queue._store.get(known)
-    if job is None:  # also if another process has pruned it since its key was found: then the key is free
+    if job is None:
         return Submission(queue._accept(asked, now), replayed=False)
     check_same(job, asked.content_hash())
     return Submission(job.id, replayed=True)
@@ -102,7 +101,7 @@ def waiting_until(queue: Steps, n: int) -> list[int]:
 def why_not(queue: Steps, job_id: str) -> str:
     """Return in one sentence why a job is not being handed out, or that it is next."""
     job_id = check_string("job_id", job_id)
-    with queue._store.transaction(Access(reads=True, needs="types")):
+    with queue._store.transaction(Access(job_id, "why_not", reads=True, needs="types")):
         now = queue._expire_due()
         job = queue._find(job_id)
         if job.status is not PENDING:
@@ -110,8 +109,6 @@ def why_not(queue: Steps, job_id: str) -> str:
         if job.run_at > now:
             return f"due in {job.run_at - now} ms"
         most = queue._lifecycle.retry.policy.max_attempts
-        if queue._store.next_up(1, most) == [job.number]:
-            return "it is next"
         if job.attempts >= most:
             return f"it has had {job.attempts} of {most} attempts, and will die instead of being handed out"
         return queue._store.why_not(job, now, most) or "it is next"

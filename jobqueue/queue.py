@@ -32,7 +32,7 @@ from jobqueue.retry import Jitter, RetryBudget, RetryPolicy
 from jobqueue.scheduling import DispatchLimit, Limits, StrictPriority
 from jobqueue.scheduling.schedule import Scheduler
 from jobqueue.steps import Details
-from jobqueue.store import POLLING, SUBMITTING, SUBMITTING_PERHAPS, Access, Store, access_of_poll
+from jobqueue.store import POLLING, SUBMITTING, Access, Store, access_of_poll, access_of_submits
 from jobqueue.submission import JobRequest, job_request
 from jobqueue.transitions import Changes
 from jobqueue.views import JobView, Lease, lease_of, view_of
@@ -115,7 +115,7 @@ class JobQueue:
             AdmissionError: as many jobs wait as the limits allow.
         """
         request = job_request(type, payload, priority, run_at_millis, tenant, deadline_millis, cost)
-        with self._store.transaction(SUBMITTING if deadline_millis is None else SUBMITTING_PERHAPS):
+        with self._store.transaction(SUBMITTING if deadline_millis is None else access_of_submits(request)):
             now = self._expire_due()
             return self._accept(request, now)
 

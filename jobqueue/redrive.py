@@ -5,6 +5,7 @@ Each is a function that the queue has as a method, built from the same steps as 
 
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
+from operator import attrgetter
 
 from jobqueue.arguments import (
     LARGEST_INTEGER,
@@ -20,7 +21,7 @@ from jobqueue.events import EventKind
 from jobqueue.lifecycle import PERMANENT
 from jobqueue.model import DEAD, Job, job_number
 from jobqueue.steps import Steps
-from jobqueue.store import CHANGING, LISTING, READING, Access
+from jobqueue.store import LISTING, READING, Access
 from jobqueue.submission import check_deadline
 from jobqueue.views import JobView, Redrivable, Redrive, RedriveRow, view_of
 
@@ -173,10 +174,11 @@ def _redrive_several(
     """Redrive jobs in one step; return rows, and the ids that others hold: it waits for them if `after`."""
     rows = []
     store = queue._store
-    with store.transaction(CHANGING):
+    with store.transaction(Access(operation="redrive", job_ids={*ids}, redrives=after is None)):
         start = queue._expire_due()
-        jobs = store.lock(ids, waits=after is not None)
-        others = [] if after is not None else store.find(set(ids).difference(job.id for job in jobs))
+        jobs = sorted(filter(None, map(store.get, ids)), key=attrgetter("number"))
+        missing = {*ids}.difference(job.id for job in jobs)
+        others = store.find(missing) if missing and after is None else []
         held = dict.fromkeys(job.id for job in others)
         asked = [job_id for job_id in ids if job_id not in held]
         batch = after[0].batch if after else store.last_batch + 1

@@ -17,6 +17,7 @@ from jobqueue.model import Job, JobStatus
 from jobqueue.notifier import Notifier
 from jobqueue.scheduling.lanes import Asked
 from jobqueue.statistics import Stats
+from jobqueue.submission import JobRequest
 from jobqueue.transitions import Changes
 from jobqueue.views import Attempt, Redrive
 
@@ -33,14 +34,15 @@ class Access(NamedTuple):
         tenants: of these tenants only.
         most: so many at most.
         submits: it may add jobs,
-        request_keys: which have these keys, each with its tenant before it.
-        adds: of which so many can't be refused, if the limits allow them.
+        adds: so many, which only the limits can refuse,
+        requests: or for these requests, some of which have a request key or a deadline.
         job_ids: it is about all of these jobs, and may change them.
+        redrives: it begins a batch of redrives of these, and passes over those that others are changing.
         needs: how else it looks for jobs, for which a store may have to get ready: by `types`, `lanes`, for
             `lists`, `figures`, or what has `finished`.
     """
 
-    job_id: str = ""
+    job_id: str | None = None
     operation: str = ""
     reads: bool = False
     polls: bool = False
@@ -48,10 +50,16 @@ class Access(NamedTuple):
     tenants: Asked = None
     most: int = 1
     submits: bool = False
-    request_keys: Collection[tuple[str, str]] = ()
     adds: int = 0
+    requests: Collection[JobRequest] = ()
     job_ids: Collection[str] = ()
+    redrives: bool = False
     needs: str = ""
+
+    @property
+    def is_by_ids(self) -> bool:
+        """Whether it's only about jobs that it names."""
+        return not self.needs and (self.job_id is not None or bool(self.job_ids))
 
     def details(self) -> dict[str, Any]:
         """Return what an event says of the poll that it answers."""
@@ -65,7 +73,13 @@ Transactions = Callable[[Access], AbstractContextManager[object]]
 READING, CHANGING = Access(reads=True), Access()
 LISTING, COUNTING = Access(reads=True, needs="lists"), Access(reads=True, needs="figures")
 SUBMITTING, POLLING = Access(submits=True, adds=1), Access(operation="poll", polls=True)
-SUBMITTING_PERHAPS = Access(submits=True)
+
+
+def access_of_submits(*requests: JobRequest) -> Access:
+    """Return what a transaction that submits these jobs touches."""
+    if all(request.request_key is None and request.deadline_millis is None for request in requests):
+        return Access(submits=True, adds=len(requests))
+    return Access(operation="submit", submits=True, requests=requests)
 
 
 def access_of_poll(types: Iterable[str] | None, tenants: Iterable[str] | None) -> Access:
@@ -191,18 +205,11 @@ class Store(Protocol):
         ...
 
     def get(self, job_id: str) -> Job | None:
-        """Return a job."""
+        """Return a job; None if there is none, or if the transaction passes over it."""
         ...
 
     def find(self, job_ids: Iterable[str]) -> list[Job]:
         """Return the jobs that exist, in submission order; their payloads can be left out."""
-        ...
-
-    def lock(self, job_ids: Iterable[str], *, waits: bool) -> list[Job]:
-        """Return the jobs that exist, in submission order, for the caller to change them.
-
-        If it `waits`, also those that others are changing, once they have done so.
-        """
         ...
 
     def find_key(self, tenant: str, request_key: str) -> str | None:
@@ -279,7 +286,7 @@ class Store(Protocol):
         ...
 
     def why_not(self, job: Job, now: int, most_attempts: int) -> str | None:
-        """Return what holds a ready job back; None if nothing does."""
+        """Return what holds a ready job back; None if it's next."""
         ...
 
     def blocked_by(self, job: Job, now: int) -> str | None:

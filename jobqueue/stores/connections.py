@@ -78,7 +78,7 @@ class Connections:
                 self._change.notify_all()
 
     def _choose(self, access: Access) -> Connection:
-        is_about_jobs = access.job_id or access.job_ids or access.submits or (access.polls and self._is_plain)
+        is_about_jobs = access.is_by_ids or access.submits or (access.polls and self._is_plain)
         if self._is_alone or self._alone or not is_about_jobs or self.first.session.dispatcher.listening:
             return self.first
         # Once there are several, who polls in turns should not have to wait for reports.

@@ -48,8 +48,7 @@ class Transaction:
 
 def locks_of(access: Access, *, limits_submits: bool, in_lanes: bool) -> Iterator[str]:
     """Yield what a transaction must not do at the same time as another one, always in this order."""
-    for tenant, request_key in sorted(access.request_keys):
-        yield f"key:{tenant}:{request_key}"
+    yield from sorted({f"key:{one.tenant}:{one.request_key}" for one in access.requests if one.request_key})
     if access.submits and limits_submits:
         yield "submits"
     if access.polls and in_lanes:
@@ -71,6 +70,7 @@ class Dialect:
         materialized: lets a part of a statement come first, as a whole; SQLite needs no such word.
         wanted_or_null: the rows of `wanted`. If there are none, one of NULLs, where that saves a round trip.
         clock: the database's own time in milliseconds; NULL where the queue's clock is asked.
+        now: the queue's instant: `:now`, or the database's time if that is asked for and later.
         greatest: the function that returns the greatest of its arguments.
         position: the function that returns where a text has another one, 0 for nowhere.
         lock_all: the statements that keep everybody else from writing jobs until this transaction ends.
@@ -96,6 +96,7 @@ class Dialect:
     materialized: str
     wanted_or_null: str
     clock: str
+    now: str
     greatest: str
     position: str
     lock_all: tuple[str, ...]
@@ -137,6 +138,7 @@ SQLITE = Dialect(
     materialized="",
     wanted_or_null="wanted",  # for a join it would copy them into a table first
     clock="NULL",
+    now=":now",
     greatest="max",
     position="instr",
     lock_all=(),
@@ -159,14 +161,17 @@ SQLITE = Dialect(
 # OFFSET 0: else a planner that takes the table for small reads all of it, instead of looking up a few.
 _JOB_OF_HEAD = "LATERAL (SELECT * FROM jobs AS one WHERE one.number = head.number OFFSET 0) AS jobs"
 
+# Not now(): that is when the transaction began, and it may have waited for a lock since.
+_CLOCK = "CAST(floor(extract(epoch FROM clock_timestamp()) * 1000) AS bigint)"
+
 POSTGRES = Dialect(
     name="PostgreSQL",
     lock="FOR UPDATE",
     skip="FOR UPDATE SKIP LOCKED",
     materialized="MATERIALIZED",
     wanted_or_null="(SELECT 1) AS once LEFT JOIN wanted ON true",
-    # Not now(): that is when the transaction began, and it may have waited for a lock since.
-    clock="CAST(floor(extract(epoch FROM clock_timestamp()) * 1000) AS bigint)",
+    clock=_CLOCK,
+    now=f"greatest(:now, CASE WHEN :asks_server = 1 THEN {_CLOCK} END)",
     greatest="greatest",
     position="strpos",
     # Who comes after one who waits for this lock waits, too. So it waits only as long as most transactions
@@ -188,7 +193,7 @@ POSTGRES = Dialect(
         WHERE relname = :name AND relnamespace = to_regnamespace(quote_ident(current_schema())))""",
     new_numbers="nextval('jobs_number_seq') FROM generate_series(1, :jobs)",
     # Beside what a crash left out, where the number of the newest job that is still there would miss much more.
-    last_number="(SELECT CASE WHEN is_called THEN last_value ELSE 0 END FROM jobs_number_seq)",
+    last_number="coalesce(pg_sequence_last_value('jobs_number_seq'), 0)",
     # PostgreSQL keeps for it all that was deleted and changed since, and each poll has to read past that.
     oldest_transaction="""(
         SELECT CAST(extract(epoch FROM clock_timestamp() - min(xact_start)) * 1000 AS bigint)

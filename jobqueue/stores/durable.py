@@ -29,12 +29,13 @@ class StoreClock:
 
     def now(self) -> int:
         """Return the database's time in milliseconds since the epoch, as of a transaction's first look."""
-        session = self._queue._connections.current.session  # noqa: SLF001 - it is a part of it
+        connection = self._queue._connections.current  # noqa: SLF001 - it is a part of it
+        session = connection.session
         if not session.is_open:
             with session(READING):
                 session.look()
         elif not session.has_looked:
-            session.look()
+            session.look(connection.now)
         if session.newest is None:
             raise StoreError("the database gave no time")
         return session.newest

@@ -19,6 +19,7 @@ from typing import Any, NamedTuple, TypeVar
 from jobqueue import batches
 from jobqueue.arguments import LARGEST_INTEGER, check_integer, check_name, check_string, check_text
 from jobqueue.batches import Refusal, Report
+from jobqueue.errors import UnknownJobError
 from jobqueue.lifecycle import Lifecycle
 from jobqueue.model import RUNNING, Job
 from jobqueue.scheduling.bands import band_of
@@ -28,14 +29,17 @@ from jobqueue.stores import fast_statements as sql
 from jobqueue.stores.database import SQLITE, Database, DeadlockError, Row
 from jobqueue.stores.durable import DurableQueue
 from jobqueue.stores.messages import ROWS_AT_ONCE
-from jobqueue.stores.rows import position_of, values_of
+from jobqueue.stores.rows import COLUMNS_OF, position_of, stored_job_from, values_of
 from jobqueue.submission import JobRequest, job_request
+from jobqueue.tokens import stale_token
 from jobqueue.views import Lease
 
 Columns = tuple[str, ...]
 Values = dict[str, Any]
 Poll = tuple[int, str | None, int]
 """How many jobs a poll asks for, of which types as a JSON array, and how many attempts a job has."""
+Held = dict[int, tuple[int, Report]]
+"""By the number of each job, the generation in a report's token, and the report."""
 T = TypeVar("T")
 Writer = Callable[[Database, Columns, Values, T], list[Row]]
 
@@ -59,7 +63,7 @@ class FastQueue(DurableQueue):
         is_plain = self._session.is_plain and self._keep_finished is None and self._admits is None
         self._plain = schedule if is_plain and isinstance(schedule, PlainSchedule) else None
         self._poll = _poll_sqlite if is_sqlite else _poll_postgres
-        self._complete = _complete_sqlite if is_sqlite else _complete_postgres
+        self._complete = _complete_sqlite if is_sqlite else self._complete_postgres
 
     def submit(  # noqa: D102 - as in `JobQueue`, and so are the other four
         self,
@@ -108,7 +112,8 @@ class FastQueue(DurableQueue):
         access = access_of_poll(types, tenants)
         # The statement doesn't count characters. With room for any, a single job always fits.
         is_small = limit <= ROWS_AT_ONCE if enough_characters is None else limit == 1 and enough_characters > 0
-        is_usual = is_small and tenants is None and lease_millis < _FAR and not self._session.is_paused
+        is_paused = types is None and self._session.is_paused
+        is_usual = is_small and tenants is None and lease_millis < _FAR and not is_paused
         if self._plain is not None and is_usual:
             decision = _leased(self._lifecycle, worker_id, lease_millis)
             max_attempts = self._lifecycle.retry.policy.max_attempts
@@ -122,27 +127,51 @@ class FastQueue(DurableQueue):
     def complete(self, job_id: str, token: str, result: str | None = None) -> None:  # noqa: D102
         text = None if result is None else check_text("result", result)
         job_id, token = check_string("job_id", job_id), check_string("token", token)
-        if not self._complete_all([Report(job_id, token, text)]):
+        outcomes = self._complete_each([Report(job_id, token, text)])
+        if not outcomes:
             super().complete(job_id, token, result)
+        elif outcomes[0] is not None:
+            raise outcomes[0]
 
     def complete_many(self, items: Iterable[tuple[Any, ...]]) -> list[Refusal | None]:  # noqa: D102
         reports = batches.checked("items", items, batches.success_of)
-        return [None] * len(reports) if self._complete_all(reports) else batches.complete_each(self, reports)
+        return self._complete_each(reports) or batches.complete_each(self, reports)
 
-    def _complete_all(self, reports: list[Report | ValueError]) -> bool:
-        """Complete all of these jobs or none; return whether it was all."""
+    def _complete_each(self, reports: list[Report | ValueError]) -> list[Refusal | None]:
+        """Return for each report None or its refusal; an empty list if the general path has to do them."""
         if self._plain is None or not 0 < len(reports) <= ROWS_AT_ONCE:
-            return False
-        held: dict[str, Values] = {}
+            return []
+        held: Held = {}
         for report in reports:
             if isinstance(report, ValueError):
-                return False
-            job_id, token, result, _ = report
-            parts = _TOKEN.fullmatch(token)
-            if parts is None or parts[1] != job_id or job_id in held:
-                return False
-            held[job_id] = {"number": int(parts[2]), "generation": int(parts[3]), "result": result}
-        return bool(self._apply(_COMPLETING, _completed(self._lifecycle), self._complete, [*held.values()]))
+                return []
+            parts = _TOKEN.fullmatch(report.token)
+            if parts is None or parts[1] != report.job_id or int(parts[2]) in held:
+                return []
+            held[int(parts[2])] = int(parts[3]), report
+        rows = self._apply(_COMPLETING, _completed(self._lifecycle), self._complete, held)
+        return rows[0][1] if rows else []
+
+    def _complete_postgres(self, database: Database, columns: Columns, values: Values, held: Held) -> list[Row]:
+        """Return the instant and the outcomes. The same round trip brings all that a refusal has to say."""
+        values["numbers"], values["most"] = _array(held), len(held)
+        values["generations"] = _array(generation for generation, _ in held.values())
+        values["results"] = json.dumps([report.text for _, report in held.values()], ensure_ascii=False)
+        rows = database.read_last(sql.postgres_complete(columns), values)
+        if not rows:
+            return []
+        (now, last_number, *_), found = rows[0], {row[3]: row for row in rows}
+        outcomes: list[Refusal | None] = []
+        for number, (_, report) in held.items():
+            if number not in found:
+                outcomes.append(UnknownJobError.of(report.job_id, last_number))
+            elif found[number][2]:
+                outcomes.append(None)
+            else:
+                job = stored_job_from(found[number][3:], COLUMNS_OF["complete"]).job
+                outcomes.append(stale_token(job, report.token, "complete"))
+                self._recorder.counts["refused_tokens"] += 1
+        return [(now, outcomes)]
 
     def _apply(self, access: Access, decision: "Decision", write: Writer[T], asked: T) -> list[Row]:
         """Write a decision in a transaction; return its rows, which begin with the instant, or none."""
@@ -249,17 +278,13 @@ def _poll_sqlite(database: Database, columns: Columns, values: Values, poll: Pol
     return rows or database.read(is_calm, values)
 
 
-def _complete_postgres(database: Database, columns: Columns, values: Values, held: list[Values]) -> list[Row]:
-    # The results go separately: they can be long, and the server reads the reports once for each job.
-    values["results"] = json.dumps([report.pop("result") for report in held], ensure_ascii=False)
-    values["reports"] = json.dumps([report | {"place": place} for place, report in enumerate(held)])
-    values["most"] = len(held)
-    return database.read_last(sql.postgres_complete(columns), values)
-
-
-def _complete_sqlite(database: Database, columns: Columns, values: Values, held: list[Values]) -> list[Row]:
-    for report in held:
-        values |= report
+def _complete_sqlite(database: Database, columns: Columns, values: Values, held: Held) -> list[Row]:
+    for number, (generation, report) in held.items():
+        values["number"], values["generation"], values["result"] = number, generation, report.text
         if not database.write(sql.sqlite_complete(columns), values):
             return []
-    return [(values["now"],)]
+    return [(values["now"], [None] * len(held))]
+
+
+def _array(numbers: Iterable[int]) -> str:
+    return "{" + ",".join(map(str, numbers)) + "}"

@@ -7,8 +7,9 @@ statements are faster than one clever one.
 from collections.abc import Iterable
 from functools import cache
 
+from jobqueue.stores import selection
 from jobqueue.stores.database import POSTGRES, SQLITE, Dialect
-from jobqueue.stores.rows import ATTEMPT_COLUMNS
+from jobqueue.stores.rows import ATTEMPT_COLUMNS, COLUMNS_OF
 from jobqueue.stores.statements import ORDER
 
 _INSTANTS = {"submitted_at", "run_at", "pending_since", "rank2", "due_at"}
@@ -53,7 +54,7 @@ _LEASED = "number, type, attempts, generation, payload, tenant, checkpoint, prio
 # One row with the present instant, or none if something is due. `:now` is the newest instant that the queue
 # has seen: its time never goes back.
 _CALM = f"""
-    WITH clock AS MATERIALIZED (SELECT greatest(:now, CASE WHEN :asks_server = 1 THEN {{clock}} END) AS now),
+    WITH clock AS MATERIALIZED (SELECT {{now}} AS now),
     calm AS MATERIALIZED (SELECT now FROM clock WHERE {_nothing_due("now")})
 """
 
@@ -76,12 +77,11 @@ SQLITE_KEEP_ATTEMPT = f"{_KEEP_ATTEMPT} FROM jobs WHERE number = :number AND wor
 @cache
 def sqlite_next(*, has_types: bool) -> tuple[str, str]:
     """Return the statement that reads the next jobs if the assumptions hold, and one that says if they do."""
-    line = f"FROM jobs WHERE is_ready = 1 ORDER BY {ORDER} LIMIT :most"
-    calm = f"SELECT :now, NULL WHERE {_nothing_due(':now')} AND {_NOTHING_PAUSED}"
-    if has_types:
-        calm += f" AND NOT EXISTS (SELECT 1 FROM (SELECT type {line}) WHERE type NOT IN ({{names:types}}))"
+    jobs = f"number IN ({selection.HEAD_IN_SQLITE})" if has_types else "is_ready = 1"
+    calm = f"SELECT :now, NULL WHERE {_nothing_due(':now')} {'' if has_types else f'AND {_NOTHING_PAUSED}'}"
     # LIMIT 0 ends it at once: as a condition, the assumptions could be checked for each ready job.
-    return SQLITE.sql(f"SELECT :now, {_LEASED} {line} * EXISTS ({calm})"), SQLITE.sql(calm)
+    line = f"SELECT :now, {_LEASED} FROM jobs WHERE {jobs} ORDER BY {ORDER} LIMIT :most * EXISTS ({calm})"
+    return SQLITE.sql(line), SQLITE.sql(calm)
 
 
 @cache
@@ -101,34 +101,28 @@ def sqlite_complete(columns: tuple[str, ...]) -> str:
 
 # -- PostgreSQL --------------------------------------------------------------------------------------------
 
-_HEAD = 16
-"""How many jobs a poll for some types passes over at most: other types, or locked by other workers."""
-
 
 @cache
 def postgres_poll(columns: tuple[str, ...], *, has_types: bool) -> str:
     """Return the statement that leases the next jobs; it returns no row if an assumption is wrong."""
-    line = f"FROM jobs WHERE is_ready = 1 {{line_floor}} AND EXISTS (SELECT 1 FROM open) ORDER BY {ORDER}"
     read = (
         f"{_LEASED}, rank0, rank1, rank2, worker_id, started_at, ended_at, outcome, last_error, redrive_count"
     )
-    head, locked, is_enough = "", f"SELECT {read} {line} LIMIT :most {{skip}}", "true"
     if has_types:
-        # Only the head of the line is searched: any number of other types' jobs can wait behind it.
-        # OFFSET 0: it locks one job after the other, and none of another type, which its workers would skip.
-        head = f"head AS MATERIALIZED (SELECT number, type {line} LIMIT :most + {_HEAD}),"
+        head = f"head AS MATERIALIZED (SELECT * FROM ({selection.HEAD}) AS head WHERE EXISTS (TABLE calm)),"
+        locked = selection.free_of_head(read)
+        is_all = f"(SELECT count(*) FROM next) = :most OR NOT {selection.HEAD_IS_FULL}"
+    else:
+        head, is_all = "", _NOTHING_PAUSED
         locked = f"""
-            SELECT job.*
-            FROM (SELECT number FROM head WHERE (type IN ({{names:types}})) IS TRUE OFFSET 0) AS asked,
-            LATERAL (SELECT {read} FROM jobs WHERE number = asked.number AND is_ready + 0 = 1 {{skip}}) AS job
-            LIMIT :most"""
-        is_enough = f"(SELECT count(*) FROM next) = :most OR (SELECT count(*) FROM head) < :most + {_HEAD}"
+            SELECT {read} FROM jobs
+            WHERE is_ready = 1 {{line_floor}} AND EXISTS (TABLE calm) AND {_NOTHING_PAUSED}
+            ORDER BY {ORDER} LIMIT :most {{skip}}"""
     # ended_at: between our look at the clock and our lock, somebody can have leased and released the job.
     return POSTGRES.sql(f"""{_CALM},
-        open AS MATERIALIZED (SELECT now FROM calm WHERE {_NOTHING_PAUSED}),
         {head} next AS MATERIALIZED ({locked}),
         usual AS MATERIALIZED (
-            SELECT now FROM open WHERE ({is_enough})
+            SELECT now FROM calm WHERE ({is_all})
             AND NOT EXISTS (SELECT 1 FROM next WHERE attempts >= :most_attempts OR ended_at > now)),
         past AS ({_KEEP_ATTEMPT} FROM next, usual WHERE worker_id IS NOT NULL),
         leased AS (
@@ -140,18 +134,25 @@ def postgres_poll(columns: tuple[str, ...], *, has_types: bool) -> str:
 
 @cache
 def postgres_complete(columns: tuple[str, ...]) -> str:
-    """Return the statement that completes all jobs of `:reports` or none, and returns the instant for each."""
-    # {skip}: it never waits for a row, so the clock that it has read is still right when it writes.
-    # OFFSET 0, ANY: it looks each job up. In a join, a planner that takes the table for small reads all of it.
-    return POSTGRES.sql(f"""{_CALM},
-        held AS MATERIALIZED (
-            SELECT given.number, given.place, {{next_ending}} AS ending
-            FROM calm, json_to_recordset(:reports) AS given(number bigint, generation bigint, place integer),
-            LATERAL (SELECT generation, status FROM jobs WHERE number = given.number OFFSET 0 {{skip}}) AS job
-            WHERE job.generation = given.generation AND job.status = 'RUNNING')
-        UPDATE jobs SET {_assignments(columns, "now")},
-            (result, finish_order) = (
-                SELECT CAST(:results AS jsonb) ->> place, ending FROM held WHERE held.number = jobs.number)
-        FROM calm WHERE number = ANY (ARRAY(SELECT number FROM held)) AND (SELECT count(*) FROM held) = :most
-        RETURNING now
+    """Return the statement that completes those of `:numbers` that are running under their `:generations`.
+
+    Its rows have the instant, the last number if a job is missing, whether the job was completed, and the job
+    as a refusal needs it. There are none if something is due.
+    """
+    place = "array_position(CAST(:numbers AS bigint[]), number)"
+    # The clock is read after the count, so when all rows are locked. Waiting can show a newer `due_at`.
+    return POSTGRES.sql(f"""
+        WITH locked AS MATERIALIZED (
+            SELECT status = 'RUNNING' AND generation = (CAST(:generations AS bigint[]))[{place}] AS is_held,
+                {", ".join(COLUMNS_OF["complete"])}
+            FROM jobs WHERE number = ANY (CAST(:numbers AS bigint[])) ORDER BY number {{lock}}),
+        clock AS MATERIALIZED (SELECT {{now}} AS now, count(*) AS found, min(due_at) AS first_due FROM locked),
+        calm AS MATERIALIZED (
+            SELECT now, found FROM clock WHERE (first_due > now) IS NOT FALSE AND {_nothing_due("now")}),
+        completed AS (
+            UPDATE jobs SET {_assignments(columns, "now")}, result = CAST(:results AS jsonb) ->> ({place} - 1),
+                finish_order = (ARRAY(SELECT {{next_ending}} FROM generate_series(1, :most)))[{place}]
+            FROM calm WHERE number = ANY (ARRAY(SELECT number FROM locked WHERE is_held)))
+        SELECT now, CASE WHEN found < :most THEN {{last_number}} END, locked.*
+        FROM calm LEFT JOIN locked ON true
     """)

@@ -12,10 +12,10 @@ Only a connection of the tables' owner can switch that trigger on.
 from jobqueue.stores.job_counts import TRIGGER_BEGINS
 
 _LINE = "rank0, rank1, rank2, number"
-_NEWEST = "FROM floors ORDER BY id DESC LIMIT 1"
+NEWEST_FLOOR = "FROM floors ORDER BY id DESC LIMIT 1"
 
-LINE_FLOOR = f"AND ({_LINE}) >= (SELECT {_LINE} {_NEWEST})"
-DUE_FLOOR = f"AND due_at >= (SELECT due_at {_NEWEST})"
+LINE_FLOOR = f"AND ({_LINE}) >= (SELECT {_LINE} {NEWEST_FLOOR})"
+DUE_FLOOR = f"AND due_at >= (SELECT due_at {NEWEST_FLOOR})"
 
 _BOTTOM = "BIGINT NOT NULL DEFAULT -9223372036854775807"
 _IS_GUARDED = """(
@@ -32,7 +32,7 @@ SCHEMA = (
     # At a stricter isolation, as in a change by hand, it could see an old floor: then it always resets.
     f"""
     CREATE FUNCTION guard_floor() {TRIGGER_BEGINS}
-        INSERT INTO floors (at) SELECT at FROM (SELECT * {_NEWEST}) AS floor
+        INSERT INTO floors (at) SELECT at FROM (SELECT * {NEWEST_FLOOR}) AS floor
         WHERE NEW.due_at < due_at
            OR NEW.is_ready = 1 AND (NEW.rank0, NEW.rank1, NEW.rank2, NEW.number) < ({_LINE})
            OR current_setting('transaction_isolation') <> 'read committed';
@@ -63,7 +63,7 @@ SCHEMA = (
                 SELECT {_LINE} FROM (SELECT * FROM jobs ORDER BY number DESC LIMIT 100) AS newest
                 WHERE band IS NOT NULL) AS places
             ORDER BY {_LINE} LIMIT 1;
-        ELSIF {_IS_GUARDED} AND (SELECT at {_NEWEST}) < now() - interval '1 minute' THEN
+        ELSIF {_IS_GUARDED} AND (SELECT at {NEWEST_FLOOR}) < now() - interval '1 minute' THEN
             ALTER TABLE jobs DISABLE TRIGGER guards_floor;
             DELETE FROM floors;
             INSERT INTO floors DEFAULT VALUES;

@@ -63,14 +63,14 @@ class PlainPicker:
     def pick(self, types: Asked, tenants: Asked, most_attempts: int | None = None) -> Job | None:  # noqa: ARG002 - no turns
         """Return the best ready job of these types that are not paused, and of these tenants."""
         session = self._session
-        if types is None and tenants is None:
-            if not session.has_looked or (not session.candidates and session.may_be_more):
+        if tenants is None:
+            if not session.has_looked or (not session.found.candidates and session.found.may_be_more):
                 session.look()
-            if session.candidates:
-                stored = session.stored(session.candidates.pop())
+            if session.found.candidates:
+                stored = session.stored(session.found.candidates.pop())
                 assert stored is not None, "it was read together with its place in line"  # noqa: S101
                 return stored.job
-            if not session.is_paused:
+            if not session.found.must_search:
                 return None
         return self._best_of(types, tenants)
 
@@ -94,18 +94,16 @@ class PlainPicker:
 
     def why_not(self, job: Job, now: int, most_attempts: int) -> str | None:  # noqa: ARG002 - others age
         """Return that the type is paused, or how many jobs come before."""
-        if [job.type] in [list(row) for row in self._session.read(selection.PAUSED)]:
-            return f"type {job.type} is paused"
         stored = self._session.stored(job.number)
         assert stored is not None, "the job was read in this turn"  # noqa: S101 - for the type checker
-        place = stored.position
-        before = self._session.read(
+        ((is_paused, before),) = self._session.read(
             selection.COUNT_BEFORE,
-            **place.rank(job.number),
+            **stored.position.rank(job.number),
+            type=job.type,
             most=MOST_COUNTED + 1,
             most_attempts=most_attempts,
         )
-        return place_in_line(before[0][0])
+        return f"type {job.type} is paused" if is_paused else place_in_line(before)
 
     def blocked_by_budget(self, job: Job) -> bool:  # noqa: ARG002 - there is no budget
         """There is no budget."""
@@ -174,6 +172,8 @@ class LanePicker:
 
     def why_not(self, job: Job, now: int, most_attempts: int) -> str | None:
         """Return what keeps a job back; of those that come before it, it reads as many as are counted."""
+        if self.next_up(1, most_attempts) == [job.number]:
+            return None
         self._count_running()
         place = ready_position(job, now, self._schedule.aging_millis)
         text = selection.ALL_BEFORE if self._schedule.is_strict else selection.OWN_BEFORE

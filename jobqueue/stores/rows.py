@@ -45,7 +45,7 @@ _LEASE = "type payload attempts tenant checkpoint"
 _RANK = "is_ready rank0 rank1 rank2"
 _BACK_IN_LINE = f"type priority tenant cost attempts deadline band is_retry {_RANK}"
 _USED = {
-    "submit": "request_key content_hash",
+    "submit": "tenant request_key content_hash",
     "poll": f"{_ATTEMPT} {_LEASE} {_RANK} priority",
     "complete": _HOLDER,
     "renew": f"{_HOLDER} {_LEASE} started_at",
@@ -55,6 +55,7 @@ _USED = {
     "redrive": f"{_ATTEMPT} {_BACK_IN_LINE} dead_reason",
     "view": "type priority attempts run_at last_error tenant cost deadline request_key submitted_at generation"
     " worker_id lease_until finished_at failed_at dead_reason redrive_count result",
+    "why_not": f"type run_at attempts worker_id lease_until finished_at failed_at dead_reason {_RANK}",
     "history": _ATTEMPT,
     "payload": "payload",
     "redrives": "",

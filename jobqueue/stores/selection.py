@@ -6,6 +6,7 @@ is not read. The walk is a recursive query, and `CROSS JOIN` keeps its order.
 
 from collections.abc import Iterator, Mapping, Sequence
 
+from jobqueue.stores.floors import NEWEST_FLOOR
 from jobqueue.stores.statements import ORDER
 
 LANE = "band, tenant, type, is_retry"
@@ -47,6 +48,36 @@ _BEST_OF_TYPES = f"""
 BEST_OF_ALL_TYPES = _BEST_OF_TYPES.format(kinds=_READY_TYPES)
 BEST_OF_SOME_TYPES = _BEST_OF_TYPES.format(kinds="{names:types}")
 
+# The head of the line of some types: the first jobs of each type that isn't paused, merged.
+HEAD_IN_SQLITE = f"""
+    SELECT number FROM json_each(:types) AS kind CROSS JOIN jobs
+    WHERE kind.value NOT IN (SELECT type FROM paused) AND number IN (
+        SELECT number FROM jobs WHERE is_ready = 1 AND type = kind.value ORDER BY {ORDER} LIMIT :most)
+    ORDER BY {ORDER} LIMIT :most
+"""
+
+# In PostgreSQL it's longer, because other workers can have locked some. Two bounds again.
+_HEAD_LENGTH = ":most + 16"
+HEAD = f"""
+    SELECT number FROM (
+        SELECT first.* FROM ({{names:types}}) AS kind(type), (SELECT * {NEWEST_FLOOR}) AS floor, LATERAL (
+            SELECT {ORDER} FROM jobs
+            WHERE is_ready = 1 AND (type, {ORDER}) >= (kind.type, {_of("floor", ORDER)}) AND type <= kind.type
+            ORDER BY type, {ORDER} LIMIT {_HEAD_LENGTH}) AS first
+        WHERE kind.type NOT IN (SELECT type FROM paused)) AS firsts
+    ORDER BY {ORDER} LIMIT {_HEAD_LENGTH}
+"""
+HEAD_IS_FULL = f"(SELECT count(*) FROM head) = {_HEAD_LENGTH}"
+
+
+def free_of_head(columns: str) -> str:
+    """Return the query that locks the first jobs of `head` that are free, one after the other."""
+    return f"""
+        SELECT job.* FROM head,
+        LATERAL (SELECT {columns} FROM jobs WHERE number = head.number AND is_ready + 0 = 1 {{skip}}) AS job
+        LIMIT :most"""
+
+
 NEXT_IN_LINE = f"""
     SELECT number FROM jobs
     WHERE is_ready = 1 AND type NOT IN (SELECT type FROM paused) AND attempts < :most_attempts
@@ -79,7 +110,7 @@ _EARLIER_OF_TYPE = " + ".join(
 )
 COUNT_BEFORE = f"""
     WITH RECURSIVE kind(type) AS ({_READY_TYPES})
-    SELECT coalesce(sum({_EARLIER_OF_TYPE}), 0)
+    SELECT :type IN (SELECT type FROM paused), coalesce(sum({_EARLIER_OF_TYPE}), 0)
     FROM kind WHERE kind.type IS NOT NULL AND kind.type NOT IN (SELECT type FROM paused)
 """
 

@@ -4,13 +4,12 @@ Events wait in the dispatcher until what they record is committed; what the sche
 not.
 """
 
-import json
 import threading
 from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
-from jobqueue.arguments import check_integer, number_of
+from jobqueue.arguments import LARGEST_INTEGER, check_integer
 from jobqueue.clock import TimeSource
 from jobqueue.errors import REFUSALS, UnknownJobError
 from jobqueue.events import FORKED
@@ -20,15 +19,12 @@ from jobqueue.options import QueueOptions
 from jobqueue.scheduling.plain import PlainSchedule
 from jobqueue.scheduling.schedule import LaneSchedule
 from jobqueue.store import READING, Access
-from jobqueue.stores import statements
+from jobqueue.stores import looks, statements
 from jobqueue.stores.database import Database, DeadlockError, Row, Transaction, Write, locks_of
 from jobqueue.stores.job_counts import COUNTING
 from jobqueue.stores.notifications import DatabaseNotifier, WaitingDispatcher
-from jobqueue.stores.rows import COLUMNS, COLUMNS_OF, WIDE_COLUMNS_OF, StoredJob, numbers_of, stored_job_from
+from jobqueue.stores.rows import COLUMNS, COLUMNS_OF, WIDE_COLUMNS_OF, StoredJob, stored_job_from
 from jobqueue.stores.secondary_indexes import SecondaryIndexes
-
-_BEFORE_JOB = 3
-"""So many values come before the job in a row of the first statement."""
 
 TRIES_AGAINST_DEADLOCK = 4
 """After the first."""
@@ -55,10 +51,8 @@ class Session:
         self.database = database
         self.schedule = schedule
         self.newest: int | None = None
-        self.next_due: int | None = None
-        self.candidates: list[int] = []  # the next jobs in line, last first
-        self.may_be_more = False  # than these
-        self.is_paused = False  # some type is, so the next in line may be none of them
+        self.found = looks.NOTHING
+        self.is_paused = False  # some type was, at the last poll for any type
         self.numbers: list[int] = []  # for jobs that this transaction adds, last first
         self.has_looked = False
         self.dispatcher = dispatcher
@@ -168,7 +162,7 @@ class Session:
 
         Before the transaction waits for what is due: somebody who has that may wait for this row.
         """
-        if self._stored and self.database.dialect.lock:
+        if (self._stored or self._access.redrives) and self.database.dialect.lock:
             self.renew(reads_clock=self._reads_clock)
 
     def begin_to_write(self) -> bool:
@@ -191,7 +185,7 @@ class Session:
                 locks = [*locks_of(self._access, limits_submits=self._limits_submits, in_lanes=in_lanes)]
                 for name in locks:
                     self.database.lock(name)
-                if locks and not self._access.request_keys:
+                if locks and not self._access.requests:
                     self.look()  # it waits for the locks here, before the queue reads its clock
         except BaseException:
             self._give_up()
@@ -225,8 +219,7 @@ class Session:
     def _forget(self) -> None:
         """What was read is true only inside its transaction."""
         self._stored.clear()
-        self.candidates.clear()
-        self.has_looked, self.next_due = False, None
+        self.found, self.has_looked = looks.NOTHING, False
 
     # -- statements --------------------------------------------------------------------------------------
 
@@ -288,6 +281,10 @@ class Session:
         """Return a row that was read in this transaction."""
         return self._stored.get(number)
 
+    def has_looked_for(self, job_id: str) -> bool:
+        """Return whether this transaction's look has read this job, if there is one."""
+        return self.has_looked and (job_id == self._access.job_id or job_id in self._access.job_ids)
+
     def drop(self, number: int) -> None:
         """Forget a row that is no more."""
         self._stored.pop(number, None)
@@ -302,50 +299,35 @@ class Session:
         """
         if self.dispatcher.listening or self.schedule.depends_on_order:
             return False
-        if not self._access.job_id and not self._access.job_ids:
-            return self._access.submits and not self._limits_submits and not self._access.request_keys
+        if not self._access.is_by_ids:
+            has_keys = any(request.request_key for request in self._access.requests)
+            return self._access.submits and not self._limits_submits and not has_keys
         instants = [stored.position.due_at for stored in self._stored.values()]
         return all(due_at is None or due_at > now for due_at in instants)
 
-    def look(self) -> None:
-        """Read what is due next, the database's time, and what the transaction is about, in one statement."""
-        columns = self._columns()
-        rows = self._first_rows(columns) or self._read_first(statements.LOOK)
-        self.has_looked, self.next_due = True, rows[0][0]
+    def look(self, now: int = -LARGEST_INTEGER) -> None:
+        """Read what is due next, the database's time, and what the transaction is about, in one statement.
+
+        `now` is the queue's instant so far, against which the deadlines of new jobs are checked.
+        """
+        access, columns = self._access, self._columns()
+        if access.polls and isinstance(self.schedule, LaneSchedule):
+            access = READING  # the schedule says who is next
+        draws = not self._limits_submits and not self.numbers
+        text, values = looks.look_for(access, self.database.dialect, writes=self._writes, draws=draws)
+        values |= {"now": max(now, self.newest or now), "asks_server": int(self._clock is None)}
+        rows = self._read_locked(text, columns, **values)
+        rows = rows or self.read(looks.AFTER_NO_NEXT if access.polls else looks.AFTER_NO_JOB)
         if self._reads_clock and self._clock is None:
             self._saw(rows[-1][1])  # of several rows the last one was read when all were locked
-        has_jobs = len(rows[0]) > _BEFORE_JOB and rows[0][_BEFORE_JOB] is not None
-        ranks = []
-        for row in rows if has_jobs else ():
-            stored = stored_job_from(row[_BEFORE_JOB:], columns)
-            _, _, _, rank0, rank1, rank2, due_at = stored.position
-            ranks.append((rank0, rank1, rank2, self.keep(stored).number))
-            # Waiting for the lock may have shown a newer version of this job than of the others.
-            if due_at is not None and (self.next_due is None or due_at < self.next_due):
-                self.next_due = due_at
-        if self._access.polls:
-            self.candidates = [rank[-1] for rank in sorted(ranks, reverse=True)]
-            self.may_be_more, self.is_paused = len(ranks) == self._access.most, bool(rows[0][2])
+        self.found, self.has_looked = looks.found_in(rows, columns, access), True
+        for stored in self.found.jobs:
+            self.keep(stored)
+        self.numbers = self.numbers or self.found.numbers
+        if access.polls and access.types is None:
+            self.is_paused = self.found.must_search
             if self.is_paused:
                 self.indexes.ask_for("types")
-
-    def _first_rows(self, columns: tuple[str, ...]) -> list[Row]:
-        """Return the rows of the first statement; those that can be changed are locked, in their order."""
-        access = self._access
-        if access.job_id and (number := number_of(access.job_id)):
-            text = statements.LOOK_AT_JOB if self._writes else statements.READ_JOB
-            return self._read_locked(text, columns, number=number)
-        if access.job_ids:
-            text, numbers = statements.LOOK_AT_JOBS, json.dumps(sorted(numbers_of(access.job_ids)))
-            return self._read_locked(text, columns, numbers=numbers)
-        if access.adds and not self._limits_submits and not self.numbers:
-            rows = self._read_first(statements.LOOK_TO_ADD, jobs=access.adds)
-            self.numbers = [row[2] for row in reversed(rows) if row[2] is not None]
-            return rows
-        asks_for_any = access.polls and access.types is None and access.tenants is None
-        if asks_for_any and not isinstance(self.schedule, LaneSchedule):
-            return self._read_first(statements.LOOK_AT_NEXT, columns, most=access.most)
-        return []
 
     def _read_first(self, text: str, columns: tuple[str, ...] = (), /, **values: Any) -> list[Row]:
         return self.database.read(statements.in_words_of(self.database.dialect, text, columns), values)

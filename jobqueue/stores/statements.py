@@ -1,4 +1,4 @@
-"""Every statement over the jobs, by name, with what each clause prevents.
+"""The statements over the jobs, by name, with what each clause prevents; a transaction's first is in `looks`.
 
 The texts are the same for all databases but for the words of a `Dialect`. Nothing is decided here.
 """
@@ -28,51 +28,14 @@ _LISTED = columns().replace("payload", "'' AS payload").replace("checkpoint", "N
 """The columns of a job without its payload and checkpoint, which can be long and are only for workers."""
 
 
-# -- the first statement of a transaction ------------------------------------------------------------------
+# -- reading jobs ------------------------------------------------------------------------------------------
 
-# Is anything due? One look at the first entry of the index of what is.
-_NEXT_DUE = "(SELECT due_at FROM jobs WHERE due_at IS NOT NULL {due_floor} ORDER BY due_at, number LIMIT 1)"
-
-# Each row is: what is due next, the clock, something that only some transactions ask for, and a job.
-# The clock is read after the job's lock was obtained.
-_LOOK = f"""
-    WITH wanted AS {{materialized}} ({{wanted}})
-    SELECT {_NEXT_DUE}, {{clock}}, {{also}}, wanted.* FROM {{wanted_or_null}}
-"""
-
-# The lock keeps the row as it is until the transaction has changed it: else two could report the same attempt.
-_JOB_TO_CHANGE = f"SELECT {columns()} FROM jobs WHERE number = :number {{lock}}"
+JOB = f"SELECT {columns()} FROM jobs WHERE number = :number"
 
 # A transaction waits for the locks of several jobs in the order of their numbers, and only while it has locked
 # no other job. So no two wait for each other in a circle.
 _JOBS = f"SELECT {columns()} FROM jobs WHERE {{is_listed}}"
 LOCK_JOBS = f"{_JOBS} ORDER BY number {{lock}}"
-
-# is_ready: neither what runs nor what waits for its instant is even looked at, however much there is of it.
-# NOT EXISTS: with a type paused this is the wrong question, and nothing must be locked by it.
-# {skip}: of two that ask at once the second takes the next job, rather than wait for the first.
-_NEXT = f"""
-    SELECT {columns()} FROM jobs
-    WHERE is_ready = 1 {{line_floor}} AND NOT EXISTS (SELECT 1 FROM paused)
-    ORDER BY {ORDER} LIMIT :most {{skip}}
-"""
-_IS_PAUSED = "EXISTS (SELECT 1 FROM paused)"
-
-JOB = f"SELECT {columns()} FROM jobs WHERE number = :number"
-
-
-def _look(wanted: str, also: str = "NULL") -> str:
-    return _LOOK.replace("{wanted}", wanted.strip()).replace("{also}", also)
-
-
-LOOK = f"SELECT {_NEXT_DUE}, {{clock}}, {_IS_PAUSED}"
-READ_JOB, LOOK_AT_JOB, LOOK_AT_JOBS = map(_look, (JOB, _JOB_TO_CHANGE, LOCK_JOBS))
-LOOK_AT_NEXT = _look(_NEXT, _IS_PAUSED)
-
-# For a transaction that adds jobs which nothing can refuse: else a refusal would use up a number.
-LOOK_TO_ADD = f"SELECT {_NEXT_DUE}, {{clock}}, {{new_numbers}}"
-
-# -- reading jobs ------------------------------------------------------------------------------------------
 
 # due_at again: while this waited, somebody else may have swept them. + 0: it is no reason to search by it.
 LOCK_DUE = f"{_JOBS} AND due_at + 0 <= :now ORDER BY number {{lock}}"
@@ -91,8 +54,6 @@ DUE = f"""
     ORDER BY due_at, number LIMIT {SWEPT_AT_ONCE}
 """
 
-KEY = "SELECT number FROM jobs WHERE tenant = :tenant AND request_key = :request_key"
-
 DEAD = f"SELECT {columns()} FROM jobs WHERE status = 'DEAD' ORDER BY number"
 
 # Older than the newest `keep` that finished, and no young request key needs it. Two walks: one along all that
@@ -104,7 +65,7 @@ SURPLUS = f"""
     SELECT {columns()} FROM jobs WHERE number IN (
         SELECT number FROM (
             SELECT number FROM jobs WHERE finish_order IS NOT NULL AND request_key IS NULL AND {_OLDER}
-            ORDER BY finish_order LIMIT :most) AS free
+            ORDER BY request_key, finish_order LIMIT :most) AS free
         UNION ALL
         SELECT number FROM (
             SELECT number FROM jobs
@@ -187,8 +148,9 @@ _WAS = ("was_number", "was_generation", "was_status")
 def _update(changed: Iterable[str], value: str, ending: str, source: str = "") -> str:
     """Return an UPDATE whose values are parameters, or columns of a table."""
     values = [f"{name} = {value}{name}" for name in changed] + ([f"finish_order = {ending}"] if ending else [])
-    same = [f"jobs.{name.removeprefix('was_')} = {value}{name}" for name in _WAS]
-    return f"UPDATE jobs SET {', '.join(values)} {source} WHERE {' AND '.join(same)}"
+    number, *state = (f"jobs.{name.removeprefix('was_')} = {value}{name}" for name in _WAS)
+    # IS TRUE: else a planner that takes the table for small can join along the whole index of states.
+    return f"UPDATE jobs SET {', '.join(values)} {source} WHERE {number} AND ({' AND '.join(state)}) IS TRUE"
 
 
 DELETE = "DELETE FROM jobs WHERE number = :number"
@@ -220,7 +182,7 @@ INSERT_REDRIVE = (
     f"INSERT INTO redrives (number, {_REDRIVE})"
     " VALUES (:number, :redrive_generation, :at, :run_at, :actor, :note, :has_new_payload, :deadline, :batch)"
 )
-LAST_BATCH = "SELECT last_batch FROM totals {lock}"  # a lock for which nobody waits who has it: it comes last
+LAST_BATCH = "SELECT last_batch FROM totals {lock}"
 REMEMBER_BATCH = "UPDATE totals SET last_batch = {greatest}(last_batch, :batch)"
 
 # -- looking -----------------------------------------------------------------------------------------------

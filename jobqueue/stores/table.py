@@ -78,12 +78,13 @@ class DurableStore:
     @property
     def next_due(self) -> int | None:
         """The instant at which time will change something next."""
-        return self._session.next_due
+        return self._session.found.next_due
 
     @property
     def last_number(self) -> int:
         """The number of the newest job."""
-        return int(self._session.read(statements.LAST_NUMBER)[0][0])
+        known = self._session.found.last_number
+        return int(self._session.read(statements.LAST_NUMBER)[0][0]) if known is None else known
 
     @property
     def next_number(self) -> int:
@@ -93,7 +94,8 @@ class DurableStore:
     @property
     def last_batch(self) -> int:
         """The number of the newest batch of redrives; nobody else begins one until this transaction ends."""
-        return int(self._session.read(statements.LAST_BATCH)[0][0])
+        known = self._session.found.last_batch
+        return int(self._session.read(statements.LAST_BATCH)[0][0]) if known is None else known
 
     # -- finding -----------------------------------------------------------------------------------------
 
@@ -105,24 +107,16 @@ class DurableStore:
         stored = self._session.stored(number)
         if stored is not None:
             return stored.job
-        return self._session.job(statements.JOB, number)
+        return None if self._session.has_looked_for(job_id) else self._session.job(statements.JOB, number)
 
     def find(self, job_ids: Iterable[str]) -> list[Job]:
         """Return those of these jobs that exist, in submission order, without their payloads."""
         rows = self._session.read(statements.LISTED, numbers=json.dumps(sorted(numbers_of(job_ids))))
         return [stored_job_from(row).job for row in rows]
 
-    def lock(self, job_ids: Iterable[str], *, waits: bool) -> list[Job]:
-        """Return those of these jobs that exist, in submission order, locked: all, or all that are free."""
-        numbers = json.dumps(sorted(numbers_of(job_ids)))
-        if waits:
-            return self._session.lock_jobs(statements.LOCK_JOBS, numbers=numbers)
-        return self._session.jobs(statements.LOCK_FREE, numbers=numbers)
-
     def find_key(self, tenant: str, request_key: str) -> str | None:
         """Return the id of the job that a key stands for."""
-        found = self._session.read(statements.KEY, tenant=tenant, request_key=request_key)
-        return f"J{found[0][0]}" if found else None
+        return self._session.found.keys.get((tenant, request_key))
 
     def queued(self, tenant: str | None = None) -> int:
         """Return how many jobs are PENDING, in all or of one tenant."""
@@ -145,6 +139,8 @@ class DurableStore:
         else:
             ((job.number,),) = self._session.read(write.one + " RETURNING number", **values)
         self._session.keep(StoredJob(job, position))
+        if job.request_key is not None:
+            self._session.found.keys[job.tenant, job.request_key] = job.id
         return job.id
 
     def put(self, job: Job, changes: Changes, now: int) -> None:
@@ -207,8 +203,8 @@ class DurableStore:
         """
         session = self._session
         if not session.has_looked:
-            session.look()
-        if session.next_due is None or session.next_due > max(now, session.newest or now):
+            session.look(now)
+        if session.found.next_due is None or session.found.next_due > max(now, session.newest or now):
             return ()  # as nearly always
         return self._due(now)
 
@@ -216,9 +212,9 @@ class DurableStore:
         session, has_swept, caught_up = self._session, False, 0
         while True:
             if not session.has_looked:
-                session.look()
+                session.look(now)
             now = max(now, session.newest or now)
-            if session.next_due is None or session.next_due > now:
+            if session.found.next_due is None or session.found.next_due > now:
                 return
             if has_swept and session.can_answer(now):
                 return

@@ -1,14 +1,27 @@
-"""What a call costs does not grow with the jobs that wait: counted in steps of SQLite's machine."""
+"""What a call costs is bounded: in round trips, in statements, and in steps of SQLite's machine."""
 
 from __future__ import annotations
 
+from itertools import groupby
 from typing import TYPE_CHECKING, Any
 
+import psycopg
 import pytest
 
-from jobqueue import AdmissionError, DeficitRoundRobin, Limits, StoreError, WeightedBands, store
+from jobqueue import (
+    AdmissionError,
+    DeficitRoundRobin,
+    JobQueue,
+    Limits,
+    ManualClock,
+    RetryPolicy,
+    StoreError,
+    SystemClock,
+    WeightedBands,
+    store,
+)
 from jobqueue.store import CHANGING, READING
-from tests.contract.observations import polled
+from tests.contract.observations import outcome, polled
 from tests.databases import sqlite_place
 from tests.durable.conftest import POLICY, fill
 
@@ -16,10 +29,103 @@ if TYPE_CHECKING:
     from collections.abc import Callable
     from pathlib import Path
 
-    from jobqueue import ManualClock
     from tests.databases import Place
 
 FEW, MANY = 500, 10_000
+FAR = 10**15
+WHO = {"actor": "ann", "note": "", "unchanged": True}
+
+
+def every_call(queue: Any, sent: list[str], key: str) -> dict[str, list[str]]:
+    """Make each call with each kind of outcome while nothing is due; return what each has sent."""
+    calls: dict[str, list[str]] = {}
+
+    def call(name: str, *args: Any, **options: Any) -> Any:
+        sent.clear()
+        answer = outcome(getattr(queue, name.partition(",")[0]), *args, **options)
+        assert isinstance(answer, Exception) is ("refused" in name), (name, answer)
+        calls[name] = sent[:]
+        return answer
+
+    def held(*leases: Any) -> list[tuple[str, str]]:
+        return [(lease.job_id, lease.token) for lease in leases]
+
+    call("submit", "mail"), call("submit, delayed", "mail", run_at_millis=FAR)
+    call("submit, deadline", "mail", deadline_millis=FAR), call("submit, refused", "mail", deadline_millis=-1)
+    call("submit_once", key, "mail"), call("submit_once, again", key, "mail")
+    call("submit_once, refused", key, "fax")
+    call("submit_many", ["mail"] * 60)
+    keyed = [{"type": key, "request_key": f"{key}{n % 2}", "deadline_millis": n * FAR} for n in range(4)]
+    call("submit_many, keys", keyed)
+    (stale,) = held(call("poll", "w", FAR))
+    call("renew", *stale, FAR), call("complete", *stale)
+    for why, report in {"stale": stale, "unknown": ("J999", "J999:1"), "no id": ("", "")}.items():
+        for name in ("complete", "fail", "release"):
+            call(f"{name}, refused: {why}", *report)
+        call(f"renew, refused: {why}", *report, 1), call(f"cancel, refused: {why}", report[0])
+    reports = held(*call("poll_many", "w", FAR, 4))
+    call("renew_many", reports, FAR), call("complete_many", reports[:2])
+    call("complete_many, mixed", [stale, reports[2], ("J999", "J999:1")])
+    call("fail_many", [stale, (*reports[3], "", True), ("J999", "J999:1")])
+    call("poll, no such type", "w", FAR, types=["fax"])
+    call("release", *held(call("poll, behind other types", "w", FAR, types=[key, "fax"]))[0])
+    one, two = held(*call("poll_many, again", "w", FAR, 2, types=[key], enough_characters=99))
+    call("fail", *one, permanent=True), queue.fail(*two)
+    for name in ("view", "history", "payload", "redrives", "why_not"):
+        call(name, one[0]), call(f"{name}, refused", "J999")
+    call("retry_dead, refused", one[0]), call("redrivable", [one[0]]), call("redrive", one[0], **WHO)
+    call("why_not, ready", one[0]), call("cancel", one[0])
+    call("redrive_many", [reports[3][0], two[0]], actor="ann", note="")
+    call("pause", "fax"), call("poll, beside a pause", "w", FAR, types=["mail"]), call("resume", "fax")
+    call("next_up", 3), call("waiting_until", 3)
+    for name in ("paused", "stats", "list_jobs", "dead_letters", "sweep"):
+        call(name)
+    return calls
+
+
+@pytest.mark.parametrize("is_idle", [False, True], ids=["busy", "idle"])
+def test_a_call_takes_at_most_two_round_trips(postgres: Place, monkeypatch: Any, is_idle: bool) -> None:
+    """Also a batch, a refusal, or the first call after a rest; a busy worker's usual calls take one."""
+    monkeypatch.setattr("jobqueue.stores.postgres.FRESH_MILLIS", 0 if is_idle else FAR)
+    queue = postgres.open(SystemClock() if is_idle else ManualClock(), RetryPolicy(3, FAR, FAR))
+    sent, execute = list[str](), psycopg.Cursor.execute
+
+    def counting(cursor: Any, query: Any, *values: Any, **more: Any) -> Any:
+        sent.append(str(query))
+        return execute(cursor, query, *values, **more)
+
+    monkeypatch.setattr(psycopg.Cursor, "execute", counting)
+    every_call(queue, sent, "a")  # what it needs is prepared now
+    trips = {name: len(messages) for name, messages in every_call(queue, sent, "b").items()}
+    assert {name: count for name, count in trips.items() if not 1 <= count <= 2} == {}
+    usual = "submit", "poll", "poll, behind other types", "poll_many", "complete", "complete_many, mixed"
+    assert {trips[name] for name in usual} == {1 + is_idle}
+    public = {name for name in vars(JobQueue) if not name.startswith("_")}
+    assert public - {name.partition(",")[0] for name in trips} == {"prune", "subscribe", "listening", "close"}
+
+
+def test_a_call_takes_at_most_three_statements(sqlite: Any, clock: ManualClock) -> None:
+    """Beside BEGIN and COMMIT, and but for a batch, which writes job by job; a redrive writes three tables."""
+    queue, sent = sqlite.open(clock, RetryPolicy(3, FAR, FAR)), list[str]()
+    every_call(queue, sent, "a")
+    queue._database.trace(sent.append)
+    counts = {
+        # SQLite reports each step of a trigger as a comment, or as the statement that set it off once more.
+        name: sum(not text.startswith(("BEGIN", "COMMIT", "ROLLBACK", "--")) for text, _ in groupby(texts))
+        for name, texts in every_call(queue, sent, "b").items()
+    }
+    assert {name: n for name, n in counts.items() if not 1 <= n <= 3 and "_many" not in name} == {"redrive": 4}
+
+
+def test_a_refused_or_replayed_submit_uses_up_no_id(postgres: Place) -> None:
+    """The ids are drawn with the look at the server's clock, and only for jobs that will be added."""
+    queue = postgres.open(SystemClock(), POLICY)
+    late = {"type": "mail", "deadline_millis": 1}
+    too_early = {"type": "mail", "run_at_millis": FAR, "deadline_millis": FAR}
+    keyed = {"type": "mail", "request_key": "k"}
+    for _ in range(2):
+        queue.submit_many([late, too_early, keyed | late, keyed, keyed, late | {"deadline_millis": FAR}])
+    assert queue.submit("mail") == "J4"
 
 
 def steps_of(queue: Any, call: Callable[[], object]) -> int:

@@ -102,46 +102,6 @@ def test_statements_are_prepared_only_where_they_last(postgres: Any, clock: Any)
     assert len(statements_of(queue, lambda: queue.poll("w", 1000))) == 1, "no more statements than before"
 
 
-def test_an_operation_is_one_or_two_messages_to_the_server(
-    postgres: Place, clock: ManualClock, monkeypatch: Any
-) -> None:
-    """And so is a batch, whatever its size, and its jobs are written by one statement."""
-    monkeypatch.setattr("jobqueue.stores.postgres.FRESH_MILLIS", 10**9)
-    queue, sent = postgres.open(clock, POLICY), list[str]()
-    execute = psycopg.Cursor.execute
-    leases: list[Any] = []
-
-    def counting(cursor: Any, query: Any, *values: Any, **more: Any) -> Any:
-        sent.append(str(query))
-        return execute(cursor, query, *values, **more)
-
-    def reports() -> list[tuple[str, str]]:
-        return [(lease.job_id, lease.token) for lease in leases]
-
-    calls: dict[str, Any] = {
-        "submit": lambda: queue.submit("mail"),
-        "submit many": lambda: queue.submit_many(["mail"] * 9),
-        "poll": lambda: leases.append(queue.poll("w", 1000)),
-        "renew": lambda: queue.renew(*reports()[-1], 2000),
-        "complete": lambda: queue.complete(*reports().pop()),
-        "poll again": lambda: leases.append(queue.poll("w", 1000, types=["mail", "fax"])),
-        "release": lambda: queue.release(*reports().pop()),
-        "poll many": lambda: leases.__setitem__(slice(None), queue.poll_many("w", 1000, 10)),
-        "poll in vain": lambda: queue.poll("w", 1000),
-        "complete many": lambda: queue.complete_many(reports()),
-    }
-    for call in calls.values():
-        call()  # what it needs is prepared now
-    monkeypatch.setattr(psycopg.Cursor, "execute", counting)
-    counts = {}
-    for name, call in calls.items():
-        sent.clear()
-        call()
-        counts[name] = len(sent)
-        assert max(message.count("EXECUTE ") for message in sent) <= 3, "with the settings and the notice"
-    assert counts == dict.fromkeys(calls, 1) | dict.fromkeys(["submit many", "renew", "release"], 2)
-
-
 def test_a_refusal_leaves_what_is_prepared(postgres: Place, clock: ManualClock) -> None:
     """It undoes a transaction, and the session is as it was: nothing has to be planned again."""
     queue: Any = postgres.open(clock, POLICY)

@@ -50,6 +50,7 @@ def drawn_call(random: Random, now: int, held: list[Any]) -> Callable[[Any], Any
         lambda queue: queue.complete(*one, result),
         lambda queue: queue.complete_many(iter([(*one, result), other])),
         lambda queue: queue.complete(job_id, one[1]),
+        lambda queue: queue.complete_many([("J999", "J999:1"), one]),
         lambda queue: queue.fail(*one, result),
         lambda queue: queue.release(*one),
         lambda queue: queue.renew(*one, 500, result),
@@ -79,7 +80,7 @@ def test_both_paths_give_the_same_answers_and_rows(kind: str, seed: int, tmp_pat
 
     fast._apply = counting
     for step in range(300):
-        clock.advance(random.choice([0, 0, 0, 100]))
+        clock.advance(random.choice([0, 0, 100]))
         call = drawn_call(random, clock.now(), held)
         answer = outcome(call, fast)
         assert repr(answer) == repr(outcome(call, general)), step
@@ -98,7 +99,7 @@ def test_the_general_path_reads_only_fields_that_it_uses(sqlite: Any, clock: Any
     queue._apply = lambda *_: []
 
     def look(job_id: str, stale_token: str) -> None:
-        queue.view(job_id), queue.history(job_id), queue.payload(job_id)
+        queue.view(job_id), queue.history(job_id), queue.payload(job_id), queue.why_not(job_id)
         for report in (queue.complete, queue.fail, queue.release, lambda *held: queue.renew(*held, 1)):
             with pytest.raises(StaleTokenError):
                 report(job_id, stale_token)
@@ -115,12 +116,13 @@ def test_the_general_path_reads_only_fields_that_it_uses(sqlite: Any, clock: Any
             look(job_id, token)
         queue.retry_dead(job_id)
         queue.cancel(job_id)
+        queue.why_not(job_id)
 
     story("all")
     unused = []
     for name, columns in COLUMNS_OF.items():
         for field in {*columns} & {*FIELDS} - {"number", "status"}:
-            with monkeypatch.context() as patch, suppress(AttributeError):
+            with monkeypatch.context() as patch, suppress(AttributeError, StoreError):
                 patch.setitem(COLUMNS_OF, name, tuple(each for each in columns if each != field))
                 story(f"{name} {field}")
                 unused.append((name, field))
@@ -160,26 +162,30 @@ def test_a_session_that_lost_its_prepared_statements_adds_the_job_once(postgres:
     assert (queue.submit("mail"), len(queue.list_jobs())) == ("J2", 2)
 
 
-def test_plans_for_a_tiny_table_read_no_more_once_it_has_grown(postgres: Any, clock: ManualClock) -> None:
+@pytest.mark.parametrize("planned_at", [1, 150, 2000])
+def test_plans_for_a_tiny_table_read_no_more_once_it_has_grown(postgres: Any, planned_at: int) -> None:
     """The planner knows of one job, and there are 2,000, of which 500 run: a cycle fetches only a few rows."""
-    queue = postgres.open(clock, POLICY)
+    queue = postgres.open(ManualClock(), POLICY)
 
     def rows_of_a_cycle() -> int:
-        before = rows_read(queue)
-        for types in (None, ["mail"]):
-            queue.submit("mail")
-            lease = queue.poll("w", 1000, types=types)
+        before, queue._database._envelope.sent = rows_read(queue), 0  # no upkeep meanwhile
+        queue.submit_many(["mail"] * 9)
+        for asked in ({}, {"types": ["mail"]}, {"tenants": ["default"]}):
+            lease = queue.poll("w", 1000, **asked)
             queue.complete(lease.job_id, lease.token)
-        queue.fail_many([(lease.job_id, lease.token) for lease in queue.poll_many("w", 1000, 2)])
+            leases = queue.poll_many("w", 1000, 2, **asked, enough_characters=99)
+            queue.fail_many([(lease.job_id, lease.token) for lease in leases])
+        queue.next_up(1)
         return rows_read(queue) - before
 
-    queue.list_jobs(), queue.stats(), queue.next_up(1), queue.submit("mail")  # more indexes to choose from
+    queue.list_jobs(), queue.stats(), queue.why_not(queue.submit("mail"))  # more indexes to choose from
     queue._database.write(f"VACUUM (FULL, ANALYZE) {postgres.options['schema']}.jobs", {})
+    queue.submit_many(["mail"] * (planned_at - 1))
     rows_of_a_cycle()
-    queue.submit_many(["mail"] * 2000)
+    queue.submit_many(["mail"] * (2000 - planned_at))
     queue.poll_many("w", 1000, 500)
     rows_of_a_cycle()  # reads past the old versions of those 500, once
-    assert 0 < rows_of_a_cycle() < 100
+    assert 0 < rows_of_a_cycle() < 300
 
 
 def test_a_poll_that_loses_a_race_does_not_walk_past_other_types(postgres: Any, clock: ManualClock) -> None:

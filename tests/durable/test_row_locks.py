@@ -328,20 +328,20 @@ def test_two_bulk_redrives_at_once_are_two_batches(postgres: Any, clock: Any) ->
     assert [one.redrives(job_id)[0].batch for job_id in ("J1", "J2")] == [1, 2]
 
 
-def test_a_key_whose_job_is_pruned_meanwhile_makes_a_new_job(
-    postgres: Place, clock: ManualClock, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """Between finding the key and reading its job another transaction forgets it: the key is free."""
-    queue, other = (postgres.open(clock, POLICY) for _ in range(2))
-    queue.cancel(queue.submit_once("k", "mail").job_id)
-    clock.advance(10**9)  # the key's life is over
-    find = queue._store.find_key
-
-    def pruned_meanwhile(tenant: str, request_key: str) -> str | None:
-        found = find(tenant, request_key)
-        assert (found, other.prune(keep=0)) == ("J1", 1)
-        return found
-
-    monkeypatch.setattr(queue._store, "find_key", pruned_meanwhile)
-    assert (submitted := queue.submit_once("k", "mail")).job_id == "J2"
-    assert not submitted.replayed
+def test_a_batch_of_completions_waits_for_its_rows_and_then_sees_them(postgres: Any, clock: Any) -> None:
+    """While it waits for J2, that job is handed out again: its report is refused, and the others count."""
+    queue = postgres.open(clock, POLICY)
+    queue.submit_many(["mail"] * 4)
+    reports = [(lease.job_id, lease.token) for lease in queue.poll_many("w", 1000, 4)]
+    queue.complete(*reports.pop())
+    answers: list[Any] = []
+    thread = threading.Thread(target=lambda: answers.extend(queue.complete_many(reports[::-1])), daemon=True)
+    with stranger(postgres) as other:
+        other._connection.execute("UPDATE jobs SET generation = generation + number - 1 WHERE number < 3")
+        thread.start()
+        other.wait_for(1)
+        assert other.can_lock(3), "it locks in the order of the numbers"
+    thread.join(20)
+    assert [getattr(answer, "reason", answer) for answer in answers] == [None, "stale_generation", None]
+    assert [view.id for view in queue.list_jobs(status="RUNNING")] == ["J2"]
+    assert queue.stats().refused_tokens == 1

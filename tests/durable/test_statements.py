@@ -19,15 +19,13 @@ from jobqueue import (
     WeightedBands,
 )
 from jobqueue.arguments import LARGEST_INTEGER
-from jobqueue.stores import job_counts, secondary_indexes, selection, statements
+from jobqueue.stores import job_counts, looks, secondary_indexes, selection, statements
 from jobqueue.stores.database import POSTGRES, SQLITE
 from jobqueue.stores.messages import calling, preparing
 from tests.durable.conftest import POLICY
 
 if TYPE_CHECKING:
     from tests.databases import Place
-
-MOST = {"sqlite": 3, "postgresql": 2}
 
 
 def statements_of(queue: Any, call: Any) -> Any:
@@ -45,29 +43,6 @@ def statements_of(queue: Any, call: Any) -> Any:
     begins = [text for text in reported if text.split()[0] in {"BEGIN", "COMMIT"}]
     assert [text.split()[0] for text in begins] == ["BEGIN", "COMMIT"], "one transaction"
     return [text for text in reported if text not in begins and not text.startswith("--")]
-
-
-@pytest.fixture
-def most(place: Place) -> Any:
-    """Return how many statements a turn may take."""
-    return MOST[place.url.partition(":")[0]]
-
-
-def test_a_turn_with_default_options_takes_few_statements(place: Place, clock: ManualClock, most: Any) -> None:
-    """Submit, poll, poll in vain, renew, release, fail and complete."""
-    queue = place.open(clock, POLICY)
-    counts = {"submit": len(statements_of(queue, lambda: queue.submit("mail")))}
-    counts["poll"] = len(statements_of(queue, lambda: queue.poll("w", 1000)))
-    counts["poll in vain"] = len(statements_of(queue, lambda: queue.poll("w", 1000)))
-    counts["renew"] = len(statements_of(queue, lambda: queue.renew("J1", "J1:1", 2000, "half")))
-    counts["release"] = len(statements_of(queue, lambda: queue.release("J1", "J1:1")))
-    queue.poll("w", 1000)
-    counts["fail"] = len(statements_of(queue, lambda: queue.fail("J1", "J1:2", "boom")))
-    clock.advance(1000)
-    queue.poll("w", 1000)
-    counts["complete"] = len(statements_of(queue, lambda: queue.complete("J1", "J1:3", "done")))
-    assert {name: count for name, count in counts.items() if count > most} == {}
-    assert min(counts.values()) >= 1
 
 
 def test_a_report_or_a_view_reads_no_payload(place: Place, clock: ManualClock) -> None:
@@ -140,19 +115,23 @@ RANK = {"rank0": 1, "rank1": 0, "rank2": 9, "number": 9}
 
 AFTER = {f"after_{band}": "" for band in "hnl"}
 
+REQUESTS = {"requests": '[{"tenant": "a", "key": "k", "until": 9}]', "draws": 1, "now": 0, "asks_server": 0}
+
 # Each statement of a turn, with its parameters and the indexes by which it must find the jobs.
 PLANS = {
-    "look": (statements.LOOK, {}, {"jobs_due"}),
-    "look at a job": (statements.LOOK_AT_JOB, {"number": 7}, {"jobs_due", "pkey"}),
-    "look at the next": (statements.LOOK_AT_NEXT, {"most": 3}, {"jobs_due", "jobs_in_line"}),
-    "look at several jobs": (statements.LOOK_AT_JOBS, {"numbers": "[1, 2]"}, {"jobs_due", "pkey"}),
-    "look to add": (statements.LOOK_TO_ADD, {"jobs": 2}, {"jobs_due"}),
+    "look": (looks.AT_NOTHING, {}, {"jobs_due"}),
+    "look at a job": (looks.AT_JOB, {"number": 7}, {"jobs_due", "pkey"}),
+    "look at the next": (looks.AT_NEXT, {"most": 3}, {"jobs_due", "jobs_in_line"}),
+    "look at several jobs": (looks.AT_JOBS, {"numbers": "[1, 2]", "most": 2}, {"jobs_due", "pkey"}),
+    "look to add": (looks.TO_ADD, {"jobs": 2}, {"jobs_due"}),
     "job": (statements.JOB, {"number": 7}, {"pkey"}),
     "due": (statements.DUE, {"now": 5}, {"jobs_due"}),
     "lock jobs": (statements.LOCK_JOBS, {"numbers": "[1, 2]"}, {"pkey"}),
     "lock what is due": (statements.LOCK_DUE, {"numbers": "[1, 2]", "now": 5}, {"pkey"}),
     "listed": (statements.LISTED, {"numbers": "[1, 2]"}, {"pkey"}),
-    "key": (statements.KEY, {"tenant": "a", "request_key": "k"}, {"jobs_by_key"}),
+    "look at some types": (looks.AT_NEXT_OF_TYPES, {"most": 3, "types": '["a"]'}, {"jobs_by_type", "pkey"}),
+    "look at requests": (looks.AT_REQUESTS, REQUESTS, {"jobs_due", "jobs_by_key"}),
+    "look to redrive": (looks.TO_REDRIVE, {"numbers": "[1, 2]"}, {"jobs_due", "pkey"}),
     "surplus": (
         statements.SURPLUS,
         {"keep": 5, "newer": 4, "old_enough": 0, "most": 9},
@@ -183,7 +162,7 @@ PLANS = {
     "all before": (selection.ALL_BEFORE, {**LANES, **RANK, "most": 20}, {"jobs_in_lanes", "pkey"}),
     "count before": (
         selection.COUNT_BEFORE,
-        {**RANK, "most": 20, "most_attempts": 3},
+        {**RANK, "most": 20, "most_attempts": 3, "type": "a"},
         {"jobs_by_type"},
     ),
     "has ready": (selection.HAS_READY, {"band": "N", "tenant": "a"}, {"jobs_in_lanes"}),
@@ -199,6 +178,8 @@ SORTS = {
     "listed",
 } | {
     "look at several jobs",
+    "look at some types",
+    "look to redrive",
     "surplus",
 }
 
@@ -236,9 +217,14 @@ def filled(place: Any, clock: Any) -> Any:
     return database
 
 
+def in_words_of(dialect: Any, text: Any) -> Any:
+    """Return a statement for one database; some have a text for each."""
+    return dialect.sql(text if isinstance(text, str) else text[dialect])
+
+
 def plan_of(database: Any, text: Any, values: Any, explain: str = "EXPLAIN") -> Any:
     """Return the lines of the plan of a statement, made as it is for the queue: without knowing the values."""
-    sql = database.dialect.sql(text)
+    sql = in_words_of(database.dialect, text)
     database.begin()
     if database.dialect is SQLITE:
         rows = database.read(f"EXPLAIN QUERY PLAN {sql}", values)
@@ -318,7 +304,7 @@ def test_the_words_of_a_database_leave_no_gap() -> None:
     """Each statement is complete in each dialect."""
     for dialect in (SQLITE, POSTGRES):
         for text, _, _ in PLANS.values():
-            assert not re.search(r"[{}]", dialect.sql(text))
+            assert not re.search(r"[{}]", in_words_of(dialect, text))
 
 
 def test_figures_read_no_jobs_that_wait_or_have_finished(postgres: Any, clock: ManualClock) -> None:

@@ -1,0 +1,185 @@
+"""The first statement of a transaction: one look at the clock, at what is due, and at all that it's about.
+
+Each row is: what is due next, the clock, one more value that depends on the statement, and a job or NULLs.
+The clock is read after the job's lock was obtained. With nothing due, the transaction reads nothing else.
+"""
+
+import json
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from typing import Any
+
+from jobqueue.arguments import LARGEST_INTEGER, number_of
+from jobqueue.store import Access
+from jobqueue.stores import selection
+from jobqueue.stores.database import POSTGRES, SQLITE, Dialect, Row
+from jobqueue.stores.rows import StoredJob, numbers_of, stored_job_from
+from jobqueue.stores.statements import JOB, LAST_BATCH, LOCK_FREE, LOCK_JOBS, ORDER, columns
+from jobqueue.submission import JobRequest
+
+# Is anything due? One look at the first entry of the index of what is.
+_NEXT_DUE = "(SELECT due_at FROM jobs WHERE due_at IS NOT NULL {due_floor} ORDER BY due_at, number LIMIT 1)"
+_IS_PAUSED = "EXISTS (SELECT 1 FROM paused)"
+
+
+def _look(wanted: str, also: str, first: str = "") -> str:
+    return f"""
+        WITH {first} wanted AS {{materialized}} ({wanted})
+        SELECT {_NEXT_DUE}, {{clock}}, {also}, wanted.* FROM {{wanted_or_null}}
+    """
+
+
+# -- at no job ---------------------------------------------------------------------------------------------
+
+AT_NOTHING = f"SELECT {_NEXT_DUE}, {{clock}}, NULL"
+
+# In SQLite a look that finds no job has no row, and one of these follows.
+AFTER_NO_NEXT = f"SELECT {_NEXT_DUE}, {{clock}}, {_IS_PAUSED}"
+AFTER_NO_JOB = f"SELECT {_NEXT_DUE}, {{clock}}, {{last_number}}"
+
+# -- at jobs by their ids; the one more value is the last number, for the error about an unknown id --------
+
+_IF_MISSING = "CASE WHEN wanted.number IS NULL THEN {last_number} END"
+AT_JOB_TO_READ = _look(JOB, _IF_MISSING)
+# The lock keeps the row as it is until the transaction has changed it: else two could report the same attempt.
+AT_JOB = _look(f"{JOB} {{lock}}", _IF_MISSING)
+AT_JOBS = _look(LOCK_JOBS, "CASE WHEN (SELECT count(*) FROM wanted) < :most THEN {last_number} END")
+
+# Here it's the number of the last batch of redrives. Who has that lock waits for no job, so there's no circle.
+TO_REDRIVE = _look(LOCK_FREE, f"({LAST_BATCH})")
+
+# -- at the next jobs; the one more value says that others may be next, which takes a search ---------------
+
+# is_ready: neither what runs nor what waits for its instant is even looked at, however much there is of it.
+# NOT EXISTS: with a type paused this is the wrong question, and nothing must be locked by it.
+# {skip}: of two that ask at once the second takes the next job, rather than wait for the first.
+AT_NEXT = _look(
+    f"""SELECT {columns()} FROM jobs WHERE is_ready = 1 {{line_floor}} AND NOT {_IS_PAUSED}
+        ORDER BY {ORDER} LIMIT :most {{skip}}""",
+    _IS_PAUSED,
+)
+AT_NEXT_OF_TYPES = {
+    SQLITE: _look(f"SELECT {columns()} FROM jobs WHERE number IN ({selection.HEAD_IN_SQLITE})", "0"),
+    POSTGRES: _look(
+        selection.free_of_head(columns()), selection.HEAD_IS_FULL, f"head AS MATERIALIZED ({selection.HEAD}),"
+    ),
+}
+
+# -- to add jobs; the one more value is a number for one of them -------------------------------------------
+
+# For jobs that nothing can refuse: a refused submit must not use up a number.
+TO_ADD = f"SELECT {_NEXT_DUE}, {{clock}}, {{new_numbers}}"
+
+# For any jobs: each request's row has the job of its key, or else a number if its deadline is ahead.
+# Only while nothing is due: after a sweep it's later, and the deadline could have passed.
+# OFFSET 0: it looks each key up, whatever the planner expects.
+AT_REQUESTS = {
+    SQLITE: f"""
+        SELECT {_NEXT_DUE}, NULL, NULL, wanted.* FROM json_each(:requests) AS asked
+        LEFT JOIN (SELECT {columns()} FROM jobs) AS wanted
+            ON tenant = json_extract(asked.value, '$.tenant')
+            AND request_key = json_extract(asked.value, '$.key')
+    """,
+    POSTGRES: f"""
+        WITH clock AS MATERIALIZED (SELECT {_NEXT_DUE} AS next_due, {{now}} AS now)
+        SELECT next_due, now, CASE
+            WHEN :draws = 1 AND wanted.number IS NULL AND least(until, next_due) > now
+            THEN nextval('jobs_number_seq') END, wanted.*
+        FROM clock, json_to_recordset(:requests) AS asked(tenant text, key text, until bigint)
+        LEFT JOIN LATERAL (
+            SELECT {columns()} FROM jobs WHERE tenant = asked.tenant AND request_key = asked.key OFFSET 0
+        ) AS wanted ON true
+    """,
+}
+
+
+def look_for(access: Access, dialect: Dialect, *, writes: bool, draws: bool) -> tuple[str, dict[str, Any]]:
+    """Return the statement that finds what a transaction is about, and its parameters.
+
+    Args:
+        access: what the transaction will touch.
+        dialect: of the database.
+        writes: lock the jobs.
+        draws: get numbers for the jobs that will be added.
+    """
+    if access.job_id is not None:
+        return AT_JOB if writes else AT_JOB_TO_READ, {"number": number_of(access.job_id) or 0}
+    if access.job_ids:
+        asked = {"numbers": json.dumps(sorted(numbers_of(access.job_ids))), "most": len(access.job_ids)}
+        return TO_REDRIVE if access.redrives else AT_JOBS, asked
+    if access.requests:
+        return AT_REQUESTS[dialect], {"requests": _once_each(access.requests), "draws": int(draws)}
+    if access.adds and draws:
+        return TO_ADD, {"jobs": access.adds}
+    if access.polls and access.tenants is None:
+        asked = {"most": access.most, "types": json.dumps([*(access.types or ())])}
+        return AT_NEXT if access.types is None else AT_NEXT_OF_TYPES[dialect], asked
+    return AT_NOTHING, {}
+
+
+@dataclass(slots=True)
+class Found:
+    """What a look has found.
+
+    Attributes:
+        next_due: when time changes something next; None if never.
+        jobs: those that the transaction is about.
+        candidates: the numbers of the next jobs in line, last first.
+        may_be_more: there are as many of them as were asked for.
+        must_search: other jobs can be next, because a type is paused or others have locked the first ones.
+        numbers: for the jobs that will be added, last first.
+        keys: the id of the job of each request key that has one, by tenant and key.
+        last_number: of the newest job, if an id was unknown.
+        last_batch: of redrives, if one begins.
+    """
+
+    next_due: int | None = None
+    jobs: list[StoredJob] = field(default_factory=list)
+    candidates: list[int] = field(default_factory=list)
+    may_be_more: bool = False
+    must_search: bool = False
+    numbers: list[int] = field(default_factory=list)
+    keys: dict[tuple[str, str | None], str] = field(default_factory=dict)
+    last_number: int | None = None
+    last_batch: int | None = None
+
+
+NOTHING = Found()
+
+
+def found_in(rows: list[Row], used: tuple[str, ...], access: Access) -> Found:
+    """Return what the rows of a look say; `used` are the columns that it has read of a job."""
+    jobs = [stored_job_from(row[3:], used) for row in rows if row[3:] and row[3] is not None]
+    next_due, _, also, *_ = rows[0]
+    # Waiting for a lock may have shown a newer version of a job than of the others.
+    instants = [next_due, *(stored.position.due_at for stored in jobs)]
+    found = Found(min((instant for instant in instants if instant is not None), default=None), jobs)
+    if access.polls:
+        ranks = sorted((*stored.position.rank(stored.job.number).values(),) for stored in jobs)
+        found.candidates = [number for *_, number in reversed(ranks)]
+        found.may_be_more, found.must_search = len(jobs) == access.most, bool(also)
+    elif access.submits:
+        found.numbers = sorted((row[2] for row in rows if row[2] is not None), reverse=True)
+        found.keys = {(stored.job.tenant, stored.job.request_key): stored.job.id for stored in jobs}
+    elif not access.redrives:
+        found.last_number = also
+    elif jobs:
+        found.last_batch = also
+    return found
+
+
+def _once_each(requests: Iterable[JobRequest]) -> str:
+    """Return as JSON each job that these requests can add, and the instant until which they can.
+
+    Requests with the same key add one job at most.
+    """
+    jobs: dict[object, dict[str, Any]] = {}
+    for place, request in enumerate(requests):
+        key, until = request.request_key, request.deadline_millis
+        if until is None:
+            until = LARGEST_INTEGER + 1
+        elif request.run_at_millis is not None and until <= request.run_at_millis:
+            until = -LARGEST_INTEGER
+        job = jobs.setdefault(place if key is None else (request.tenant, key), {"until": until})
+        job |= {"tenant": request.tenant, "key": key, "until": max(job["until"], until)}
+    return json.dumps([*jobs.values()])
