@@ -23,8 +23,8 @@ BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED"
 SETTINGS = (
     # Every statement is written for its index, and walks from few rows to few. What the planner knows of a
     # table is some minutes old, and a queue may have grown from empty to full since: plans for a small table
-    # read it all.
-    *((name, "off") for name in ("enable_seqscan", "enable_bitmapscan", "enable_hashjoin", "enable_mergejoin")),
+    # read it all, or read any index of the ready jobs and sort them.
+    *((f"enable_{name}", "off") for name in ("seqscan", "bitmapscan", "hashjoin", "mergejoin", "sort")),
     ("jit", "off"),
     # So a plan depends on no parameter, and need be made only once.
     ("plan_cache_mode", "force_generic_plan"),
