@@ -118,6 +118,10 @@ class Outage:
     ends_at: int
     error: str
 
+    def is_on(self, now: int) -> bool:
+        """Return whether an instant is within the outage."""
+        return self.begins_at <= now < self.ends_at
+
 
 @dataclass(frozen=True, slots=True)
 class Poke:

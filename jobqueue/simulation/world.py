@@ -101,7 +101,7 @@ class World:
         if lease.type in self._switched:
             return DOWN if self._switched[lease.type] else None
         for outage in self.scenario.outages:
-            if outage.type == lease.type and outage.begins_at <= self.now() < outage.ends_at:
+            if outage.type == lease.type and outage.is_on(self.now()):
                 return outage.error
         return None
 
@@ -250,8 +250,7 @@ class World:
 
     def is_down(self, type: str) -> bool:
         """Return whether all work of a type fails now."""
-        outages = (o for o in self.scenario.outages if o.type == type)
-        by_story = any(o.begins_at <= self.now() < o.ends_at for o in outages)
+        by_story = any(outage.type == type and outage.is_on(self.now()) for outage in self.scenario.outages)
         return self._switched.get(type, by_story)
 
     @_intervention

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 from xml.etree import ElementTree as ET
@@ -10,15 +11,17 @@ from xml.etree import ElementTree as ET
 import pytest
 
 import jobqueue
-from jobqueue.simulation import SCENARIOS, Habits, run
+from jobqueue.simulation import SCENARIOS, Habits, World, run
 from jobqueue.simulation.charts import BarChart, Row
 from jobqueue.simulation.free_lab import FREE, FreeLab
 from jobqueue.simulation.narration import narrate
 from jobqueue.simulation.recipe import Recipe
+from jobqueue.simulation.stage.story import Story
 from jobqueue.simulation.units import in_seconds
 from tests.cases import one_in
 from tests.simulation.test_timeline import outside
 from tests.webui.pages import BoardClient, Parsed, words
+from webui.board import boards
 from webui.board.boards import Board
 from webui.board.drawers import TITLES
 
@@ -47,6 +50,53 @@ def test_a_drawer_is_whole(app: Flask, name: str, scenario: str) -> None:
     if "/" not in name:
         page = client.client.get(client.base, query_string=client.query | {"drawer": name})
         assert words(client.page(f"/{path}")) in words(page.text)
+
+
+def test_a_request_builds_its_view_once(app: Flask, monkeypatch: pytest.MonkeyPatch) -> None:
+    """One story, at most one scene and one queue; only a timeline simulates a played story again."""
+    client, built = BoardClient(app, "hhhnnl", 6), Counter[str]()
+    client.do("fork")
+
+    def count(what: str, owner: object, name: str) -> None:
+        build = getattr(owner, name)
+
+        def counted(*args: Any, **options: Any) -> Any:
+            built[what] += 1
+            return build(*args, **options)
+
+        monkeypatch.setattr(owner, name, counted)
+
+    count("story", boards, "story_of")
+    count("scene", Story, "scene")
+    count("queue", Story, "queue")
+    count("world", World, "__init__")
+    names = [*TITLES, "job-J1"]
+    asked = [(path, "") for path in ("", "/steps", "/jobs/J1", "/workers/A", "/chart-1.svg", "/timeline.svg")]
+    asked += [(f"/drawers/{name}", "") for name in names] + [("", name) for name in names]
+    offenders = {}
+    for path, drawer in asked:
+        built.clear()
+        answer = client.client.get(client.base + path, query_string=client.query | {"drawer": drawer})
+        assert (answer.status_code, built["story"] > 0) == (200, True)
+        if extra := built - Counter(story=1, scene=1, queue=1, world=int("timeline" in path)):
+            offenders[path, drawer] = dict(extra)
+    assert offenders == {}
+
+
+@pytest.mark.parametrize("name", ["retry_storm", "hhhnnl", "flawed_by_status"])
+def test_the_events_say_what_the_simulation_says(app: Flask, name: str) -> None:
+    """Outages, shares and ages are those of the simulated world, also beside a branch that differs."""
+    client = BoardClient(app, name, 6)
+    type_ = client.board.scene.jobs["J1"].type
+    client.do("fork")
+    client.do("bring_up" if client.board.world.is_down(type_) else "take_down", target=type_)
+    for client.position, client.at in ((position, 0) for position in range(0, 30, 6)):
+        board = client.board
+        after = board.after_instant
+        assert (type_ in board.story.outages(after.position, board.at)) is board.world.is_down(type_)
+        rebuilt, simulated = after.queue.stats(), board.world.queue.stats()
+        assert rebuilt.actual_share == simulated.actual_share
+        assert rebuilt.oldest_ready_millis_by_band == simulated.oldest_ready_millis_by_band
 
 
 @pytest.mark.parametrize("name", one_in(3, SCENARIOS))
@@ -90,7 +140,7 @@ def test_every_button_can_be_pressed(app: Flask) -> None:
         client = BoardClient(app, "zombie", position)
         if client.board.at_instant(client.at).position > position:
             continue
-        jobs = client.board.story.scene(position).jobs
+        jobs = client.board.scene.jobs
         for path in [*(f"/jobs/{job}" for job in jobs), "/workers/A", "/workers/B"]:
             html = client.page(path)
             for verb, target in re.findall(

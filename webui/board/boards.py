@@ -1,17 +1,23 @@
 """A board: its branches and the position that is shown. Its address holds all of it: the server keeps nothing.
 
-Whatever is done to a board makes a new one, with an address of its own. No Flask.
+Whatever is done to a board makes a new one, with an address of its own. A request reads one board and hands it
+to every presenter, so its story, scene, queue and world are each built once, on first use. No Flask.
 """
 
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
+from werkzeug.utils import cached_property  # in Python 3.11, functools' own makes all threads share one lock
+
+from jobqueue import JobQueue
+from jobqueue.simulation import World
 from jobqueue.simulation.free_lab import MOST_JOBS
 from jobqueue.simulation.link import LONGEST_CODE, MOST_RECIPES, decode, encode
 from jobqueue.simulation.playback import REFUSALS, Playback
 from jobqueue.simulation.recipe import MOST_INTERVENTIONS, Recipe
 from jobqueue.simulation.rule_settings import RuleSettings
+from jobqueue.simulation.stage.scene import Scene
 from jobqueue.simulation.stage.story import Story, story_of
 from jobqueue.simulation.units import in_seconds, seconds
 
@@ -20,7 +26,7 @@ class RefusedError(Exception):
     """The board can't do what was asked; the message is for the page."""
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Board:
     """One look at a board.
 
@@ -51,7 +57,7 @@ class Board:
         position = min(position, len(story.steps))
         latest = story.at(position + 1) if position < len(story.steps) else max(story.at(position), _LATEST)
         at = min(max(number_of(query.get("at", "")), story.at(position)), latest)
-        return replace(board, position=position, at=at)
+        return board.moved_to(position, at)
 
     @classmethod
     def from_code(cls, code: str, query: Mapping[str, str]) -> "Board":
@@ -62,17 +68,34 @@ class Board:
         """
         return cls.of(decode(code), query)
 
-    @property
+    # -- what presenters read ----------------------------------------------------------------------------
+
+    @cached_property
     def story(self) -> Story:
         """What is played, with the branch beside it if there is one."""
         return story_of(self.recipes[0], self.recipes[self.beside] if self.beside else None)
 
-    @property
+    @cached_property
+    def scene(self) -> Scene:
+        """What stands on the stage at the position that is shown."""
+        return self.story.scene(self.position)
+
+    @cached_property
+    def queue(self) -> JobQueue:
+        """The queue at the position that is shown, rebuilt from the story's events."""
+        return self.story.queue(self.position, self.at)
+
+    @cached_property
+    def world(self) -> World:
+        """The world of `here`, simulated again: only for what the story's events can't answer."""
+        return self.here.replay()
+
+    @cached_property
     def code(self) -> str:
         """The state but for what is looked at, as an address holds it."""
         return encode(self.recipes)
 
-    @property
+    @cached_property
     def query(self) -> dict[str, str]:
         """What is looked at, as the fields of an address."""
         pairs = {"position": str(self.position)}
@@ -80,13 +103,21 @@ class Board:
             pairs["at"] = str(self.at)
         return pairs | ({"beside": str(self.beside)} if self.beside else {})
 
-    @property
+    @cached_property
     def here(self) -> Recipe:
         """The branch that is played, up to the position that is shown."""
         recipe, applied = self.recipes[0], self.story.applied(self.position)
         # The step may be the other branch's own, and an intervention that came to nothing has no step.
         applied = min(max(applied, recipe.made_before(self.at)), recipe.made_by(self.at))
         return replace(recipe, at=self.at, applied=applied)
+
+    @cached_property
+    def after_instant(self) -> "Board":
+        """The board after the remaining steps of the instant that is shown, which is where `here` stands."""
+        reached = (self.at, self.here.applied)
+        beats = enumerate((step[0] for step in self.story.steps), 1)
+        past = (number for number, beat in beats if beat and (beat.at, beat.applied) <= reached)
+        return self.moved_to(max(past, default=0), self.at)
 
     # -- changes: each returns another board -------------------------------------------------------------
 
@@ -101,7 +132,7 @@ class Board:
         here = self.here
         if here.applied >= MOST_INTERVENTIONS:
             raise RefusedError(f"You have interfered {MOST_INTERVENTIONS} times, which is the limit.")
-        if verb == "submit" and len(self.story.scene(self.position).jobs) >= MOST_JOBS:
+        if verb == "submit" and len(self.scene.jobs) >= MOST_JOBS:
             raise RefusedError(f"This board has {MOST_JOBS} jobs, which is the limit. Start again to go on.")
         playback = Playback(here.without_ahead())
         try:
@@ -122,14 +153,14 @@ class Board:
         # What stood beside this branch had steps of its own, so the number of the step can be another one now.
         shown = sum(step[0] is not None for step in self.story.steps[: self.position])
         own = [0, *(number for number, step in enumerate(board.story.steps, 1) if step[0] is not None)]
-        return replace(board, position=own[min(shown, len(own) - 1)])
+        return board.moved_to(own[min(shown, len(own) - 1)], board.at)
 
     def fork_with_rules(self, rules: RuleSettings) -> "Board":
         """Return a board with a branch that has other rules from the beginning, and the old one beside it."""
         if rules == RuleSettings.of(self.recipes[0].scenario()):
             raise RefusedError("These are the rules that this branch has already.")
         board = self._with((replace(self.recipes[0], rules=rules), *self.recipes), 1)
-        return replace(board, position=0, at=0)
+        return board.moved_to(0, 0)
 
     def switch(self, number: int) -> "Board":
         """Return a board that plays another branch, at the same instant, with this one beside it."""
@@ -158,7 +189,13 @@ class Board:
         """Return the board with everything shown that happens up to an instant."""
         story = self.story
         position = sum(story.at(number) <= at for number in range(1, len(story.steps) + 1))
-        return replace(self, position=position, at=at)
+        return self.moved_to(position, at)
+
+    def moved_to(self, position: int, at: int) -> "Board":
+        """Return the board at another position of the same story, which it takes along."""
+        board = replace(self, position=position, at=at)
+        vars(board)["story"] = self.story
+        return board
 
     def _with(self, recipes: tuple[Recipe, ...], beside: int) -> "Board":
         """Return a board of other recipes, right before what is new in it."""
@@ -170,7 +207,7 @@ class Board:
         story, reached = board.story, (self.at, self.here.applied)
         steps = range(len(story.steps))
         old = sum((story.at(n + 1), story.applied(n + 1)) <= reached for n in steps)
-        return replace(board, position=old or min(self.position, len(story.steps)))
+        return board.moved_to(old or min(self.position, len(story.steps)), board.at)
 
 
 _LATEST = 2 * 3_600_000

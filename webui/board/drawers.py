@@ -8,9 +8,8 @@ from typing import TYPE_CHECKING, Any
 
 from flask import Blueprint, abort, render_template, request, url_for
 
-from jobqueue import Stats, UnknownJobError
+from jobqueue import EventKind, Stats, UnknownJobError
 from jobqueue.scheduling.bands import BANDS
-from jobqueue.simulation import World
 from jobqueue.simulation.charts import BarChart, Row
 from jobqueue.simulation.diagram import LifeDiagram, path_of
 from jobqueue.simulation.free_lab import FREE
@@ -30,14 +29,16 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
 
 
-def charts_of(world: World, *, standalone: bool = False) -> list[tuple[str, str]]:
+def charts_of(board: Board, *, standalone: bool = False) -> list[tuple[str, str]]:
     """Return charts of share and age, each with its title, where the story is about them.
 
     Args:
-        world: what they are of.
+        board: what they are of, after all steps of the instant that it shows.
         standalone: each brings its own style sheet, for a file.
     """
-    stats, jobs = world.queue.stats(), world.jobs()
+    board = board.after_instant
+    stats, events = board.queue.stats(), board.story.events(board.position)
+    jobs = [event.detail for event in events if event.kind is EventKind.SUBMITTED]
     charts: list[tuple[str, str]] = []
     if stats.promised_share:
         rows = [
@@ -51,9 +52,9 @@ def charts_of(world: World, *, standalone: bool = False) -> list[tuple[str, str]
             )
         )
     ages: list[tuple[str, Mapping[str, int], Iterable[str]]] = []
-    if stats.promised_share or len({job.priority for job in jobs}) > 1:
+    if stats.promised_share or len({job["priority"] for job in jobs}) > 1:
         ages.append(("band", stats.oldest_ready_millis_by_band, BANDS))
-    tenants = sorted({job.tenant for job in jobs})
+    tenants = sorted({job["tenant"] for job in jobs})
     if len(tenants) > 1:
         ages.append(("tenant", stats.oldest_ready_millis_by_tenant, tenants))
     for what, by_name, names in ages:
@@ -134,7 +135,7 @@ def job_card(code: str, job_id: str) -> str:
 def worker_card(code: str, name: str) -> str:
     """Show a worker in a few lines, with what can be done to it."""
     board = Board.from_code(code, request.args)
-    worker = board.story.scene(board.position).workers.get(name)
+    worker = board.scene.workers.get(name)
     if worker is None:
         abort(404, "There is no such worker.")
     verbs = {CRASHED: ["restart"], FROZEN: ["thaw", "crash"]}.get(worker.state, ["freeze", "crash"])
@@ -143,9 +144,7 @@ def worker_card(code: str, name: str) -> str:
 
 def job_of(board: Board, job_id: str) -> dict[str, Any]:
     """Return everything about one job at the position that is shown, as the queue itself tells it."""
-    story = board.story
-    job = story.scene(board.position).jobs.get(job_id)
-    queue = story.queue(board.position, board.at)
+    story, queue, job = board.story, board.queue, board.scene.jobs.get(job_id)
     try:
         why, history = in_seconds(queue.why_not(job_id)), queue.history(job_id)
     except UnknownJobError:
@@ -154,7 +153,7 @@ def job_of(board: Board, job_id: str) -> dict[str, Any]:
         abort(404, "There is no such job at this point of the story.")
     events = story.events(board.position)
     verbs = {WAITING: ["cancel"], READY: ["cancel"], RUNNING: ["fail"], DEAD: ["redrive"]}.get(job.state, [])
-    if job.state == RUNNING and story.scene(board.position).workers[job.worker].state != WORKING:
+    if job.state == RUNNING and board.scene.workers[job.worker].state != WORKING:
         verbs = []  # nobody is awake who could report a failure
     return {
         "job": job,
@@ -228,13 +227,9 @@ def _lamps(story: Story) -> dict[str, Any]:
 
 
 def _submit(board: Board) -> dict[str, Any]:
-    queue, world = board.story.queue(board.position, board.at), board.here.replay()
-    types = dict.fromkeys([job.type for job in board.story.scene(board.position).jobs.values()])
-    paused = queue.paused()
-    return {
-        "types": [(name, name in paused, world.is_down(name)) for name in sorted({*types, *paused})],
-        "draft": {},
-    }
+    paused, down = board.queue.paused(), board.story.outages(board.after_instant.position, board.at)
+    types = sorted({*paused, *(job.type for job in board.scene.jobs.values())})
+    return {"types": [(name, name in paused, name in down) for name in types], "draft": {}}
 
 
 def _rules(board: Board) -> dict[str, Any]:
@@ -276,7 +271,7 @@ def _parts(board: Board, number: int) -> str:
     """Return where a branch parts from the one that is played."""
     if number == 0:
         return ""
-    story: Story = story_of(board.recipes[0], board.recipes[number])
+    story = board.story if number == board.beside else story_of(board.recipes[0], board.recipes[number])
     if story.parts is None:
         return "the same so far"
     return f"differs from {seconds(story.at(story.parts + 1))} on"
@@ -293,11 +288,11 @@ def _settings(board: Board) -> dict[str, Any]:
 
 
 def _share(board: Board) -> dict[str, Any]:
-    return {"is_long": len(board.code) > LONGEST_SHARED, "has_charts": bool(charts_of(board.here.replay()))}
+    return {"is_long": len(board.code) > LONGEST_SHARED, "has_charts": bool(charts_of(board))}
 
 
 def _charts(board: Board) -> dict[str, Any]:
-    return {"charts": charts_of(board.here.replay())}
+    return {"charts": charts_of(board)}
 
 
 def _about(board: Board) -> dict[str, Any]:

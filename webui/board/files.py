@@ -53,8 +53,8 @@ def timeline(code: str, form: str) -> Response:
     """Return the timeline up to the position that is shown as a file, SVG or text."""
     if form not in {"svg", "txt"}:
         abort(404, "A timeline is there as .svg and as .txt.")
-    recipe = Board.from_code(code, request.args).here
-    shown = recipe.replay().timeline()
+    board = Board.from_code(code, request.args)
+    recipe, shown = board.here, board.world.timeline()
     if form == "txt":
         return _picture(timeline_text(shown), "text/plain", f"{recipe.name}.txt")
     return _picture(
@@ -65,8 +65,8 @@ def timeline(code: str, form: str) -> Response:
 @board_files.get("/b/<code>/chart-<int:number>.svg")
 def chart(code: str, number: int) -> Response:
     """Return one of the charts as a file."""
-    recipe = Board.from_code(code, request.args).here
-    drawn = charts_of(recipe.replay(), standalone=True)
+    board = Board.from_code(code, request.args)
+    recipe, drawn = board.here, charts_of(board, standalone=True)
     if not 1 <= number <= len(drawn):
         abort(404, "There is no such chart on this board.")
     return _picture(drawn[number - 1][1], "image/svg+xml", f"{recipe.name}-chart-{number}.svg", charts.STYLE)

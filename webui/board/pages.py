@@ -15,7 +15,7 @@ from jobqueue.simulation.stage.story import Story
 from jobqueue.simulation.units import seconds
 from webui.board.boards import Board, number_of
 from webui.board.drawers import TITLES, render_drawer
-from webui.board.payload import MOST_STEPS, payload_of, promised, steps_of
+from webui.board.payload import MOST_STEPS, payload_of, steps_of
 from webui.missions.pages import wins
 
 pages = Blueprint("pages", __name__)
@@ -111,6 +111,7 @@ def render_board(board: Board, said: str = "") -> str:
         address_of(board, query=False),
         board.position,
         board.at,
+        scene=board.scene,
         drawer=render_drawer(board, name) if name else "",
         query={"beside": board.beside} if board.beside else {},
         said=said,
@@ -130,7 +131,7 @@ def render_story(
         base: the address of the story, to which a position is added.
         position: how many steps are shown; by default the address says it.
         at: the instant that is shown, where it is later than the last step.
-        more: what else the template needs.
+        more: what else the template needs; `scene` if the caller has built it already.
     """
     if position is None:
         position = min(number_of(request.args.get("position", "")), len(story.steps))
@@ -139,21 +140,22 @@ def render_story(
         (number + 1, beat.mark, seconds(beat.at)) for number, beat in enumerate(beats) if beat and beat.mark
     ]
     at = max(at, story.at(position))
-    query = more.pop("query", {})
+    query, scene = more.pop("query", {}), more.pop("scene", None) or story.scene(position)
+    payload = payload_of(story, position)
     return render_template(
         template,
         story=story,
-        payload=payload_of(story, position) | ({} if more.get("can_act") else {"fixed": True}),
+        payload=payload | ({} if more.get("can_act") else {"fixed": True}),
         base=base,
         position=position,
         at=at,
         clock=seconds(at),
         beat=beats[position - 1] if position else None,
-        scene=story.scene(position),
+        scene=scene,
         marks=marks,
         to=lambda position, **look: f"{base}?{urlencode({'position': position} | query | look)}",
         drawers=TITLES,
-        lamps=len(promised(story)),
+        lamps=len(payload["lamps"]),
         **more,
     )
 

@@ -41,14 +41,18 @@ def payload_of(story: Story, position: int = 0) -> dict[str, Any]:
         "of": len(story.steps),
         "lamps": [{"name": lamp.invariant.name, "title": lamp.invariant.title} for lamp in promised(story)],
         "rules": [{"text": rule.text, "href": place_of(rule)} for rule in rules],
-        "steps": steps_of(story, 0, max(MOST_STEPS, position + MOST_STEPS // 2)),
+        "steps": _steps(story, slice(max(MOST_STEPS, position + MOST_STEPS // 2)), rules),
     }
 
 
 def steps_of(story: Story, first: int, count: int) -> list[dict[str, Any]]:
     """Return some steps of a story."""
-    numbers = {rule: number for number, rule in enumerate(_rules_of(story))}
-    return [_step(story, number, numbers) for number in range(len(story.steps))[first : first + count]]
+    return _steps(story, slice(first, first + count), _rules_of(story))
+
+
+def _steps(story: Story, part: slice, rules: Sequence[Rule]) -> list[dict[str, Any]]:
+    numbers = {rule: number for number, rule in enumerate(rules)}
+    return [_step(story, number, numbers) for number in range(len(story.steps))[part]]
 
 
 def _rules_of(story: Story) -> list[Rule]:

@@ -16,7 +16,15 @@ from jobqueue.simulation.missions import CHAPTERS, MISSIONS, Mission, Move, Play
 from jobqueue.simulation.missions.mission import LEASE_MILLIS, as_test, codes_of, moves_of, short_name
 from jobqueue.simulation.missions.proofs import proofs, won_words
 from jobqueue.simulation.missions.staged import StagedPlay, staged
-from jobqueue.simulation.missions.words import code_of, happened, job_words, refusal, words_of, worker_words
+from jobqueue.simulation.missions.words import (
+    Refusal,
+    code_of,
+    happened,
+    job_words,
+    refusal,
+    words_of,
+    worker_words,
+)
 from jobqueue.simulation.units import seconds
 from webui.board.boards import number_of
 from webui.board.payload import payload_of
@@ -131,6 +139,7 @@ def _shown(shown: StagedPlay, level: int) -> dict[str, Any]:
     made = tuple(step.move for step in play.steps)
     summary = {job.id: job_words(play, job) for job in play.jobs()}
     summary |= {f"Worker {worker}": worker_words(play, worker) for worker in play.hands}
+    possible, refused = _on_right_queue(mission.name, made) if play.is_won or play.right else ((), None)
     lamp = {"name": mission.invariant.name, "title": mission.invariant.title}
     leases = [
         move["until"]
@@ -143,6 +152,7 @@ def _shown(shown: StagedPlay, level: int) -> dict[str, Any]:
         "mission": mission,
         "play": play,
         "story": story,
+        "scene": story.scene(len(story.steps)),
         "begins": shown.begins,
         "payload": payload_of(story)
         | {
@@ -166,15 +176,22 @@ def _shown(shown: StagedPlay, level: int) -> dict[str, Any]:
         "outlook": url_for("missions.outlook", name=mission.name, made=codes_of(made)),
         "words": words_of(mission),
         "against_right": _address(play, (), right=True),
-        "same_on_right": _address(play, _possible(mission, made), right=True) if play.is_won else "",
+        "same_on_right": _address(play, possible, right=True) if play.is_won else "",
         "against_flawed": _address(play, (), right=False),
-        "refusal": refusal(mission, made) if play.is_won or play.right else None,
+        "refusal": refused,
         "won": won_words(mission, len(made) if play.is_won else None),
         "codes": [("Wrong", code_of(mission.flaw.wrong)), ("Right", code_of(mission.flaw.right))]
         if play.is_won
         else [],
         "following": _following(mission),
     }
+
+
+@lru_cache(maxsize=1000)
+def _on_right_queue(name: str, made: tuple[Move, ...]) -> tuple[tuple[Move, ...], Refusal | None]:
+    """Return the moves that the right queue allows, and where it first acts differently."""
+    mission = find_mission(name)
+    return _possible(mission, made), refusal(mission, made)
 
 
 def _possible(mission: Mission, made: Sequence[Move]) -> tuple[Move, ...]:

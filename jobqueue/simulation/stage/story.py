@@ -77,6 +77,13 @@ class Story:
         queue: JobQueue = self.log.replay(now, last=len(self.events(position)))
         return queue
 
+    def outages(self, position: int, now: int) -> set[str]:
+        """Return the types that have an outage after so many steps; a switch by hand overrides the scenario."""
+        moves = (move for step in self.steps[:position] if step[0] for move in step[0].moves)
+        planned = {outage.type: True for outage in self.scenario.outages if outage.is_on(now)}
+        switched = {move["type"]: move["kind"] == "down" for move in moves if move["kind"] in {"down", "up"}}
+        return {name for name, is_down in (planned | switched).items() if is_down}
+
     def scene(self, position: int, number: int = 0) -> Scene:
         """Return what stands on the stage of one queue after so many steps."""
         beats = [step[number] for step in self.steps[:position]]
