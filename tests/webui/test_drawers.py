@@ -120,6 +120,15 @@ def test_a_job_is_told_by_the_queue_itself(app: Flask, position: int) -> None:
         assert f"{why[:1].upper()}{why[1:]}" in words(client.page(path))
 
 
+@pytest.mark.parametrize("name", [name for name, scenario in SCENARIOS.items() if scenario.flaw])
+def test_a_flawed_queue_can_be_asked_after_it_broke(app: Flask, name: str) -> None:
+    """Cards and drawers open even if its events can't be replayed."""
+    client = BoardClient(app, name)
+    client.position = 25
+    for path in ("/jobs/J1", "/drawers/submit", "/drawers/charts"):
+        assert words(client.page(path))
+
+
 def test_a_worker_with_a_slash_in_its_name_has_a_card(app: Flask) -> None:
     """The free lab takes any name."""
     board = Board((Recipe(FREE, free=FreeLab(workers=(Habits("eu/1"),))),))

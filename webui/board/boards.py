@@ -10,7 +10,7 @@ from typing import Any
 
 from werkzeug.utils import cached_property  # in Python 3.11, functools' own makes all threads share one lock
 
-from jobqueue import JobQueue
+from jobqueue import JobQueue, JobQueueError
 from jobqueue.simulation import World
 from jobqueue.simulation.free_lab import MOST_JOBS
 from jobqueue.simulation.link import LONGEST_CODE, MOST_RECIPES, decode, encode
@@ -83,7 +83,13 @@ class Board:
     @cached_property
     def queue(self) -> JobQueue:
         """The queue at the position that is shown, rebuilt from the story's events."""
-        return self.story.queue(self.position, self.at)
+        try:
+            return self.story.queue(self.position, self.at)
+        except (JobQueueError, KeyError):
+            if self.story.scenario.flaw is None:
+                raise
+            # A flawed queue can record what no rule can repeat, such as a second lease on a running job.
+            return self.world.queue
 
     @cached_property
     def world(self) -> World:
