@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
     from pathlib import Path
 
-    from playwright.sync_api import BrowserContext, Route
+    from playwright.sync_api import BrowserContext
 
 THEMES: list[Any] = ["light", "dark"]
 
@@ -43,7 +43,7 @@ class LiveSite:
 def live(tmp_path: Path) -> Iterator[LiveSite]:
     """Serve a queue with something in every state."""
     store = JobQueue(SystemClock(), RetryPolicy(2, 1000, 60_000), scheduler=WeightedBands())
-    service = Service(store, own_tokens(tmp_path / "none.toml")[0])
+    service = Service(store, own_tokens(tmp_path / "none.toml")[0], tick_millis=200)
     app = create_app({}, service)
     now = SystemClock().now()
     with closing(listen("127.0.0.1", 0)) as sock, serving(app, sock):
@@ -100,13 +100,22 @@ def test_a_page_keeps_itself_up_to_date(page: Page, live: LiveSite) -> None:
     expect(page.get_by_role("region", name="Result")).to_contain_text("all done")
 
 
+COUNT_TICKS = """() => {
+  const stream = new URL(document.querySelector('[data-stream]').dataset.stream, location.href);
+  window.channel = new BroadcastChannel(stream.href);
+  window.channel.onmessage = () => { document.body.dataset.ticks = `${document.body.dataset.ticks ?? ''}|`; };
+}"""
+
+
 @pytest.mark.slow
 def test_what_is_typed_is_not_disturbed(page: Page, live: LiveSite) -> None:
     """A form, and ticks on the list of dead letters, stay as they are while the queue goes on."""
     page.goto(f"{live.url}/submit")
     page.get_by_label("Tenant").fill("half a na")
-    live.store.complete("J4", "J4:1", "sent")
-    page.wait_for_timeout(2500)
+    page.evaluate(COUNT_TICKS)
+    for ticks in (1, 2):  # a reload after the first tick would lose the count before the second
+        live.store.submit("mail")
+        expect(page.locator("body")).to_have_attribute("data-ticks", re.compile(f".{{{ticks}}}"))
     expect(page.get_by_label("Tenant")).to_have_value("half a na")
     page.goto(f"{live.url}/dead")
     page.get_by_label("J1").check()
@@ -148,7 +157,6 @@ def test_a_hidden_tab_gives_its_stream_up(page: Page, live: LiveSite) -> None:
     """And takes it up again, with what it missed, when it is seen."""
     page.goto(f"{live.url}/")
     expect(page.locator("#pulse")).to_have_text("live")
-    page.wait_for_function("() => true")
     hide = """(hidden) => {
       Object.defineProperty(document, "hidden", { value: hidden, configurable: true });
       document.dispatchEvent(new Event("visibilitychange"));
@@ -184,22 +192,18 @@ def test_without_room_for_a_stream_a_page_asks_now_and_then(
 
 @pytest.mark.long
 def test_the_last_letter_typed_counts(page: Page, live: LiveSite) -> None:
-    """The answer for "a" takes two seconds, that for "ab" none: rows, field and address are those of "ab"."""
+    """The answer for "a" is still on its way when "ab" is typed: rows, field and address are those of "ab"."""
     for type_ in ("abc", "axc"):
         live.store.submit(type_)
     page.goto(f"{live.url}/jobs")
 
-    def slow(route: Route) -> None:
-        page.wait_for_timeout(2000)
-        route.continue_()
-
-    page.route(re.compile(r"[?&]q=a(&|$)"), slow)
+    only_a = re.compile(r"[?&]q=a(&|$)")
+    page.route(only_a, lambda _: None)  # never answered
     field = page.get_by_label("Find in id")
-    field.press("a")
-    page.wait_for_timeout(300)
-    field.press("b")
-    expect(page).to_have_url(re.compile(r"[?&]q=ab(&|$)"))
-    page.wait_for_timeout(3000)
+    with page.expect_request(only_a):
+        field.press("a")
+    with page.expect_event("requestfailed", lambda request: bool(only_a.search(request.url))):
+        field.press("b")  # the page gives the older request up, so its answer can't come late
     expect(page).to_have_url(re.compile(r"[?&]q=ab(&|$)"))
     expect(field).to_have_value("ab")
     expect(page.locator("#row-J7")).to_be_visible()

@@ -96,8 +96,8 @@ def test_step_back_seek_and_address_show_the_same_picture(page: Page, site: str,
 @pytest.mark.parametrize("speed", ["5", "20"])
 @pytest.mark.slow
 def test_a_fast_clock_keeps_its_speed_on_a_slow_line(page: Page, site: str, speed: str) -> None:
-    """With 300 ms to each answer at least 0.9 of what the button says."""
-    page.route("**/b/**", lambda route: slowly(page, route))
+    """Even if no answer arrives, it runs at 0.9 or more of what the button says."""
+    page.route("**/b/**", lambda _: None)
     visit(page, f"{site}/scenarios/zombie")
     page.locator(f"[data-speed='{speed}']").click()
     page.locator("[data-action='play']").click()
@@ -109,11 +109,6 @@ def test_a_fast_clock_keeps_its_speed_on_a_slow_line(page: Page, site: str, spee
         look(); })"""
     )
     assert rate >= 0.9 * float(speed)
-
-
-def slowly(page: Page, route: Route) -> None:
-    page.wait_for_timeout(300)
-    route.continue_()
 
 
 @pytest.mark.slow
@@ -269,15 +264,14 @@ def test_an_action_can_lead_to_a_shorter_story(page: Page, site: str, name: str)
     """Whoever has gone on to the end before the answer comes, or forks there, still gets the new story."""
     visit(page, f"{site}/scenarios/{name}?position=5")
     if name == "zombie":
-
-        def answer_late(route: Route) -> None:
-            page.wait_for_timeout(300)
-            route.continue_()
-
-        page.route("**/crash", answer_late)
+        held = list[Route]()
+        page.route("**/crash", lambda route: held.append(route))  # noqa: PLW0108 - it is given a name
         page.keyboard.press("2")
-        page.keyboard.press("c")
+        with page.expect_request("**/crash"):
+            page.keyboard.press("c")
         page.keyboard.press("End")
+        at(page, 19)
+        held[0].continue_()
         expect(page.locator("#narrator .sentence")).to_contain_text("B crashes")
     else:
         page.keyboard.press("End")
