@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
+from flask import template_rendered
 
 from webui import create_app
 from webui.server import listen, serving
@@ -53,6 +54,28 @@ def visit(page: Page, url: str) -> None:
     page.wait_for_selector("#stage.set [data-worker]")
 
 
+def check_access(page: Page, looks: Looks | None = None) -> None:
+    """Check the page that is open: axe finds nothing, and nothing is wider than the window.
+
+    Args:
+        page: is left in the last look.
+        looks: themes and widths; light and wide by default.
+    """
+    from axe_playwright_python.base import AXE_SCRIPT  # type: ignore[import-untyped]  # noqa: PLC0415 - optional
+
+    page.wait_for_load_state()
+    page.evaluate(AXE_SCRIPT)
+    found = []
+    for theme, width in looks or LIGHT_AND_WIDE:
+        page.emulate_media(color_scheme=theme, reduced_motion="reduce")
+        page.set_viewport_size({"width": width, "height": 844})
+        violations = page.evaluate("async () => (await axe.run({ resultTypes: ['violations'] })).violations")
+        found += [f"{theme}, {width}: {v['id']}: {v['nodes'][0]['html'][:160]}" for v in violations]
+        if page.evaluate("() => document.documentElement.scrollWidth > innerWidth"):
+            found.append(f"{theme}, {width}: wider than the window")
+    assert found == [], page.url
+
+
 @contextmanager
 def served(config: dict[str, Any] | None = None) -> Iterator[str]:
     """Serve a fresh application at a free port until the end of the block; give its address."""
@@ -75,16 +98,8 @@ def base_url(site: str) -> str:
 
 Looks = list[tuple[Any, int]]
 
-LOOKS: dict[str, Looks] = {
-    "light and wide": [("light", 1280)],
-    "the other three": [("dark", 390), ("dark", 1280), ("light", 390)],
-}
-
-
-@pytest.fixture(params=["light and wide", pytest.param("the other three", marks=pytest.mark.long)])
-def looks(request: pytest.FixtureRequest) -> Looks:
-    """Return themes and widths to look at a page in: one pair, and the other three in heavy runs."""
-    return LOOKS[request.param]
+LIGHT_AND_WIDE: Looks = [("light", 1280)]
+ALL_LOOKS: Looks = [*LIGHT_AND_WIDE, ("dark", 390), ("dark", 1280), ("light", 390)]
 
 
 @pytest.fixture
@@ -150,6 +165,15 @@ def well_behaved(context: BrowserContext, complaints: list[str]) -> Iterator[Non
     context.remove_listener("weberror", hear_error)
     assert [url for url in asked if not url.startswith("http://127.0.0.1:")] == []
     assert complaints == []
+
+
+@pytest.fixture(autouse=True)
+def pages_reached(request: pytest.FixtureRequest) -> Iterator[None]:
+    """A story reaches every page that its `pages` mark names."""
+    missing = {name for mark in request.node.iter_markers("pages") for name in mark.args}
+    with template_rendered.connected_to(lambda _app, template, **_: missing.discard(template.name)):
+        yield
+    assert missing == set()
 
 
 @pytest.fixture

@@ -3,24 +3,24 @@
 from __future__ import annotations
 
 import re
+from importlib import import_module
+from inspect import getmembers, isfunction
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 from urllib.parse import urlsplit
 
 import pytest
-from axe_playwright_python.sync_playwright import Axe  # type: ignore[import-untyped]
 from playwright.sync_api import Page, Route, expect
 
+import webui
 from exercises.grader.judging.catalogue import find
 from jobqueue.simulation.missions.own import example_of
-from tests.browser.conftest import served, visit
+from tests.browser.conftest import ALL_LOOKS, check_access, served, visit
 
 if TYPE_CHECKING:
     from collections.abc import Callable
-    from pathlib import Path
 
     from playwright.sync_api import BrowserContext
-
-    from tests.browser.conftest import Looks
 
 PAGES = {
     "start": "/",
@@ -45,19 +45,6 @@ PAGES = {
     "settings": "/scenarios/zombie?drawer=settings",
     "job": "/scenarios/zombie?position=10&drawer=job-J1",
 }
-ONE_OF_EACH_KIND = {
-    "start",
-    "code",
-    "lesson",
-    "exercise",
-    "missions",
-    "own mission",
-    "mission",
-    "problem",
-    "free lab",
-    "flawed",
-    "job",
-}
 
 
 @pytest.fixture
@@ -67,33 +54,126 @@ def expected(complaints: list[str]) -> Any:
     complaints[:] = [text for text in complaints if "400" not in text]
 
 
-@pytest.mark.parametrize(
-    "name", [name if name in ONE_OF_EACH_KIND else pytest.param(name, marks=pytest.mark.long) for name in PAGES]
-)
+@pytest.mark.long
+@pytest.mark.parametrize("name", PAGES)
 @pytest.mark.usefixtures("expected")
-def test_axe_finds_nothing(page: Page, site: str, name: str, looks: Looks) -> None:
-    """No violation of any rule, in both themes, on a desk and on a phone; nothing is wider than the window."""
-    page.emulate_media(reduced_motion="reduce")
-    found = []
-    for theme, width in looks:
-        page.emulate_media(color_scheme=theme)
+def test_axe_finds_nothing(page: Page, site: str, name: str) -> None:
+    """No violation of any rule, in both themes, on a desk and on a phone; the stories check one look."""
+    for theme, width in ALL_LOOKS:
+        page.emulate_media(color_scheme=theme, reduced_motion="reduce")
         page.set_viewport_size({"width": width, "height": 844})
         page.goto(f"{site}{PAGES[name]}")
         if re.match("/(scenarios|missions)/", PAGES[name]):
             page.wait_for_selector("#stage.set [data-worker]")
         if "search=" in PAGES[name]:  # until it has found something, the page loads itself anew
             page.get_by_text("It breaks in").wait_for(timeout=150_000)
-        violations = Axe().run(page).response["violations"]
-        found += [f"{theme}, {width}: {v['id']}: {v['nodes'][0]['html'][:160]}" for v in violations]
-        if page.evaluate("() => document.documentElement.scrollWidth > innerWidth"):
-            found.append(f"{theme}, {width}: wider than the window")
-    assert found == []
+        check_access(page, [(theme, width)])
+
+
+def test_every_page_has_a_story() -> None:
+    """Each template that is a whole page is in the `pages` mark of a test that `make test` runs."""
+    folder = Path(webui.__file__).parent / "templates"
+    pages = {
+        path.relative_to(folder).as_posix()
+        for path in folder.rglob("*.html")
+        if path.read_text(encoding="utf-8").startswith("{% extends")
+    }
+    covered = {"live/page.html"}  # only a frame for others
+    for path in Path(__file__).parent.glob("test_*.py"):
+        module = import_module(f"tests.browser.{path.stem}")
+        for _, test in getmembers(module, isfunction):
+            marks = {mark.name: mark.args for mark in getattr(test, "pytestmark", ())}
+            if not marks.keys() & {"slow", "long"}:
+                covered.update(marks.get("pages", ()))
+    assert pages == covered
+
+
+@pytest.mark.pages("gallery.html", "board.html", "code.html", "reading.html")
+def test_a_reader_goes_from_a_story_to_its_code_lesson_and_exercise(page: Page, site: str) -> None:
+    """Each page leads on to the next, and axe finds nothing on the way."""
+    page.goto(site)
+    check_access(page)
+    page.locator("[data-story='flawed_by_id']").click()
+    page.wait_for_selector("#stage.set [data-worker]")
+    page.keyboard.press("End")
+    expect(page.locator("#lamps")).to_contain_text("broken")
+    page.locator("#scene-0 [data-job='J1']").first.click()
+    page.locator("#card [data-open='job-J1']").click()
+    expect(page.locator("#drawer")).to_contain_text("J1")
+    check_access(page)
+    page.keyboard.press("Escape")
+    page.get_by_role("link", name="Rules of this queue").click()
+    page.get_by_text("The wrong line").click()
+    page.get_by_role("link", name="tokens.py").click()
+    expect(page.locator(":target")).to_contain_text("def check_token")
+    expect(page.locator(":target")).to_be_in_viewport()
+    check_access(page)
+    page.get_by_role("link", name="Stories").click()
+    page.locator("[data-story='late_poll']").first.click()
+    page.wait_for_selector("#stage.set [data-worker]")
+    page.get_by_role("link", name="About this story").click()
+    page.get_by_role("link", name="Exercise: ex02").click()
+    expect(page.locator("main")).to_contain_text("jobkit start ex02")
+    check_access(page)
+    page.get_by_role("link", name="Stories").click()
+    page.locator("[data-story='late_poll']").first.click()
+    page.get_by_role("link", name="About this story").click()
+    page.get_by_role("link", name="Lesson: 02").click()
+    expect(page.locator("main")).to_contain_text("This is the lesson to read.")
+    check_access(page)
+    page.locator("main a[href$='/02b_heartbeats']").first.click()
+    expect(page.locator("h1")).to_contain_text(re.compile("heartbeat", re.IGNORECASE))
+
+
+@pytest.mark.pages("free.html", "board.html", "open.html", "problem.html")
+@pytest.mark.usefixtures("expected")
+def test_a_free_lab_is_saved_and_opened_again(page: Page, site: str, tmp_path: Path) -> None:
+    """A wrong file leads to a page that says so and offers a way on; the right one brings the board back."""
+    saved = tmp_path / "board.json"
+    page.goto(f"{site}/free")
+    check_access(page)
+    page.get_by_role("textbox", name="Type").first.fill("fax")
+    page.get_by_role("button", name="Open the board").first.click()
+    page.wait_for_selector("#stage.set [data-worker]")
+    page.get_by_role("button", name="Share").click()
+    with page.expect_download() as download:
+        page.get_by_role("link", name="as a file").click()
+    download.value.save_as(saved)
+    page.goto(f"{site}/open")
+    page.get_by_label("File").set_input_files(__file__)
+    page.get_by_role("button", name="Open the board").click()
+    expect(page.locator("h1")).to_have_text("This does not open a board")
+    check_access(page)
+    page.get_by_role("link", name="All stories").click()
+    page.get_by_role("link", name="open a saved board").click()
+    page.get_by_label("File").set_input_files(saved)
+    page.get_by_role("button", name="Open the board").click()
+    page.wait_for_selector("#stage.set [data-worker]")
+    page.keyboard.press("ArrowRight")
+    expect(page.locator("#narrator .sentence")).to_contain_text("(fax)")
+
+
+@pytest.mark.pages("missions/list.html", "free.html", "missions/play.html")
+def test_a_learner_makes_a_mission_and_plays_it(page: Page, site: str) -> None:
+    """From the list to the search in the free lab, and from what it finds to the first move."""
+    page.goto(f"{site}/missions")
+    check_access(page)
+    page.get_by_role("link", name="Make your own mission").click()
+    page.get_by_role("button", name="Search for a way").click()
+    page.get_by_text("It breaks in").wait_for(timeout=150_000)
+    check_access(page)
+    page.get_by_role("link", name="Play it").click()
+    page.wait_for_selector("#stage.set [data-worker]")
+    page.get_by_role("button", name="A polls").first.click()
+    expect(page.locator("[data-worker='A']")).to_have_attribute("data-state", "working")
+    check_access(page)
 
 
 LOOKS_OF = """(query) => [...document.querySelectorAll(query)].map((one) =>
   ['fill', 'stroke', 'stroke-width', 'font', 'opacity'].map((name) => getComputedStyle(one)[name]).join(' '))"""
 
 
+@pytest.mark.pages("answer.html", "run.html")
 def test_a_recorded_answer_looks_like_every_other_story(page: Page, tmp_path: Path) -> None:
     """Its page brings no styles of its own to running jobs and workers, nor leaves any behind."""
     answer = tmp_path / "answers" / "ex03_tokens.py"

@@ -7,12 +7,12 @@ from contextlib import closing
 from typing import TYPE_CHECKING, Any
 
 import pytest
-from axe_playwright_python.sync_playwright import Axe  # type: ignore[import-untyped]
 from playwright.sync_api import Page, expect
 
 from jobqueue import JobQueue, RetryPolicy, SystemClock, WeightedBands
+from tests.browser.conftest import check_access
 from webui import create_app
-from webui.auth import own_tokens
+from webui.auth import Access, Grant, Role, hash_of, own_tokens
 from webui.live.service import Service
 from webui.server import listen, serving
 
@@ -21,8 +21,6 @@ if TYPE_CHECKING:
     from pathlib import Path
 
     from playwright.sync_api import BrowserContext
-
-THEMES: list[Any] = ["light", "dark"]
 
 
 class LiveSite:
@@ -42,7 +40,7 @@ class LiveSite:
 @pytest.fixture
 def live(tmp_path: Path) -> Iterator[LiveSite]:
     """Serve a queue with something in every state."""
-    store = JobQueue(SystemClock(), RetryPolicy(2, 1000, 60_000), scheduler=WeightedBands())
+    store = JobQueue(SystemClock(), RetryPolicy(2, 0, 0), scheduler=WeightedBands())
     service = Service(store, own_tokens(tmp_path / "none.toml")[0], tick_millis=200)
     app = create_app({}, service)
     now = SystemClock().now()
@@ -60,25 +58,62 @@ def live(tmp_path: Path) -> Iterator[LiveSite]:
         service.health.stop()
 
 
-PATHS = ["/", "/sign-in", "/jobs?status=DEAD", "/jobs/J3", "/submit", "/dead"]
-VARIANTS = [pytest.param(path, marks=pytest.mark.long) for path in ("/jobs", "/jobs/J1", "/jobs/J4")]
+def check_live(page: Page) -> None:
+    """Check the page that is open in both themes, on a desk and on a phone, and on the narrowest one."""
+    check_access(page, [("dark", 390), ("light", 1280)])
+    page.set_viewport_size({"width": 320, "height": 700})
+    assert page.evaluate("document.documentElement.scrollWidth") <= 320
 
 
-@pytest.mark.parametrize("path", [*PATHS, *VARIANTS])
+@pytest.mark.long
+@pytest.mark.parametrize("path", ["/jobs?status=DEAD", "/jobs/J1", "/jobs/J4"])
 def test_axe_finds_nothing(page: Page, live: LiveSite, path: str) -> None:
-    """No violation of any rule, in both themes, on a desk and on a phone, where nothing is too wide."""
-    page.emulate_media(reduced_motion="reduce")
+    """Also in the states that the operator's story doesn't come by."""
     page.goto(live.url + path)
-    found = []
-    for theme, width in zip(THEMES, [1280, 390], strict=True):
-        page.emulate_media(color_scheme=theme)
-        page.set_viewport_size({"width": width, "height": 844})
-        violations = Axe().run(page).response["violations"]
-        found += [f"{theme}, {width}: {v['id']}: {v['nodes'][0]['html'][:160]}" for v in violations]
-    assert found == []
-    for width in (390, 320):
-        page.set_viewport_size({"width": width, "height": 700})
-        assert page.evaluate("document.documentElement.scrollWidth") <= width
+    check_live(page)
+
+
+@pytest.mark.pages(
+    *(f"live/{name}.html" for name in ("sign_in", "overview", "submit", "jobs", "job", "dead", "confirm"))
+)
+def test_an_operator_signs_in_and_looks_after_the_queue(page: Page, live: LiveSite) -> None:
+    """Pause, submit, find, cancel and redrive, each on its page; axe finds nothing on the way."""
+    live.service.access = Access([(hash_of("secret"), Grant("ada", Role.OPERATOR))], is_configured=True)
+    notice = page.locator("#notice")
+    page.goto(f"{live.url}/")
+    check_live(page)
+    page.get_by_label("Token").fill("secret")
+    page.get_by_role("button", name="Sign in").click()
+    page.get_by_role("button", name="pause mail").click()
+    expect(notice).to_contain_text("Type mail is paused")
+    check_live(page)
+    page.get_by_role("link", name="Submit a job").click()
+    page.get_by_label("Type", exact=True).fill("fax")
+    check_live(page)
+    page.get_by_role("button", name="Submit").click()
+    page.get_by_role("button", name="Cancel J7").click()
+    expect(notice).to_have_text("J7 is cancelled.")
+    page.get_by_role("link", name="Jobs", exact=True).click()
+    expect(page.locator("#row-J7")).to_contain_text("CANCELLED")
+    check_live(page)
+    page.get_by_label("Tenant", exact=True).fill("bo")
+    expect(page.locator("tbody tr")).to_have_count(1)
+    page.get_by_role("link", name="J3").click()
+    expect(page.get_by_role("region", name="Result")).to_contain_text("sent")
+    check_live(page)
+    dead = live.store.submit("report")
+    for _ in range(2):
+        (lease,) = live.store.poll_many("w", 60_000, 1, types=["report"])
+        live.store.fail(dead, lease.token, "ConnectionError: no route to host")
+    page.get_by_role("link", name="Dead letters").click()
+    page.get_by_label(dead).check()
+    check_live(page)
+    page.get_by_role("button", name="Redrive selected").click()
+    page.get_by_label("Why").fill("the host is back")
+    check_live(page)
+    page.get_by_role("button", name="Redrive 1").click()
+    expect(notice).to_contain_text("redriven")
+    assert [redrive.actor for redrive in live.store.redrives(dead)] == ["ada"]
 
 
 def test_a_page_keeps_itself_up_to_date(page: Page, live: LiveSite) -> None:

@@ -293,6 +293,7 @@ def test_a_long_story_arrives_in_parts(page: Page, site: str) -> None:
     at(page, steps)
 
 
+@pytest.mark.pages("missions/play.html")
 def test_a_mission_is_won_on_the_stage(page: Page, site: str) -> None:
     """Each move plays on the stage; the win names the missing rule, and the address holds the play."""
     visit(page, f"{site}/missions/zombie")
