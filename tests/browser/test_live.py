@@ -245,6 +245,14 @@ def test_the_last_letter_typed_counts(page: Page, live: LiveSite) -> None:
     expect(page.locator("#row-J8")).to_have_count(0)
 
 
+def test_a_long_tenant_does_not_break_a_short_type(page: Page, live: LiveSite) -> None:
+    """The type stays on one line, also where the table is tight."""
+    page.set_viewport_size({"width": 760, "height": 700})
+    page.goto(f"{live.url}/jobs")
+    lines = "(td) => { const r = new Range(); r.selectNodeContents(td); return r.getClientRects().length; }"
+    assert page.locator("#row-J6").get_by_text("invoice").evaluate(lines) == 1
+
+
 def test_instants_are_in_the_readers_zone(new_context: Callable[..., BrowserContext], live: LiveSite) -> None:
     """With their date, as long as it isn't today's; the title keeps UTC."""
     live.store.submit("mail", run_at_millis=1_627_824_019_000)
