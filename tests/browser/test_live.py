@@ -66,7 +66,7 @@ def check_live(page: Page) -> None:
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("path", ["/jobs?status=DEAD", "/jobs/J1", "/jobs/J4"])
+@pytest.mark.parametrize("path", ["/jobs?status=DEAD", "/jobs/J1", "/jobs/J4", "/jobs/J6"])
 def test_axe_finds_nothing(page: Page, live: LiveSite, path: str) -> None:
     """Also in the states that the operator's story doesn't come by."""
     page.goto(live.url + path)
