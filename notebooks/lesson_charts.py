@@ -43,7 +43,7 @@ def bars(
     if any(len(row) != len(labels) for row in rows.values()):
         raise ValueError(f"bars: each row needs {len(labels)} numbers, one for each label")
     chart = _Chart(rows, labels, title, axis, words, full)
-    return Shown(picture(chart.svg(), chart.width / _WIDTH), chart.listing())
+    return Shown(picture(chart.svg(), chart.width / _WIDTH), chart.as_text())
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,7 +88,7 @@ class _Chart:
         )
         return f"{self.title}: {'; '.join(highest) or 'nothing'}"
 
-    def listing(self) -> str:
+    def as_text(self) -> str:
         """Return the numbers as text, one line for each row."""
         width = max(map(len, self.rows), default=0)
         lines = (f"{name:<{width}}  {' '.join(map(self.words, row))}" for name, row in self.rows.items())

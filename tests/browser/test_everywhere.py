@@ -238,8 +238,8 @@ def test_a_lease_keeps_its_end_when_the_next_one_expires(page: Page, site: str) 
       const steps = [[0, { kind: 'lease', worker: 'A', until: 10 }],
         [12, { kind: 'expire', worker: 'A', at: 10 }],
         [12, { kind: 'lease', worker: 'B', until: 22 }], [22, { kind: 'expire', worker: 'B' }]];
-      const told = steps.map(([at, move]) => ({ at, runs: [{ moves: [{ job: 'J1', ...move }] }] }));
-      return barsOf({ workers: ['A', 'B'], steps: told }, 0).map((bar) => bar.expired);
+      const recorded = steps.map(([at, move]) => ({ at, runs: [{ moves: [{ job: 'J1', ...move }] }] }));
+      return barsOf({ workers: ['A', 'B'], steps: recorded }, 0).map((bar) => bar.expired);
     }""")
     assert bars == [10, 22]
 

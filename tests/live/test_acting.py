@@ -159,7 +159,7 @@ def test_another_sites_page_cannot_act(live: Any, headers: Any) -> None:
     assert (live.store.list_jobs(), live.store.paused()) == before
 
 
-# -- the door --------------------------------------------------------------------------------------------
+# -- signing in ------------------------------------------------------------------------------------------
 
 
 @pytest.fixture
@@ -168,7 +168,7 @@ def guarded(store: JobQueue, clock: ManualClock) -> Live:
 
 
 def test_where_tokens_are_configured_one_signs_in(guarded: Any) -> None:
-    """Pages lead to the door; an operator's token opens it, in a cookie that scripts cannot read."""
+    """Pages lead to the sign-in; an operator's token is kept in a cookie that scripts cannot read."""
     guarded.store.submit("mail")
     assert guarded.client.get("/live/jobs").headers["Location"].endswith("/live/sign-in")
     assert guarded.client.post("/live/jobs/J1/cancel").status_code == 401

@@ -19,7 +19,7 @@ _OPEN = frozenset({"live.sign_in", "live.enter"})
 
 @live.before_request
 def _let_in() -> BaseResponse | None:
-    """Let operators in, and send everybody else to the door."""
+    """Let operators in, and send everybody else to the sign-in page."""
     access = service().access
     if not access.admits(request.remote_addr):
         abort(403, "No tokens are configured here, so these pages are for this machine alone.")
@@ -42,7 +42,7 @@ def grant() -> Grant | None:
 def operator() -> Grant:
     """Return who looks, where it is sure that somebody does."""
     found = grant()
-    assert found is not None, "the door lets nobody else in"  # noqa: S101 - for the type checker
+    assert found is not None, "_let_in admits nobody else"  # noqa: S101 - for the type checker
     return found
 
 
