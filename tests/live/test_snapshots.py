@@ -213,7 +213,7 @@ def quick(store: JobQueue, clock: ManualClock) -> Iterator[Any]:
 
 
 def test_a_change_is_reported_at_the_next_tick(quick: Any) -> None:
-    """And nothing while nothing changes, but a comment now and then."""
+    """So is the first tick, since the page is older than its stream; without a change, only a comment."""
     live, port = quick
     connection, head = opened(port)
     with connection:
@@ -224,8 +224,9 @@ def test_a_change_is_reported_at_the_next_tick(quick: Any) -> None:
         read = b""
         while b": nothing new" not in read:
             read += connection.recv(4096)
-        assert b"data:" not in read
+        assert (head + read).count(b"data:") == 1
         live.store.submit("mail", run_at_millis=live.clock.now() + 10_000)
+        read = b""
         while b"data:" not in read:
             read += connection.recv(4096)
         assert b"data: 1627824019000\n\n" in read

@@ -208,7 +208,8 @@ def _events(found: Service) -> Iterator[str]:
             snapshot = found.snapshots.now()
         except StoreError:
             snapshot = shown  # the pages say it when they are asked for
-        if snapshot is not None and shown is not None and not snapshot.is_like(shown):
+        # The first one counts too: something can have changed since the page was made.
+        if snapshot is not None and (shown is None or not snapshot.is_like(shown)):
             quiet = 0
             yield f"data: {snapshot.stats.at}\n\n"
         else:
