@@ -29,7 +29,7 @@ SETTINGS = (
     # So a plan depends on no parameter, and need be made only once.
     ("plan_cache_mode", "force_generic_plan"),
 )
-"""For the transaction: a session may be shared, and what is set in it may be reset, or read by others."""
+"""Set once in a session of our own. Behind a pooler each transaction sets them: others share the session."""
 
 CHANNEL = "jobkit"
 # A commit with a notice waits for the one before it, so notices are sent only while somebody listens, who has
@@ -62,13 +62,20 @@ class Envelope:
             ("lock_timeout", str(max(1, busy_timeout_millis))),
             *SETTINGS,
         )
-        calls = (f"set_config('{name}', {_written(value)}, true)" for name, value in settings)
-        self.settings = f"SELECT {', '.join(calls)}"
+        self.settings, self._session_settings = (
+            "SELECT "
+            + ", ".join(f"set_config('{name}', {_written(value)}, {local})" for name, value in settings)
+            for local in ("true", "false")
+        )
         listen = f"LISTEN {CHANNEL}; SELECT pg_advisory_lock_shared({LISTENERS})"
         self.listen, self.notice, self.add_up = (
             text.format(schema=_written(schema)) for text in (listen, NOTIFY, ADD_UP)
         )
         self.sent = randrange(UPKEEP_AFTER)  # noqa: S311 - some programs submit one job and end
+
+    def settings_if(self, pid: int) -> str:
+        """Return the statement that makes the settings last and returns a row, if the session has this pid."""
+        return f"{self._session_settings} WHERE pg_backend_pid() = {pid}"
 
     def locking(self, name: str) -> str:
         """Return the statement that waits for the lock of this name, and keeps it until the commit."""

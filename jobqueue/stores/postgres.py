@@ -3,10 +3,10 @@
 Round trips cost most. With default options and nothing due, a call or a batch takes one or two messages:
 
     submit, poll, complete    BEGIN, one statement, COMMIT                 (see `fast_path`)
-    other calls               BEGIN, SELECT the job FOR UPDATE    then     UPDATE jobs, COMMIT
+    other changes             BEGIN, SELECT the jobs FOR UPDATE   then     the writes, COMMIT
+    what only reads           BEGIN, SELECT, COMMIT               once or twice
 
-A call that the fast path hands back, such as a refused completion, takes one more. A COMMIT that lets a job
-wait also wakes idle workers.
+`table` lists what options add. A COMMIT that lets a job wait also wakes idle workers.
 
 It needs the extra `postgres`, which brings the driver.
 """
@@ -42,8 +42,8 @@ class PostgresDatabase:
     `StoreError`, and the server undoes the transaction.
 
     It works behind a pooler that gives each transaction any session of the server (PgBouncer's transaction
-    mode), and after `DISCARD ALL` and `RESET ALL`: each transaction sets what it needs, and all locks end with
-    it. Prepared statements belong to a session, so they are used only while they are there. Without them the
+    mode) and resets it: there each transaction sets what it needs, and all locks end with it.
+    Prepared statements belong to a session, so they are used only while they are there. Without them the
     same work takes several times as long: connect to the server itself if you can.
 
     Args:
@@ -73,7 +73,7 @@ class PostgresDatabase:
         self._later: list[tuple[Write, Mapping[str, Any]]] = []  # what the next message begins with
         self._locks: list[str] = []  # what the transaction begins with
         self._begins = False  # a transaction was asked for, but the server has none open
-        self._notifies = self._listens = self._only_reads = False
+        self._notifies = self._listens = self._only_reads = self._is_direct = False
         self._clock, self._answered_at = MonotonicClock(), 0
         self._connect_timeout_seconds = connect_timeout_seconds
         self._connection: psycopg.Connection[Row] | None = None
@@ -189,10 +189,11 @@ class PostgresDatabase:
 
     def _read_at_once(self, sql: str, values: Mapping[str, Any], ending: list[str]) -> list[Row]:
         """Send a prepared statement in one message with the beginning, if that's still to send, and an end."""
-        opening = [BEGIN, f"EXECUTE {self._prefix}", *self._locks] if self._begins else []
+        settings = [] if self._is_direct else [f"EXECUTE {self._prefix}"]
+        opening = [BEGIN, *settings, *self._locks] if self._begins else []
         rows = self._send(*opening, self._call(sql, values), *ending, answer=len(opening)).fetchall()
         self._envelope.sent += len(rows)
-        self._trace(*opening[:1], *opening[2:], sql, *ending[-1:])
+        self._trace(*opening[:1], *opening[1 + len(settings) :], sql, *ending[-1:])
         self._begins = bool(ending)
         return rows
 
@@ -321,6 +322,9 @@ class PostgresDatabase:
         )
         self._prefix, self._names = f"jobkit_{secrets.token_hex(8)}", {}
         connection.execute(f"PREPARE {self._prefix} AS {self._envelope.settings}")
+        # A pooler makes up the process id that it gives its client. Without one, the session is ours alone.
+        pid = connection.info.backend_pid
+        self._is_direct = bool(connection.execute(self._envelope.settings_if(pid)).fetchall())
         self._cursor = connection.cursor()  # one for all messages: a new one looks up its converters again
         return connection
 

@@ -1,6 +1,7 @@
 """A program that works on a store and may be killed in the middle, and the balance of what it was told.
 
-It prints each answer that it got. Run as `python -m tests.durable.child '{"url": ..., "options": {...}, "do": "story", ...}'`.
+It prints each answer that it got.
+Run as `python -m tests.durable.child '{"url": ..., "options": {...}, "do": "story", ...}'`.
 """
 
 from __future__ import annotations

@@ -35,6 +35,10 @@ def pooled(queue: Any, reset: Any) -> Any:
     """Let somebody else have the queue's session of the server before each of its transactions."""
     database = queue._database
     real_begin = database.begin
+    # As a pooler does, it gives the queue a process id that isn't the session's.
+    settings_if = database._envelope.settings_if
+    database._envelope.settings_if = lambda pid: settings_if(-pid)
+    database.close()
 
     def begin() -> None:
         database._connected().execute(reset, prepare=False)
@@ -84,6 +88,14 @@ def test_a_session_that_is_shared_does_as_one_alone(
         assert repr(answer) == repr(expected)
     assert everything(queue, submitted=5) == everything(alone, submitted=5)
     assert queue.stats() == alone.stats()
+
+
+def test_a_session_that_is_shared_is_left_as_it_was(postgres: Any, clock: ManualClock) -> None:
+    """Only a session of its own keeps the queue's settings between transactions."""
+    own, shared = postgres.open(clock, POLICY), pooled(postgres.open(clock, POLICY), "SELECT 1")
+    for queue, expected in ((own, "off"), (shared, "on")):
+        queue.submit("mail"), queue.submit("mail")
+        assert queue._database.read("SHOW enable_seqscan", {}) == [(expected,)]
 
 
 def test_statements_are_prepared_only_where_they_last(postgres: Any, clock: Any) -> None:
