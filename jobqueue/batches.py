@@ -49,11 +49,15 @@ def submit_many(queue: Steps, jobs: Iterable[str | Mapping[str, Any]]) -> list[s
     Raises:
         TypeError: an argument is of a wrong type, or unknown; no job is submitted.
     """
+    return submit_each(queue, checked("jobs", jobs, request_of))
+
+
+def submit_each(queue: Steps, requests: list[JobRequest | ValueError]) -> list[str | Submission | Refusal]:
+    """Submit jobs whose arguments have been checked."""
 
     def submit(asked: JobRequest, now: int) -> str | Submission:
         return queue._accept(asked, now) if asked.request_key is None else accept_once(queue, asked, now)
 
-    requests = checked("jobs", jobs, request_of)
     access = access_of_submits(*(asked for asked in requests if isinstance(asked, JobRequest)))
     return _each(queue, access, requests, submit)
 

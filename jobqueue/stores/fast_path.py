@@ -6,12 +6,13 @@ database applies their answer: compare-and-set, in one round trip. Instants and 
 offsets: `lease_until` 500 means now + 500, and `attempts` 1 means one more.
 
 It assumes that nothing is due or paused, that nobody listens to events, and that no rule would refuse. If that
-is wrong, it changes nothing and the general path does the call. You can skip this file on a first reading.
+is wrong, it changes nothing and the general path does the call. Only PostgreSQL also answers a refused
+completion here, which saves two round trips. You can skip this file on a first reading.
 """
 
 import json
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 from functools import lru_cache
 from typing import Any, NamedTuple, TypeVar
@@ -30,7 +31,7 @@ from jobqueue.stores.database import SQLITE, Database, DeadlockError, Row
 from jobqueue.stores.durable import DurableQueue
 from jobqueue.stores.messages import ROWS_AT_ONCE
 from jobqueue.stores.rows import COLUMNS_OF, position_of, stored_job_from, values_of
-from jobqueue.submission import JobRequest, job_request
+from jobqueue.submission import JobRequest, Submission, job_request
 from jobqueue.tokens import stale_token
 from jobqueue.views import Lease
 
@@ -38,8 +39,8 @@ Columns = tuple[str, ...]
 Values = dict[str, Any]
 Poll = tuple[int, str | None, int]
 """How many jobs a poll asks for, of which types as a JSON array, and how many attempts a job has."""
-Held = dict[int, tuple[int, Report]]
-"""By the number of each job, the generation in a report's token, and the report."""
+Held = tuple[int, int, str | None]
+"""A completion: the job's number, the generation in the token, and the result."""
 T = TypeVar("T")
 Writer = Callable[[Database, Columns, Values, T], list[Row]]
 
@@ -65,7 +66,7 @@ class FastQueue(DurableQueue):
         self._poll = _poll_sqlite if is_sqlite else _poll_postgres
         self._complete = _complete_sqlite if is_sqlite else self._complete_postgres
 
-    def submit(  # noqa: D102 - as in `JobQueue`, and so are the other four
+    def submit(  # noqa: D102 - as in `JobQueue`, and so are the other five
         self,
         type: str,
         payload: str | None = "",
@@ -79,11 +80,22 @@ class FastQueue(DurableQueue):
         if self._plain is not None and run_at_millis is None and deadline_millis is None:
             asked = job_request(type, payload, priority, None, tenant, None, cost)
             decision = _submitted(self._lifecycle, asked.type, asked.priority, asked.tenant, asked.cost)
-            if rows := self._apply(SUBMITTING, decision, _submit, asked.payload):
+            if rows := self._apply(SUBMITTING, decision, _submit, [asked.payload]):
                 return f"J{rows[0][1]}"
         return super().submit(
             type, payload, priority, run_at_millis, tenant=tenant, deadline_millis=deadline_millis, cost=cost
         )
+
+    def submit_many(self, jobs: Iterable[str | Mapping[str, Any]]) -> list[str | Submission | Refusal]:  # noqa: D102
+        requests = batches.checked("jobs", jobs, batches.request_of)
+        good = [asked for asked in requests if isinstance(asked, JobRequest) and not _has_conditions(asked)]
+        kinds = {(asked.type, asked.priority, asked.tenant, asked.cost) for asked in good}
+        # One decision fits all jobs that differ only in their payloads.
+        if self._plain is not None and len(kinds) == 1 and len(good) == len(requests) <= ROWS_AT_ONCE:
+            decision = _submitted(self._lifecycle, *kinds.pop())
+            if rows := self._apply(SUBMITTING, decision, _submit, [asked.payload for asked in good]):
+                return [f"J{number}" for _, number in sorted(rows)]
+        return batches.submit_each(self, requests)
 
     def poll(  # noqa: D102
         self,
@@ -141,35 +153,37 @@ class FastQueue(DurableQueue):
         """Return for each report None or its refusal; an empty list if the general path has to do them."""
         if self._plain is None or not 0 < len(reports) <= ROWS_AT_ONCE:
             return []
-        held: Held = {}
+        held: dict[int, Held] = {}
         for report in reports:
             if isinstance(report, ValueError):
                 return []
             parts = _TOKEN.fullmatch(report.token)
-            if parts is None or parts[1] != report.job_id or int(parts[2]) in held:
+            if parts is None or parts[1] != report.job_id or (number := int(parts[2])) in held:
                 return []
-            held[int(parts[2])] = int(parts[3]), report
-        rows = self._apply(_COMPLETING, _completed(self._lifecycle), self._complete, held)
+            held[number] = number, int(parts[3]), report.text
+        rows = self._apply(_COMPLETING, _completed(self._lifecycle), self._complete, [*held.values()])
         return rows[0][1] if rows else []
 
-    def _complete_postgres(self, database: Database, columns: Columns, values: Values, held: Held) -> list[Row]:
+    def _complete_postgres(
+        self, database: Database, columns: Columns, values: Values, held: list[Held]
+    ) -> list[Row]:
         """Return the instant and the outcomes. The same round trip brings all that a refusal has to say."""
-        values["numbers"], values["most"] = _array(held), len(held)
-        values["generations"] = _array(generation for generation, _ in held.values())
-        values["results"] = json.dumps([report.text for _, report in held.values()], ensure_ascii=False)
+        numbers, generations, results = zip(*held, strict=True)
+        values["numbers"], values["generations"] = _array(numbers), _array(generations)
+        values["results"], values["most"] = json.dumps(results, ensure_ascii=False), len(held)
         rows = database.read_last(sql.postgres_complete(columns), values)
         if not rows:
             return []
-        (now, last_number, *_), found = rows[0], {row[3]: row for row in rows}
+        (now, last_number, *_), found = rows[0], {row[3]: row[2:] for row in rows}
         outcomes: list[Refusal | None] = []
-        for number, (_, report) in held.items():
+        for number, generation, _ in held:
             if number not in found:
-                outcomes.append(UnknownJobError.of(report.job_id, last_number))
-            elif found[number][2]:
+                outcomes.append(UnknownJobError.of(f"J{number}", last_number))
+            elif found[number][0]:
                 outcomes.append(None)
             else:
-                job = stored_job_from(found[number][3:], COLUMNS_OF["complete"]).job
-                outcomes.append(stale_token(job, report.token, "complete"))
+                job = stored_job_from(found[number][1:], COLUMNS_OF["complete"]).job
+                outcomes.append(stale_token(job, f"J{number}:{generation}", "complete"))
                 self._recorder.counts["refused_tokens"] += 1
         return [(now, outcomes)]
 
@@ -192,6 +206,10 @@ class FastQueue(DurableQueue):
                 return rows
         except (WrongAssumptionError, DeadlockError):
             return []
+
+
+def _has_conditions(asked: JobRequest) -> bool:
+    return asked.run_at_millis is not None or asked.deadline_millis is not None or asked.request_key is not None
 
 
 def _lease(row: Row, decided: Values, schedule: PlainSchedule) -> Lease:
@@ -253,10 +271,13 @@ def _decision(columns: Values) -> Decision:
 # -- writing their answer; no rows means that an assumption was wrong --------------------------------------
 
 
-def _submit(database: Database, columns: Columns, values: Values, payload: str) -> list[Row]:
-    values["payload"] = payload
+def _submit(database: Database, columns: Columns, values: Values, payloads: list[str]) -> list[Row]:
+    if is_batch := len(payloads) > 1:
+        values["payloads"] = json.dumps(payloads, ensure_ascii=False)
+    else:
+        values["payload"] = payloads[0]
     database.notify_at_commit()
-    return database.read_last(sql.submit(database.dialect, columns), values)
+    return database.read_last(sql.submit(database.dialect, columns, is_batch=is_batch), values)
 
 
 def _poll_postgres(database: Database, columns: Columns, values: Values, poll: Poll) -> list[Row]:
@@ -268,22 +289,28 @@ def _poll_sqlite(database: Database, columns: Columns, values: Values, poll: Pol
     values["most"], values["types"], most_attempts = poll
     next_jobs, is_calm = sql.sqlite_next(has_types=values["types"] is not None)
     rows = database.read(next_jobs, values)
+    if not rows:
+        return database.read(is_calm, values)
+    numbers, has_past = [], False
     for _, number, _, attempts, generation, *_ in rows:
         if attempts >= most_attempts:
             return []
-        values["number"] = number
-        if generation:
-            database.write(sql.SQLITE_KEEP_ATTEMPT, values)
-        database.write(sql.sqlite_lease(columns), values)
-    return rows or database.read(is_calm, values)
+        numbers.append(number)
+        has_past = has_past or generation > 0
+    values["number"], values["numbers"] = numbers[0], str(numbers)
+    if has_past:
+        database.write(sql.SQLITE_KEEP_ATTEMPTS, values)
+    database.write(sql.sqlite_lease(columns, is_batch=len(rows) > 1), values)
+    return rows
 
 
-def _complete_sqlite(database: Database, columns: Columns, values: Values, held: Held) -> list[Row]:
-    for number, (generation, report) in held.items():
-        values["number"], values["generation"], values["result"] = number, generation, report.text
-        if not database.write(sql.sqlite_complete(columns), values):
-            return []
-    return [(values["now"], [None] * len(held))]
+def _complete_sqlite(database: Database, columns: Columns, values: Values, held: list[Held]) -> list[Row]:
+    if is_batch := len(held) > 1:
+        values["reports"] = json.dumps(held, ensure_ascii=False)
+    else:
+        values["number"], values["generation"], values["result"] = held[0]
+    completed = database.write(sql.sqlite_complete(columns, is_batch=is_batch), values)
+    return [(values["now"], [None] * completed)] if completed == len(held) else []
 
 
 def _array(numbers: Iterable[int]) -> str:

@@ -60,18 +60,24 @@ _CALM = f"""
 
 
 @cache
-def submit(dialect: Dialect, columns: tuple[str, ...]) -> str:
-    """Return the statement that adds a job, and returns the instant and the job's number."""
+def submit(dialect: Dialect, columns: tuple[str, ...], *, is_batch: bool) -> str:
+    """Return the statement that adds a job, or one for each of `:payloads`; it returns instants and numbers."""
     now = ":now" if dialect is SQLITE else "now"
-    values = ", ".join(_value(name, now) if name in _INSTANTS else f":{name}" for name in columns)
-    insert = f"INSERT INTO jobs ({', '.join(columns)}) SELECT {values}"
-    insert = f"{insert} WHERE {_nothing_due(now)}" if dialect is SQLITE else f"{_CALM} {insert} FROM calm"
+    values = {name: _value(name, now) if name in _INSTANTS else f":{name}" for name in columns}
+    if is_batch:
+        values["payload"] = "value"  # both databases call an array's element so
+    insert = f"INSERT INTO jobs ({', '.join(columns)}) SELECT {', '.join(values.values())}"
+    if dialect is SQLITE:
+        source = "FROM json_each(:payloads)" * is_batch
+        insert = f"{insert} {source} WHERE {_nothing_due(now)}"
+    else:
+        insert = f"{_CALM} {insert} FROM calm" + ", json_array_elements_text(:payloads)" * is_batch
     return dialect.sql(f"{insert} RETURNING submitted_at, number")
 
 
 # -- SQLite ------------------------------------------------------------------------------------------------
 
-SQLITE_KEEP_ATTEMPT = f"{_KEEP_ATTEMPT} FROM jobs WHERE number = :number AND worker_id IS NOT NULL"
+SQLITE_KEEP_ATTEMPTS = f"{_KEEP_ATTEMPT} FROM jobs WHERE {SQLITE.is_listed} AND worker_id IS NOT NULL"
 
 
 @cache
@@ -85,17 +91,24 @@ def sqlite_next(*, has_types: bool) -> tuple[str, str]:
 
 
 @cache
-def sqlite_lease(columns: tuple[str, ...]) -> str:
-    """Return the statement that leases a job which this transaction has read."""
-    return f"UPDATE jobs SET {_assignments(columns, ':now')} WHERE number = :number"
+def sqlite_lease(columns: tuple[str, ...], *, is_batch: bool) -> str:
+    """Return the statement that leases the job `:number`, or all of `:numbers`, which it has just read."""
+    which = SQLITE.is_listed if is_batch else "number = :number"
+    return f"UPDATE jobs SET {_assignments(columns, ':now')} WHERE {which}"
 
 
 @cache
-def sqlite_complete(columns: tuple[str, ...]) -> str:
-    """Return the statement that completes a job, if it's running under this generation."""
+def sqlite_complete(columns: tuple[str, ...], *, is_batch: bool) -> str:
+    """Return the statement that completes a job, or each of `:reports`, if it runs under its generation."""
+    number, generation, result = (
+        f"json_extract(value, '$[{place}]')" if is_batch else f":{name}"
+        for place, name in enumerate(("number", "generation", "result"))
+    )
+    # +status: it looks each job up by its number, and never walks along all running jobs.
     return SQLITE.sql(f"""
-        UPDATE jobs SET {_assignments(columns, ":now")}, result = :result, finish_order = {{next_ending}}
-        WHERE number = :number AND generation = :generation AND status = 'RUNNING' AND {_nothing_due(":now")}
+        UPDATE jobs SET {_assignments(columns, ":now")}, result = {result},
+            finish_order = {{next_ending}} {"+ key FROM json_each(:reports)" if is_batch else ""}
+        WHERE number = {number} AND generation = {generation} AND +status = 'RUNNING' AND {_nothing_due(":now")}
     """)
 
 

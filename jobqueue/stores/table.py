@@ -37,20 +37,18 @@ Values = dict[str, object]
 class DurableStore:
     """The jobs in a database, as the transaction that goes on sees and changes them.
 
-    Off the `fast_path`, with nothing due, a call takes two statements beside BEGIN and COMMIT: one that looks
-    (what is due, what the clock says, the job that the call is about), and one that writes the job. For a
-    retry, SQLite has a third, which writes the attempt before it. What an option adds, whatever lies in the
-    store:
+    Off the `fast_path`, with nothing due, a call takes two statements beside BEGIN and COMMIT: one of `looks`,
+    and one that writes the job or reads the answer. SQLite has one more for each other table that it writes: a
+    retry's past attempt, a redrive's record. What an option adds, whatever is in the store:
 
-    - `types` or `tenants` of a poll, or a paused type: three to a poll at most, to find the best of these and
-      lock it
+    - `tenants` of a poll, or a poll for any type during a pause: two to each pick, to find the best and lock it
     - bands, tenants, limits on what runs, a retry budget or a dispatch limit: four to each pick (what runs,
       what is paused, the first job of each open lane, the lock), and one lock for each poll in PostgreSQL;
       with `DeficitRoundRobin` one more to each change of a ready job (was it its tenant's last?)
     - a retry budget: two to a view, which says whether the job is held
     - `max_queued`, `max_queued_per_tenant`: one each to a submit, and one lock and a trigger in PostgreSQL
-    - `keep_finished`: one to each change of a job, and two for each job that is dropped
-    - a request key: one to find it, one to read its job, and one lock in PostgreSQL
+    - `keep_finished`, `prune`: one to find what can go, and two for each job that is dropped
+    - a request key: one lock in PostgreSQL, in the message of the look
     """
 
     def __init__(self, session: Session, picker: Picker, lifecycle: Lifecycle, key_life_millis: int) -> None:

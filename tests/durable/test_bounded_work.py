@@ -98,14 +98,22 @@ def test_a_call_takes_at_most_two_round_trips(postgres: Place, monkeypatch: Any,
     every_call(queue, sent, "a")  # what it needs is prepared now
     trips = {name: len(messages) for name, messages in every_call(queue, sent, "b").items()}
     assert {name: count for name, count in trips.items() if not 1 <= count <= 2} == {}
-    usual = "submit", "poll", "poll, behind other types", "poll_many", "complete", "complete_many, mixed"
+    usual = (
+        "submit",
+        "submit_many",
+        "poll",
+        "poll, behind other types",
+        "poll_many",
+        "complete",
+        "complete_many, mixed",
+    )
     assert {trips[name] for name in usual} == {1 + is_idle}
     public = {name for name in vars(JobQueue) if not name.startswith("_")}
     assert public - {name.partition(",")[0] for name in trips} == {"prune", "subscribe", "listening", "close"}
 
 
 def test_a_call_takes_at_most_three_statements(sqlite: Any, clock: ManualClock) -> None:
-    """Beside BEGIN and COMMIT, and but for a batch, which writes job by job; a redrive writes three tables."""
+    """Beside BEGIN and COMMIT. Unusual batches go job by job; a redrive looks, then writes three tables."""
     queue, sent = sqlite.open(clock, RetryPolicy(3, FAR, FAR)), list[str]()
     every_call(queue, sent, "a")
     queue._database.trace(sent.append)
@@ -114,7 +122,10 @@ def test_a_call_takes_at_most_three_statements(sqlite: Any, clock: ManualClock) 
         name: sum(not text.startswith(("BEGIN", "COMMIT", "ROLLBACK", "--")) for text, _ in groupby(texts))
         for name, texts in every_call(queue, sent, "b").items()
     }
-    assert {name: n for name, n in counts.items() if not 1 <= n <= 3 and "_many" not in name} == {"redrive": 4}
+    job_by_job = {"complete_many, mixed", "fail_many", "poll_many, again", "redrive_many", "submit_many, keys"}
+    assert {name: n for name, n in counts.items() if not 1 <= n <= 3 and name not in job_by_job} == {
+        "redrive": 4
+    }
 
 
 def test_a_refused_or_replayed_submit_uses_up_no_id(postgres: Place) -> None:

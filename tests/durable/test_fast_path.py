@@ -44,8 +44,9 @@ def drawn_call(random: Random, now: int, held: list[Any]) -> Callable[[Any], Any
     types, result, job_id = pick([None, None, ["a"], ["a", "b"]]), pick([None, '"ok"']), pick(held)[0]
     one, other = pick(held[-3:]), pick(held[-3:])
     calls: list[Callable[[Any], Any]] = [
-        *[lambda queue: queue.submit(*job, **more)] * 4,
+        *[lambda queue: queue.submit(*job, **more)] * 3,
         *[lambda queue: [queue.poll(*asked, types=types)]] * 2,
+        lambda queue: queue.submit_many({"type": job[0], "payload": text} for text in (job[1], "[1]", result)),
         lambda queue: queue.poll_many(*asked, 3, types=types),
         lambda queue: queue.complete(*one, result),
         lambda queue: queue.complete_many(iter([(*one, result), other])),
