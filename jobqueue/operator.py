@@ -167,7 +167,7 @@ def prune(queue: Steps, *, keep: int, dead: bool = False) -> int:
     """
     keep = check_integer("keep", keep, low=0)
     check_flag("dead", dead)
-    with queue._store.transaction(Access(needs="finished")):
+    with queue._store.transaction(Access(operation="prune", needs="finished")):
         now = queue._expire_due()
         removed = 0
         for job in queue._store.prunable(keep, now, dead=dead):

@@ -21,7 +21,7 @@ from jobqueue.events import EventKind
 from jobqueue.lifecycle import PERMANENT
 from jobqueue.model import DEAD, Job, job_number
 from jobqueue.steps import Steps
-from jobqueue.store import LISTING, READING, Access
+from jobqueue.store import LISTING, Access
 from jobqueue.submission import check_deadline
 from jobqueue.views import JobView, Redrivable, Redrive, RedriveRow, view_of
 
@@ -199,7 +199,7 @@ def redrivable(queue: Steps, ids: Iterable[str], *, spread_millis: int = 0) -> l
     """
     asked = each_once(ids)
     spread_millis = check_integer("spread_millis", spread_millis, low=0)
-    with queue._store.transaction(READING):
+    with queue._store.transaction(Access(operation="redrivable", reads=True)):
         now = queue._expire_due()
         plan = planned(asked, queue._store.find(asked), now, spread_millis)
         return [Redrivable(job_id, reason) for job_id, _, _, reason in plan]

@@ -71,7 +71,7 @@ Transactions = Callable[[Access], AbstractContextManager[object]]
 """What begins a step that nobody else sees half done."""
 
 READING, CHANGING = Access(reads=True), Access()
-LISTING, COUNTING = Access(reads=True, needs="lists"), Access(reads=True, needs="figures")
+LISTING, COUNTING = Access(operation="view", reads=True, needs="lists"), Access(reads=True, needs="figures")
 SUBMITTING, POLLING = Access(submits=True, adds=1), Access(operation="poll", polls=True)
 
 

@@ -1,4 +1,4 @@
-"""The first statement of a transaction: one look at the clock, at what is due, and at all that it's about.
+"""The first statement of a transaction: it reads the clock, what is due, and the jobs that it's about.
 
 Each row is: what is due next, the clock, one more value that depends on the statement, and a job or NULLs.
 The clock is read after the job's lock was obtained. With nothing due, the transaction reads nothing else.

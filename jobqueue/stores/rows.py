@@ -56,6 +56,8 @@ _USED = {
     "view": "type priority attempts run_at last_error tenant cost deadline request_key submitted_at generation"
     " worker_id lease_until finished_at failed_at dead_reason redrive_count result",
     "why_not": f"type run_at attempts worker_id lease_until finished_at failed_at dead_reason {_RANK}",
+    "redrivable": "dead_reason deadline",
+    "prune": "request_key submitted_at failed_at redrive_count",
     "history": _ATTEMPT,
     "payload": "payload",
     "redrives": "",

@@ -241,21 +241,20 @@ class Session:
         self.database.write_last(Write(statements.in_words_of(self.database.dialect, text)), values)
 
     def jobs(self, text: str, /, **values: Any) -> list[Job]:
-        """Return the jobs of a statement that selects `COLUMNS`; they may be changed in this transaction."""
-        return [self.keep(stored_job_from(row)) for row in self.read(text, **values)]
+        """Return the jobs of a statement that selects `COLUMNS`, with the fields that this transaction uses."""
+        columns = self._columns()
+        return [self.keep(stored_job_from(row, columns)) for row in self._read_used(text, columns, **values)]
 
     def job(self, text: str, number: int) -> Job | None:
-        """Return the one job of a statement, with the fields that this transaction uses."""
-        columns = self._columns()
-        rows = self._read_first(text, columns, number=number)
-        return self.keep(stored_job_from(rows[0], columns)) if rows else None
+        """Return the one job of such a statement."""
+        return next(iter(self.jobs(text, number=number)), None)
 
     def _columns(self) -> tuple[str, ...]:
         is_narrow = self.is_plain and not self.dispatcher.listening
         return (COLUMNS_OF if is_narrow else WIDE_COLUMNS_OF).get(self._access.operation, COLUMNS)
 
     def lock_jobs(self, text: str, /, **values: Any) -> list[Job]:
-        """Return jobs as `jobs` does, once nobody else has locked them; nothing has been written yet."""
+        """Return jobs with all their fields, once nobody else has locked them; nothing has been written yet."""
         return [self.keep(stored_job_from(row)) for row in self._read_locked(text, **values)]
 
     def _read_locked(self, text: str, columns: tuple[str, ...] = (), /, **values: Any) -> list[Row]:
@@ -266,11 +265,11 @@ class Session:
         """
         for _ in range(TRIES_AGAINST_DEADLOCK):
             try:
-                return self._read_first(text, columns, **values)
+                return self._read_used(text, columns, **values)
             except DeadlockError:
                 self._give_up()
                 self._begin()
-        return self._read_first(text, columns, **values)
+        return self._read_used(text, columns, **values)
 
     def keep(self, stored: StoredJob) -> Job:
         """Remember a row as it is in the database now, and return its job."""
@@ -329,5 +328,5 @@ class Session:
             if self.is_paused:
                 self.indexes.ask_for("types")
 
-    def _read_first(self, text: str, columns: tuple[str, ...] = (), /, **values: Any) -> list[Row]:
+    def _read_used(self, text: str, columns: tuple[str, ...] = (), /, **values: Any) -> list[Row]:
         return self.database.read(statements.in_words_of(self.database.dialect, text, columns), values)

@@ -24,10 +24,6 @@ def columns(prefix: str = "") -> str:
     return ", ".join(prefix + name for name in COLUMNS)
 
 
-_LISTED = columns().replace("payload", "'' AS payload").replace("checkpoint", "NULL AS checkpoint")
-"""The columns of a job without its payload and checkpoint, which can be long and are only for workers."""
-
-
 # -- reading jobs ------------------------------------------------------------------------------------------
 
 JOB = f"SELECT {columns()} FROM jobs WHERE number = :number"
@@ -43,7 +39,7 @@ LOCK_DUE = f"{_JOBS} AND due_at + 0 <= :now ORDER BY number {{lock}}"
 LOCK_FREE = f"{_JOBS} ORDER BY number {{skip}}"
 
 # The same, only to look at.
-LISTED = f"SELECT {_LISTED} FROM jobs WHERE {{is_listed}} ORDER BY number"
+LISTED = f"{_JOBS} ORDER BY number"
 
 # is_ready again: it may have been taken between choosing and locking. {skip}: then there are others.
 # + 0: else a planner that knows of no ready jobs reads through an index of all of them.
@@ -206,7 +202,7 @@ LAST_NUMBER = "SELECT {last_number}"
 
 
 def search(dialect: Dialect, values: Mapping[str, str]) -> str:
-    """Return the statement that lists the jobs with these values, or this text; it reads no payloads."""
+    """Return the statement that lists the jobs with these values, or this text."""
     # The state is written out: RUNNING jobs are in other indexes than all others.
     fields = {name: f"'{JobStatus(values[name])}'" if name == "status" else f":{name}" for name in values}
     text = _SEARCHED if fields.pop("text", None) else "true"
@@ -236,7 +232,7 @@ def _walk(dialect: Dialect, fields: Mapping[str, str]) -> str:
     where += ["status <> 'RUNNING'"] if first and "status" in fields else []  # as the indexes say it
     where += [f"({', '.join([*index, 'number'])}) < ({', '.join([*asked, ':before'])})"]
     order = ", ".join(f"{name} DESC" for name in (*index, "number"))
-    return f"SELECT {_LISTED} FROM jobs WHERE {' AND '.join(where)} ORDER BY {order} LIMIT :looked_at"
+    return f"SELECT {columns()} FROM jobs WHERE {' AND '.join(where)} ORDER BY {order} LIMIT :looked_at"
 
 
 _SEARCHED = """(

@@ -24,7 +24,6 @@ from jobqueue.stores.rows import (
     identity_of,
     numbers_of,
     position_of,
-    stored_job_from,
     values_of,
 )
 from jobqueue.stores.session import Session
@@ -109,8 +108,7 @@ class DurableStore:
 
     def find(self, job_ids: Iterable[str]) -> list[Job]:
         """Return those of these jobs that exist, in submission order, without their payloads."""
-        rows = self._session.read(statements.LISTED, numbers=json.dumps(sorted(numbers_of(job_ids))))
-        return [stored_job_from(row).job for row in rows]
+        return self._session.jobs(statements.LISTED, numbers=json.dumps(sorted(numbers_of(job_ids))))
 
     def find_key(self, tenant: str, request_key: str) -> str | None:
         """Return the id of the job that a key stands for."""
@@ -281,10 +279,12 @@ class DurableStore:
             self._session.renew()
         older = self._dead_surplus(keep, now) if dead else []
         for first in range(0, len(older), statements.SWEPT_AT_ONCE):
-            may_go = {job.number: job for job in older[first : first + statements.SWEPT_AT_ONCE]}
-            locked = self._session.jobs(statements.LOCK_FREE, numbers=json.dumps(sorted(may_go)))
+            redrives = {
+                job.number: job.redrive_count for job in older[first : first + statements.SWEPT_AT_ONCE]
+            }
+            locked = self._session.jobs(statements.LOCK_FREE, numbers=json.dumps(sorted(redrives)))
             # Found dead, and since then perhaps redriven: only what is still as it was found may be forgotten.
-            yield from sorted((job for job in locked if job == may_go[job.number]), key=_death)
+            yield from sorted((job for job in locked if job.redrive_count == redrives[job.number]), key=_death)
             self._session.renew()
 
     def _dead_surplus(self, keep: int, now: int) -> list[Job]:
@@ -335,8 +335,7 @@ class DurableStore:
         most = store.SEARCHED_JOBS if "text" in values else search.limit
         before = LARGEST_INTEGER if search.before is None else search.before
         text = statements.search(self._session.database.dialect, values)
-        rows = self._session.read(text, **values, before=before, most=search.limit, looked_at=most)
-        return [stored_job_from(row).job for row in rows]
+        return self._session.jobs(text, **values, before=before, most=search.limit, looked_at=most)
 
 
 def _death(job: Job) -> tuple[int, int]:

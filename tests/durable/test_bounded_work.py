@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from itertools import groupby
 from typing import TYPE_CHECKING, Any
 
@@ -33,6 +34,7 @@ if TYPE_CHECKING:
 
 FEW, MANY = 500, 10_000
 FAR = 10**15
+READS_PAYLOAD = re.compile(r"\s*(SELECT|WITH).*\bpayload\b", re.DOTALL)
 WHO = {"actor": "ann", "note": "", "unchanged": True}
 
 
@@ -117,11 +119,14 @@ def test_a_call_takes_at_most_three_statements(sqlite: Any, clock: ManualClock) 
     queue, sent = sqlite.open(clock, RetryPolicy(3, FAR, FAR)), list[str]()
     every_call(queue, sent, "a")
     queue._database.trace(sent.append)
+    calls = every_call(queue, sent, "b")
     counts = {
         # SQLite reports each step of a trigger as a comment, or as the statement that set it off once more.
         name: sum(not text.startswith(("BEGIN", "COMMIT", "ROLLBACK", "--")) for text, _ in groupby(texts))
-        for name, texts in every_call(queue, sent, "b").items()
+        for name, texts in calls.items()
     }
+    reads = {name for name, texts in calls.items() if any(map(READS_PAYLOAD.match, texts))}
+    assert {name.partition(",")[0].removesuffix("_many") for name in reads} == {"poll", "renew", "payload"}
     job_by_job = {"complete_many, mixed", "fail_many", "poll_many, again", "redrive_many", "submit_many, keys"}
     assert {name: n for name, n in counts.items() if not 1 <= n <= 3 and name not in job_by_job} == {
         "redrive": 4

@@ -115,9 +115,12 @@ def test_the_general_path_reads_only_fields_that_it_uses(sqlite: Any, clock: Any
             queue.renew(job_id, token, 1000)
             report(job_id, token)
             look(job_id, token)
-        queue.retry_dead(job_id)
-        queue.cancel(job_id)
-        queue.why_not(job_id)
+        queue.redrivable([job_id]), queue.retry_dead(job_id), queue.cancel(job_id), queue.why_not(job_id)
+        queue.submit_once(f"dead {key}", key)
+        lease = queue.poll("w", 1000, types=[key])
+        queue.fail(lease.job_id, lease.token, permanent=True)
+        clock.advance(10**9)
+        queue.prune(keep=0, dead=True)
 
     story("all")
     unused = []
