@@ -228,6 +228,14 @@ def test_everything_is_done_by_keyboard(page: Page, site: str) -> None:
     expect(page.locator("#narrator .sentence")).to_contain_text("(fpcn)")
 
 
+def test_each_press_is_a_step_however_quickly_it_comes(page: Page, site: str) -> None:
+    """Also a press while the clock is still running to the next step."""
+    visit(page, f"{site}/scenarios/zombie")
+    for _ in range(10):
+        page.keyboard.press("ArrowRight")
+    at(page, 10)
+
+
 def test_the_timeline_is_the_scrubber(page: Page, site: str) -> None:
     """A press goes to its instant; a drag with Shift shows a part of the story, a button the whole again."""
     visit(page, f"{site}/scenarios/zombie")

@@ -125,6 +125,7 @@ export class Player {
   }
 
   step() {
+    if (this.lapse) this.lapseOn(this.lapse.total); // the last press is still on its way
     if (this.moving) this.commit();
     this.playing = false;
     const next = this.story.steps[this.position];
