@@ -1,4 +1,4 @@
-"""A program that works on a store and may be killed in the middle, and the balance of what it was told.
+"""A program that works on a store and may be killed in the middle, and the balance of its answers.
 
 It prints each answer that it got.
 Run as `python -m tests.durable.child '{"url": ..., "options": {...}, "do": "story", ...}'`.

@@ -22,10 +22,10 @@ EXERCISES = {EXERCISE.id: EXERCISE}
 # A grader that breaks in the learner's way: named by the file, it ends, hangs, or gives a grade.
 FAKE = """
 import json, os, pathlib, signal, sys, time
-told = json.load(sys.stdin)
-who = told["file"].partition("_")[0]
+asked = json.load(sys.stdin)
+who = asked["file"].partition("_")[0]
 checks = []
-if who.startswith("open") and (who == "open" or told["patience"] < 4):
+if who.startswith("open") and (who == "open" or asked["patience"] < 4):
     checks = [{"name": "order", "task": 1, "promise": "P.", "verdict": "inconclusive", "earned": 0, "points": 6,
                "finding": ["No time."]}]
 if who == "crash":
@@ -43,7 +43,7 @@ if who == "ctrlc":
     os.kill(os.getppid(), signal.SIGINT)
 if who in {"hang", "ctrlc"}:
     time.sleep(60)
-print(json.dumps({"exercise": "ex03_tokens", "title": "T", "file": told["file"], "points": 1, "possible": 39,
+print(json.dumps({"exercise": "ex03_tokens", "title": "T", "file": asked["file"], "points": 1, "possible": 39,
   "passed": False, "problem": "", "misconception": "", "checks": checks, "report": []}))
 """
 FAKE_COMMAND = (sys.executable, "-c", FAKE)

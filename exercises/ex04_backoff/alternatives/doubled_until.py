@@ -9,7 +9,7 @@ def draw(seed: int, job_id: str, generation: int, most: int) -> int:
 
 
 class Backoff:
-    """The ladder of rests is made once."""
+    """The list of backoffs is made once."""
 
     def __init__(self, base_millis: int, cap_millis: int) -> None:
         self._base, self._cap = base_millis, cap_millis

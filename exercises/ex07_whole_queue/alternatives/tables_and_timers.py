@@ -67,7 +67,7 @@ class JobQueue:
         self._gate = threading.RLock()
 
     @contextmanager
-    def _turn(self) -> Iterator[int]:
+    def _transaction(self) -> Iterator[int]:
         """Let one thread in, and expire the leases that are due."""
         with self._gate:
             now = self._now()
@@ -80,7 +80,7 @@ class JobQueue:
 
     def submit(self, type: str, payload: str = "", priority: int = 0, run_at_millis: int | None = None) -> str:
         """Add a new job."""
-        with self._turn() as now:
+        with self._transaction() as now:
             self._work.append((type, payload, priority))
             number = len(self._work)
             self._state[number], self._tries[number] = "PENDING", 0
@@ -89,7 +89,7 @@ class JobQueue:
 
     def poll(self, worker_id: str, lease_millis: int) -> Lease | None:
         """Hand out the first of the ready ones, sorted."""
-        with self._turn() as now:
+        with self._transaction() as now:
             waiting = [n for n, state in self._state.items() if state == "PENDING" and self._run_at[n] <= now]
             waiting.sort(key=lambda n: (-self._work[n - 1][2], self._run_at[n]))
             if not waiting:
@@ -102,42 +102,42 @@ class JobQueue:
 
     def complete(self, job_id: str, token: str) -> None:
         """Finish a job for its holder."""
-        with self._turn():
+        with self._transaction():
             number = self._holder(job_id, token)
             del self._held[number]
             self._state[number] = "SUCCEEDED"
 
     def fail(self, job_id: str, token: str, error: str) -> None:
         """End the attempt for its holder."""
-        with self._turn() as now:
+        with self._transaction() as now:
             self._over(self._holder(job_id, token), now, error)
 
     def renew(self, job_id: str, token: str, lease_millis: int) -> Lease:
         """Replace the lease by a longer one."""
-        with self._turn() as now:
+        with self._transaction() as now:
             lease = self._held[self._holder(job_id, token)]
             until = max(lease.lease_until, now + lease_millis)
             return self._lease(int(job_id[1:]), token, until, lease.worker_id)
 
     def cancel(self, job_id: str) -> None:
         """Take back a job that waits."""
-        with self._turn():
+        with self._transaction():
             self._move(job_id, "PENDING", "CANCELLED")
 
     def retry_dead(self, job_id: str) -> None:
         """Bring a dead job back."""
-        with self._turn() as now:
+        with self._transaction() as now:
             number = self._move(job_id, "DEAD", "PENDING")
             self._run_at[number], self._tries[number] = now, 0
 
     def view(self, job_id: str) -> JobView:
         """Return a job as it is now."""
-        with self._turn():
+        with self._transaction():
             return self._view(self._number(job_id))
 
     def dead_letters(self) -> list[JobView]:
         """Show the dead ones."""
-        with self._turn():
+        with self._transaction():
             return [self._view(number) for number, state in self._state.items() if state == "DEAD"]
 
     def _lease(self, number: int, token: str, until: int, worker_id: str) -> Lease:

@@ -239,7 +239,7 @@ def carry_out(answer: Answer, command: dict[str, Any]) -> dict[str, Any]:
     """Do what one command says and describe how it ended."""
     answer.last_line = None
     try:
-        made = _take_turn(answer, command)
+        made = _run_command(answer, command)
         reply = made if command["do"] == "meet" else {**_value(made), "line": answer.last_line}
     except MissingName as missing:
         reply = {"kind": "missing", "name": missing.name, "present": missing.present, "line": None}
@@ -258,7 +258,7 @@ def _value(value: object) -> dict[str, Any]:
         return {"kind": "too large"}
 
 
-def _take_turn(answer: Answer, command: dict[str, Any]) -> Any:
+def _run_command(answer: Answer, command: dict[str, Any]) -> Any:
     """Let the answer act, then put back what it may have bent: what follows is the grader's own work."""
     try:
         return _dispatch(answer, command)
