@@ -238,7 +238,7 @@ class Database(Protocol):
         ...
 
     def commit(self) -> None:
-        """Make all that was written since `begin` last, and seen by others, at once."""
+        """Make all that was written since `begin` durable and visible to others, at once."""
         ...
 
     def rollback(self) -> None:

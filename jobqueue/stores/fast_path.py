@@ -5,9 +5,11 @@ whichever job they are about. So this asks the same rules in advance, about a bl
 database applies their answer: compare-and-set, in one round trip. Instants and counters in that answer are
 offsets: `lease_until` 500 means now + 500, and `attempts` 1 means one more.
 
-It assumes that nothing is due or paused, that nobody listens to events, and that no rule would refuse. If that
-is wrong, it changes nothing and the general path does the call. Only PostgreSQL also answers a refused
-completion here, which saves two round trips. You can skip this file on a first reading.
+It assumes that nothing is due, nobody listens to events, and no rule would refuse; a poll for any type also
+assumes that none is paused. If that's wrong, it changes nothing and the general path does the call. Only
+on PostgreSQL does it answer a refused completion itself, which saves two round trips.
+
+You can skip this file on a first reading.
 """
 
 import json
@@ -122,7 +124,7 @@ class FastQueue(DurableQueue):
         lease_millis = check_integer("lease_millis", lease_millis, low=1)
         limit = check_integer("limit", limit, low=1)
         access = access_of_poll(types, tenants)
-        # The statement doesn't count characters. With room for any, a single job always fits.
+        # The statement doesn't count characters. That's fine for one job: the first is always handed out.
         is_small = limit <= ROWS_AT_ONCE if enough_characters is None else limit == 1 and enough_characters > 0
         is_paused = types is None and self._session.is_paused
         is_usual = is_small and tenants is None and lease_millis < _FAR and not is_paused

@@ -1,6 +1,6 @@
 """The first statement of a transaction: it reads the clock, what is due, and the jobs that it's about.
 
-Each row is: what is due next, the clock, one more value that depends on the statement, and a job or NULLs.
+Each row is: what is due next, the clock, an extra value that depends on the statement, and a job or NULLs.
 The clock is read after the job's lock was obtained. With nothing due, the transaction reads nothing else.
 """
 
@@ -17,7 +17,7 @@ from jobqueue.stores.rows import StoredJob, numbers_of, stored_job_from
 from jobqueue.stores.statements import JOB, LAST_BATCH, LOCK_FREE, LOCK_JOBS, ORDER, columns
 from jobqueue.submission import JobRequest
 
-# Is anything due? One look at the first entry of the index of what is.
+# When is something due next? That's the first entry of the index `jobs_due`.
 _NEXT_DUE = "(SELECT due_at FROM jobs WHERE due_at IS NOT NULL {due_floor} ORDER BY due_at, number LIMIT 1)"
 _IS_PAUSED = "EXISTS (SELECT 1 FROM paused)"
 
@@ -37,7 +37,7 @@ AT_NOTHING = f"SELECT {_NEXT_DUE}, {{clock}}, NULL"
 AFTER_NO_NEXT = f"SELECT {_NEXT_DUE}, {{clock}}, {_IS_PAUSED}"
 AFTER_NO_JOB = f"SELECT {_NEXT_DUE}, {{clock}}, {{last_number}}"
 
-# -- at jobs by their ids; the one more value is the last number, for the error about an unknown id --------
+# -- at jobs by their ids; the extra value is the last number, for the error about an unknown id -----------
 
 _IF_MISSING = "CASE WHEN wanted.number IS NULL THEN {last_number} END"
 AT_JOB_TO_READ = _look(JOB, _IF_MISSING)
@@ -45,14 +45,15 @@ AT_JOB_TO_READ = _look(JOB, _IF_MISSING)
 AT_JOB = _look(f"{JOB} {{lock}}", _IF_MISSING)
 AT_JOBS = _look(LOCK_JOBS, "CASE WHEN (SELECT count(*) FROM wanted) < :most THEN {last_number} END")
 
-# Here it's the number of the last batch of redrives. Who has that lock waits for no job, so there's no circle.
+# Here the extra value is the number of the last batch of redrives, which it locks. It skips locked jobs
+# instead of waiting for them, so it can't deadlock.
 TO_REDRIVE = _look(LOCK_FREE, f"({LAST_BATCH})")
 
-# -- at the next jobs; the one more value says that others may be next, which takes a search ---------------
+# -- at the next jobs; the extra value says that others may be next, which takes a search ------------------
 
-# is_ready: neither what runs nor what waits for its instant is even looked at, however much there is of it.
-# NOT EXISTS: with a type paused this is the wrong question, and nothing must be locked by it.
-# {skip}: of two that ask at once the second takes the next job, rather than wait for the first.
+# is_ready: running and delayed jobs aren't read, however many there are.
+# While a type is paused, the first in line can be the wrong job, so this locks none.
+# {skip}: of two workers that poll at once, the second takes the next job instead of waiting.
 AT_NEXT = _look(
     f"""SELECT {columns()} FROM jobs WHERE is_ready = 1 {{line_floor}} AND NOT {_IS_PAUSED}
         ORDER BY {ORDER} LIMIT :most {{skip}}""",
@@ -65,13 +66,13 @@ AT_NEXT_OF_TYPES = {
     ),
 }
 
-# -- to add jobs; the one more value is a number for one of them -------------------------------------------
+# -- to add jobs; the extra value is a number for one of them ----------------------------------------------
 
 # For jobs that nothing can refuse: a refused submit must not use up a number.
 TO_ADD = f"SELECT {_NEXT_DUE}, {{clock}}, {{new_numbers}}"
 
 # For any jobs: each request's row has the job of its key, or else a number if its deadline is ahead.
-# Only while nothing is due: after a sweep it's later, and the deadline could have passed.
+# No numbers while something is due: the sweep takes time, in which a deadline could pass.
 # OFFSET 0: it looks each key up, whatever the planner expects.
 AT_REQUESTS = {
     SQLITE: f"""
@@ -125,7 +126,7 @@ class Found:
         next_due: when time changes something next; None if never.
         jobs: those that the transaction is about.
         candidates: the numbers of the next jobs in line, last first.
-        may_be_more: there are as many of them as were asked for.
+        may_be_more: more jobs can be ready, because the look stopped at its limit.
         must_search: other jobs can be next, because a type is paused or others have locked the first ones.
         numbers: for the jobs that will be added, last first.
         keys: the id of the job of each request key that has one, by tenant and key.

@@ -74,7 +74,7 @@ class Envelope:
         self.sent = randrange(UPKEEP_AFTER)  # noqa: S311 - some programs submit one job and end
 
     def settings_if(self, pid: int) -> str:
-        """Return the statement that makes the settings last and returns a row, if the session has this pid."""
+        """Return the statement that keeps the settings and returns a row, if the session has this pid."""
         return f"{self._session_settings} WHERE pg_backend_pid() = {pid}"
 
     def locking(self, name: str) -> str:

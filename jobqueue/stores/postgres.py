@@ -2,11 +2,11 @@
 
 Round trips cost most. With default options and nothing due, a call or a batch takes one or two messages:
 
-    submit, poll, complete    BEGIN, one statement, COMMIT                 (see `fast_path`)
+    on the `fast_path`        BEGIN, one statement, COMMIT                 (most submits, polls, completions)
     other changes             BEGIN, SELECT the jobs FOR UPDATE   then     the writes, COMMIT
     what only reads           BEGIN, SELECT, COMMIT               once or twice
 
-`table` lists what options add. A COMMIT that lets a job wait also wakes idle workers.
+`DurableStore` lists what options add. A COMMIT that lets a job wait also wakes idle workers.
 
 It needs the extra `postgres`, which brings the driver.
 """
@@ -67,7 +67,7 @@ class PostgresDatabase:
         self._schema = check_name("schema", schema)
         self._busy_timeout_millis = busy_timeout_millis
         self._envelope = Envelope(self._schema, busy_timeout_millis)
-        self._prefix = ""  # of the names of our prepared statements; alone, that of the settings
+        self._prefix = ""  # begins the names of our prepared statements, and is the name of the settings'
         self._names: dict[str, str] = {}  # of the statements that are prepared there
         self._unused = count()
         self._later: list[tuple[Write, Mapping[str, Any]]] = []  # what the next message begins with
@@ -136,7 +136,7 @@ class PostgresDatabase:
         """Nothing to do: the server has them."""
 
     def commit(self) -> None:
-        """Make what was written last; what waits to be written goes in the same message."""
+        """Commit; writes that are still waiting go in the same message."""
         begins, self._begins = self._begins, False
         if not begins:  # else the server has no transaction open
             with self._failing("commit"):
@@ -200,7 +200,7 @@ class PostgresDatabase:
     def _is_alive(self) -> bool:
         """Return whether the server has just answered, and hasn't hung up since.
 
-        A lost message with a COMMIT can't be sent again. So a doubtful connection first gets one without.
+        A lost message with a COMMIT can't be sent again. So if in doubt, the COMMIT gets a message of its own.
         """
         if self._connection is not None and self._clock.now() - self._answered_at < FRESH_MILLIS:
             with suppress(psycopg.OperationalError):
@@ -344,6 +344,6 @@ class PostgresDatabase:
                 found = CHANGED_MEANWHILE
             if isinstance(error, psycopg.errors.LockNotAvailable):
                 found += f"; others kept it locked for {self._busy_timeout_millis} ms"
-            # A server that refuses a commit says so. If it says no more, it may have made it last before.
+            # A server that refuses a commit says so. If it says no more, it may have committed.
             known = PERHAPS_DONE if doing == "commit" and self._is_lost() else NOT_DONE
             raise kind(f"cannot {doing} in PostgreSQL: {found}; {known}") from error

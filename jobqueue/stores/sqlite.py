@@ -124,7 +124,7 @@ class SqliteDatabase:
         threading.Event().wait(_PAUSE_MILLIS / 1000)
 
     def commit(self) -> None:
-        """Make what was written last, in files that are still where the next process will look for them."""
+        """Commit, to files that are still where the next process will look for them."""
         if self._writes:
             self.check_files("commit")
         try:
