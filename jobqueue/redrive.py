@@ -173,9 +173,8 @@ def _redrive_several(
 ) -> tuple[list[RedriveRow], list[str]]:
     """Redrive jobs in one step; return rows, and the ids that others hold: it waits for them if `after`."""
     rows = []
-    store = queue._store
-    with store.transaction(Access(operation="redrive", job_ids={*ids}, redrives=after is None)):
-        start = queue._expire_due()
+    with queue._store.transaction(Access(operation="redrive", job_ids={*ids}, redrives=after is None)):
+        store, start = queue._store, queue._expire_due()  # only now: each connection has its own store
         jobs = sorted(filter(None, map(store.get, ids)), key=attrgetter("number"))
         missing = {*ids}.difference(job.id for job in jobs)
         others = store.find(missing) if missing and after is None else []

@@ -89,16 +89,20 @@ def every_call(queue: Any, sent: list[str], key: str) -> dict[str, list[str]]:
 def test_a_call_takes_at_most_two_round_trips(postgres: Place, monkeypatch: Any, is_idle: bool) -> None:
     """Also a batch, a refusal, or the first call after a rest; a busy worker's usual calls take one."""
     monkeypatch.setattr("jobqueue.stores.postgres.FRESH_MILLIS", 0 if is_idle else FAR)
-    queue = postgres.open(SystemClock() if is_idle else ManualClock(), RetryPolicy(3, FAR, FAR))
+    clock = SystemClock() if is_idle else ManualClock()
+    queue: Any = postgres.open(clock, RetryPolicy(3, FAR, FAR), busy_timeout_millis=5000)
+    queue._connections.first.users += 1  # as if another thread used it: with the server's clock, there are more
     sent, execute = list[str](), psycopg.Cursor.execute
 
     def counting(cursor: Any, query: Any, *values: Any, **more: Any) -> Any:
-        sent.append(str(query))
+        sent.append(str(cursor.connection.info.backend_pid))
         return execute(cursor, query, *values, **more)
 
     monkeypatch.setattr(psycopg.Cursor, "execute", counting)
     every_call(queue, sent, "a")  # what it needs is prepared now
-    trips = {name: len(messages) for name, messages in every_call(queue, sent, "b").items()}
+    calls = every_call(queue, sent, "b")
+    assert [name for name, sessions in calls.items() if len({*sessions}) > 1] == [], "one connection for a call"
+    trips = {name: len(messages) for name, messages in calls.items()}
     assert {name: count for name, count in trips.items() if not 1 <= count <= 2} == {}
     usual = (
         "submit",
