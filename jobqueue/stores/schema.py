@@ -198,7 +198,11 @@ def open_schema(database: Database, schema: str, quoted: str) -> None:
     try:
         database.lock("schema")
         _check_encoding(database)
-        database.write(f"CREATE SCHEMA IF NOT EXISTS {quoted}", {})
+        # Not IF NOT EXISTS: that needs the right to create schemas even if it's there.
+        if not database.read(
+            "SELECT 1 FROM pg_namespace WHERE nspname = CAST(:name AS name)", {"name": schema}
+        ):
+            database.write(f"CREATE SCHEMA {quoted}", {})
         migrate(database, f"schema {schema}", _version(database, schema), partial(_set_version, database))
         database.commit()
     except BaseException:

@@ -281,3 +281,24 @@ def test_a_schema_name_that_sql_would_misread_is_refused(
     """Before anything is made."""
     with pytest.raises(ValueError, match="choose a name without"):
         open_queue(postgres.url, clock, ONE_TRY, schema=name)
+
+
+def test_a_role_that_can_create_nothing_uses_a_store(postgres: Any, clock: ManualClock) -> None:
+    """It needs only the schema, its tables and its sequences."""
+    owner, schema = postgres.open(clock, POLICY)._database, postgres.options["schema"]
+    role = f"{schema}_worker"
+    owner.write(
+        f"""CREATE ROLE {role}; GRANT USAGE ON SCHEMA {schema} TO {role};
+        GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA {schema} TO {role};
+        GRANT USAGE ON ALL SEQUENCES IN SCHEMA {schema} TO {role}""",
+        {},
+    )
+    try:
+        url = f"{postgres.url}{'&' if '?' in postgres.url else '?'}options=-crole%3D{role}"
+        with open_queue(url, clock, POLICY, schema=schema) as queue:
+            assert queue._database.read("SELECT current_user", {}) == [(role,)]  # type: ignore[attr-defined]
+            queue.submit_once("k", "mail"), queue.poll("w", 1000)
+            done, unknown = queue.complete_many([("J1", "J1:1"), ("J9", "J9:1")])
+            assert (done, "1 submitted so far" in str(unknown)) == (None, True)
+    finally:
+        owner.write(f"DROP OWNED BY {role}; DROP ROLE {role}", {})
