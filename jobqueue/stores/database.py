@@ -81,7 +81,6 @@ class Dialect:
         due_floor: the same for the jobs that have a `due_at`.
         next_ending: the number of the next job to finish.
         has_index: whether there is an index `:name`.
-        new_numbers: the numbers for `:jobs` new jobs; NULL where a job gets its number as it is added.
         last_number: the number that was given last, also if its job was dropped.
         oldest_transaction: for how many milliseconds another one is open already; NULL if there is none.
         job_of_head: the job of each row of `head`, looked up by its number.
@@ -107,7 +106,6 @@ class Dialect:
     due_floor: str
     next_ending: str
     has_index: str
-    new_numbers: str
     last_number: str
     oldest_transaction: str
     job_of_head: str
@@ -149,7 +147,6 @@ SQLITE = Dialect(
     due_floor="",
     next_ending="(SELECT coalesce(max(finish_order), 0) + 1 FROM jobs WHERE finish_order IS NOT NULL)",
     has_index="EXISTS (SELECT 1 FROM sqlite_master WHERE name = :name)",
-    new_numbers="NULL",
     last_number="coalesce((SELECT seq FROM sqlite_sequence WHERE name = 'jobs'), 0)",
     oldest_transaction="NULL",
     job_of_head="jobs",
@@ -191,7 +188,6 @@ POSTGRES = Dialect(
     has_index="""EXISTS (
         SELECT 1 FROM pg_class
         WHERE relname = :name AND relnamespace = to_regnamespace(quote_ident(current_schema())))""",
-    new_numbers="nextval('jobs_number_seq') FROM generate_series(1, :jobs)",
     # Beside what a crash left out, where the number of the newest job that is still there would miss much more.
     last_number="coalesce(pg_sequence_last_value('jobs_number_seq'), 0)",
     # PostgreSQL keeps for it all that was deleted and changed since, and each poll has to read past that.

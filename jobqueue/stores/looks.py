@@ -68,11 +68,22 @@ AT_NEXT_OF_TYPES = {
 
 # -- to add jobs; the extra value is a number for one of them ----------------------------------------------
 
-# For jobs that nothing can refuse: a refused submit must not use up a number.
-TO_ADD = f"SELECT {_NEXT_DUE}, {{clock}}, {{new_numbers}}"
+# A refused submit must not use up a number. And none is drawn while something is due: during the sweep a
+# deadline can pass, and other submits get in.
+_CLOCK = f"WITH clock AS MATERIALIZED (SELECT {_NEXT_DUE} AS next_due, {{now}} AS now)"
+_NUMBER = "nextval('jobs_number_seq')"
+
+# For jobs that nothing can refuse. SQLite numbers a job as it adds it.
+TO_ADD = {
+    SQLITE: AT_NOTHING,
+    POSTGRES: f"""{_CLOCK}
+        SELECT next_due, now, CASE WHEN (next_due > now) IS NOT FALSE THEN {_NUMBER} END
+        FROM clock, generate_series(1, :jobs)
+    """,
+}
+NUMBERS = f"SELECT {_NUMBER} FROM generate_series(1, :jobs)"
 
 # For any jobs: each request's row has the job of its key, or else a number if its deadline is ahead.
-# No numbers while something is due: the sweep takes time, in which a deadline could pass.
 # OFFSET 0: it looks each key up, whatever the planner expects.
 AT_REQUESTS = {
     SQLITE: f"""
@@ -81,11 +92,10 @@ AT_REQUESTS = {
             ON tenant = json_extract(asked.value, '$.tenant')
             AND request_key = json_extract(asked.value, '$.key')
     """,
-    POSTGRES: f"""
-        WITH clock AS MATERIALIZED (SELECT {_NEXT_DUE} AS next_due, {{now}} AS now)
+    POSTGRES: f"""{_CLOCK}
         SELECT next_due, now, CASE
             WHEN :draws = 1 AND wanted.number IS NULL AND least(until, next_due) > now
-            THEN nextval('jobs_number_seq') END, wanted.*
+            THEN {_NUMBER} END, wanted.*
         FROM clock, json_to_recordset(:requests) AS asked(tenant text, key text, until bigint)
         LEFT JOIN LATERAL (
             SELECT {columns()} FROM jobs WHERE tenant = asked.tenant AND request_key = asked.key OFFSET 0
@@ -111,7 +121,7 @@ def look_for(access: Access, dialect: Dialect, *, writes: bool, draws: bool) -> 
     if access.requests:
         return AT_REQUESTS[dialect], {"requests": _once_each(access.requests), "draws": int(draws)}
     if access.adds and draws:
-        return TO_ADD, {"jobs": access.adds}
+        return TO_ADD[dialect], {"jobs": access.adds}
     if access.polls and access.tenants is None:
         asked = {"most": access.most, "types": json.dumps([*(access.types or ())])}
         return AT_NEXT if access.types is None else AT_NEXT_OF_TYPES[dialect], asked

@@ -20,7 +20,7 @@ from jobqueue.scheduling.plain import PlainSchedule
 from jobqueue.scheduling.schedule import LaneSchedule
 from jobqueue.store import READING, Access
 from jobqueue.stores import looks, statements
-from jobqueue.stores.database import Database, DeadlockError, Row, Transaction, Write, locks_of
+from jobqueue.stores.database import SQLITE, Database, DeadlockError, Row, Transaction, Write, locks_of
 from jobqueue.stores.job_counts import COUNTING
 from jobqueue.stores.notifications import DatabaseNotifier, WaitingDispatcher
 from jobqueue.stores.rows import COLUMNS, COLUMNS_OF, WIDE_COLUMNS_OF, StoredJob, stored_job_from
@@ -67,7 +67,7 @@ class Session:
         self._access = READING
         self._stored: dict[int, StoredJob] = {}
         self._position: object = None
-        self._writes = False
+        self._writes = self._waits = False  # the transaction; for a lock with a name
         self.begin_in_child()
         FORKED.add(self)
 
@@ -141,7 +141,7 @@ class Session:
 
     def renew(self, *, pauses: bool = True, reads_clock: bool = True) -> None:
         """End a transaction, let other threads and processes in, and begin another one with the same access."""
-        access = self._access
+        access, numbers, self.numbers = self._access, self.numbers, []
         self._commit()
         self.lock.release()
         try:
@@ -149,9 +149,14 @@ class Session:
                 self.database.let_others_in()
         finally:
             self.lock.acquire()
-            self._access, self._reads_clock = access, reads_clock
+            self._access, self.numbers, self._reads_clock = access, numbers, reads_clock
         self._begin()
-        if reads_clock and self._clock is not None:  # the wait for the lock can have been long
+        if reads_clock:
+            self._read_clock()
+
+    def _read_clock(self) -> None:
+        """Read the queue's own clock again: the wait for a lock can have been long."""
+        if self._clock is not None:
             self._saw(check_integer("time.now()", self._clock.now()))
 
     def _saw(self, now: int) -> None:
@@ -176,17 +181,15 @@ class Session:
     def _begin(self, *, writes: bool = True) -> None:
         self._forget()
         self._position = self.schedule.save()
-        self._writes = writes
+        self._writes, self._waits = writes, False
         (self.database.begin if writes else self.database.begin_reading)()
         self.is_open = True
         try:
             if writes and self.database.dialect.lock:
                 in_lanes = isinstance(self.schedule, LaneSchedule)
-                locks = [*locks_of(self._access, limits_submits=self._limits_submits, in_lanes=in_lanes)]
-                for name in locks:
+                for name in locks_of(self._access, limits_submits=self._limits_submits, in_lanes=in_lanes):
                     self.database.lock(name)
-                if locks and not self._access.requests:
-                    self.look()  # it waits for the locks here, before the queue reads its clock
+                    self._waits = True
         except BaseException:
             self._give_up()
             raise
@@ -319,6 +322,8 @@ class Session:
         rows = rows or self.read(looks.AFTER_NO_NEXT if access.polls else looks.AFTER_NO_JOB)
         if self._reads_clock and self._clock is None:
             self._saw(rows[-1][1])  # of several rows the last one was read when all were locked
+        elif self._reads_clock and self._waits:
+            self._read_clock()
         self.found, self.has_looked = looks.found_in(rows, columns, access), True
         for stored in self.found.jobs:
             self.keep(stored)
@@ -327,6 +332,13 @@ class Session:
             self.is_paused = self.found.must_search
             if self.is_paused:
                 self.indexes.ask_for("types")
+
+    def next_number(self) -> int:
+        """Return the number for the next job; 0 if it gets one as it's written."""
+        jobs = 0 if self._limits_submits or self.database.dialect is SQLITE else self._access.adds
+        if jobs and not self.numbers:  # something was still due at the look
+            self.numbers = sorted((row[0] for row in self.read(looks.NUMBERS, jobs=jobs)), reverse=True)
+        return self.numbers[-1] if self.numbers else 0
 
     def _read_used(self, text: str, columns: tuple[str, ...] = (), /, **values: Any) -> list[Row]:
         return self.database.read(statements.in_words_of(self.database.dialect, text, columns), values)

@@ -85,8 +85,8 @@ class DurableStore:
 
     @property
     def next_number(self) -> int:
-        """The number for the next job if the first statement brought one; else it gets one as it is written."""
-        return self._session.numbers[-1] if self._session.numbers else 0
+        """The number for the next job; 0 if it gets one as it is written."""
+        return self._session.next_number()
 
     @property
     def last_batch(self) -> int:

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import re
+import threading
+from functools import partial
 from itertools import groupby
 from typing import TYPE_CHECKING, Any
 
@@ -25,6 +27,7 @@ from jobqueue.store import CHANGING, READING
 from tests.contract.observations import outcome, polled
 from tests.databases import sqlite_place
 from tests.durable.conftest import POLICY, fill
+from tests.durable.stranger import stranger
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -135,6 +138,34 @@ def test_a_call_takes_at_most_three_statements(sqlite: Any, clock: ManualClock) 
     assert {name: n for name, n in counts.items() if not 1 <= n <= 3 and name not in job_by_job} == {
         "redrive": 4
     }
+
+
+def test_a_submit_that_gets_in_during_a_sweep_leaves_no_gap(postgres: Any, clock: ManualClock) -> None:
+    """The batch that sweeps draws its ids afterwards, so they're also in the order of the commits."""
+    queue, between = postgres.open(clock, POLICY), []
+    queue.submit_many([{"type": "mail", "run_at_millis": 5}] * 1100)
+    clock.advance(5)
+
+    def let_others_in() -> None:
+        del queue._database.let_others_in
+        between.append(queue.submit("other"))
+
+    queue._database.let_others_in = let_others_in
+    assert (queue.submit_many(["a", "b"]), between) == (["J1102", "J1103"], ["J1101"])
+
+
+def test_a_submit_that_waited_for_its_key_is_judged_after_the_wait(postgres: Any, clock: ManualClock) -> None:
+    """Also by a clock that isn't the server's."""
+    queue, answers = postgres.open(clock, POLICY), []
+    submit = partial(outcome, queue.submit_once, "k", "mail", deadline_millis=500)
+    thread = threading.Thread(target=lambda: answers.append(submit()), daemon=True)
+    with stranger(postgres) as other:
+        other._connection.execute(queue._database._envelope.locking("key:default:k"))
+        thread.start()
+        other.wait_for(1)
+        clock.advance(1000)
+    thread.join(20)
+    assert [type(answer) for answer in answers] == [ValueError]
 
 
 def test_a_refused_or_replayed_submit_uses_up_no_id(postgres: Place) -> None:

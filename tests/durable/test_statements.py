@@ -123,7 +123,7 @@ PLANS = {
     "look at a job": (looks.AT_JOB, {"number": 7}, {"jobs_due", "pkey"}),
     "look at the next": (looks.AT_NEXT, {"most": 3}, {"jobs_due", "jobs_in_line"}),
     "look at several jobs": (looks.AT_JOBS, {"numbers": "[1, 2]", "most": 2}, {"jobs_due", "pkey"}),
-    "look to add": (looks.TO_ADD, {"jobs": 2}, {"jobs_due"}),
+    "look to add": (looks.TO_ADD, {"jobs": 2, "now": 0, "asks_server": 0}, {"jobs_due"}),
     "job": (statements.JOB, {"number": 7}, {"pkey"}),
     "due": (statements.DUE, {"now": 5}, {"jobs_due"}),
     "lock jobs": (statements.LOCK_JOBS, {"numbers": "[1, 2]"}, {"pkey"}),
