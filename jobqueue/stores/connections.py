@@ -61,16 +61,19 @@ class Connections:
     @contextmanager
     def transaction(self, access: Access) -> Iterator[None]:
         """Begin a step over one of the connections."""
+        with self.chosen(access) as connection, connection.session(access):
+            yield
+
+    @contextmanager
+    def chosen(self, access: Access) -> Iterator[Connection]:
+        """Make a connection this thread's for a block."""
         with self._change:
             chosen = self._choose(access)
             chosen.users += 1
-        before, self._local.connection = (
-            self.current,
-            chosen,
-        )  # a subscriber may call the queue at the end of it
+        before = self.current  # a subscriber can call the queue at the end of a transaction
+        self._local.connection = chosen
         try:
-            with chosen.session(access):
-                yield
+            yield chosen
         finally:
             self._local.connection = before
             with self._change:

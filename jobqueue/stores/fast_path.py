@@ -29,6 +29,7 @@ from jobqueue.scheduling.bands import band_of
 from jobqueue.scheduling.plain import PlainSchedule
 from jobqueue.store import SUBMITTING, Access, access_of_poll
 from jobqueue.stores import fast_statements as sql
+from jobqueue.stores.connections import Connection
 from jobqueue.stores.database import SQLITE, Database, DeadlockError, Row
 from jobqueue.stores.durable import DurableQueue
 from jobqueue.stores.messages import ROWS_AT_ONCE
@@ -51,10 +52,6 @@ _BLANK = Job(0, "", "", 0, "", 1, 0, 0)
 _COMPLETING = Access(polls=True)  # like a poll, it can use any connection and locks its rows itself
 _FAR = LARGEST_INTEGER // 2
 """Below this, an instant plus a duration can't reach the end of time, where the rules would cut it."""
-
-
-class WrongAssumptionError(Exception):
-    """Undoes a transaction of the fast path."""
 
 
 class FastQueue(DurableQueue):
@@ -193,21 +190,39 @@ class FastQueue(DurableQueue):
         """Write a decision in a transaction; return its rows, which begin with the instant, or none."""
         if self._dispatcher.listening:
             return []
+        if self._most == 1:
+            return self._apply_over(self._connections.first, access, decision, write, asked)
+        with self._connections.chosen(access) as connection:
+            return self._apply_over(connection, access, decision, write, asked)
+
+    def _apply_over(
+        self, connection: Connection, access: Access, decision: "Decision", write: Writer[T], asked: T
+    ) -> list[Row]:
+        """It needs only the session's lock: it keeps no rows, takes no turns and has no events."""
+        session, database = connection.session, connection.session.database
+        session.lock.acquire()
         try:
-            with self._connections.first.store.transaction(access):
-                connection = self._connections.current
-                now = connection.now
-                if not self._asks_database:
-                    connection.now = now = max(now, check_integer("time.now()", self._time.now()))
-                values = {**decision.values, "now": now, "asks_server": int(self._asks_database)}
-                is_usual = now < _FAR and not self._dispatcher.listening  # again, now that we have the lock
-                rows = write(connection.session.database, decision.columns, values, asked) if is_usual else []
-                if not rows:
-                    raise WrongAssumptionError  # noqa: TRY301 - through the transaction, to undo it
+            if session.is_open or self._dispatcher.listening:  # open: the general path cleans up after Ctrl-C
+                return []
+            if access.needs:
+                session.indexes.provide(access.needs)
+            database.begin()
+            now = connection.now
+            if not self._asks_database:
+                connection.now = now = max(now, check_integer("time.now()", self._time.now()))
+            values = {**decision.values, "now": now, "asks_server": int(self._asks_database)}
+            if now < _FAR and (rows := write(database, decision.columns, values, asked)):
+                database.commit()
                 connection.now = rows[0][0]
                 return rows
-        except (WrongAssumptionError, DeadlockError):
-            return []
+        except DeadlockError:
+            pass  # the general path tries again
+        finally:
+            try:
+                database.rollback()  # whatever isn't committed
+            finally:
+                session.let_go()
+        return []
 
 
 def _has_conditions(asked: JobRequest) -> bool:

@@ -97,6 +97,12 @@ class SecondaryIndexes:
         if need not in self.has:
             self.missing.add(need)
 
+    def provide(self, need: str) -> None:
+        """Make the indexes for a need now, unless the store has them; no transaction is open."""
+        self.ask_for(need)
+        if self.missing:
+            self.make()
+
     def make(self) -> None:
         """Make what is missing; no transaction is open."""
         if self._clock.now() < self._next_try:

@@ -92,7 +92,7 @@ class Session:
         """Start fresh: the thread that had the lock, if one had it, is only in the parent."""
         # Ctrl-C can leave a thread with the lock. With this kind it can go on, and then lets go of all of it.
         self.lock = threading.RLock()
-        self._let_go = self.lock._release_save  # type: ignore[attr-defined]  # noqa: SLF001 - as a Condition does
+        self.let_go = self.lock._release_save  # type: ignore[attr-defined]  # noqa: SLF001 - as a Condition does
         self.is_open = self._is_forking = False
 
     def __call__(self, access: Access) -> Transaction:
@@ -114,7 +114,7 @@ class Session:
             self._begin(writes=not access.reads)
         except BaseException:
             with suppress(RuntimeError):  # it does not have the lock yet
-                self._let_go()
+                self.let_go()
             self.dispatcher.deliver()
             raise
 
@@ -136,7 +136,7 @@ class Session:
         finally:
             if self.is_open:
                 self._give_up()
-            self._let_go()
+            self.let_go()
             self.dispatcher.deliver()
 
     def renew(self, *, pauses: bool = True, reads_clock: bool = True) -> None:
