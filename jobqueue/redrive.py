@@ -180,7 +180,7 @@ def _redrive_several(
         others = store.find(missing) if missing and after is None else []
         held = dict.fromkeys(job.id for job in others)
         asked = [job_id for job_id in ids if job_id not in held]
-        batch = after[0].batch if after else store.last_batch + 1
+        batch = after[0].batch if after else store.last_batch + 1 if jobs else None
         first = max(start, min(after[-1].run_at + spread_millis, LARGEST_INTEGER)) if after else start
         redrive_one = partial(_redrive, queue, now=start, actor=actor, note=note, batch=batch)
         for job_id, job, run_at, reason in planned(asked, jobs, first, spread_millis):

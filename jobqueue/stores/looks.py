@@ -45,9 +45,10 @@ AT_JOB_TO_READ = _look(JOB, _IF_MISSING)
 AT_JOB = _look(f"{JOB} {{lock}}", _IF_MISSING)
 AT_JOBS = _look(LOCK_JOBS, "CASE WHEN (SELECT count(*) FROM wanted) < :most THEN {last_number} END")
 
-# Here the extra value is the number of the last batch of redrives, which it locks. It skips locked jobs
-# instead of waiting for them, so it can't deadlock.
-TO_REDRIVE = _look(LOCK_FREE, f"({LAST_BATCH})")
+# Here the extra value is the number of the last batch of redrives, which it locks; NULL if it has skipped a
+# job that somebody else has locked. It waits for no job, so it can't deadlock.
+_HAS_ALL = "(SELECT count(*) FROM wanted) = (SELECT count(*) FROM jobs WHERE {is_listed})"
+TO_REDRIVE = _look(LOCK_FREE, f"CASE WHEN {_HAS_ALL} THEN ({LAST_BATCH}) END")
 
 # -- at the next jobs; the extra value says that others may be next, which takes a search ------------------
 
@@ -141,7 +142,7 @@ class Found:
         numbers: for the jobs that will be added, last first.
         keys: the id of the job of each request key that has one, by tenant and key.
         last_number: of the newest job, if an id was unknown.
-        last_batch: of redrives, if one begins.
+        last_batch: of redrives, if one begins and no job was skipped.
     """
 
     next_due: int | None = None
@@ -174,7 +175,7 @@ def found_in(rows: list[Row], used: tuple[str, ...], access: Access) -> Found:
         found.keys = {(stored.job.tenant, stored.job.request_key): stored.job.id for stored in jobs}
     elif not access.redrives:
         found.last_number = also
-    elif jobs:
+    elif rows[0][3:]:  # else it's `AFTER_NO_JOB`
         found.last_batch = also
     return found
 

@@ -108,7 +108,10 @@ class DurableStore:
 
     def find(self, job_ids: Iterable[str]) -> list[Job]:
         """Return those of these jobs that exist, in submission order, without their payloads."""
-        return self._session.jobs(statements.LISTED, numbers=json.dumps(sorted(numbers_of(job_ids))))
+        session, numbers = self._session, sorted(numbers_of(job_ids))
+        if session.found.last_batch is not None:  # the look has skipped none
+            return [stored.job for stored in map(session.stored, numbers) if stored]
+        return session.jobs(statements.LISTED, numbers=json.dumps(numbers))
 
     def find_key(self, tenant: str, request_key: str) -> str | None:
         """Return the id of the job that a key stands for."""

@@ -80,7 +80,8 @@ def every_call(queue: Any, sent: list[str], key: str) -> dict[str, list[str]]:
         call(name, one[0]), call(f"{name}, refused", "J999")
     call("retry_dead, refused", one[0]), call("redrivable", [one[0]]), call("redrive", one[0], **WHO)
     call("why_not, ready", one[0]), call("cancel", one[0])
-    call("redrive_many", [reports[3][0], two[0]], actor="ann", note="")
+    call("redrive_many", [reports[3][0], two[0], "J999"], actor="ann", note="")
+    call("redrive_many, unknown", ["J999"], actor="ann", note="")
     call("pause", "fax"), call("poll, beside a pause", "w", FAR, types=["mail"]), call("resume", "fax")
     call("next_up", 3), call("waiting_until", 3)
     for name in ("paused", "stats", "list_jobs", "dead_letters", "sweep"):
