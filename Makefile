@@ -42,7 +42,7 @@ plan-test:
 plan-check:
 	@echo "Form, lint, types, notebooks, exercises, then all tests: about 11 minutes on two processors."
 plan-check-long:
-	@echo "The heavy runs: about 35 minutes on two processors. Each is named with its rule; write the result into CONTRIBUTING.md."
+	@echo "The heavy runs: about 40 minutes on two processors. Each is named with its rule; write the result into CONTRIBUTING.md."
 
 format: $(READY) ## put the code in its usual form
 	@$(BIN)/ruff format .
