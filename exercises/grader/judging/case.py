@@ -4,7 +4,7 @@ import logging
 import math
 import random
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import lru_cache
 from typing import Any, NoReturn, Protocol
 
@@ -303,7 +303,7 @@ def _call(target: Handle, method: str, args: tuple[Any, ...], options: dict[str,
     return {"do": "call", "handle": target.name, "method": method, "args": packed, "options": options}
 
 
-def source_line(place: Any, lines: list[str]) -> SourceLine | None:
+def source_line(place: Any, lines: Sequence[str]) -> SourceLine | None:
     """Find a reported line in the learner's text; None when the report fits no line."""
     if not place or not 1 <= place[0] <= len(lines):
         return None

@@ -7,6 +7,7 @@ plagiarism; it keeps learners from fooling themselves.
 
 import ast
 from collections.abc import Iterator
+from functools import lru_cache
 
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import SourceLine
@@ -68,6 +69,7 @@ def _imports(tree: ast.AST) -> Iterator[tuple[int, str, str]]:
                 yield node.lineno, module, ""  # out of sys.modules
 
 
+@lru_cache(maxsize=16)
 def _from_library(starter: str) -> set[str]:
     return {name for _, module, name in _imports(parse(starter)) if module == LIBRARY}
 

@@ -29,13 +29,14 @@ def parse(source: str) -> ast.Module:
         return ast.parse(source)
 
 
-def lines_of(source: str) -> list[str]:
+@lru_cache(maxsize=8)
+def lines_of(source: str) -> tuple[str, ...]:
     r"""Split a text into lines as Python counts them: a form feed or a foreign line separator ends none.
 
     >>> lines_of("a\u2028b\r\nc\x0c\n")
-    ['a\u2028b', 'c\x0c']
+    ('a\u2028b', 'c\x0c')
     """
-    lines = _LINE_END.split(source)
+    lines = tuple(_LINE_END.split(source))
     return lines if lines[-1] else lines[:-1]
 
 

@@ -8,7 +8,7 @@ import ast
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from enum import Enum, auto
-from functools import cached_property
+from functools import lru_cache
 from typing import Any, NoReturn
 
 from exercises.grader.judging.case import Case, Hole, Stop, Undecided, problem_of
@@ -69,6 +69,7 @@ class Trials:
 
     def __init__(self, case: Case, subjects: Subjects) -> None:
         self._case, self._subjects = case, subjects
+        self._names = _tests_in(case.source)
         self._first = next(iter(subjects.rights))
         self._survey: Survey = case.memory.setdefault("survey", Survey(case.seconds_left() / 2))
 
@@ -198,14 +199,6 @@ class Trials:
             known[name] = on  # only now: the check may have been broken off on the way
         return known
 
-    @cached_property
-    def _names(self) -> dict[str, int]:
-        """The tests at the file's top level, each with its line."""
-        body = parse("\n".join(self._case.source)).body
-        defined = [node for node in body if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)]
-        names = {node.name: node.lineno for node in defined if node.name.startswith("test")}
-        return dict(list(names.items())[:MOST_TESTS])
-
     def _run(self, name: str, make: Maker) -> Outcome:
         """Run one test on one queue, in a module that was just executed."""
         self._case.begin_again()
@@ -258,6 +251,15 @@ class Trials:
 
     def _retell(self, steps: Iterable[str]) -> None:
         self._case.retell(tuple(steps))
+
+
+@lru_cache(maxsize=8)
+def _tests_in(source: tuple[str, ...]) -> dict[str, int]:
+    """Find the tests at a file's top level, each with its line."""
+    body = parse("\n".join(source)).body
+    defined = [node for node in body if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)]
+    names = {node.name: node.lineno for node in defined if node.name.startswith("test")}
+    return dict(list(names.items())[:MOST_TESTS])
 
 
 def _last(calls: list[str]) -> list[str]:

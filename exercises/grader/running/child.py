@@ -43,11 +43,11 @@ MODULES = dict(sys.modules)
 KNOWN_ROOTS = tuple({os.__file__.removesuffix("os.py"), sys.prefix, jobqueue.__file__.removesuffix(JOBQUEUE)})
 RECURSION_LIMIT = sys.getrecursionlimit()
 
-
 _OPENING = frozenset({"open", "os.symlink", "os.link", "os.rename"})
 _STARTING = frozenset({"subprocess.Popen", "os.system", "os.exec", "os.posix_spawn", "os.spawn"})
 _MAKING = frozenset({"exec", "compile"})
 """What Python says before it opens a file, or makes another program do so, or makes code out of a text."""
+_WATCHED = _OPENING | _STARTING | _MAKING  # Python also reports each look at a frame, thousands in one check
 
 
 class Answer:
@@ -66,9 +66,9 @@ class Answer:
         self._has_foreign = False
         self._folder = os.getcwd()  # noqa: PTH109  pathlib loads slowly
         self.last_line: tuple[Any, ...] | None = None  # the line, its function, and those before it
-        self._returned: tuple[types.CodeType, int, int] | None = None
+        self._entered: types.FrameType | None = None
         self.peeked = False
-        sys.addaudithook(self._watch_over)
+        sys.addaudithook(lambda event, args: self._watch_over(event, args) if event in _WATCHED else None)
         jobqueue.JobQueue.__init__ = self._refuse  # type: ignore[method-assign]  # however it was found
 
     def load(self, source: str, path: str, *, threads: bool) -> None:
@@ -151,23 +151,22 @@ class Answer:
 
     def _watched(self, function: Any, args: list[Any], options: dict[str, Any] | None = None) -> Any:
         code = getattr(function, "__code__", None)
-        self.last_line = (
-            (code.co_firstlineno, code.co_name) if code and code.co_filename == self._path else None
-        )
-        self._returned = None
-        setprofile(self._remember_return)
+        if code and code.co_filename == self._path:
+            self.last_line = (code.co_firstlineno, code.co_name)
+        setprofile(self._remember_entry)
         try:
             return function(*[self._resolve(arg) for arg in args], **(options or {}))
         finally:
             setprofile(None)
-            if self._returned is not None:
-                code, place, line = self._returned
-                self.last_line = (line, code.co_name, *_lines_before(code, place, line))
+            if (frame := self._entered) is not None:
+                self._entered = None
+                self.last_line = _place(frame.f_code, frame.f_lasti, frame.f_lineno)
 
-    def _remember_return(self, frame: types.FrameType, event: str, _: Any) -> None:
-        # The outermost method returns last, so what remains is the line that gave the final value.
-        if event == "return" and frame.f_code.co_filename == self._path:
-            self._returned = (frame.f_code, frame.f_lasti, frame.f_lineno)
+    def _remember_entry(self, frame: types.FrameType, _event: str, _: Any) -> None:
+        # The outermost method's frame keeps the line that gave the final value, so the rest runs unwatched.
+        if frame.f_code.co_filename == self._path:
+            self._entered = frame
+            setprofile(None)
 
     def _resolve(self, arg: Any) -> Any:
         if isinstance(arg, dict) and "remote" in arg:
@@ -216,10 +215,11 @@ class Answer:
         return found
 
 
-def _lines_before(code: types.CodeType, place: int, line: int) -> list[int]:
-    """The lines whose instructions stand before those that end the call, the nearest first."""
-    others = [number for start, _, number in code.co_lines() if start < place and number and number != line]
-    return others[: -MOST_BEFORE - 1 : -1]
+@lru_cache(maxsize=256)
+def _place(code: types.CodeType, offset: int, line: int) -> tuple[Any, ...]:
+    """Where a call ended: line, function, and the lines whose instructions stand before, the nearest first."""
+    others = [number for start, _, number in code.co_lines() if start < offset and number and number != line]
+    return line, code.co_name, *others[: -MOST_BEFORE - 1 : -1]
 
 
 class MissingName(Exception):  # noqa: N818  a reply, not a fault

@@ -5,11 +5,15 @@ Python crashes or sees nothing; so there the instructions of the answer's own co
 nothing is switched on or off while a run is under way.
 """
 
+from __future__ import annotations
+
 import sys
-from collections.abc import Callable, Iterable
 from sys import settrace  # bound now: an answer may patch modules
-from types import CodeType, FrameType
-from typing import Any, Protocol
+from typing import TYPE_CHECKING, Any, Protocol
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable
+    from types import CodeType, FrameType
 
 LINE_WEIGHT = 10
 TOOL = 4  # one of the numbers that sys.monitoring leaves to anybody
@@ -42,7 +46,6 @@ class BySettrace:
     def begin(self, run: Traced) -> None:
         """Tell this run, until another one begins."""
         self._run = run
-        self._tracers: dict[CodeType, Callable[..., Any]] = {}
 
     def enter(self) -> None:
         """Begin with the calling thread."""
@@ -59,11 +62,8 @@ class BySettrace:
         known = self._run.knows(frame.f_code)
         if known is None:
             return None
-        tracer = self._tracers.get(frame.f_code)
-        if tracer is None:
-            tracer = self._tracers[frame.f_code] = self._tracer(*known)
         frame.f_trace_opcodes = self._run.is_traced
-        return tracer
+        return self._tracer(*known)
 
     def _tracer(self, counts: bytes, lines: list[int]) -> Callable[..., Any]:
         arrives, goes_on = self._run.arrives, self._run.goes_on
