@@ -72,6 +72,7 @@ class World:
         self.is_telling = False
         self._submitted = 0
         self._next: tuple[tuple[int, ...], int | None] | None = None
+        self._jobs: tuple[tuple[int, ...], list[JobView]] | None = None
         # Producers are planned before workers: at one instant a job is there before somebody asks for it.
         for task in scenario.tasks:
             for number in range(task.times):
@@ -94,7 +95,11 @@ class World:
 
     def jobs(self) -> list[JobView]:
         """Return all jobs in submission order."""
-        return [self.queue.view(f"J{number}") for number in range(1, self._submitted + 1)]
+        # Each step looks at them several times, so the views are kept until something happens.
+        if self._jobs is None or self._jobs[0] != self.state() or len(self._jobs[1]) != self._submitted:
+            views = [self.queue.view(f"J{number}") for number in range(1, self._submitted + 1)]
+            self._jobs = (self.state(), views)
+        return list(self._jobs[1])
 
     def outcome_of(self, lease: Lease) -> str | None:
         """Return why the work on a job fails at this instant; None if it goes well."""
