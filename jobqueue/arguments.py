@@ -48,6 +48,8 @@ def check_integer(name: str, value: int, *, low: int = -LARGEST_INTEGER, high: i
 def check_text(name: str, value: str) -> str:
     """Return `value` if it is text that every store can keep, of any length."""
     plain = value if type(value) is str else check_string(name, value)
+    if plain.isascii() and "\x00" not in plain:  # the search is slow in a large payload
+        return plain
     found = _UNSTORABLE.search(plain)
     if found:
         what = "a NUL character" if found[0] == "\x00" else "a lone surrogate"
