@@ -175,8 +175,8 @@ class Answer:
         return self._objects[arg["handle"]] if isinstance(arg, dict) and "handle" in arg else arg
 
     def _watch_over(self, event: str, args: tuple[Any, ...]) -> None:
-        if event in _MAKING and self._control is not None and _getframe(1).f_code.co_filename == self._path:
-            self._control.makes_code = True
+        if event in _MAKING and self._control is not None and _getframe(2).f_code.co_filename == self._path:
+            self._control.makes_code = True  # by the answer itself: its frame is above the hook's
         if event == "exec" and self._control is not None and self._is_foreign(args[0]):
             self._has_foreign = self._control.makes_code = True  # a module that it has written itself
         self._forbid_peeking(event, args)
