@@ -124,15 +124,14 @@ def test_a_crash_is_noticed_by_the_end_of_the_lease(board: Any) -> None:
 @POSIX
 def test_a_zombie_is_refused(board: Any) -> None:
     """Frozen past its lease, it reports all the same; the queue has given the job to another."""
-    other = board.worker("--types", "mail", name="other", lease="60")
-    other.send_signal(signal.SIGSTOP)  # it must be there in time, and not before
     board.producer.submit("mail")
     zombie = board.worker("--types", "mail", "--behave", "freeze", name="zombie", lease="2")
     assert says(zombie, "J1 freeze")
-    until(lambda: board.status() == "PENDING")
-    other.send_signal(signal.SIGCONT)
-    assert "stale" in says(zombie, "refused")
+    zombie.send_signal(signal.SIGSTOP)  # it must not wake before the other one has started
+    board.worker("--types", "mail", name="other", lease="60")
     until(lambda: board.status() == "SUCCEEDED")
+    zombie.send_signal(signal.SIGCONT)
+    assert "stale" in says(zombie, "refused")
     assert [a.worker_id for a in board.operator.history("J1")] == ["zombie", "other"]
 
 
