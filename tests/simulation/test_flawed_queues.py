@@ -6,7 +6,6 @@ import inspect
 import random
 from contextlib import suppress
 from dataclasses import replace
-from functools import cache
 
 import pytest
 
@@ -21,17 +20,11 @@ from jobqueue.simulation.saved_test import as_test
 from jobqueue.simulation.trace import differences, parting
 from jobqueue.simulation.watch import MOST_VIOLATIONS
 from tests.cases import one_in
-from tests.simulation.worlds import a_poke, poke, whole_state
+from tests.simulation.worlds import a_poke, played, poke, whole_state
 
 FLAWED = [name for name, scenario in SCENARIOS.items() if scenario.flaw is not None]
 
 WITHOUT_A_LAMP = ["flawed_borrowing", "flawed_idle_cycle"]
-
-
-@cache
-def played(name: str) -> World:
-    """Return a story played to its end."""
-    return run(SCENARIOS[name])
 
 
 def code(thing: object) -> str:

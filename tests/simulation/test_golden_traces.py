@@ -10,12 +10,12 @@ from jobqueue.simulation import SCENARIOS, World, run
 from jobqueue.simulation.narration import narrate
 from jobqueue.simulation.trace import trace
 from tests.cases import differences
-from tests.simulation.worlds import keys, reported
+from tests.simulation.worlds import keys, played, reported
 
 
 def test_each_scenario_is_narrated_in_the_agreed_words(rewrite: bool) -> None:
     """Instants, order, tokens, sentences and rules are those of the golden trace; each scenario has one."""
-    traces = {name: trace(run(scenario)) for name, scenario in SCENARIOS.items()}
+    traces = {name: trace(played(name)) for name in SCENARIOS}
     assert differences(Path(__file__).parent / "traces.txt", traces, rewrite=rewrite) == []
 
 
@@ -58,7 +58,7 @@ def test_a_worker_draws_for_the_job_and_not_in_turn() -> None:
 @pytest.mark.parametrize("name", SCENARIOS)
 def test_a_narrator_can_say_each_sentence(name: str) -> None:
     """Subject first, with a capital and a full stop, and short enough to stand under a picture."""
-    for entry in run(SCENARIOS[name]).chronicle.entries:
+    for entry in played(name).chronicle.entries:
         spoken = narrate(entry, 3).spoken
         assert re.match(r"[A-Z].*\.$|[a-z]+ (goes down|is back up)", spoken), spoken
         assert len(spoken) <= 140, spoken
@@ -78,7 +78,7 @@ HISTORIES = {
 @pytest.mark.parametrize("name", HISTORIES)
 def test_the_first_job_has_the_history_that_was_promised(name: str) -> None:
     """Each attempt begins and ends at the instant of the contract, whoever noticed it when."""
-    history = run(SCENARIOS[name]).queue.history("J1")
+    history = played(name).queue.history("J1")
     assert [(a.started_at, a.ended_at, a.attempt, a.worker_id, a.outcome) for a in history] == HISTORIES[name]
 
 

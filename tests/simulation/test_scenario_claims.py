@@ -9,7 +9,7 @@ import pytest
 from jobqueue import JobStatus, WeightedBands
 from jobqueue.scheduling.bands import band_of
 from jobqueue.simulation import SCENARIOS, World, run
-from tests.simulation.worlds import reported
+from tests.simulation.worlds import played, reported
 
 if TYPE_CHECKING:
     from jobqueue import Event
@@ -101,7 +101,7 @@ def test_a_budget_keeps_first_tries_from_waiting_longer_and_longer(
     name: str, waits: list[int], end: int
 ) -> None:
     """New payments wait 4.5 s growing to 7.5 s; with the budget 3.5 s each, and all is done 5 s later."""
-    world = run(SCENARIOS[name])
+    world = played(name)
     assert [first_waits(world)[f"J{number}"] for number in range(11, 19)] == waits
     assert max(event.at for event in kinds(world, "completed")) == end
     assert all(job.status is JobStatus.SUCCEEDED for job in world.jobs())
@@ -110,7 +110,7 @@ def test_a_budget_keeps_first_tries_from_waiting_longer_and_longer(
 @pytest.mark.parametrize("name", ["retry_storm", "retry_storm_budget"])
 def test_every_try_during_the_outage_fails(name: str) -> None:
     """Eighteen tries end before the bank is back at 10.0 s, and none after it fails."""
-    failed = kinds(run(SCENARIOS[name]), "failed")
+    failed = kinds(played(name), "failed")
     assert (len(failed), max(event.at for event in failed)) == (18, 9000)
 
 
@@ -146,7 +146,7 @@ def test_a_crashed_retry_gives_its_place_back_with_its_lease() -> None:
 )
 def test_the_effect_happens_twice_and_the_id_is_one(name: str, effects: list[tuple[int, str]]) -> None:
     """A naive receiver has J1 two times, one that keeps job ids once; the queue has one success."""
-    world = run(SCENARIOS[name])
+    world = played(name)
     notes = [e for e in world.chronicle.entries if e.kind == "effect" and e.job_id == "J1"]
     assert [(note.at, note.worker) for note in notes] == effects  # type: ignore[union-attr]
     assert [note.times for note in notes] == [1, 2]  # type: ignore[union-attr]
@@ -220,7 +220,7 @@ def test_lending_to_the_best_band_would_give_five_to_one() -> None:
 )
 def test_turns_decide_how_long_bo_waits(name: str, served: list[int]) -> None:
     """First come, first served: behind all of acme's. In turns: half a second each."""
-    world = run(SCENARIOS[name])
+    world = played(name)
     assert [at for at, job_id in handed_out(world) if job_id in {"J13", "J14"}] == served
     assert [job.tenant for job in world.jobs()[-2:]] == ["bo", "bo"]
 
@@ -228,7 +228,7 @@ def test_turns_decide_how_long_bo_waits(name: str, served: list[int]) -> None:
 @pytest.mark.parametrize("name", ["noisy_neighbour", "fair_neighbours"])
 def test_both_neighbours_have_a_worker_that_never_rests(name: str) -> None:
     """One job is done each second from 1.0 s to 14.0 s: the total does not show who waits."""
-    done = [event.at for event in run(SCENARIOS[name]).log.events if event.kind == "completed"]
+    done = [event.at for event in played(name).log.events if event.kind == "completed"]
     assert done == list(range(1000, 15_000, 1000))
 
 
@@ -245,7 +245,7 @@ def test_the_noisy_neighbours_victim_grows_old() -> None:
 @pytest.mark.parametrize(("name", "at"), [("starvation", 30_000), ("aging", 12_000)])
 def test_aging_ends_starvation(name: str, at: int) -> None:
     """The low job is served after the whole flood, or, where waiting counts, at 12.0 s."""
-    world = run(SCENARIOS[name])
+    world = played(name)
     assert [instant for instant, job_id in handed_out(world) if job_id == "J1"] == [at]
     assert len(world.jobs()) == 31
 

@@ -7,7 +7,7 @@ from collections import Counter
 import pytest
 
 from jobqueue import JobStatus
-from jobqueue.simulation import SCENARIOS, run
+from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.chronicle import Note
 from jobqueue.simulation.recipe import Intervention, Recipe
 from jobqueue.simulation.rule_settings import RuleSettings
@@ -15,6 +15,7 @@ from jobqueue.simulation.stage.moves import KINDS, move_of
 from jobqueue.simulation.stage.scene import CRASHED, IDLE, READY, RUNNING, WAITING, WORKING, ZOMBIE
 from jobqueue.simulation.stage.story import Story, story_of
 from tests.cases import one_in
+from tests.simulation.worlds import played
 
 RIGHT = [name for name, scenario in SCENARIOS.items() if scenario.flaw is None]
 
@@ -35,7 +36,7 @@ def test_the_zombie_is_nineteen_steps() -> None:
 @pytest.mark.parametrize("name", one_in(3, SCENARIOS))
 def test_every_entry_moves_once(name: str) -> None:
     """What the chronicle of a whole run has, the stage shows: as often, and in its own kinds."""
-    world, story = run(SCENARIOS[name]), story_of(Recipe(name))
+    world, story = played(name), story_of(Recipe(name))
     shown = Counter(kind for beat in kinds(story) for kind in beat)
     reported = Counter(move_of(entry)["kind"] for entry in world.chronicle.entries)
     assert {kind: times for kind, times in shown.items() if kind not in {"due", "empty", "age"}} == reported

@@ -10,11 +10,11 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from jobqueue import JobQueueError
-from jobqueue.simulation import SCENARIOS, World, run
+from jobqueue.simulation import SCENARIOS, World
 from jobqueue.simulation.link import decode, encode, from_file, to_file
 from jobqueue.simulation.playback import Playback
 from jobqueue.simulation.recipe import MOST_ENTRIES, Recipe
-from tests.simulation.worlds import keys, poke, walk, whole_state
+from tests.simulation.worlds import keys, played, poke, walk, whole_state
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
@@ -55,7 +55,7 @@ def test_what_a_branch_does_leaves_its_origin_alone() -> None:
 @pytest.mark.slow
 def test_stepping_is_playing_the_scenario(name: str) -> None:
     """Without a hand in it, a playback tells the scenario's story, step by step and in one leap."""
-    stepped, leapt, reported = Playback(Recipe(name)), Playback(Recipe(name)), run(SCENARIOS[name])
+    stepped, leapt, reported = Playback(Recipe(name)), Playback(Recipe(name)), played(name)
     while stepped.step():
         pass
     leapt.seek(stepped.world.now())

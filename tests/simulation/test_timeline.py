@@ -12,7 +12,7 @@ from jobqueue import RetryPolicy
 from jobqueue.simulation import SCENARIOS, Habits, World, run
 from jobqueue.simulation.picture import TimelinePicture
 from jobqueue.simulation.timeline import Bar, Mark, Rest, Timeline, timeline_text
-from tests.simulation.worlds import mails, world
+from tests.simulation.worlds import mails, played, world
 
 
 def seen(name: str, instant: int) -> Timeline:
@@ -202,7 +202,7 @@ def test_every_moment_of_a_scenario_fits_into_its_frame(name: str, width: int) -
 @pytest.mark.parametrize("name", SCENARIOS)
 def test_looks_are_classes(name: str) -> None:
     """No element has a style of its own; a sheet is there only where the picture stands alone."""
-    timeline = run(SCENARIOS[name]).timeline()
+    timeline = played(name).timeline()
     for standalone in (False, True):
         root = parsed(TimelinePicture(timeline, standalone=standalone).svg())
         assert [e for e in root.iter() if "style" in e.attrib] == []
@@ -288,7 +288,7 @@ def test_pictures_on_one_page_have_their_own_ids() -> None:
 
 
 def run_picture(name: str) -> str:
-    return TimelinePicture(run(SCENARIOS[name]).timeline()).svg()
+    return TimelinePicture(played(name).timeline()).svg()
 
 
 def count(root: ET.Element, cls: str) -> int:

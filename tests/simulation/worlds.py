@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import random
+from functools import cache
 from typing import TYPE_CHECKING, Any
 
 from jobqueue import RetryPolicy
-from jobqueue.simulation import SCENARIOS, Habits, Mishap, MishapKind, Outage, Scenario, Task, World
+from jobqueue.simulation import SCENARIOS, Habits, Mishap, MishapKind, Outage, Scenario, Task, World, run
 from jobqueue.simulation.free_lab import FREE, FreeLab
 from jobqueue.simulation.playback import REFUSALS, Playback
 from jobqueue.simulation.recipe import Recipe
@@ -26,6 +27,12 @@ def world(*workers: Habits, tasks: tuple[Task, ...] = (), **more: Any) -> World:
     policy = more.pop("policy", THREE_TRIES)
     scenario = Scenario("test", "Test", "Why?", "", (), policy, workers, tasks, **more)
     return World(scenario)
+
+
+@cache
+def played(name: str) -> World:
+    """Return a story played to its end. Tests share it, so they only look at it."""
+    return run(SCENARIOS[name])
 
 
 def mails(count: int) -> tuple[Task, ...]:

@@ -11,7 +11,7 @@ from xml.etree import ElementTree as ET
 import pytest
 
 import jobqueue
-from jobqueue.simulation import SCENARIOS, Habits, World, run
+from jobqueue.simulation import SCENARIOS, Habits, World
 from jobqueue.simulation.charts import BarChart, Row
 from jobqueue.simulation.free_lab import FREE, FreeLab
 from jobqueue.simulation.narration import narrate
@@ -20,6 +20,7 @@ from jobqueue.simulation.stage.story import Story
 from jobqueue.simulation.units import in_seconds
 from tests.cases import one_in
 from tests.simulation.test_timeline import outside
+from tests.simulation.worlds import played
 from tests.webui.pages import BoardClient, Parsed, words
 from webui.board import boards
 from webui.board.boards import Board
@@ -102,7 +103,7 @@ def test_the_events_say_what_the_simulation_says(app: Flask, name: str) -> None:
 @pytest.mark.parametrize("name", one_in(3, SCENARIOS))
 def test_the_log_says_what_the_trace_says(app: Flask, name: str) -> None:
     """Every sentence of the terminal is there; what breaks a guarantee says so and cites no rule."""
-    world, text = run(SCENARIOS[name]), words(BoardClient(app, name).page("/drawers/log"))
+    world, text = played(name), words(BoardClient(app, name).page("/drawers/log"))
     submits = {"submitted"}  # several at once are one sentence here
     for entry in world.chronicle.entries:
         if entry.kind not in submits:
