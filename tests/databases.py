@@ -6,6 +6,7 @@ need it are skipped; where CI is set that is a failure.
 
 from __future__ import annotations
 
+import atexit
 import itertools
 import os
 from functools import lru_cache
@@ -57,6 +58,7 @@ def restart_server() -> None:
     postgres_url()
     if not _SERVERS:
         pytest.skip("a server that others may use is not restarted")
+    _cleaner.cache_clear()
     _SERVERS[0].stop()
     _SERVERS[0].start()
 
@@ -110,21 +112,29 @@ PLACES: dict[str, Callable[..., Place]] = {"sqlite": sqlite_place, "postgres": p
 
 def empty_schema(name: str) -> None:
     """Make the tables of a schema as they were when they were new."""
+    connection = _cleaner()
+    connection.execute(f"SET search_path TO {name}")  # the name is one that this file made
+    looked_at = connection.execute(f"SELECT 1 FROM jobs LIMIT {_MANY_ROWS}").fetchall()
+    # A truncation makes each table and index anew, which takes longer than to delete a few rows.
+    few = "DELETE FROM past_attempts; DELETE FROM redrives; DELETE FROM jobs; DELETE FROM paused;"
+    many = "TRUNCATE jobs, past_attempts, redrives, paused;"
+    connection.execute(
+        (few if len(looked_at) < _MANY_ROWS else many) + "ALTER TABLE jobs ALTER number RESTART;"
+        "DELETE FROM steps; DELETE FROM counted;"
+        "ALTER SEQUENCE endings RESTART;"
+        "UPDATE totals SET succeeded = 0, failed = 0, expired = 0, released = 0, redrives = 0,"
+        " last_batch = 0, aging_millis = NULL"
+    )
+
+
+@lru_cache(maxsize=1)
+def _cleaner() -> Any:
+    """Return the one connection that empties schemas: a new one costs more than most tests."""
     import psycopg  # noqa: PLC0415 - an extra
 
-    with psycopg.connect(postgres_url(), autocommit=True) as connection:
-        connection.execute(f"SET search_path TO {name}")  # the name is one that this file made
-        looked_at = connection.execute(f"SELECT 1 FROM jobs LIMIT {_MANY_ROWS}").fetchall()
-        # A truncation makes each table and index anew, which takes longer than to delete a few rows.
-        few = "DELETE FROM past_attempts; DELETE FROM redrives; DELETE FROM jobs; DELETE FROM paused;"
-        many = "TRUNCATE jobs, past_attempts, redrives, paused;"
-        connection.execute(
-            (few if len(looked_at) < _MANY_ROWS else many) + "ALTER TABLE jobs ALTER number RESTART;"
-            "DELETE FROM steps; DELETE FROM counted;"
-            "ALTER SEQUENCE endings RESTART;"
-            "UPDATE totals SET succeeded = 0, failed = 0, expired = 0, released = 0, redrives = 0,"
-            " last_batch = 0, aging_millis = NULL"
-        )
+    connection = psycopg.connect(postgres_url(), autocommit=True, prepare_threshold=None)
+    atexit.register(connection.close)
+    return connection
 
 
 def opened_places(kind: str, folder: Path) -> Iterator[Place]:
