@@ -15,7 +15,7 @@ from exercises.grader.judging.catalogue import Exercise, find, load
 from exercises.grader.judging.records import CheckResult, Verdict
 from exercises.grader.proving import cache, grading_pool
 from exercises.grader.proving.cache import GradingCache, version, with_imports
-from exercises.grader.proving.grading_pool import graded, refuted
+from exercises.grader.proving.grading_pool import Text, graded, refuted
 from exercises.grader.proving.verify import Tell
 from exercises.grader.running.process import Limits
 from webui.cli import verify as verify_command
@@ -56,6 +56,14 @@ def test_a_text_is_graded_once(monkeypatch: pytest.MonkeyPatch) -> None:
     assert first[1].diagnosis is not None
     with pytest.raises(AssertionError, match="graded again"):
         graded(EX01, [f"{SOLUTION}\n"])
+
+
+def test_some_checks_are_never_taken_for_all() -> None:
+    """A text that was graded by only some checks is graded again when all are asked for."""
+    wrong = EX01.misconceptions[0]
+    some = Text(wrong.applied_to(SOLUTION), frozenset({EX01.happy_path}))
+    assert graded(EX01, [some], 1)[0].passed
+    assert wrong.killed_by in graded(EX01, [some.source], 1)[0].named(Verdict.FAIL)
 
 
 @pytest.fixture
@@ -179,8 +187,8 @@ def answered(monkeypatch: pytest.MonkeyPatch, *, out: str, err: str = "") -> lis
 def test_one_is_told_part_by_part(monkeypatch: pytest.MonkeyPatch) -> None:
     """In this process; its problems come last, before the sum."""
 
-    def verify(exercise: Exercise, tell: Tell, *, write: bool) -> list[str]:
-        tell("files, to be written" if write else "files")
+    def verify(exercise: Exercise, tell: Tell, *, write: bool, quick: bool) -> list[str]:
+        tell("files, to be written" if write else "files, quickly" if quick else "files")
         return [f"{exercise.id}, files: notes.txt does not belong here"]
 
     monkeypatch.setattr(verify_command, "verify", verify)
@@ -195,6 +203,8 @@ def test_one_is_told_part_by_part(monkeypatch: pytest.MonkeyPatch) -> None:
     problems = ["ex01_who_is_next, files: notes.txt does not belong here"]
     assert reported == {EX01.id: {"skipped": "", "problems": problems}}
     assert "  files, to be written" in CliRunner().invoke(verify_, ["ex01", "--write"]).output
+    assert "  files, quickly" in CliRunner().invoke(verify_, ["ex01", "--quick"]).output
+    assert "can't be used with --quick" in CliRunner().invoke(verify_, ["ex01", "--quick", "--write"]).output
 
 
 @pytest.mark.usefixtures("two")

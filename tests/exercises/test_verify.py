@@ -10,7 +10,7 @@ from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import Exercise, catalogue, load
 from exercises.grader.judging.misconceptions import read_verdicts
 from exercises.grader.proving import verify as verifying
-from exercises.grader.proving.verify import PARTS, as_text, verify
+from exercises.grader.proving.verify import PARTS, QUICK_PARTS, as_text, verify
 from tests.exercises.graded_answers import EXERCISE, need_server_for
 
 
@@ -143,6 +143,15 @@ def test_a_spoilt_exercise_is_found_out(copy: Path, fault: Fault) -> None:
     keep_only(copy, "late_by_one", "fail_unchecked")
     edit(copy / fault.file, fault.old, fault.new)
     assert any(fault.says in problem for problem in PARTS[fault.part](load(copy)))
+
+
+@pytest.mark.parametrize("fault", [fault for fault in FAULTS if QUICK_PARTS[fault.part] != PARTS[fault.part]])
+def test_a_quick_run_finds_a_survivor_and_a_wrong_verdict(copy: Path, fault: Fault) -> None:
+    """Also in a mistake that skips the checks that it's known to pass: here all but the first one do."""
+    keep_only(copy, "by_id_only", "late_by_one", "fail_unchecked")
+    assert load(copy).misconceptions[0].id == "by_id_only"
+    edit(copy / fault.file, fault.old, fault.new)
+    assert any(fault.says in problem for problem in QUICK_PARTS[fault.part](load(copy)))
 
 
 def test_two_misconceptions_that_look_alike_are_found_out(copy: Path) -> None:

@@ -28,6 +28,8 @@ ALL_MISSIONS = "missions"
 
 FEW_PROCESSORS = 2
 
+Options = dict[str, bool]  # the flags that are passed on to each exercise
+
 
 @dataclass(frozen=True, slots=True)
 class Verified:
@@ -41,6 +43,7 @@ class Verified:
     "verify",
     epilog=examples(
         "jobkit verify                 all exercises and missions",
+        "jobkit verify --quick         the same with fewer runs of the known mistakes",
         "jobkit verify ex03            one of them",
         "jobkit verify ex03 --write    write down what its known mistakes fail",
         "jobkit verify missions        prove the fewest moves of each mission",
@@ -48,20 +51,23 @@ class Verified:
 )
 @click.argument("name", required=False)
 @click.option("--write", is_flag=True, help="Write down what each known mistake fails, if all else is sound.")
+@click.option("--quick", is_flag=True, help="Most known mistakes skip the checks that they're known to pass.")
 @click.option("--json", "as_json", is_flag=True, help="Print what is found as JSON, for machines.")
 @click.pass_context
 @explained
-def verify_(context: click.Context, name: str | None, write: bool, as_json: bool) -> None:  # noqa: FBT001  click passes flags so
+def verify_(context: click.Context, name: str | None, *, write: bool, quick: bool, as_json: bool) -> None:
     """Check the exercises and the missions themselves.
 
     Right answers must pass; each known mistake must be found and named. What each mistake fails is written in
     the exercise's verdicts.toml and must be so. For each mission, the fewest moves are proven again.
     """
-    tell = not as_json
+    if quick and write:
+        raise click.UsageError("--write needs the result of every check, so it can't be used with --quick.")
+    tell, options = not as_json, {"write": write, "quick": quick}
     if name is None:
-        found = dict(_side_by_side(catalogue(), tell=tell, write=write))
+        found = dict(_side_by_side(catalogue(), options, tell=tell))
     else:
-        found = {} if name == ALL_MISSIONS else dict([_alone(find(name), tell=tell, write=write)])
+        found = {} if name == ALL_MISSIONS else dict([_alone(find(name), options, tell=tell)])
     if name in {None, ALL_MISSIONS}:
         found[ALL_MISSIONS] = _missions(tell=tell, write=write)
     problems = [problem for one in found.values() for problem in one.problems]
@@ -75,27 +81,29 @@ def verify_(context: click.Context, name: str | None, write: bool, as_json: bool
     context.exit(1 if problems or not found else 0)
 
 
-def _alone(exercise: Exercise, *, tell: bool, write: bool) -> tuple[str, Verified]:
+def _alone(exercise: Exercise, options: Options, *, tell: bool) -> tuple[str, Verified]:
     """Verify one exercise in this process and tell each part as it begins."""
     if reason := skipped(exercise):
         found = Verified(reason, ())
     else:
         words = say if tell else lambda _: None
         words(_size(exercise))
-        found = Verified("", tuple(verify(exercise, lambda part: words(f"  {part}"), write=write)))
+        found = Verified("", tuple(verify(exercise, lambda part: words(f"  {part}"), **options)))
     if tell:
         _tell(exercise, found)
     return exercise.id, found
 
 
-def _side_by_side(exercises: Sequence[Exercise], *, tell: bool, write: bool) -> Iterator[tuple[str, Verified]]:
+def _side_by_side(
+    exercises: Sequence[Exercise], options: Options, *, tell: bool
+) -> Iterator[tuple[str, Verified]]:
     """Verify all, as many at a time as there are processors; those that take longest begin first."""
     longest_first = sorted(exercises, key=_weight, reverse=True)
     stop_politely()
     running: set[subprocess.Popen[str]] = set()
     pool = ThreadPoolExecutor(usable_processors(), initializer=_take_a_processor, initargs=(count(),))
     try:
-        waiting = {pool.submit(_elsewhere, exercise, running, write): exercise for exercise in longest_first}
+        waiting = {pool.submit(_elsewhere, exercise, running, options): exercise for exercise in longest_first}
         for number, future in enumerate(as_completed(waiting), 1):
             exercise, found = waiting[future], future.result()
             if tell:
@@ -120,17 +128,10 @@ def _take_a_processor(numbers: Iterator[int]) -> None:
             os.sched_setscheduler(0, os.SCHED_BATCH, os.sched_param(0))
 
 
-def _elsewhere(exercise: Exercise, running: set[subprocess.Popen[str]], write: bool) -> Verified:  # noqa: FBT001
+def _elsewhere(exercise: Exercise, running: set[subprocess.Popen[str]], options: Options) -> Verified:
     """Verify in a process of its own: what an exercise needs and leaves does not touch the others."""
-    command = [
-        sys.executable,
-        "-m",
-        "webui.cli",
-        "verify",
-        exercise.id,
-        "--json",
-        *(["--write"] if write else []),
-    ]
+    flags = [f"--{name}" for name, is_on in options.items() if is_on]
+    command = [sys.executable, "-m", "webui.cli", "verify", exercise.id, "--json", *flags]
     pipe = subprocess.PIPE
     with subprocess.Popen(command, stdout=pipe, stderr=pipe, encoding="utf-8") as process:  # noqa: S603  our own command
         running.add(process)

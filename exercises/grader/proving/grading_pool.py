@@ -3,7 +3,8 @@
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
-from dataclasses import asdict, replace
+from dataclasses import asdict, dataclass, replace
+from functools import partial
 from pathlib import Path
 from queue import SimpleQueue
 from typing import Any, TypeVar
@@ -24,11 +25,25 @@ SEED = 1  # what is found about a mutant must be the same tomorrow
 OPEN = {Verdict.INCONCLUSIVE, Verdict.GRADER_FAULT}  # on another day it may end otherwise, so it isn't kept
 STOPPED = OPEN | {Verdict.STOPPED}
 
+Asked = TypeVar("Asked")
 Found = TypeVar("Found")
-Run = Callable[[Exercise, str, Host], tuple[CheckResult, ...]]
+Run = Callable[[Exercise], tuple[CheckResult, ...]]
 
 
-def graded(exercise: Exercise, texts: Sequence[str], hosts: int | None = None) -> list[Result]:
+@dataclass(frozen=True, slots=True)
+class Text:
+    """An answer of the kit's own. With `only`, just these checks run, and the others are taken as passed."""
+
+    source: str
+    only: frozenset[str] = frozenset()
+
+    @property
+    def what(self) -> str:
+        """Under which name the cache keeps what was found."""
+        return " ".join(["checks", *sorted(self.only)])
+
+
+def graded(exercise: Exercise, texts: Sequence[str | Text], hosts: int | None = None) -> list[Result]:
     """Check texts as if a learner had written them. Known results are reused.
 
     The diagnosis is made each time: it is quick, and rests on the written verdicts.
@@ -39,16 +54,19 @@ def graded(exercise: Exercise, texts: Sequence[str], hosts: int | None = None) -
         hosts: How many are checked side by side; see `grading_pool`.
     """
     cache = GradingCache(exercise)
-    known = {text: _checks(cache.get("checks", text)) for text in texts}
+    asked = [Text(text) if isinstance(text, str) else text for text in texts]
+    known = {
+        text: _checks(cache.get("checks", text.source) or cache.get(text.what, text.source)) for text in asked
+    }
     missing = [text for text, checks in known.items() if checks is None]
     if missing:
         with grading_pool(exercise, hosts) as pool:
             for text, checks in zip(missing, pool.grade(missing), strict=True):
                 known[text] = checks
                 if not _has(checks, OPEN):
-                    cache.put("checks", text, [asdict(check) for check in checks])
+                    cache.put(text.what, text.source, [asdict(check) for check in checks])
     path = str(shown_path(exercise))
-    found = [known[text] or () for text in texts]
+    found = [known[text] or () for text in asked]
     return [Result(exercise.id, path, checks, diagnose(checks, exercise.misconceptions)) for checks in found]
 
 
@@ -83,6 +101,16 @@ def _check(*, verdict: str, trace: Sequence[str], line: dict[str, Any] | None, *
     return CheckResult(verdict=Verdict(verdict), trace=tuple(trace), line=place, **others)
 
 
+def _run_only(names: frozenset[str], run: Run, exercise: Exercise) -> tuple[CheckResult, ...]:
+    """Run the checks of these names, and take the others as passed."""
+    some = tuple(replace(check, needs=()) for check in exercise.checks if check.name in names)
+    found = {result.name: result for result in run(replace(exercise, checks=some))}
+    return tuple(
+        found.get(check.name) or CheckResult(check.name, check.task, check.points, check.promise, Verdict.PASS)
+        for check in exercise.checks
+    )
+
+
 class GradingPool:
     """Some hosts that take in text after text. The kit's own texts are trusted, so they may share a process."""
 
@@ -95,36 +123,37 @@ class GradingPool:
             self._hosts.put(one)
         self._threads = ThreadPoolExecutor(len(hosts))
 
-    def grade(self, texts: Iterable[str]) -> Iterator[tuple[CheckResult, ...]]:
+    def grade(self, texts: Iterable[Text]) -> Iterator[tuple[CheckResult, ...]]:
         """Check texts; the results come in the order of the texts."""
 
-        def run(exercise: Exercise, text: str, at: Host) -> tuple[CheckResult, ...]:
-            return runner.run(exercise, text.encode(), self._path, copies=False, at=at, seed=SEED).checks
+        def one(text: Text, at: Host) -> tuple[CheckResult, ...]:
+            def run(exercise: Exercise) -> tuple[CheckResult, ...]:
+                source = text.source.encode()
+                return runner.run(exercise, source, self._path, copies=False, at=at, seed=SEED).checks
 
-        return self._each(lambda text, at: self._patiently(run, text, at), texts)
+            return self._patiently(partial(_run_only, text.only, run) if text.only else run)
+
+        return self._each(one, texts)
 
     def refuted(self, texts: Iterable[str]) -> Iterator[bool | None]:
         """Whether any check fails a text or stops it; None if that stayed open."""
 
-        def run(exercise: Exercise, text: str, at: Host) -> tuple[CheckResult, ...]:
-            return runner.up_to_a_failure(exercise, text, self._path, at)
-
         def one(text: str, at: Host) -> bool | None:
-            checks = self._patiently(run, text, at)
+            checks = self._patiently(lambda exercise: runner.up_to_a_failure(exercise, text, self._path, at))
             return True if _has(checks, runner.REFUTING) else None if _has(checks, OPEN) else False
 
         return self._each(one, texts)
 
-    def _patiently(self, run: Run, text: str, at: Host) -> tuple[CheckResult, ...]:
+    def _patiently(self, run: Run) -> tuple[CheckResult, ...]:
         """Check a text, and again with more time if it was stopped or something stayed open."""
-        checks = run(self._exercise, text, at)
+        checks = run(self._exercise)
         for verdicts in (STOPPED, OPEN):
             if _has(checks, verdicts):
-                checks = run(self._with_patience, text, at)
+                checks = run(self._with_patience)
         return checks
 
-    def _each(self, check: Callable[[str, Host], Found], texts: Iterable[str]) -> Iterator[Found]:
-        def on_a_host(text: str) -> Found:
+    def _each(self, check: Callable[[Asked, Host], Found], texts: Iterable[Asked]) -> Iterator[Found]:
+        def on_a_host(text: Asked) -> Found:
             at = self._hosts.get()
             try:
                 return check(text, at)

@@ -12,6 +12,7 @@ import re
 import textwrap
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from itertools import islice
 
 from exercises.grader import BadExerciseError
@@ -23,7 +24,7 @@ from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.judging.subjects import subjects
 from exercises.grader.judging.syntax import parse
 from exercises.grader.proving import verify_flaws
-from exercises.grader.proving.grading_pool import graded, refuted
+from exercises.grader.proving.grading_pool import Text, graded, refuted
 from exercises.grader.proving.mechanical import mechanical_mutants
 from exercises.grader.running import postgres_server
 from jobqueue.simulation import SCENARIOS
@@ -34,12 +35,15 @@ SHORTEST_QUOTE = 12
 FEWEST_ALTERNATIVES = 2
 FEWEST_MISCONCEPTIONS = 8
 MOST_SHOWN = 40  # lines of a difference
+WHOLE_ONE_IN = 8  # of the wrong answers, in a quick run
 KINDLY = {Verdict.NOT_ATTEMPTED, Verdict.SKIPPED}
 
 Tell = Callable[[str], None]
 
 
-def verify(exercise: Exercise, tell: Tell = lambda _: None, *, write: bool = False) -> list[str]:
+def verify(
+    exercise: Exercise, tell: Tell = lambda _: None, *, write: bool = False, quick: bool = False
+) -> list[str]:
     """Put one exercise to the test and return what is wrong with it, one sentence each; empty means sound.
 
     Args:
@@ -47,11 +51,12 @@ def verify(exercise: Exercise, tell: Tell = lambda _: None, *, write: bool = Fal
         tell: Called with each part's name as it begins.
         write: Whether to write down what each mistake fails, instead of comparing it with what is written. What
             breaks a promise of the exercise is not written.
+        quick: Whether most wrong answers skip the checks that they're known to pass. Ignored when writing.
     """
     if exercise.server and (problem := postgres_server.missing()):
         return [f"{exercise.id}: {problem}"]
     found: list[str] = []
-    for name, part in PARTS.items():
+    for name, part in (QUICK_PARTS if quick and not write else PARTS).items():
         if write and part is _written:
             continue
         tell(name)
@@ -132,7 +137,7 @@ def _right_answers(exercise: Exercise) -> Iterator[str]:
                 yield f"{path.name}: {check.name}: {check.verdict.value}: {check.reason or check.got}"
 
 
-def _misconceptions(exercise: Exercise) -> Iterator[str]:
+def _misconceptions(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
     """Each form of each is killed by its check, is diagnosed as itself, and looks like no other."""
     solution = exercise.text("solution.py")
     for wrong, form in _forms(exercise):
@@ -144,7 +149,7 @@ def _misconceptions(exercise: Exercise) -> Iterator[str]:
                 exercise, misconceptions=tuple(one for one in exercise.misconceptions if one is not wrong)
             )
     forms = list(_forms(exercise))
-    results = graded(exercise, [form.applied_to(solution) for _, form in forms])
+    results = _graded_forms(exercise, quick=quick)
     seen = [_failed(result) for result in results]
     known = _as_seen(exercise, seen)
     patterns: dict[frozenset[tuple[str, str]], str] = {}
@@ -166,6 +171,16 @@ def _forms(exercise: Exercise) -> Iterator[tuple[Misconception, Form]]:
     return ((wrong, form) for wrong in exercise.misconceptions for form in wrong.forms)
 
 
+def _graded_forms(exercise: Exercise, *, quick: bool) -> list[Result]:
+    """Grade each form; in a quick run, most only by the happy path and the checks that they should fail."""
+    solution, texts = exercise.text("solution.py"), []
+    for number, (_, form) in enumerate(_forms(exercise)):
+        is_whole = not quick or not form.fails or number % WHOLE_ONE_IN == 0
+        only = () if is_whole else (exercise.happy_path, form.killed_by, *form.fails)
+        texts.append(Text(form.applied_to(solution), frozenset(only)))
+    return graded(exercise, texts)
+
+
 def _failed(result: Result) -> dict[str, str]:
     return {check.name: check.how for check in result.checks if check.verdict is Verdict.FAIL}
 
@@ -179,10 +194,9 @@ def _as_seen(exercise: Exercise, seen: Sequence[dict[str, str]]) -> list[Misconc
     ]
 
 
-def found_verdicts(exercise: Exercise) -> str:
+def found_verdicts(exercise: Exercise, *, quick: bool = False) -> str:
     """Return the file of verdicts as it should be: what each form of each mistake was seen to fail."""
-    solution = exercise.text("solution.py")
-    results = graded(exercise, [form.applied_to(solution) for _, form in _forms(exercise)])
+    results = _graded_forms(exercise, quick=quick)
     known = _as_seen(exercise, [_failed(result) for result in results])
     left = iter(results)
     verdicts: dict[str, list[Written]] = {}
@@ -195,10 +209,10 @@ def found_verdicts(exercise: Exercise) -> str:
     return as_text(exercise.short, verdicts)
 
 
-def _written(exercise: Exercise) -> Iterator[str]:
+def _written(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
     """What is written of each mistake is what it does."""
     try:
-        found = found_verdicts(exercise)
+        found = found_verdicts(exercise, quick=quick)
     except BadExerciseError:
         return  # the mistakes' own part says so
     path = exercise.folder / FILE
@@ -276,6 +290,10 @@ PARTS: dict[str, Callable[[Exercise], Iterator[str]]] = {
     "equivalents": _equivalents,
     "hints": _hints,
     "written verdicts": _written,
+}
+QUICK_PARTS = PARTS | {
+    "misconceptions": partial(_misconceptions, quick=True),
+    "written verdicts": partial(_written, quick=True),
 }
 
 
