@@ -221,6 +221,7 @@ def test_an_open_card_stays_true_while_the_story_goes_on(page: Page, site: str) 
     expect(card).to_contain_text("It's frozen.")
 
 
+@pytest.mark.slow
 def test_the_end_of_a_story_leads_to_the_next_one(page: Page, site: str) -> None:
     """On the path of a first visit; before the end there is no such button."""
     visit(page, f"{site}/scenarios/late_poll")
@@ -258,6 +259,7 @@ def test_two_tabs_of_a_board_miss_nothing(page: Page, site: str) -> None:
     expect(page.locator("#narrator .sentence")).to_contain_text("A freezes while holding J1.")
 
 
+@pytest.mark.slow
 def test_the_chosen_theme_is_remembered(new_context: Callable[..., BrowserContext], site: str) -> None:
     """On the next page and after the next visit."""
     page = new_context().new_page()
@@ -268,6 +270,7 @@ def test_the_chosen_theme_is_remembered(new_context: Callable[..., BrowserContex
     assert page.evaluate("() => document.documentElement.dataset.theme") == "dark"
 
 
+@pytest.mark.slow
 def test_the_board_is_whole_without_scripts(plain: Page, site: str) -> None:
     """Step, back, moments, drawers, a crash: links and forms, and each job and worker with its state."""
     plain.goto(f"{site}/scenarios/zombie")
@@ -289,6 +292,7 @@ def test_the_board_is_whole_without_scripts(plain: Page, site: str) -> None:
     expect(plain.locator("button:visible")).to_have_count(0)
 
 
+@pytest.mark.slow
 def test_a_board_behind_a_proxy_plays(page: Page) -> None:
     """Every request stays below the prefix, also those that scripts make."""
     asked: list[str] = []

@@ -104,6 +104,7 @@ def test_a_page_is_small(new_context: Callable[..., BrowserContext], site: str, 
     assert sum(sizes.values()) < 120_000
 
 
+@pytest.mark.slow
 def test_the_start_page_is_short(page: Page, site: str) -> None:
     page.set_viewport_size({"width": 1440, "height": 900})
     page.goto(site)

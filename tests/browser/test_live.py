@@ -253,6 +253,7 @@ def test_a_long_tenant_does_not_break_a_short_type(page: Page, live: LiveSite) -
     assert page.locator("#row-J6").get_by_text("invoice").evaluate(lines) == 1
 
 
+@pytest.mark.slow
 def test_instants_are_in_the_readers_zone(new_context: Callable[..., BrowserContext], live: LiveSite) -> None:
     """With their date, as long as it isn't today's; the title keeps UTC."""
     live.store.submit("mail", run_at_millis=1_627_824_019_000)

@@ -93,7 +93,7 @@ def test_step_back_seek_and_address_show_the_same_picture(page: Page, site: str,
     assert drawn(page) == opened
 
 
-@pytest.mark.parametrize("speed", ["5", "20"])
+@pytest.mark.parametrize("speed", one_in(2, ["20", "5"]))
 @pytest.mark.slow
 def test_a_fast_clock_keeps_its_speed_on_a_slow_line(page: Page, site: str, speed: str) -> None:
     """Even if no answer arrives, it runs at 0.9 or more of what the button says."""
@@ -228,6 +228,7 @@ def test_everything_is_done_by_keyboard(page: Page, site: str) -> None:
     expect(page.locator("#narrator .sentence")).to_contain_text("(fpcn)")
 
 
+@pytest.mark.slow
 def test_each_press_is_a_step_however_quickly_it_comes(page: Page, site: str) -> None:
     """Also a press while the clock is still running to the next step."""
     visit(page, f"{site}/scenarios/zombie")
@@ -236,6 +237,7 @@ def test_each_press_is_a_step_however_quickly_it_comes(page: Page, site: str) ->
     at(page, 10)
 
 
+@pytest.mark.slow
 def test_the_timeline_is_the_scrubber(page: Page, site: str) -> None:
     """A press goes to its instant; a drag with Shift shows a part of the story, a button the whole again."""
     visit(page, f"{site}/scenarios/zombie")

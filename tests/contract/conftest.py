@@ -9,7 +9,6 @@ import pytest
 
 from jobqueue import EventLog, JobQueue, ManualClock, RetryPolicy, TimeSource
 from tests.databases import PLACES, Place
-from tests.http.api_calls import served
 
 Factory = Callable[..., JobQueue]
 
@@ -33,9 +32,9 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     if "make_queue" in metafunc.fixturenames:
         is_heavy = metafunc.definition.get_closest_marker("long_over_stores")
         marks = [pytest.mark.store, *([pytest.mark.long] if is_heavy else [])]
+        by_store = {"memory": [], "postgres": [*marks, pytest.mark.slow]}  # `make test` has its random walks
         stores = [
-            store if store == "memory" else pytest.param(store, marks=marks)
-            for store in stores_of(metafunc.definition)
+            pytest.param(store, marks=by_store.get(store, marks)) for store in stores_of(metafunc.definition)
         ]
         metafunc.parametrize("make_queue", stores, indirect=True)
 
@@ -74,6 +73,8 @@ def make_queue(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPath
         yield JobQueue
         return
     if request.param == "http":
+        from tests.http.api_calls import served  # noqa: PLC0415 - loads the whole site; `make fast` does without
+
         yield served  # type: ignore[misc]
         return
     places: list[Place] = []

@@ -116,6 +116,7 @@ def test_without_its_lock_the_same_search_finds_the_fault(name: str) -> None:
     assert strange_among(outcomes_of(STORIES[name], locked=False))
 
 
+@pytest.mark.slow
 def test_three_workers_and_two_jobs() -> None:
     """Two get one each, the third gets nothing; without the lock that is not so."""
     story = {"before": [SUBMIT, SUBMIT], "A": [POLL], "B": [POLL], "C": [POLL], "after": [call("stats")]}

@@ -167,6 +167,7 @@ def test_a_session_that_lost_its_prepared_statements_adds_the_job_once(postgres:
 
 
 @pytest.mark.parametrize("planned_at", [1, 150, 2000])
+@pytest.mark.slow
 def test_plans_for_a_tiny_table_read_no_more_once_it_has_grown(postgres: Any, planned_at: int) -> None:
     """The planner knows of one job, and there are 2,000, of which 500 run: a cycle fetches only a few rows."""
     queue = postgres.open(ManualClock(), POLICY)

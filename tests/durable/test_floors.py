@@ -85,6 +85,7 @@ def test_a_writer_that_waited_for_the_upkeep_sees_the_new_floor(queue: Any, post
     assert polled(queue).job_id == "J3"
 
 
+@pytest.mark.slow
 def test_a_poll_beside_an_old_snapshot_does_not_read_what_is_done(queue: Any, postgres: Any) -> None:
     """The queue notices the snapshot by itself: after 1,000 jobs or more, a poll reads fewer than 500."""
     floor_after(queue, *REMOVE)

@@ -38,6 +38,7 @@ def test_each_job_goes_to_one_of_many_objects(place: Place, clock: ManualClock) 
     assert [queues[1].view(f"J{number}").attempts for number in handed_out] == [1] * 120
 
 
+@pytest.mark.slow
 def test_each_job_of_some_tenants_goes_to_one_of_many_objects(place: Place, clock: ManualClock) -> None:
     """8 objects poll at once for two tenants of three, who have 60 jobs in two types; the third one's stay."""
     queues = [place.open(clock, RetryPolicy(1, 0, 0)) for _ in range(8)]
@@ -207,6 +208,7 @@ CALLS = {
 
 
 @pytest.mark.parametrize("call", CALLS)
+@pytest.mark.slow
 def test_a_call_about_one_job_sweeps_one_batch(place: Place, clock: ManualClock, call: Any) -> None:
     """1,200 deadlines are due: it sweeps 500 of them, and answers what it would if it had swept all."""
     queue = with_deadlines(place, clock, 1200)

@@ -53,6 +53,7 @@ def test_a_thread_that_waits_for_a_lock_holds_up_no_other(postgres: Place) -> No
 
 @pytest.mark.store
 @pytest.mark.parametrize("options", [{}, {"scheduler": WeightedBands()}], ids=["strict", "bands"])
+@pytest.mark.slow
 def test_eight_threads_do_each_job_once(postgres: Place, options: Any) -> None:
     """Over several connections; a subscriber who comes in the middle hears all that happens from then on."""
     queue: Any = postgres.open(SystemClock(), POLICY, **options)

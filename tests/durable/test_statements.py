@@ -88,6 +88,7 @@ ASKED = {
 
 
 @pytest.mark.parametrize("name", OPTIONS)
+@pytest.mark.slow
 def test_more_jobs_and_tenants_take_no_more_statements(place: Any, clock: Any, name: Any) -> None:
     """An option adds a fixed number of statements, whatever has to be passed over."""
     queue = place.open(clock, RetryPolicy(3, 1000, 60_000), **OPTIONS[name])  # type: ignore[arg-type]

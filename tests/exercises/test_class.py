@@ -170,6 +170,7 @@ def test_ctrl_c_leaves_what_is_done(folder: Path, monkeypatch: pytest.MonkeyPatc
 
 
 @pytest.mark.skipif(os.name == "nt", reason="Windows has no SIGINT for one process")
+@pytest.mark.slow
 def test_the_command_ends_at_ctrl_c_with_a_summary(folder: Path) -> None:
     """The signal itself, sent while one grader is at work: code 130, and no traceback."""
     (folder / "ada_ex03.py").touch()

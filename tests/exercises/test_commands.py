@@ -201,6 +201,7 @@ def test_a_hint_before_the_first_check_writes_nothing_either() -> None:
     ],
     ids=["syntax error", "import error", "crash", "exit"],
 )
+@pytest.mark.slow
 def test_a_hint_repeats_what_the_check_found(text: str, says: list[str]) -> None:
     """Where no misconception is known the hint speaks of the same fault as the report, and of no story."""
     jobkit("start", "ex03")

@@ -109,6 +109,7 @@ def test_an_answer_that_uses_another_connection_is_reported() -> None:
 
 
 @pytest.mark.parametrize("exercise", [SQLITE, POSTGRES], ids=lambda one: one.short)
+@pytest.mark.slow
 def test_an_error_of_the_database_is_reported_as_it_came(exercise: catalogue.Exercise) -> None:
     """A slip in the SQL is no misconception."""
     result = grade(exercise, ("RETURNING number, generation", "RETURNING nummer, generation"))
@@ -118,12 +119,14 @@ def test_an_error_of_the_database_is_reported_as_it_came(exercise: catalogue.Exe
     assert result.diagnosis is None
 
 
+@pytest.mark.slow
 def test_a_call_that_waits_for_another_ones_row_is_reported() -> None:
     """Not as some error of the database's."""
     result = grade(POSTGRES, ("FOR UPDATE SKIP LOCKED", "FOR UPDATE"))
     assert named(result, "passed_over").got == "it waits for a row that somebody else has locked"
 
 
+@pytest.mark.slow
 def test_a_transaction_that_is_left_open_disturbs_no_other_check() -> None:
     """Each check begins with an empty table, whatever the one before has left behind."""
     result = grade(

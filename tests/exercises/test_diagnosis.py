@@ -236,6 +236,7 @@ def test_a_plausible_wrong_turn_is_named_without_doubt(name: str) -> None:
         "return 1 // 0",
     ],
 )
+@pytest.mark.slow
 def test_an_error_of_another_kind_in_an_empty_room_is_not_told_as_a_choice_from_nothing(code: str) -> None:
     """It stands in the report in Python's words, and nothing is claimed about it."""
     text = changed(

@@ -49,6 +49,7 @@ def test_what_is_right_for_two_may_be_tried_with_three() -> None:
 
 
 @pytest.mark.parametrize("program", sample_programs.WRONG, ids=lambda program: program.__name__)
+@pytest.mark.slow
 def test_the_first_that_is_found_has_no_switch_too_many(program: type) -> None:
     """Whichever switch is left out, the run is as it should be."""
     with patched():
@@ -63,6 +64,7 @@ def test_the_first_that_is_found_has_no_switch_too_many(program: type) -> None:
 
 
 @pytest.mark.parametrize("program", sample_programs.WRONG, ids=lambda program: program.__name__)
+@pytest.mark.slow
 def test_an_id_tells_the_same_run_again(program: type) -> None:
     """The id is all that is needed: it names lines, not numbers of a search."""
     with patched():

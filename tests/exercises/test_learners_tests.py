@@ -109,6 +109,7 @@ TRICKS = [
 
 
 @pytest.mark.parametrize("trick", one_in(5, TRICKS), ids=[trick.name for trick in TRICKS])
+@pytest.mark.slow
 def test_a_bad_test_is_named_and_the_others_still_count(trick: Trick) -> None:
     """It costs the points for passing on right queues, in time; the good test catches what it catches."""
     if trick.name == "fork" and sys.platform == "win32":
@@ -237,6 +238,7 @@ def test_a_test_file_that_misses_one_variant_is_told_the_family_for_some_seed() 
         assert "9_995" not in said
 
 
+@pytest.mark.slow
 def test_the_solution_passes_and_the_seed_is_logged(caplog: pytest.LogCaptureFixture) -> None:
     """As for every exercise with something hidden: a seed of one's own, or a new one."""
     with caplog.at_level(logging.INFO, logger="exercises.grader.judging.case"):

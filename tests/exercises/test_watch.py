@@ -153,6 +153,7 @@ def test_when_all_is_right_the_next_exercise_begins(
 
 
 @pytest.mark.parametrize("typed", ["n\n", ""], ids=["no", "nobody there"])
+@pytest.mark.slow
 def test_the_next_exercise_does_not_begin_unasked(watched: Callable[..., Result], typed: str) -> None:
     """Nothing of it is written, and how to begin later is said."""
 

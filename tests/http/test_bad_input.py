@@ -294,6 +294,7 @@ def test_no_object_is_a_fault(path: Any, reported: Any, good: Any) -> None:
 
 @settings(max_examples=300)
 @given(st.binary(max_size=60) | st.text(max_size=60).map(lambda text: text.encode("utf-8", "surrogatepass")))
+@pytest.mark.slow
 def test_no_bytes_are_a_fault(body: Any) -> None:
     """Whatever they are."""
     assert fresh().post("/jobs", "producer:default", body).status_code in {400, 422}

@@ -52,6 +52,7 @@ def test_many_jobs_of_a_usual_size_share_an_answer(api: Api) -> None:
 
 
 @pytest.mark.parametrize(("letter", "megabytes"), [("x", 60), ("\x01", 10)], ids=["long", "escapes"])
+@pytest.mark.slow
 def test_a_job_that_no_answer_has_room_for_fails_with_the_reason(api: Api, letter: str, megabytes: int) -> None:
     """At the first claim, not after many that nobody sees; the job behind it is handed out at once."""
     api.store.submit("mail", letter * megabytes * MEGABYTE)

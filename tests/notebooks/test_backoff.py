@@ -14,6 +14,7 @@ from jobqueue.simulation.stage.story import story_of
 NAME = "04_backoff_and_jitter"
 
 
+@pytest.mark.slow
 def test_the_lesson_the_board_and_the_simulator_have_the_same_events(in_order: Any) -> None:
     """Seq, instant, kind, job, worker, attempt and generation: equal in notebook, board and World."""
     backoff, board = find_scenario("backoff"), story_of(Recipe("backoff"))
@@ -33,6 +34,7 @@ def test_ten_hours_with_a_cap_take_some_six_hundred_tries() -> None:
     assert "about six hundred times" in written("04/no_cap")["because"]
 
 
+@pytest.mark.slow
 def test_only_jitter_makes_the_waves_lower(in_order: Any) -> None:
     """Without it all thousand share a second each time; the three kinds compare as the text says."""
     rows = in_order.names["rows"]

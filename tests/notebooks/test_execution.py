@@ -74,6 +74,7 @@ def check_outputs(name: str, first: Any) -> None:
 
 
 @pytest.mark.parametrize("name", one_in(3, NAMES))
+@pytest.mark.slow
 def test_a_notebook_runs_from_top_to_bottom(name: str, kernel: NotebookClient) -> None:
     """No cell fails or warns, and none needs a name that another notebook has left.
 

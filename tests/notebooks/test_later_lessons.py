@@ -118,6 +118,7 @@ def budgets() -> Any:
     return RetryBudget(percent=20, floor=1), RetryBudget(percent=20, floor=2)
 
 
+@pytest.mark.slow
 def test_random_arrivals_need_spare_workers() -> None:
     """Lesson 10, on SimPy's clock: with 20 workers most jobs wait, with 25 most start at once."""
     percent = finished("10_capacity_and_overload").names["percent"]

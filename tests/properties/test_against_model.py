@@ -228,6 +228,7 @@ def story(options: dict[str, Any], seed: int) -> Iterator[Any]:
 
 @pytest.mark.parametrize("name", OPTIONS)
 @pytest.mark.parametrize("stories", [5, pytest.param(100, marks=pytest.mark.long)])
+@pytest.mark.slow
 def test_summaries_change_no_answer(name: str, stories: int, monkeypatch: pytest.MonkeyPatch) -> None:
     """Random stories, each with summaries from the first type on, and without any."""
     for seed in range(stories):

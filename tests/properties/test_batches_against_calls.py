@@ -78,6 +78,7 @@ def live(queue: JobQueue, clock: ManualClock, call: Callable[..., list[Any]], st
 
 
 @pytest.mark.parametrize("store", EXAMPLES)
+@pytest.mark.slow
 def test_a_batch_is_so_many_calls_at_one_instant(store: str) -> None:
     """The same answers, events and jobs, whatever the limits, and whoever is next."""
     if store == "postgres":

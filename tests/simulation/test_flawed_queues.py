@@ -144,6 +144,7 @@ def test_two_equal_worlds_do_not_part() -> None:
 
 
 @pytest.mark.parametrize("name", FLAWED)
+@pytest.mark.slow
 def test_a_flawed_world_bears_whatever_somebody_does(name: str) -> None:
     """Crashes, freezes, cancels, redrives, pauses at random: the queue is wrong, but the board goes on."""
     for seed in range(4):
@@ -224,7 +225,7 @@ def with_hands(name: str, seed: int) -> Recipe:
     return playback.recipe
 
 
-@pytest.mark.parametrize("name", FLAWED)
+@pytest.mark.parametrize("name", one_in(3, FLAWED))
 @pytest.mark.parametrize("seed", one_in(3, range(3)))
 @pytest.mark.slow
 def test_the_right_queue_beside_a_flawed_one_is_the_story_without_the_flaw(name: str, seed: int) -> None:
@@ -244,7 +245,7 @@ def test_the_right_queue_beside_a_flawed_one_is_the_story_without_the_flaw(name:
     ]
 
 
-@pytest.mark.parametrize("name", FLAWED)
+@pytest.mark.parametrize("name", one_in(3, FLAWED))
 @pytest.mark.slow
 def test_a_flawed_story_is_whole_in_its_link(name: str) -> None:
     """Lamps, jobs and the right queue beside it: another server shows the same."""

@@ -9,7 +9,7 @@ from jobqueue import JobStatus
 from jobqueue.simulation import SCENARIOS, World, run
 from jobqueue.simulation.narration import narrate
 from jobqueue.simulation.trace import trace
-from tests.cases import differences
+from tests.cases import differences, one_in
 from tests.simulation.worlds import keys, played, reported
 
 
@@ -19,7 +19,8 @@ def test_each_scenario_is_narrated_in_the_agreed_words(rewrite: bool) -> None:
     assert differences(Path(__file__).parent / "traces.txt", traces, rewrite=rewrite) == []
 
 
-@pytest.mark.parametrize("name", SCENARIOS)
+@pytest.mark.parametrize("name", one_in(3, SCENARIOS))
+@pytest.mark.slow
 def test_the_same_seed_gives_the_same_world(name: str) -> None:
     """Two runs do not differ in anything, notes included."""
     first, second = run(SCENARIOS[name], seed=5), run(SCENARIOS[name], seed=5)

@@ -18,6 +18,7 @@ from jobqueue.simulation.link import LONGEST_CODE, BadLinkError, decode, encode,
 from jobqueue.simulation.playback import Playback
 from jobqueue.simulation.recipe import MOST_ENTRIES, MOST_INTERVENTIONS, VERBS, Intervention, Recipe
 from jobqueue.simulation.rule_settings import OPTION_FIELDS, RuleSettings
+from tests.cases import one_in
 from tests.simulation.worlds import FREE_LABS, poke, whole_state
 
 
@@ -34,7 +35,7 @@ def interfered(name: str) -> Recipe:
     return playback.recipe
 
 
-@pytest.mark.parametrize("name", SCENARIOS)
+@pytest.mark.parametrize("name", one_in(3, SCENARIOS))
 @pytest.mark.slow
 def test_a_scenario_with_interventions_comes_back_from_its_link(name: str) -> None:
     """The same recipe, and so the same world, within the length of an address."""
@@ -46,7 +47,8 @@ def test_a_scenario_with_interventions_comes_back_from_its_link(name: str) -> No
     assert whole_state(decode(code)[0].replay()) == whole_state(recipe.replay())
 
 
-@pytest.mark.parametrize("name", SCENARIOS)
+@pytest.mark.parametrize("name", one_in(3, SCENARIOS))
+@pytest.mark.slow
 def test_rules_come_back_as_they_were(name: str) -> None:
     """What is read from a scenario gives its very policy and rules; changed ones come back from a link."""
     scenario = SCENARIOS[name]

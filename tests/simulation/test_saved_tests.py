@@ -91,6 +91,7 @@ def test_a_saved_test_fails_if_anything_comes_out_otherwise(tmp_path: Path, sour
     assert f"{len(OTHERWISE)} failed" in result.stdout, result.stdout
 
 
+@pytest.mark.slow
 def test_a_saved_test_is_readable_and_plain(sources: dict[str, str]) -> None:
     """Plain letters, a sentence of what it is about, and no line that nobody could read."""
     for name, source in sources.items():

@@ -210,6 +210,7 @@ def test_looks_are_classes(name: str) -> None:
         assert len(sheets) == standalone
 
 
+@pytest.mark.slow
 def test_every_class_has_a_look() -> None:
     """What the picture names is defined in the sheet that it brings along."""
     used: set[str] = set()

@@ -164,6 +164,7 @@ def test_a_lesson_that_the_kit_no_longer_has_is_named(kit: Path, tmp_path: Path)
     assert copy_lessons(tmp_path) == []
 
 
+@pytest.mark.slow
 def test_copies_run_without_jobkit_lab(tmp_path: Path) -> None:
     """VS Code, Notebook 7 and nbconvert start a Python in the copy's folder: `import lesson` works there."""
     copy_lessons(tmp_path)

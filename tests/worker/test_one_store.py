@@ -31,6 +31,7 @@ def board(tmp_path: Path) -> Iterator[Any]:
     board.stop()
 
 
+@pytest.mark.slow
 def test_the_board_shows_what_a_worker_did_that_it_never_heard_of(board: Any) -> None:
     """The worker opens the file itself; figures, pages and histories of the board tell of it."""
     board.producer.submit("mail", MAIL)
@@ -83,6 +84,7 @@ def test_the_job_of_a_killed_worker_is_done_by_the_other(board: Any) -> None:
     assert len(list((board.folder / "jobkit-out").glob("mail-J1*"))) == 1
 
 
+@pytest.mark.slow
 def test_a_dead_letter_is_brought_back_with_a_corrected_payload(board: Any) -> None:
     """The worker that opened the file does it then; the audit is on the page."""
     board.producer.submit("mail", '{"to": "nobody"}')
@@ -136,6 +138,7 @@ def test_a_file_that_another_keeps_is_a_503(board: Any) -> None:
     assert board.status() == "PENDING"
 
 
+@pytest.mark.slow
 def test_who_names_no_queue_has_one_of_their_own(tmp_path: Path) -> None:
     """Board, worker and demo-load meet in a file in the user's data folder."""
     board = Board(tmp_path, None)

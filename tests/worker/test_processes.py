@@ -78,6 +78,7 @@ def test_sigterm_gives_back_at_once_what_is_not_begun(board: Any) -> None:
 
 
 @POSIX
+@pytest.mark.slow
 def test_a_worker_whose_output_nobody_reads_goes_on(board: Any) -> None:
     """The reader of the pipe is gone, as after `| head`: jobs are done, and it ends with code 0."""
     worker = board.worker("--types", "mail")
@@ -148,6 +149,7 @@ def test_without_a_board_a_worker_waits_for_one(tmp_path: Path) -> None:
     assert (code, output.splitlines()[-1]) == (0, "w: stopped")
 
 
+@pytest.mark.slow
 def test_a_bad_token_ends_a_worker_with_one_line(board: Any) -> None:
     """Trying again would not help."""
     board.tokens["worker"] = board.tokens["operator"]
