@@ -3,6 +3,9 @@ SHELL := /bin/sh
 VENV := .venv
 BIN := $(VENV)/bin
 READY := $(VENV)/ready
+# Plugins are named: in a plugin that it finds by itself, pytest rewrites every module, once in each process.
+PYTEST := $(BIN)/python -m pytest --disable-plugin-autoload -p xdist -p timeout
+ALL_PLUGINS := -p playwright -p hypothesispytest
 # One more process than there are processors (tests/conftest.py); a file's tests stay together, they share what was graded once. Files come
 # in their own order: by the number of tests, those with few and long ones would come last, and one process alone be busy.
 SIDE_BY_SIDE := -n auto --dist loadfile --no-loadscope-reorder
@@ -12,7 +15,7 @@ unexport PYTHONDONTWRITEBYTECODE
 
 .DEFAULT_GOAL := help
 SAID := plan-fast plan-test plan-check plan-check-long
-.PHONY: $(SAID) help lab fast test check check-long format lint types notebooks-clean verify readme bench constraints clean
+.PHONY: $(SAID) help lab fast test check check-long format lint types notebooks-clean verify verify-quick readme bench constraints clean
 
 help: ## list what make can do
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/  make \1|\2/' | awk -F'|' '{printf "%-22s %s\n", $$1, $$2}'
@@ -21,18 +24,19 @@ lab: $(READY) ## the board and the lessons, until Ctrl-C
 	@$(BIN)/jobkit lab
 
 fast: | plan-fast $(READY) ## the core, the contract in memory and the rules of the project
-	@$(BIN)/python -m pytest -n 2 --dist worksteal -m "not long and not slow and not store" --ignore tests/contract/test_schedules.py \
+	@$(PYTEST) -n 2 --dist worksteal -m "not long and not slow and not store" --ignore tests/contract/test_schedules.py \
 	  tests/contract tests/project/test_architecture.py tests/project/test_texts.py
 
 test: | plan-test $(READY) ## the tests, in under 5 minutes (browser tests are skipped where there is no Chromium)
-	@$(BIN)/python -m pytest $(SIDE_BY_SIDE) -m "not long and not slow"
+	@$(PYTEST) $(ALL_PLUGINS) $(SIDE_BY_SIDE) -m "not long and not slow"
 
 check: | plan-check $(READY) ## everything that continuous integration runs, the tests last
-	@$(MAKE) --no-print-directory -j2 lint types notebooks-clean verify
-	@$(BIN)/python -m pytest $(SIDE_BY_SIDE)
+	@$(MAKE) --no-print-directory -j2 lint types notebooks-clean verify-quick
+	@$(PYTEST) $(ALL_PLUGINS) $(SIDE_BY_SIDE)
 
-check-long: | plan-check-long $(READY) ## the heavy runs: soaks, long walks, many seeds
-	@$(BIN)/python -m pytest -n auto -vv -m long --timeout=0 --durations=0 --durations-min=1
+check-long: | plan-check-long $(READY) ## the heavy runs: every mistake against every check, soaks, long walks, many seeds
+	@$(BIN)/jobkit verify
+	@$(PYTEST) $(ALL_PLUGINS) -n auto -vv -m long --timeout=0 --durations=0 --durations-min=1
 
 # Said first of all, before .venv is set up: nobody should wait without knowing for what.
 plan-fast:
@@ -42,7 +46,7 @@ plan-test:
 plan-check:
 	@echo "Form, lint, types, notebooks, exercises, then all tests: about 11 minutes on two processors."
 plan-check-long:
-	@echo "The heavy runs: about 40 minutes on two processors. Each is named with its rule; write the result into CONTRIBUTING.md."
+	@echo "The heavy runs: about 50 minutes on two processors. Each is named with its rule; write the result into CONTRIBUTING.md."
 
 format: $(READY) ## put the code in its usual form
 	@$(BIN)/ruff format .
@@ -62,6 +66,9 @@ notebooks-clean: $(READY)
 verify: $(READY) ## prove that each exercise tells right answers from wrong ones
 	@$(BIN)/jobkit verify
 
+verify-quick: $(READY)
+	@$(BIN)/jobkit verify --quick
+
 readme: $(READY) ## write the made parts of the README anew
 	@$(BIN)/python -m tests.project.readme_blocks
 
@@ -80,6 +87,7 @@ clean: ## remove the virtual environment and what tools left behind
 	rm -rf $(VENV) .pytest_cache .mypy_cache .ruff_cache .hypothesis .jobkit-cache
 
 # A stamp, so that a second run starts at once; removed first, so that a broken install is not taken for done.
+# pip compiles nothing: that takes longer than the install, and most of those files are never imported.
 $(READY): pyproject.toml constraints.txt
 	@rm -f $(READY)
 	@python=""; \
@@ -89,7 +97,8 @@ $(READY): pyproject.toml constraints.txt
 	if [ -z "$$python" ]; then echo "jobkit needs Python 3.11 or newer, and found none. Install it, or say where it is: make lab PYTHON=/path/to/python3"; exit 1; fi; \
 	echo "Setting up in $(VENV), once; this takes one to three minutes ..."; \
 	"$$python" -m venv $(VENV) && \
-	$(BIN)/python -m pip install --quiet --disable-pip-version-check --upgrade 'pip>=25.1' && \
-	$(BIN)/python -m pip install --quiet --disable-pip-version-check -e '.[postgres,jupyter,watch,demo]' --group dev -c constraints.txt
+	$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile --upgrade 'pip>=25.1' && \
+	$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile -e '.[postgres,jupyter,watch,demo]' --group dev -c constraints.txt
 	@$(BIN)/python -m compileall -qq jobqueue exercises webui   # an answer's process can't save what it compiles
+	@$(BIN)/python -c 'import webui.cli, psycopg, pytest, hypothesis'   # compiles what is used most
 	@touch $(READY)
