@@ -1,7 +1,7 @@
 """The first statement of a transaction: it reads the clock, what is due, and the jobs that it's about.
 
 Each row is: what is due next, the clock, an extra value that depends on the statement, and a job or NULLs.
-The clock is read after the job's lock was obtained. With nothing due, the transaction reads nothing else.
+The clock is read after the job's lock was obtained. With nothing due, most changes need no other read.
 """
 
 import json
