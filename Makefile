@@ -24,8 +24,8 @@ lab: $(READY) ## the board and the lessons, until Ctrl-C
 	@$(BIN)/jobkit lab
 
 fast: | plan-fast $(READY) ## the core, the contract in memory and the rules of the project
-	@$(PYTEST) -n 2 --dist worksteal -m "not long and not slow and not store" --ignore tests/contract/test_schedules.py \
-	  tests/contract tests/project/test_architecture.py tests/project/test_texts.py
+	@$(PYTEST) -n 2 --dist loadfile --no-loadscope-reorder -p no:unraisableexception -m "not long and not slow and not store" \
+	  --ignore tests/contract/test_schedules.py tests/project/test_architecture.py tests/project/test_texts.py tests/contract
 
 test: | plan-test $(READY) ## the tests, in under 5 minutes (browser tests are skipped where there is no Chromium)
 	@$(PYTEST) $(ALL_PLUGINS) $(SIDE_BY_SIDE) -m "not long and not slow"

@@ -8,20 +8,12 @@ import sys
 from collections import Counter
 
 import pytest
-from hypothesis import HealthCheck, settings
 
 from exercises.grader.running.interpreter import usable_processors
 
 # jsonschema takes it for the formats of addresses where it is there, and nobody here checks those. It builds 38
 # parsers when it is imported: four seconds in each process that reads a notebook.
 sys.modules["rfc3987_syntax"] = None  # type: ignore[assignment]  # so that importing it fails, as if it were absent
-
-# The same examples each time: a failure shows on every machine. How fast they are drawn says how busy it is.
-settings.register_profile(
-    "steady", derandomize=True, deadline=None, suppress_health_check=[HealthCheck.too_slow]
-)
-settings.load_profile("steady")
-
 
 # With thousands of tests in memory, looking for garbage as often as Python usually does takes much of the time.
 gc.set_threshold(50_000)
@@ -48,9 +40,16 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Hand the flag on to the processes that run tests side by side."""
+    """Hand the flag on to the processes that run tests side by side, and say how examples are drawn."""
     if config.getoption("--rewrite"):
         os.environ["JOBKIT_WRITE_GOLDEN"] = "1"
+    if config.pluginmanager.has_plugin("hypothesispytest"):
+        from hypothesis import HealthCheck, settings  # noqa: PLC0415 - `make fast` does without
+
+        # The same examples each time: a failure shows on every machine. A busy one draws them slowly.
+        steady = settings(derandomize=True, deadline=None, suppress_health_check=[HealthCheck.too_slow])
+        settings.register_profile("steady", steady)
+        settings.load_profile("steady")
 
 
 @pytest.hookimpl(optionalhook=True)  # also with `-p no:xdist`

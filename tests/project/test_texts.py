@@ -6,6 +6,7 @@ import importlib.util
 import os
 import re
 import subprocess
+from operator import methodcaller
 from pathlib import Path
 from typing import Any
 
@@ -118,11 +119,14 @@ def test_the_kit_never_says_these() -> None:
     """Docstrings, messages, pages, tasks and help: where a phrase is found, the list has a better one."""
     listed = subprocess.run(["git", "ls-files", *AREAS], cwd=ROOT, capture_output=True, check=True, text=True)
     any_of_them = re.compile(rf"\b(?:{'|'.join(NEVER)})\b", re.IGNORECASE)
+    phrases = [re.compile(phrase.lower()) for phrase in NEVER]  # much quicker, to rule out most files
     found = [
         f"{name}:{number}: {match[0]}"
         for name in listed.stdout.splitlines()
         if Path(name).suffix in KINDS and (ROOT / name).exists()
-        for number, line in enumerate((ROOT / name).read_text(encoding="utf-8").splitlines(), 1)
+        for text in [(ROOT / name).read_text(encoding="utf-8")]
+        if any(map(methodcaller("search", text.lower()), phrases))
+        for number, line in enumerate(text.splitlines(), 1)
         for match in any_of_them.finditer(line)
     ]
     assert not found, "NEVER has a better word for each of these:\n" + "\n".join(found)
