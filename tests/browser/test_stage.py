@@ -70,7 +70,7 @@ def test_a_stranger_sees_who_wins_and_why(page: Page, site: str) -> None:
     expect(page.locator("#lamps")).to_contain_text("9 hold")
 
 
-@pytest.mark.parametrize("name", one_in(20, SCENARIOS))
+@pytest.mark.parametrize("name", one_in(30, SCENARIOS))
 @pytest.mark.slow
 def test_step_back_seek_and_address_show_the_same_picture(page: Page, site: str, name: str) -> None:
     """A drawing depends on the position alone, not on the way to it; states are the server's."""
@@ -137,14 +137,15 @@ DESCRIBED = """async (names) => {
 }"""
 
 
+@pytest.mark.parametrize("names", one_in(3, [list(SCENARIOS)[first::3] for first in range(3)]))
 @pytest.mark.slow
-def test_the_page_describes_what_the_server_describes(page: Page, site: str) -> None:
+def test_the_page_describes_what_the_server_describes(page: Page, site: str, names: list[str]) -> None:
     """Who can't see the stage reads the same text from the script as without it, in every story."""
     visit(page, f"{site}/scenarios/zombie?position=5")
     for position in (5, 6):
         expect(page.locator("#described")).to_have_text(story_of(Recipe("zombie")).scene(position).words())
         page.keyboard.press("ArrowRight")
-    for name, texts in zip(SCENARIOS, page.evaluate(DESCRIBED, list(SCENARIOS)), strict=True):
+    for name, texts in zip(names, page.evaluate(DESCRIBED, names), strict=True):
         story = story_of(Recipe(name))
         assert len(texts) > 5
         assert texts == [story.scene(position).words() for position in range(len(texts))]

@@ -90,7 +90,7 @@ def test_a_second_server_in_the_same_folder_is_refused(folder: Any) -> None:
 
 
 @INSTALLED
-@pytest.mark.slow
+@pytest.mark.long
 def test_one_that_comes_too_late_leaves_the_other_server_alone(folder: Any, monkeypatch: Any) -> None:
     """Both looked before either had started; the folder's name is hard for URLs and shells."""
     name = """it's "a,b" $x `y`"""

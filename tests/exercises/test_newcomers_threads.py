@@ -242,7 +242,7 @@ def test_the_newcomer_s_own_answer_is_right(short: str) -> None:
     assert graded(short, RIGHT).passed
 
 
-@pytest.mark.parametrize(("short", "turn"), one_in(16, ALL), ids=[f"{short} {turn}" for short, turn in ALL])
+@pytest.mark.parametrize(("short", "turn"), one_in(24, ALL), ids=[f"{short} {turn}" for short, turn in ALL])
 @pytest.mark.slow
 def test_a_wrong_turn_fails_and_is_called_by_its_name(short: str, turn: str) -> None:
     """Without a word that its own trace disproves."""

@@ -177,7 +177,7 @@ def test_a_lesson_has_something_to_drag_and_something_to_change(name: str, top_t
     assert 3 <= len(top_to_bottom(name).names["questions"]) <= 5
 
 
-@pytest.mark.parametrize("name", IN_MEMORY)
+@pytest.mark.parametrize("name", one_in(2, IN_MEMORY))
 @pytest.mark.parametrize("seeds", [SEEDS, MANY], ids=["few", "many"])
 @pytest.mark.slow
 def test_no_order_of_the_cells_makes_a_check_lie(name: str, seeds: Any, top_to_bottom: Any) -> None:

@@ -12,13 +12,14 @@ from hypothesis.stateful import initialize, invariant, run_state_machine_as_test
 
 from jobqueue import UnknownJobError
 from jobqueue.scheduling import DeficitRoundRobin, WeightedBands
-from jobqueue.simulation import SCENARIOS, run
+from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.invariants import INVARIANTS
 from jobqueue.simulation.scenario import Promises
 from jobqueue.simulation.watch import Watch
 from tests.properties.naive_rules import ModelOptions
 from tests.properties.operators_walk import OperatorsWalk
 from tests.properties.test_against_model import STEADY
+from tests.simulation.worlds import played
 
 LONGEST_LEASE = 2500  # of the walk's own leases
 RIGHT = [name for name, scenario in SCENARIOS.items() if scenario.flaw is None]
@@ -84,12 +85,13 @@ class TurnsUnderWatch(UnderWatch):
         super().begin(rules=rules, is_plain=False, backoff=backoff, jobs=24)
 
 
+@pytest.mark.parametrize("walks", [20, pytest.param(200, marks=pytest.mark.long)])
 @pytest.mark.slow
-def test_the_right_queue_breaks_no_invariant() -> None:
-    """100 walks of 60 calls each, in which every invariant was promised at least once."""
+def test_the_right_queue_breaks_no_invariant(walks: int) -> None:
+    """Walks of 60 calls each, in which every invariant was promised at least once."""
     UnderWatch.met.clear()
-    run_state_machine_as_test(UnderWatch, settings=settings(STEADY, max_examples=60))
-    run_state_machine_as_test(TurnsUnderWatch, settings=settings(STEADY, max_examples=40))
+    run_state_machine_as_test(UnderWatch, settings=settings(STEADY, max_examples=walks))
+    run_state_machine_as_test(TurnsUnderWatch, settings=settings(STEADY, max_examples=walks))
     needed = [*(one.name for one in INVARIANTS), "RoundRobin", "DeficitRoundRobin"]
     assert [name for name in needed if not UnderWatch.met[name]] == [], "no walk promised these"
 
@@ -97,7 +99,7 @@ def test_the_right_queue_breaks_no_invariant() -> None:
 @pytest.mark.parametrize("name", RIGHT)
 def test_no_lamp_goes_red_in_a_scenario(name: str) -> None:
     """Played to its end, the right queue gives the checkers nothing to say."""
-    world = run(SCENARIOS[name])
+    world = played(name)
     assert [found.sentence for found in world.watch.violations] == []
     assert world.watch.ledger.last_seq == len(world.log)
 
@@ -106,7 +108,7 @@ def test_what_is_not_promised_has_no_lamp_to_break() -> None:
     """Strict priority promises no turns; aging moves jobs between bands, so their slots are not certain."""
 
     def unpromised(name: str) -> set[str]:
-        return {lamp.invariant.name for lamp in run(SCENARIOS[name]).watch.lamps() if not lamp.is_promised}
+        return {lamp.invariant.name for lamp in played(name).watch.lamps() if not lamp.is_promised}
 
     turns = {"bands_get_slots", "tenants_take_turns"}
     assert unpromised("starvation") == {*turns, "limits_hold"}

@@ -33,17 +33,17 @@ def run(folder: Path) -> subprocess.CompletedProcess[str]:
     )
 
 
-def stories() -> dict[str, Recipe]:
+def stories(step: int) -> dict[str, Recipe]:
     """Return a story of every kind: with and without hands in it, other rules, free labs, hostile words."""
-    found = {name: Playback(Recipe(name)) for name in SCENARIOS}
+    found = {name: Playback(Recipe(name)) for name in {"zombie", *list(SCENARIOS)[::step]}}
     for playback in found.values():
         while playback.step():
             pass
     recipes = {name: playback.recipe for name, playback in found.items()}
-    recipes |= {f"walk_{seed}": walk(seed)[-1].recipe for seed in range(25)}
-    for number, rules in enumerate(filter(None, SETTINGS)):
+    recipes |= {f"walk_{seed}": walk(seed)[-1].recipe for seed in range(0, 25, step)}
+    for number, rules in enumerate(SETTINGS[1::step]):
         recipes[f"rules_{number}"] = Recipe("hhhnnl", 5, rules).at_instant(9000)
-    for number, free in enumerate(FREE_LABS):
+    for number, free in enumerate(FREE_LABS[::-step]):
         recipes[f"free_{number}"] = Recipe(
             FREE, 2, RuleSettings(4, cycle="HNL", max_running_low=1), free, at=8000
         )
@@ -53,22 +53,19 @@ def stories() -> dict[str, Recipe]:
     return recipes | {"words": words.recipe}
 
 
-@pytest.fixture(scope="module")
-def sources() -> dict[str, str]:
+@pytest.fixture(scope="module", params=[5, pytest.param(1, marks=pytest.mark.long)], ids=["a fifth", "all"])
+def sources(request: pytest.FixtureRequest) -> dict[str, str]:
     """Return the saved test of each story."""
-    return {name: as_test(recipe) for name, recipe in stories().items()}
+    return {name: as_test(recipe) for name, recipe in stories(request.param).items()}
 
 
-@pytest.mark.parametrize("step", [5, pytest.param(1, marks=pytest.mark.long)], ids=["a fifth", "all"])
 @pytest.mark.slow
-def test_every_saved_test_passes(tmp_path: Path, sources: dict[str, str], step: int) -> None:
+def test_every_saved_test_passes(tmp_path: Path, sources: dict[str, str]) -> None:
     """Each in a file of its own, in a folder that knows nothing of this one. The last is of hostile words."""
-    chosen = list(sources)[::-step]
-    assert "words" in chosen
-    for name in chosen:
-        (tmp_path / f"test_{name}.py").write_text(sources[name], encoding="utf-8")
+    for name, source in sources.items():
+        (tmp_path / f"test_{name}.py").write_text(source, encoding="utf-8")
     result = run(tmp_path)
-    assert f"{len(chosen)} passed" in result.stdout, result.stdout[-3000:]
+    assert f"{len(sources)} passed" in result.stdout, result.stdout[-3000:]
 
 
 OTHERWISE = [
