@@ -78,6 +78,7 @@ def test_a_board_has_room_in_every_window(page: Page, site: str, boards: set[str
     assert wrong == {}
 
 
+@pytest.mark.slow
 def test_few_controls_are_in_view(page: Page, site: str) -> None:
     """At most twelve beside the speeds and the tabs, and those of a chip's menu."""
     visit(page, f"{site}/scenarios/zombie?position=9")

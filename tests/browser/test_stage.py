@@ -50,6 +50,7 @@ def drawn(page: Page) -> Any:
     return now
 
 
+@pytest.mark.slow
 def test_a_stranger_sees_who_wins_and_why(page: Page, site: str) -> None:
     """From the start page to the refusal of the zombie, by buttons that say what they do."""
     page.goto(site)

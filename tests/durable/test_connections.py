@@ -78,6 +78,7 @@ def whole_life(queue: Any) -> Any:
 
 @pytest.mark.parametrize("reset", RESETS)
 @pytest.mark.parametrize("options", [{}, EVERYTHING], ids=["default", "everything"])
+@pytest.mark.slow
 def test_a_session_that_is_shared_does_as_one_alone(
     postgres: Place, clock: ManualClock, reset: Any, options: Any
 ) -> None:

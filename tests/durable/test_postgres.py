@@ -30,6 +30,8 @@ from tests.durable.conftest import POLICY
 if TYPE_CHECKING:
     from pathlib import Path
 
+pytestmark = pytest.mark.slow
+
 QUICK = RetryPolicy(5, 0, 0)
 
 

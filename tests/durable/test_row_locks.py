@@ -18,6 +18,8 @@ if TYPE_CHECKING:
 
     from tests.databases import Place
 
+pytestmark = pytest.mark.slow
+
 AT_ONCE = RetryPolicy(9, 0, 0)
 ONE_TRY = RetryPolicy(1, 0, 0)
 WHO = {"actor": "ann", "note": ""}
@@ -40,7 +42,6 @@ LATE: dict[str, Callable] = {  # type: ignore[type-arg]
 
 @pytest.mark.parametrize("options", [{}, {"scheduler": WeightedBands()}], ids=["line", "lanes"])
 @pytest.mark.parametrize("name", LATE)
-@pytest.mark.slow
 def test_who_waits_for_what_is_due_holds_nothing_else(
     postgres: Place, clock: ManualClock, name: str, options: Any
 ) -> None:
@@ -78,7 +79,6 @@ HERDS: dict[str, Callable] = {  # type: ignore[type-arg]
 
 
 @pytest.mark.parametrize("name", HERDS)
-@pytest.mark.slow
 def test_a_herd_of_late_reports_is_refused_without_a_deadlock(postgres: Any, name: Any) -> None:
     """Eight workers report at once, all too late: each is refused, as it would be alone."""
     clock = ManualClock()
@@ -110,7 +110,6 @@ def test_a_herd_of_cancels_of_what_just_came_due_meets_no_deadlock(postgres: Any
             assert {queues[0].view(job_id).status for job_id in ids} == {"CANCELLED"}
 
 
-@pytest.mark.slow
 def test_workers_operators_and_sweeps_meet_no_deadlock(postgres: Any) -> None:
     """Polls, late and timely reports, bulk redrives, prunes and sweeps side by side: none is undone."""
     clock = ManualClock()

@@ -26,6 +26,8 @@ from tests.durable.conftest import POLICY, fill
 if TYPE_CHECKING:
     from tests.databases import Place
 
+pytestmark = pytest.mark.slow
+
 
 def test_each_job_goes_to_one_of_many_objects(place: Place, clock: ManualClock) -> None:
     """8 objects take 120 jobs; each job is handed out once, and its row counts the hand-outs."""
@@ -38,7 +40,6 @@ def test_each_job_goes_to_one_of_many_objects(place: Place, clock: ManualClock) 
     assert [queues[1].view(f"J{number}").attempts for number in handed_out] == [1] * 120
 
 
-@pytest.mark.slow
 def test_each_job_of_some_tenants_goes_to_one_of_many_objects(place: Place, clock: ManualClock) -> None:
     """8 objects poll at once for two tenants of three, who have 60 jobs in two types; the third one's stay."""
     queues = [place.open(clock, RetryPolicy(1, 0, 0)) for _ in range(8)]
@@ -98,7 +99,6 @@ def test_a_double_release_frees_one_place(place: Any, clock: Any) -> None:
     assert len(queue.poll_many("w", 1000, 5)) == 1
 
 
-@pytest.mark.slow
 def test_no_more_than_the_limit_run_whatever_happens(place: Place, clock: ManualClock) -> None:
     """300 random calls on two objects: a tenant with a limit of one never has two running."""
     draw = random.Random(5)  # noqa: S311 - the same disorder each time
@@ -208,7 +208,6 @@ CALLS = {
 
 
 @pytest.mark.parametrize("call", CALLS)
-@pytest.mark.slow
 def test_a_call_about_one_job_sweeps_one_batch(place: Place, clock: ManualClock, call: Any) -> None:
     """1,200 deadlines are due: it sweeps 500 of them, and answers what it would if it had swept all."""
     queue = with_deadlines(place, clock, 1200)
@@ -265,7 +264,6 @@ def test_processes_get_in_between_batches(sqlite: Any, clock: Any) -> None:
 
 
 @pytest.mark.parametrize("end", ["CANCELLED", "DEAD"])
-@pytest.mark.slow
 def test_a_prune_lets_others_in(
     place: Place, clock: ManualClock, monkeypatch: pytest.MonkeyPatch, end: Any
 ) -> None:

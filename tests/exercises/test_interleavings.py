@@ -21,6 +21,8 @@ from exercises.grader.running.threads.search import found_again, id_of
 from tests.exercises import sample_programs, sample_programs_right
 from tests.exercises.sample_search import CODES, found_ids, play_of, searched, wrong_among
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[2]
 
 
@@ -49,7 +51,6 @@ def test_what_is_right_for_two_may_be_tried_with_three() -> None:
 
 
 @pytest.mark.parametrize("program", sample_programs.WRONG, ids=lambda program: program.__name__)
-@pytest.mark.slow
 def test_the_first_that_is_found_has_no_switch_too_many(program: type) -> None:
     """Whichever switch is left out, the run is as it should be."""
     with patched():
@@ -64,7 +65,6 @@ def test_the_first_that_is_found_has_no_switch_too_many(program: type) -> None:
 
 
 @pytest.mark.parametrize("program", sample_programs.WRONG, ids=lambda program: program.__name__)
-@pytest.mark.slow
 def test_an_id_tells_the_same_run_again(program: type) -> None:
     """The id is all that is needed: it names lines, not numbers of a search."""
     with patched():
@@ -114,7 +114,6 @@ def test_what_is_left_out_is_left_out_only_where_nobody_can_come_in() -> None:
     assert locked["drawn"] < Bounds().drawn
 
 
-@pytest.mark.slow
 def test_leaving_out_what_is_alike_loses_no_outcome() -> None:
     """A search that tries each place finds the same outcomes."""
     with patched():

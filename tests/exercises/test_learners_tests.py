@@ -21,6 +21,8 @@ from exercises.grader.running.wire import pack
 from tests.cases import one_in
 from tests.exercises.graded_answers import named, verdicts
 
+pytestmark = pytest.mark.slow
+
 EXERCISE = catalogue.find("ex13")
 SUBJECTS = subjects(EXERCISE.folder)
 HIDDEN = [flaw for flaw in SUBJECTS.flaws if flaw.hidden]
@@ -109,7 +111,6 @@ TRICKS = [
 
 
 @pytest.mark.parametrize("trick", one_in(5, TRICKS), ids=[trick.name for trick in TRICKS])
-@pytest.mark.slow
 def test_a_bad_test_is_named_and_the_others_still_count(trick: Trick) -> None:
     """It costs the points for passing on right queues, in time; the good test catches what it catches."""
     if trick.name == "fork" and sys.platform == "win32":
@@ -216,7 +217,6 @@ def test_each_seed_draws_one_flaw_of_each_kind_and_the_same_ones_again() -> None
     assert all(len(variants) > 1 for variants in SUBJECTS.hidden())
 
 
-@pytest.mark.slow
 def test_a_test_file_that_misses_one_variant_is_told_the_family_for_some_seed() -> None:
     """The late look catches a job that ends ten too early, not one that ends one too early."""
     text = EXERCISE.text("solution.py").replace("clock.advance_to(9_999)", "clock.advance_to(9_995)")
@@ -238,7 +238,6 @@ def test_a_test_file_that_misses_one_variant_is_told_the_family_for_some_seed() 
         assert "9_995" not in said
 
 
-@pytest.mark.slow
 def test_the_solution_passes_and_the_seed_is_logged(caplog: pytest.LogCaptureFixture) -> None:
     """As for every exercise with something hidden: a seed of one's own, or a new one."""
     with caplog.at_level(logging.INFO, logger="exercises.grader.judging.case"):

@@ -23,6 +23,8 @@ if TYPE_CHECKING:
     from exercises.grader.judging.records import Result
     from exercises.playback.events import Recording
 
+pytestmark = pytest.mark.slow
+
 EX03 = find("ex03")
 SOLUTION = EX03.text("solution.py")
 EXERCISES = {name: find(name) for name in INTERFACES}
@@ -196,7 +198,6 @@ def test_a_wrong_answer_lights_its_lamp_in_the_zombies_story(name: str, lamp: st
         ("ex05", "retried_at_once", "rests"),
     ],
 )
-@pytest.mark.slow
 def test_a_wrong_answer_lights_its_lamp_in_the_check_that_it_fails(short: str, name: str, lamp: str) -> None:
     """What the answer alone said about the job is what the lamp is about."""
     text, check = mutant(name, EXERCISES[short])
@@ -252,7 +253,6 @@ def test_where_time_ends_no_lease_nobody_is_late() -> None:
 @pytest.mark.parametrize(
     ("short", "name"), [("ex02", "no_rest"), ("ex02", "renewals_add_up"), ("ex05", "resets_tokens")]
 )
-@pytest.mark.slow
 def test_of_a_drawn_story_the_shortest_telling_is_shown(short: str, name: str) -> None:
     """Word for word what the report tells, under its head and the queue's limits."""
     exercise = EXERCISES[short]

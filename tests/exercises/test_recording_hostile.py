@@ -19,6 +19,8 @@ from tests.cases import one_in
 from tests.exercises.test_recording import EX03, EXERCISES, SOLUTION, edited, right
 from webui.answers.recording import story_of_recording
 
+pytestmark = pytest.mark.slow
+
 HOSTILE = {
     "endless loop": ("while True: pass", "no answer within"),
     "exit": ("import os; os._exit(3)", "ended the Python process"),
@@ -93,7 +95,6 @@ def test_what_no_queue_returns_ends_the_story(method: str, line: str, says: str)
         ("view", 'return JobView(job_id, "PENDING", 0, "soon", None, None)', "whole number 'run_at'"),
     ],
 )
-@pytest.mark.slow
 def test_numbers_that_no_queue_has_end_the_story(method: str, line: str, says: str) -> None:
     """Neither the clock nor a picture is asked to show them."""
     ex02 = EXERCISES["ex02"]
@@ -171,7 +172,6 @@ def test_the_stages_and_the_stories_belong_to_exercises() -> None:
 
 @pytest.mark.parametrize("how", ["endless loop", "exit", "flood", "exception"])
 @pytest.mark.parametrize("method", one_in(3, ["fail", "redrive", "view"]))
-@pytest.mark.slow
 def test_a_hostile_dead_letter_queue_ends_soon(method: str, how: str) -> None:
     """Wherever it goes wrong, its frames are there, and can be drawn."""
     ex05, (line, says) = EXERCISES["ex05"], HOSTILE[how]

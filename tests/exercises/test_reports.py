@@ -19,6 +19,8 @@ from exercises.grader.running import process
 from tests.cases import differences
 from tests.exercises.graded_answers import EXERCISE, LAST_TASK, SOLUTION, grade, known, named, with_fail
 
+pytestmark = pytest.mark.slow
+
 WRONG = EXERCISE.misconceptions
 LOST_AT_THE_THIRD = """job = self._held(job_id, token)
 self._end_attempt(job, error if job.attempts != 3 else None)"""
@@ -252,7 +254,6 @@ WAYS = {
 
 
 @pytest.mark.parametrize("way", WAYS)
-@pytest.mark.slow
 def test_an_answer_with_a_lock_is_shown_its_return(way: str) -> None:
     """Seen through the whole grader: the wrong value comes from a `return`, and something is left after it."""
     old = SOLUTION[SOLUTION.index("    def submit") : SOLUTION.index("    def poll")]
@@ -287,7 +288,6 @@ def test_a_loop_is_shown_by_its_line_although_nobody_asked_in_time(monkeypatch: 
     assert (check.line.function, check.line.text) == ("fail", "while True: pass")
 
 
-@pytest.mark.slow
 def test_a_report_about_a_later_task_says_so() -> None:
     """Where a story of a later task shows the mistake best, the reader learns which task fails first."""
     by_clock = next(wrong for wrong in WRONG if wrong.id == "token_from_the_clock")

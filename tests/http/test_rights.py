@@ -120,6 +120,7 @@ def test_a_pause_needs_all_tenants(api: Api, path: Any) -> None:
 
 @pytest.mark.parametrize("name", NASTY_NAMES, ids=ascii)
 @pytest.mark.stores_behind
+@pytest.mark.slow
 def test_a_type_of_any_name_can_be_paused_and_resumed(api: Api, name: str) -> None:
     """What can be submitted can be acted on: by body, by address as far as no proxy tidies it, by client."""
     client = api.client_of("operator")
@@ -143,6 +144,7 @@ def test_a_type_of_any_name_can_be_paused_and_resumed(api: Api, name: str) -> No
 
 @pytest.mark.parametrize("name", NASTY_NAMES, ids=ascii)
 @pytest.mark.stores_behind
+@pytest.mark.slow
 def test_a_name_of_any_characters_is_found_again(api: Any, name: Any) -> None:
     """Type, tenant, worker and request key: each is stored, claimed, filtered by and replayed as it is."""
     api.store.submit_once(name, name, tenant=name)

@@ -52,6 +52,7 @@ def test_only_jitter_makes_the_waves_lower(in_order: Any) -> None:
     assert [second for second, number in enumerate(rows["equal"]) if number == 0] == [0, 1, 5, 6, 13, 14, 29]
 
 
+@pytest.mark.slow
 def test_jitter_after_the_cap_hardly_spreads(in_order: Any) -> None:
     """On top of the backoff, the waves fill two seconds of eight."""
     waves = in_order.names["two"]["on top"]

@@ -187,6 +187,7 @@ def test_named_exercises_exist(name: str) -> None:
 
 
 @pytest.mark.parametrize(("name", "scenario", "needed"), TIMES_OF)
+@pytest.mark.slow
 def test_times_in_the_text_come_from_the_queue(name: str, scenario: Any, needed: Any) -> None:
     """Each time that the text names is one that the scenario's trace or the lesson's own cells show too."""
     session, reported = run_cells(name), trace(run(find_scenario(scenario)))

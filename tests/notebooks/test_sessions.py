@@ -37,6 +37,7 @@ def test_without_a_server_there_is_a_recorded_run(monkeypatch: pytest.MonkeyPatc
 
 
 @pytest.mark.store
+@pytest.mark.slow
 def test_the_recorded_run_is_what_a_server_says(rewrite: bool, monkeypatch: pytest.MonkeyPatch) -> None:
     """Each statement of the lesson, said to a real server, has the answer that was recorded."""
     monkeypatch.setenv("JOBKIT_PG_DSN", need_postgres())  # or the lesson would start one more

@@ -46,6 +46,7 @@ def test_a_worker_does_the_work(board: Any) -> None:
 
 
 @POSIX
+@pytest.mark.slow
 def test_sigterm_lets_the_running_job_finish_and_gives_the_rest_back(board: Any) -> None:
     """Three are taken at once; the first is done, the others are PENDING with no attempt counted."""
     for _ in range(3):
