@@ -27,10 +27,10 @@ fast: | plan-fast $(READY) ## the core, the contract in memory and the rules of 
 	@$(PYTEST) -n 2 --dist loadfile --no-loadscope-reorder -p no:unraisableexception -m "not long and not slow and not store" \
 	  --ignore tests/contract/test_schedules.py tests/project/test_architecture.py tests/project/test_texts.py tests/contract
 
-test: | plan-test $(READY) ## the tests, in under 5 minutes (browser tests are skipped where there is no Chromium)
+test: | plan-test $(READY) ## the quicker tests, in about 4 minutes (browser tests are skipped where there is no Chromium)
 	@$(PYTEST) $(ALL_PLUGINS) $(SIDE_BY_SIDE) -m "not long and not slow"
 
-check: | plan-check $(READY) ## everything that continuous integration runs, the tests last
+check: | plan-check $(READY) ## what continuous integration runs: all but the heavy runs
 	@$(MAKE) --no-print-directory -j2 lint types notebooks-clean verify-quick
 	@$(PYTEST) $(ALL_PLUGINS) $(SIDE_BY_SIDE)
 
@@ -44,7 +44,7 @@ plan-fast:
 plan-test:
 	@echo "The tests: about 4 minutes on two processors. They are collected first, then each is a dot."
 plan-check:
-	@echo "Form, lint, types, notebooks, exercises, then all tests: about 11 minutes on two processors."
+	@echo "Form, lint, types, notebooks, exercises, then all tests but the heavy runs: about 11 minutes on two processors."
 plan-check-long:
 	@echo "The heavy runs: about 50 minutes on two processors. Each is named with its rule; write the result into CONTRIBUTING.md."
 

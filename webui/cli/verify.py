@@ -43,7 +43,7 @@ class Verified:
     "verify",
     epilog=examples(
         "jobkit verify                 all exercises and missions",
-        "jobkit verify --quick         the same with fewer runs of the known mistakes",
+        "jobkit verify --quick         in less than half the time, but less thorough",
         "jobkit verify ex03            one of them",
         "jobkit verify ex03 --write    write down what its known mistakes fail",
         "jobkit verify missions        prove the fewest moves of each mission",
@@ -51,7 +51,7 @@ class Verified:
 )
 @click.argument("name", required=False)
 @click.option("--write", is_flag=True, help="Write down what each known mistake fails, if all else is sound.")
-@click.option("--quick", is_flag=True, help="Most known mistakes skip the checks that they're known to pass.")
+@click.option("--quick", is_flag=True, help="Most known mistakes skip the checks that they passed before.")
 @click.option("--json", "as_json", is_flag=True, help="Print what is found as JSON, for machines.")
 @click.pass_context
 @explained
@@ -60,6 +60,8 @@ def verify_(context: click.Context, name: str | None, *, write: bool, quick: boo
 
     Right answers must pass; each known mistake must be found and named. What each mistake fails is written in
     the exercise's verdicts.toml and must be so. For each mission, the fewest moves are proven again.
+
+    --quick can miss that a mistake now fails one more check, so it can't be used with --write.
     """
     if quick and write:
         raise click.UsageError("--write needs the result of every check, so it can't be used with --quick.")
@@ -75,8 +77,14 @@ def verify_(context: click.Context, name: str | None, *, write: bool, quick: boo
         say(json.dumps({key: asdict(one) for key, one in found.items()}))
     else:
         done = sum(not one.skipped for one in found.values())
+        how = " with --quick" if quick else ""
         show(
-            [Line(f"Verified: {done}. Problems: {len(problems)}.", "bad" if problems or not found else "good")]
+            [
+                Line(
+                    f"Verified{how}: {done}. Problems: {len(problems)}.",
+                    "bad" if problems or not found else "good",
+                )
+            ]
         )
     context.exit(1 if problems or not found else 0)
 
