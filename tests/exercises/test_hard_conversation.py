@@ -23,6 +23,7 @@ from tests.exercises.graded_answers import (
     OWN_ANSWER,
     SHOWN_PATH,
     SOLUTION,
+    grade,
     WAITING,
     named,
     verdicts,
@@ -142,6 +143,14 @@ def test_a_value_is_what_its_type_is_whatever_its_class_claims(lie: str) -> None
     lying = f"\nclass Lie:\n    __class__ = {lie}\n"
     first = bounded(SOLUTION.replace("        return job_id\n", "        return Lie()\n") + lying).checks[0]
     assert (first.verdict, first.got) == (Verdict.FAIL, "Lie()")
+
+
+def test_the_locals_of_a_call_end_with_it() -> None:
+    """Else an open cursor would keep its lock, and a right answer would fail for what the grader holds."""
+    watched = "import weakref\nclass Local: pass\nALIVE = weakref.WeakSet()"
+    code = "assert not ALIVE\nlocal = Local()\nALIVE.add(local)\n"
+    code += "self._end_attempt(self._held(job_id, token), error)"
+    assert grade(with_fail(code, before=watched)).passed
 
 
 @pytest.mark.skipif(not Path("/proc/self/status").exists(), reason="no system that tells how much is reserved")

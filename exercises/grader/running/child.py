@@ -66,7 +66,7 @@ class Answer:
         self._has_foreign = False
         self._folder = os.getcwd()  # noqa: PTH109  pathlib loads slowly
         self.last_line: tuple[Any, ...] | None = None  # the line, its function, and those before it
-        self._entered: types.FrameType | None = None
+        self._returned: tuple[types.CodeType, int, int] | None = None
         self.peeked = False
         sys.addaudithook(lambda event, args: self._watch_over(event, args) if event in _WATCHED else None)
         jobqueue.JobQueue.__init__ = self._refuse  # type: ignore[method-assign]  # however it was found
@@ -153,20 +153,19 @@ class Answer:
         code = getattr(function, "__code__", None)
         if code and code.co_filename == self._path:
             self.last_line = (code.co_firstlineno, code.co_name)
-        setprofile(self._remember_entry)
+        self._returned = None
+        setprofile(self._remember_return)
         try:
             return function(*[self._resolve(arg) for arg in args], **(options or {}))
         finally:
             setprofile(None)
-            if (frame := self._entered) is not None:
-                self._entered = None
-                self.last_line = _place(frame.f_code, frame.f_lasti, frame.f_lineno)
+            if self._returned is not None:
+                self.last_line = _place(*self._returned)
 
-    def _remember_entry(self, frame: types.FrameType, _event: str, _: Any) -> None:
-        # The outermost method's frame keeps the line that gave the final value, so the rest runs unwatched.
-        if frame.f_code.co_filename == self._path:
-            self._entered = frame
-            setprofile(None)
+    def _remember_return(self, frame: types.FrameType, event: str, _: Any) -> None:
+        # The outermost method returns last, so what remains is the line that gave the final value.
+        if event == "return" and (code := frame.f_code).co_filename == self._path:
+            self._returned = (code, frame.f_lasti, frame.f_lineno)
 
     def _resolve(self, arg: Any) -> Any:
         if isinstance(arg, dict) and "remote" in arg:
