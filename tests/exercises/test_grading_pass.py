@@ -66,6 +66,15 @@ def test_some_checks_are_never_taken_for_all() -> None:
     assert wrong.killed_by in graded(EX01, [some.source], 1)[0].named(Verdict.FAIL)
 
 
+def test_some_checks_wait_for_their_needs_as_all_do() -> None:
+    """A check that a learner would see skipped doesn't kill a mistake, even by way of one that wasn't run."""
+    first, between, last = EX01.checks[:3]
+    chain = (first, replace(between, needs=(first.name,)), replace(last, needs=(between.name,)))
+    nothing = SOLUTION.replace("        return ", "        return not ")
+    (found,) = graded(replace(EX01, checks=chain), [Text(nothing, frozenset({first.name, last.name}))], 1)
+    assert [check.verdict for check in found.checks] == [Verdict.FAIL, Verdict.SKIPPED, Verdict.SKIPPED]
+
+
 @pytest.fixture
 def pool(monkeypatch: pytest.MonkeyPatch) -> list[CheckResult]:
     """Return what every text is found to be, without a process."""

@@ -102,13 +102,14 @@ def _check(*, verdict: str, trace: Sequence[str], line: dict[str, Any] | None, *
 
 
 def _run_only(names: frozenset[str], run: Run, exercise: Exercise) -> tuple[CheckResult, ...]:
-    """Run the checks of these names, and take the others as passed."""
+    """Run the checks of these names, and take the others as passed. As always, a check waits for its needs."""
     some = tuple(replace(check, needs=()) for check in exercise.checks if check.name in names)
     found = {result.name: result for result in run(replace(exercise, checks=some))}
-    return tuple(
-        found.get(check.name) or CheckResult(check.name, check.task, check.points, check.promise, Verdict.PASS)
-        for check in exercise.checks
-    )
+    for check in exercise.checks:
+        passed = CheckResult(check.name, check.task, check.points, check.promise, Verdict.PASS)
+        waits = any(found[need].verdict is not Verdict.PASS for need in check.needs)
+        found[check.name] = replace(passed, verdict=Verdict.SKIPPED) if waits else found.get(check.name, passed)
+    return tuple(found[check.name] for check in exercise.checks)
 
 
 class GradingPool:
