@@ -100,5 +100,5 @@ $(READY): pyproject.toml constraints.txt
 	$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile --upgrade 'pip>=25.1' && \
 	$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile -e '.[postgres,jupyter,watch,demo]' --group dev -c constraints.txt
 	@$(BIN)/python -m compileall -qq jobqueue exercises webui   # an answer's process can't save what it compiles
-	@$(BIN)/python -c 'import webui.cli, psycopg, pytest, hypothesis'   # compiles what is used most
+	@$(BIN)/python -c 'import webui.app, webui.cli, pytest, hypothesis'   # compiles what is used most
 	@touch $(READY)

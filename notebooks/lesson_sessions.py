@@ -16,12 +16,13 @@ from typing import Any
 from lesson_shown import Shown, card
 
 from exercises.grader.running.postgres_server import NoServerError, schema, url
+from jobqueue.installation import install_command
 from jobqueue.simulation.svg import tag
 
 RECORDED = Path(__file__).parent / "recorded" / "09_skip_locked.json"
 CLAIMS = Path(__file__).parent / "recorded" / "09_claims.json"
 _WAIT_MILLIS = 300
-_INSTALL = "For the real thing: pip install 'jobkit[postgres]'."
+_INSTALL = f"For the real thing: {install_command('postgres')}"
 
 
 _OPEN: "list[Sessions]" = []

@@ -264,4 +264,4 @@ def test_without_the_library_watching_says_that_it_looks_itself(monkeypatch: pyt
     monkeypatch.setattr(importlib.util, "find_spec", lambda _: None)
     looks, words = watching.way(poll=False)
     assert looks is watching.polled
-    assert "jobkit[watch]" in words
+    assert "[watch]" in words

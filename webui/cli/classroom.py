@@ -170,6 +170,3 @@ def notebook(names: tuple[str, ...], everything: bool, source: bool, replace: bo
     for exercise, path in pairs:
         write_notebook(exercise, path, source=source, replace=replace)
         say(f"{path}: {exercise.short} {exercise.title}, {exercise.points} points")
-
-
-COMMANDS: tuple[click.Command, ...] = (grade, notebook)

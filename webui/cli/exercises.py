@@ -233,6 +233,3 @@ def progress(to: Path | None, source: Path | None) -> None:
         say(f"Written: {to}")
     show(report.table(catalogue(), reached))
     warn(reached.warning)
-
-
-COMMANDS: tuple[click.Command, ...] = (list_, start, check, hint, reset, progress)

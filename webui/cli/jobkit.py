@@ -1,40 +1,83 @@
-"""The one command, `jobkit`: lab, board, traces, exercises. It only reads arguments and prints."""
+"""The one command, `jobkit`, and the table of its subcommands. Each is imported when it is used."""
 
-import tempfile
-from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
-from importlib.metadata import version
-from pathlib import Path
-from typing import Any
+from collections.abc import Iterator, MutableMapping
+from importlib import import_module
 
 import click
 
-from exercises.grader.judging.answers import work_folder
-from jobqueue import JobQueueError
-from jobqueue.simulation import SCENARIOS, find_scenario, run
-from jobqueue.simulation.trace import trace as trace_of
-from webui import create_app
-from webui.auth import Role, TokenFileError, keep_tokens
-from webui.cli import classroom as class_commands
-from webui.cli import exercises as exercise_commands
-from webui.cli import loop as loop_commands
-from webui.cli import mission as mission_commands
-from webui.cli import queue as queue_commands
-from webui.cli import verify as verify_command
-from webui.cli.bench import bench
-from webui.cli.servers import lite, postgres
-from webui.cli.terminal import PlainGroup, examples, say, say_lines
-from webui.jupyter.copies import copy_lessons
-from webui.jupyter.lab import JupyterFailedError, is_installed, jupyter
-from webui.live.service import Service, own_token_file, serving_queue
-from webui.server import PortTakenError, listen, serving, stop_politely, wait_for_stop
+from webui.cli.terminal import PlainGroup
 
-_HELP = {"help_option_names": ["-h", "--help"]}
-_LOOPBACK = frozenset({"127.0.0.1", "localhost", "::1"})
+# For each subcommand: its module in webui.cli and its name there, and its line in `jobkit --help`.
+COMMANDS = {
+    "bench": ("bench.bench", "Compare jobkit's speed with other queues."),
+    "board": ("serve.board", "Serve the board, and a live queue with its API."),
+    "check": ("exercises.check", "Check your answer."),
+    "copy": ("loop.copy", "Copy an exercise and your answer to a folder."),
+    "demo-load": ("queue.demo_load", "Submit a mixture of jobs for workers to do."),
+    "grade": ("classroom.grade", "Grade a folder of submissions, or a zip file of them."),
+    "hint": ("exercises.hint", "Show one more hint for what the last check found."),
+    "lab": ("serve.lab", "Serve the board and the lessons."),
+    "list": ("exercises.list_", "List all exercises."),
+    "lite": ("servers.lite", "Serve the lessons as a site that needs no Python."),
+    "mission": ("mission.mission", "Break a flawed queue in as few moves as possible."),
+    "notebook": ("classroom.notebook", "Write an exercise as a notebook for nbgrader."),
+    "open": ("loop.open_", "Open the task and your answer in your editor."),
+    "postgres": ("servers.postgres", "Run a PostgreSQL server, and print its URL."),
+    "progress": ("exercises.progress", "Show how far you are."),
+    "reset": ("exercises.reset", "Start an exercise again."),
+    "scenarios": ("stories.scenarios", "List the scenarios, each with its question."),
+    "solution": ("loop.solution", "Show the kit's own answer, once yours has passed."),
+    "start": ("exercises.start", "Start an exercise: write answers/NAME.py."),
+    "token": ("queue.token", "Make a token for the API."),
+    "trace": ("stories.trace", "Print a scenario as text."),
+    "verify": ("verify.verify_", "Check the exercises and the missions themselves."),
+    "watch": ("loop.watch", "Check again on each save."),
+    "worker": ("queue.worker", "Work on a live queue."),
+}
 
 
-@click.group(cls=PlainGroup, context_settings=_HELP)
-@click.version_option(version("jobkit"), prog_name="jobkit")
+class _Subcommands(MutableMapping[str, click.Command]):
+    """The subcommands by name. Looking one up imports its module; listing the names imports nothing."""
+
+    def __init__(self) -> None:
+        self._commands: dict[str, click.Command | str] = {name: place for name, (place, _) in COMMANDS.items()}
+
+    def __getitem__(self, name: str) -> click.Command:
+        command = self._commands[name]
+        if isinstance(command, click.Command):
+            return command
+        module, _, attribute = command.partition(".")
+        loaded: click.Command = getattr(import_module(f"webui.cli.{module}"), attribute)
+        return loaded
+
+    def __setitem__(self, name: str, command: click.Command) -> None:
+        self._commands[name] = command
+
+    def __delitem__(self, name: str) -> None:
+        del self._commands[name]
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self._commands)
+
+    def __len__(self) -> int:
+        return len(self._commands)
+
+
+class _Jobkit(PlainGroup):
+    """The group whose help is written from the table."""
+
+    def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """List the subcommands without importing them."""
+        rows = [
+            (name, COMMANDS[name][1] if name in COMMANDS else self.commands[name].get_short_help_str())
+            for name in self.list_commands(ctx)
+        ]
+        with formatter.section("Commands"):
+            formatter.write_dl(rows)
+
+
+@click.group(cls=_Jobkit, commands=_Subcommands(), context_settings={"help_option_names": ["-h", "--help"]})
+@click.version_option(package_name="jobkit", prog_name="jobkit")
 def main() -> None:
     """Learn how job queues really work: watch, break and build one.
 
@@ -43,166 +86,3 @@ def main() -> None:
       jobkit lab            the board and the lessons, in your browser
       jobkit trace zombie   one scenario as text
     """
-
-
-_PORT = click.option(
-    "--port", type=click.IntRange(1, 65535), help="Where the board listens; by default 8000, or any free port."
-)
-
-
-@main.command(epilog=examples("jobkit lab", "jobkit lab ~/queues", "jobkit lab --port 8080"))
-@click.argument("folder", type=click.Path(path_type=Path, file_okay=False), default=Path("answers", "lessons"))
-@_PORT
-def lab(folder: Path, port: int | None) -> None:
-    """Serve the board and the lessons, until Ctrl-C.
-
-    You work on copies of the lessons, in FOLDER (by default answers/lessons). A copy is never overwritten.
-    """
-    work = work_folder(folder.resolve())
-    with _board("127.0.0.1", port, work=work) as url:
-        if not is_installed():
-            say("The lessons need JupyterLab, which is not installed: pip install 'jobkit[jupyter]'")
-            _until_stopped()
-            return
-        try:
-            outdated = copy_lessons(folder)
-        except OSError as error:
-            raise click.ClickException(f"your copies of the lessons cannot be written: {error}") from error
-        if outdated:
-            say(f"Older than the kit's, or broken: {', '.join(outdated)}.")
-            say(f"Delete a copy in {folder} to get today's lesson.")
-        say("Starting JupyterLab for the lessons ...")
-        try:
-            with (
-                tempfile.TemporaryDirectory(prefix="jobkit-") as scratch,
-                jupyter(url, folder.resolve(), work, Path(scratch)) as address,
-            ):
-                say(f"The lessons:  {address}")
-                say(f"Your copies of them are in {folder}.")
-                _until_stopped()
-        except JupyterFailedError as error:
-            raise click.ClickException(f"JupyterLab did not start: {error}") from error
-
-
-@main.command(
-    epilog=examples(
-        "jobkit board",
-        "jobkit board --host 0.0.0.0    also for other machines",
-        "jobkit board --db memory:    with a queue that is gone afterwards",
-    )
-)
-@_PORT
-@click.option("--host", default="127.0.0.1", show_default=True, help="The address to listen at.")
-@click.option(
-    "--db", help="The live queue's address, such as sqlite:///jobs.db or memory:; by default your own."
-)
-@click.option(
-    "--token-file",
-    envvar="JOBKIT_TOKEN_FILE",
-    type=click.Path(path_type=Path, dir_okay=False, exists=True),
-    help="Who may use the API, as `jobkit token` prints it; or in JOBKIT_TOKEN_FILE.",
-)
-@click.option("--prefix", default="", help="The folder that a proxy gives the board, such as /user/ada/jobkit.")
-def board(port: int | None, host: str, db: str | None, token_file: Path | None, prefix: str) -> None:
-    """Serve the board, and a live queue with its API, until Ctrl-C.
-
-    Behind a proxy (with --prefix) the board accepts any host name, so the live queue needs --token-file to
-    keep other sites out.
-    """
-    if prefix and token_file is None:
-        if db is not None:
-            raise click.ClickException("--db: with --prefix the live queue needs --token-file, too.")
-        with _board(host, port, prefix=prefix):
-            _until_stopped()
-        return
-    try:
-        with serving_queue(db, token_file) as (service, tokens), _board(host, port, service, prefix) as url:
-            say(f"Live queue:   {url}live/")
-            say(f"HTTP API:     {url}api/v1/")
-            if token_file is None:
-                _show_tokens(tokens)
-            _until_stopped()
-    except (JobQueueError, TokenFileError, ValueError, OSError) as error:
-        raise click.ClickException(str(error)) from error
-
-
-def _show_tokens(tokens: Mapping[Role, str]) -> None:
-    """Show new tokens, this once, and keep their hashes; of older ones there is nothing to show."""
-    file = own_token_file()
-    if not tokens:
-        say(f"Tokens for the API: the ones shown when {file} was created. To get new ones, delete it.")
-        return
-    lasting = "shown only this once; they keep working after a restart"
-    is_kept = keep_tokens(file, tokens)
-    say(f"Tokens for the API, from this machine, {lasting if is_kept else 'until this program ends'}:")
-    for role, token in tokens.items():
-        say(f"  {role:<10}  {token}")
-
-
-@contextmanager
-def _board(
-    host: str, port: int | None, service: Service | None = None, prefix: str = "", work: Path = Path()
-) -> Iterator[str]:
-    """Serve the board until the end of the block; yield its address. `work` is the folder of `answers/`."""
-    if not host.strip():
-        raise click.ClickException("--host: is empty; leave it out, or name an address of this machine.")
-    stop_politely()
-    try:
-        sock = listen(host, port)
-    except PortTakenError as error:
-        raise click.ClickException(
-            f"{error}. Choose another with --port or --host, or leave both out."
-        ) from error
-    # Behind a proxy the board is called by the proxy's name, which only the proxy knows. Then, as for other
-    # machines, it runs nobody's answers: any page that a browser shows could ask for it.
-    has_own_name = host in _LOOPBACK and not prefix
-    config: dict[str, Any] = {"PREFIX": prefix}
-    config |= {"WORK_FOLDER": str(work)} if has_own_name else {"ALLOWED_HOSTS": None}
-    with serving(create_app(config, service), sock):
-        url = f"http://{f'[{host}]' if ':' in host else host}:{sock.getsockname()[1]}/"
-        url += f"{prefix.strip('/')}/" if prefix.strip("/") else ""
-        say(f"The board:    {url}")
-        yield url
-
-
-def _until_stopped() -> None:
-    say("Ctrl-C stops it.")
-    wait_for_stop()
-    say("Stopped.")
-
-
-@main.command(epilog=examples("jobkit trace zombie", "jobkit trace life_of_a_job --seed 7"))
-@click.argument("name")
-@click.option("--seed", type=int, help="Draw other working times; by default the scenario's own seed.")
-def trace(name: str, seed: int | None) -> None:
-    """Print the scenario NAME as text: time, who, what, and which rule.
-
-    `jobkit scenarios` lists the names.
-    """
-    try:
-        scenario = find_scenario(name)
-    except LookupError as error:
-        raise click.ClickException(str(error)) from error
-    say_lines(trace_of(run(scenario, seed)))
-
-
-@main.command(epilog=examples("jobkit scenarios"))
-def scenarios() -> None:
-    """List the scenarios, each with its question."""
-    width = max(map(len, SCENARIOS))
-    for scenario in SCENARIOS.values():
-        say(f"{scenario.name:<{width}}  {scenario.question}")
-
-
-for command in (
-    *exercise_commands.COMMANDS,
-    *loop_commands.COMMANDS,
-    *mission_commands.COMMANDS,
-    *verify_command.COMMANDS,
-    *class_commands.COMMANDS,
-    *queue_commands.COMMANDS,
-    postgres,
-    bench,
-    lite,
-):
-    main.add_command(command)

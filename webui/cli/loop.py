@@ -19,7 +19,7 @@ from exercises.grader.judging.catalogue import Exercise, catalogue
 from webui.cli.exercises import NO_SANDBOX, begin, chosen, explained, graded, warn
 from webui.cli.terminal import beside, examples, say, say_lines, show
 from webui.cli.watch import Looks, changed, way
-from webui.server import stop_politely
+from webui.stopping import stop_politely
 
 SIDE_BY_SIDE = {"vim": "-O", "nvim": "-O", "gvim": "-O", "vi": "-O", "view": "-O"}
 
@@ -244,6 +244,3 @@ def _what_is_missing(exercise: Exercise, state: ExerciseProgress) -> list[Line]:
     found = (line for words in state.finding for line in wrapped(words, indent="  "))
     advice = f"The next hint: jobkit hint {exercise.short}"
     return [Line(head, "strong"), Line("What the last check found:"), *found, Line(advice)]
-
-
-COMMANDS: tuple[click.Command, ...] = (watch, copy, open_, solution)

@@ -174,6 +174,3 @@ def _refusal(mission: Mission, won: tuple[Move, ...]) -> Iterator[Line]:
         yield Line(f"The right {mission.part} differs at move {found.number}, {found.move.text!r}", "strong")
         yield from wrapped(f"This {mission.part}: {' '.join(found.flawed)}", indent="  ")
         yield from wrapped(f"The right one: {' '.join(found.right)}", indent="  ")
-
-
-COMMANDS: tuple[click.Command, ...] = (mission,)

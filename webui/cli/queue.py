@@ -109,7 +109,7 @@ def worker(  # noqa: PLR0917 - what the command line has
     \b
     mail     writes an .eml file
     invoice  writes an HTML page
-    resize   draws a picture (needs Pillow: pip install 'jobkit[demo]')
+    resize   draws a picture (needs Pillow)
     """
     try:
         known = handlers(folder) if module is None else own_handlers(module)
@@ -270,6 +270,3 @@ def token(name: str, role: str, tenants: str) -> None:
     made = new_token()
     say(f"# The token, shown this once: {made}")
     say_lines(described(name, Role(role), covered, made))
-
-
-COMMANDS = (worker, demo_load, token)

@@ -21,7 +21,7 @@ from jobqueue.simulation.missions import MISSIONS
 from jobqueue.simulation.missions.proofs import FILE, NotProvenError, Proof, as_toml, proofs, prove
 from webui.cli.exercises import explained
 from webui.cli.terminal import examples, say, show
-from webui.server import stop_politely
+from webui.stopping import stop_politely
 
 ALL_MISSIONS = "missions"
 """What the missions are called, where exercises have their names."""
@@ -208,6 +208,3 @@ def _tell(exercise: Exercise, found: Verified) -> None:
 
 def _tell_problems(problems: Sequence[str]) -> None:
     show(Line(f"  {line}", "bad") for problem in problems for line in problem.splitlines())
-
-
-COMMANDS: tuple[click.Command, ...] = (verify_,)

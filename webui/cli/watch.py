@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from exercises.grader.judging.answers import read_regular
+from jobqueue.installation import install_command
 
 POLL_SECONDS = 0.3
 SURE_MILLIS = 2_000  # even without an event: a folder that was replaced sends none
@@ -28,7 +29,7 @@ def way(*, poll: bool) -> tuple[Looks, str]:
     if importlib.util.find_spec("watchfiles") is None:
         return (
             polled,
-            f"looking every {POLL_SECONDS} s; install jobkit[watch] to notice changes at once",
+            f"looking every {POLL_SECONDS} s; to notice changes at once: {install_command('watch')}",
         )
     return notified, "changes are noticed at once"
 

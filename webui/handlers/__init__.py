@@ -16,6 +16,7 @@ from typing import Any
 
 from jobqueue.arguments import check_name, error_text
 from jobqueue.handlers import Context, Handler, PermanentError, handlers_in
+from jobqueue.installation import install_command
 
 LONGEST_EDGE = 4096
 _ADDRESS = re.compile(r"[^@\s]+@[^@\s]+")
@@ -69,7 +70,7 @@ def resize(context: Context, folder: Path) -> str:
     try:
         image = import_module("PIL.Image")  # only who resizes needs it
     except ImportError as error:
-        raise PermanentError("resizing needs Pillow: pip install 'jobkit[demo]'") from error
+        raise PermanentError(f"resizing needs Pillow: {install_command('demo')}") from error
     job, asked = context.lease, _payload(context, "name")
     try:
         size = int(asked.get("width", 320)), int(asked.get("height", 200))

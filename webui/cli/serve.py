@@ -1,0 +1,149 @@
+"""The commands `jobkit lab` and `jobkit board`: they serve the board, with the lessons or with a live queue."""
+
+import tempfile
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+
+import click
+
+from exercises.grader.judging.answers import work_folder
+from jobqueue import JobQueueError
+from jobqueue.installation import install_command
+from webui.app import create_app
+from webui.auth import Role, TokenFileError, keep_tokens
+from webui.cli.terminal import examples, say
+from webui.jupyter.copies import copy_lessons
+from webui.jupyter.lab import JupyterFailedError, is_installed, jupyter
+from webui.live.service import Service, own_token_file, serving_queue
+from webui.server import PortTakenError, listen, serving
+from webui.stopping import stop_politely, wait_for_stop
+
+_LOOPBACK = frozenset({"127.0.0.1", "localhost", "::1"})
+
+
+_PORT = click.option(
+    "--port", type=click.IntRange(1, 65535), help="Where the board listens; by default 8000, or any free port."
+)
+
+
+@click.command(epilog=examples("jobkit lab", "jobkit lab ~/queues", "jobkit lab --port 8080"))
+@click.argument("folder", type=click.Path(path_type=Path, file_okay=False), default=Path("answers", "lessons"))
+@_PORT
+def lab(folder: Path, port: int | None) -> None:
+    """Serve the board and the lessons, until Ctrl-C.
+
+    You work on copies of the lessons, in FOLDER (by default answers/lessons). A copy is never overwritten.
+    """
+    work = work_folder(folder.resolve())
+    with _board("127.0.0.1", port, work=work) as url:
+        if not is_installed():
+            say(f"The lessons need JupyterLab, which is not installed: {install_command('jupyter')}")
+            _until_stopped()
+            return
+        try:
+            outdated = copy_lessons(folder)
+        except OSError as error:
+            raise click.ClickException(f"your copies of the lessons cannot be written: {error}") from error
+        if outdated:
+            say(f"Older than the kit's, or broken: {', '.join(outdated)}.")
+            say(f"Delete a copy in {folder} to get today's lesson.")
+        say("Starting JupyterLab for the lessons ...")
+        try:
+            with (
+                tempfile.TemporaryDirectory(prefix="jobkit-") as scratch,
+                jupyter(url, folder.resolve(), work, Path(scratch)) as address,
+            ):
+                say(f"The lessons:  {address}")
+                say(f"Your copies of them are in {folder}.")
+                _until_stopped()
+        except JupyterFailedError as error:
+            raise click.ClickException(f"JupyterLab did not start: {error}") from error
+
+
+@click.command(
+    epilog=examples(
+        "jobkit board",
+        "jobkit board --host 0.0.0.0    also for other machines",
+        "jobkit board --db memory:    with a queue that is gone afterwards",
+    )
+)
+@_PORT
+@click.option("--host", default="127.0.0.1", show_default=True, help="The address to listen at.")
+@click.option(
+    "--db", help="The live queue's address, such as sqlite:///jobs.db or memory:; by default your own."
+)
+@click.option(
+    "--token-file",
+    envvar="JOBKIT_TOKEN_FILE",
+    type=click.Path(path_type=Path, dir_okay=False, exists=True),
+    help="Who may use the API, as `jobkit token` prints it; or in JOBKIT_TOKEN_FILE.",
+)
+@click.option("--prefix", default="", help="The folder that a proxy gives the board, such as /user/ada/jobkit.")
+def board(port: int | None, host: str, db: str | None, token_file: Path | None, prefix: str) -> None:
+    """Serve the board, and a live queue with its API, until Ctrl-C.
+
+    Behind a proxy (with --prefix) the board accepts any host name, so the live queue needs --token-file to
+    keep other sites out.
+    """
+    if prefix and token_file is None:
+        if db is not None:
+            raise click.ClickException("--db: with --prefix the live queue needs --token-file, too.")
+        with _board(host, port, prefix=prefix):
+            _until_stopped()
+        return
+    try:
+        with serving_queue(db, token_file) as (service, tokens), _board(host, port, service, prefix) as url:
+            say(f"Live queue:   {url}live/")
+            say(f"HTTP API:     {url}api/v1/")
+            if token_file is None:
+                _show_tokens(tokens)
+            _until_stopped()
+    except (JobQueueError, TokenFileError, ValueError, OSError) as error:
+        raise click.ClickException(str(error)) from error
+
+
+def _show_tokens(tokens: Mapping[Role, str]) -> None:
+    """Show new tokens, this once, and keep their hashes; of older ones there is nothing to show."""
+    file = own_token_file()
+    if not tokens:
+        say(f"Tokens for the API: the ones shown when {file} was created. To get new ones, delete it.")
+        return
+    lasting = "shown only this once; they keep working after a restart"
+    is_kept = keep_tokens(file, tokens)
+    say(f"Tokens for the API, from this machine, {lasting if is_kept else 'until this program ends'}:")
+    for role, token in tokens.items():
+        say(f"  {role:<10}  {token}")
+
+
+@contextmanager
+def _board(
+    host: str, port: int | None, service: Service | None = None, prefix: str = "", work: Path = Path()
+) -> Iterator[str]:
+    """Serve the board until the end of the block; yield its address. `work` is the folder of `answers/`."""
+    if not host.strip():
+        raise click.ClickException("--host: is empty; leave it out, or name an address of this machine.")
+    stop_politely()
+    try:
+        sock = listen(host, port)
+    except PortTakenError as error:
+        raise click.ClickException(
+            f"{error}. Choose another with --port or --host, or leave both out."
+        ) from error
+    # Behind a proxy the board is called by the proxy's name, which only the proxy knows. Then, as for other
+    # machines, it runs nobody's answers: any page that a browser shows could ask for it.
+    has_own_name = host in _LOOPBACK and not prefix
+    config: dict[str, Any] = {"PREFIX": prefix}
+    config |= {"WORK_FOLDER": str(work)} if has_own_name else {"ALLOWED_HOSTS": None}
+    with serving(create_app(config, service), sock):
+        url = f"http://{f'[{host}]' if ':' in host else host}:{sock.getsockname()[1]}/"
+        url += f"{prefix.strip('/')}/" if prefix.strip("/") else ""
+        say(f"The board:    {url}")
+        yield url
+
+
+def _until_stopped() -> None:
+    say("Ctrl-C stops it.")
+    wait_for_stop()
+    say("Stopped.")

@@ -1,0 +1,30 @@
+"""The commands `jobkit trace` and `jobkit scenarios`: the board's stories as text."""
+
+import click
+
+from jobqueue.simulation import SCENARIOS, find_scenario, run
+from jobqueue.simulation.trace import trace as trace_of
+from webui.cli.terminal import examples, say, say_lines
+
+
+@click.command(epilog=examples("jobkit trace zombie", "jobkit trace life_of_a_job --seed 7"))
+@click.argument("name")
+@click.option("--seed", type=int, help="Draw other working times; by default the scenario's own seed.")
+def trace(name: str, seed: int | None) -> None:
+    """Print the scenario NAME as text: time, who, what, and which rule.
+
+    `jobkit scenarios` lists the names.
+    """
+    try:
+        scenario = find_scenario(name)
+    except LookupError as error:
+        raise click.ClickException(str(error)) from error
+    say_lines(trace_of(run(scenario, seed)))
+
+
+@click.command(epilog=examples("jobkit scenarios"))
+def scenarios() -> None:
+    """List the scenarios, each with its question."""
+    width = max(map(len, SCENARIOS))
+    for scenario in SCENARIOS.values():
+        say(f"{scenario.name:<{width}}  {scenario.question}")
