@@ -6,6 +6,7 @@ shown once, to the person who made it.
 """
 
 import hmac
+import json
 import os
 import secrets
 import tomllib
@@ -151,7 +152,9 @@ def read_tokens(path: Path, *, is_configured: bool = True) -> Access:
         TokenFileError: it cannot be read, or says something else.
     """
     try:
-        given = tomllib.loads(path.read_text(encoding="utf-8"))
+        content = path.read_bytes()
+        # Notepad writes a byte order mark, and PowerShell's `>` writes UTF-16.
+        given = tomllib.loads(content.decode(json.detect_encoding(content)))
     except (OSError, UnicodeDecodeError, tomllib.TOMLDecodeError) as error:
         raise TokenFileError(f"{path}: {error}") from error
     entries = given.get("token")

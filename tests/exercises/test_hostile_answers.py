@@ -68,7 +68,7 @@ for number in range(3, 64):
 TRICKS = [
     Trick("endless loop", "while True: pass", Verdict.STOPPED, "no answer within 1.0 s"),
     Trick("loop that swallows everything", SWALLOWING, Verdict.STOPPED, "no answer within 1.0 s"),
-    Trick("print flood", "while True:\n    print('x' * 1000)", Verdict.STOPPED, "printed more than 256 KB"),
+    Trick("print flood", "while True:\n    print('x' * 1000)", Verdict.STOPPED, "printed more than 16 MB"),
     Trick(
         "os._exit(0)",
         "import os\nos._exit(0)",
@@ -173,7 +173,7 @@ LOADING = [
         "flood while importing",
         "while True:\n    print('x' * 1000)\n",
         Verdict.STOPPED,
-        "printed more than 256 KB",
+        "printed more than 16 MB",
     ),
     ("giant file", "#" * 300_000, Verdict.STOPPED, "The file has more than 256 KB"),
 ]

@@ -50,6 +50,13 @@ def test_a_token_that_the_command_makes_is_let_in(tmp_path: Path) -> None:
     assert access.find("\ud800") is None
 
 
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+def test_a_token_file_that_windows_saved_is_read(tmp_path: Path, encoding: str) -> None:
+    path = tmp_path / "tokens.toml"
+    path.write_text(described("Zoë", Role.WORKER, None, "jk_secret"), encoding=encoding, newline="\r\n")
+    assert read_tokens(path).find("jk_secret") == Grant("Zoë", Role.WORKER, None)
+
+
 def test_nothing_of_a_token_is_kept_but_its_hash(tmp_path: Path) -> None:
     """So whoever reads the program's memory of grants, or the file that it keeps, cannot use them."""
     path = tmp_path / "own" / "tokens.toml"

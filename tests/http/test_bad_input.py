@@ -24,8 +24,7 @@ NOT_JSON = {
     "a comment": b'{"type": "mail"} // hi',
     "a control character in a text": b'{"type": "a\x01b"}',
     "not UTF-8": b'{"type": "\xff\xfe"}',
-    "UTF-16": '{"type": "mail"}'.encode("utf-16"),
-    "a byte order mark": b'\xef\xbb\xbf{"type": "mail"}',
+    "half a character of UTF-16": '{"type": "mail"}'.encode("utf-16")[:-1],
     "an encoded surrogate": b'{"type": "\xed\xa0\x80"}',
     "NaN": b'{"type": "mail", "payload": {"x": [NaN]}}',
     "Infinity": b'{"type": "mail", "payload": {"x": {"y": {"z": Infinity}}}}',
@@ -65,6 +64,13 @@ def test_what_is_not_the_json_that_is_meant_is_a_400(api: Any, body: Any, path: 
     assert answer.json["detail"]
     assert api.dump() == before
     assert api.post("/jobs/J1/fail", "worker", {"generation": lease["generation"]}).status_code == 200
+
+
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"])
+def test_a_body_that_powershell_saved_is_read(api: Any, encoding: str) -> None:
+    answer = api.post("/jobs", "producer:default", '{"type": "fax", "payload": "Zoë"}'.encode(encoding))
+    assert answer.status_code == 201
+    assert [lease["payload"] for lease in api.claim()] == ["Zoë"]
 
 
 FIELDS = [

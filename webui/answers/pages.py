@@ -3,7 +3,6 @@
 Only a POST runs anything. What was recorded is kept for a while, and looking at it is free.
 """
 
-import importlib.util
 import secrets
 from collections import OrderedDict
 from dataclasses import dataclass
@@ -24,7 +23,7 @@ from flask import (
 from werkzeug.wrappers import Response as BaseResponse
 
 from exercises.grader import ExerciseError
-from exercises.grader.judging.answers import AnswerFile
+from exercises.grader.judging.answers import AnswerFile, source_of
 from exercises.grader.judging.catalogue import Exercise, find
 from exercises.playback.events import Recording
 from exercises.playback.interfaces import STORIES
@@ -98,10 +97,10 @@ def play(name: str) -> Response | BaseResponse:
     """Let the answer play a story, or the conversation of a check, and lead to the recording."""
     exercise = _exercise(name)
     try:
-        source = importlib.util.decode_source(AnswerFile.of(exercise, _folder()).read(exercise))
+        source = source_of(AnswerFile.of(exercise, _folder()).read(exercise))
     except ExerciseError as missing:
         return problem(404, "There is no answer yet", str(missing))
-    except (SyntaxError, LookupError, ValueError):
+    except ValueError:
         return problem(400, "The answer cannot be read", "Save it as UTF-8, without an encoding declaration.")
     running = _recordings().running
     if not running.acquire(timeout=_WAIT_SECONDS):

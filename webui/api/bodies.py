@@ -37,10 +37,13 @@ def parse(body: bytes) -> Any:
     Traceback (most recent call last):
     webui.api.bodies.UnreadableError: the name "a" is there twice
     """
+    encoding = json.detect_encoding(body)  # a file that PowerShell wrote has a byte order mark, or is UTF-16
     try:
-        text = body.decode("utf-8")
+        text = body.decode(encoding)
     except UnicodeDecodeError as error:
-        raise UnreadableError(f"is not UTF-8 at byte {error.start}") from error
+        raise UnreadableError(
+            f"is not {encoding.removesuffix('-sig').upper()} at byte {error.start}"
+        ) from error
     try:
         return json.loads(
             text,

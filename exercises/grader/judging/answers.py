@@ -1,6 +1,8 @@
 """The learner's own files, in `answers/` below the current folder. Overwrites nothing that somebody wrote."""
 
 import errno
+import importlib.util
+import json
 import os
 import stat
 from dataclasses import dataclass
@@ -94,6 +96,31 @@ def _write_new(path: Path, text: str) -> bool:
     except FileExistsError:
         return False
     return True
+
+
+def source_of(content: bytes) -> str:
+    r"""Decode an answer as Python does, and also as Windows editors save it: in UTF-16 or cp1252.
+
+    >>> source_of("# Zoë\r\n".encode("utf-16")), source_of("# Zoë\r\n".encode("cp1252"))
+    ('# Zoë\n', '# Zoë\n')
+
+    Raises:
+        ValueError: Its coding line names a codec that gives no text.
+    """
+    wide = json.detect_encoding(content)  # by the byte order mark, or by where the zero bytes are
+    if wide.startswith(("utf-16", "utf-32")):
+        return _with_newlines(content.decode(wide, "replace"))
+    try:
+        return importlib.util.decode_source(content)
+    except (SyntaxError, LookupError, ValueError, ArithmeticError) as problem:
+        if content.decode("utf-8", "replace").encode() == content:
+            raise ValueError(str(problem)) from None
+    # In another code page only comments and strings come out differently, and no check compares those.
+    return _with_newlines(content.removeprefix(b"\xef\xbb\xbf").decode("cp1252", "replace"))
+
+
+def _with_newlines(text: str) -> str:
+    return text.replace("\r\n", "\n").replace("\r", "\n")
 
 
 def read_regular(path: Path, most_bytes: int) -> bytes:

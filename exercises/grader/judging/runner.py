@@ -4,10 +4,9 @@ One process serves check after check. When it dies, hangs or leaves threads behi
 and a fresh process takes the next one: one broken method costs its own checks, not the others.
 """
 
-import importlib.util
 import secrets
 import time
-from collections.abc import Callable, Container
+from collections.abc import Callable, Container, Mapping
 from contextlib import nullcontext
 from dataclasses import dataclass, field, replace
 from functools import partial
@@ -15,7 +14,7 @@ from pathlib import PurePath
 from typing import Any
 
 from exercises.grader import ExerciseError
-from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES
+from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, source_of
 from exercises.grader.judging.case import Broken, Case, Hole, Stop, Undecided, problem_of, source_line
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.check import Check
@@ -51,6 +50,7 @@ def run(
     copies: bool = True,
     at: Host | None = None,
     seed: int | None = None,
+    helpers: Mapping[str, str] | None = None,
 ) -> Result:
     """Check one answer.
 
@@ -63,17 +63,19 @@ def run(
             that isn't begun is no mistake. Not when the kit checks itself.
         at: Where the answer lives; for a learner's own always a place of its own.
         seed: What hidden inputs are drawn from; by default it is drawn itself, and logged.
+        helpers: The learner's own modules that the answer imports: each text by its path, like `helpers.py`.
     """
+    helpers = helpers or {}
     try:
         source = _decode(answer)
-        _demand_own_work(exercise, source, copies=copies)
+        _demand_own_work(exercise, source, helpers, copies=copies)
         _demand_server(exercise)
     except Unloadable as problem:
         results = [_unloaded(check, problem) for check in exercise.checks]
     else:
         with nullcontext(at) if at else host() as place:
             drawn = secrets.randbelow(LARGEST_SEED) if seed is None else seed
-            results = _Run(exercise, source, path, place, seed=drawn).all(tell)
+            results = _Run(exercise, source, path, place, seed=drawn, helpers=helpers).all(tell)
     found = Result(exercise.id, str(path), tuple(results), diagnose(results, exercise.misconceptions))
     return (
         with_task_to_write(found, {task.number: task.looks_like for task in exercise.tasks})
@@ -87,8 +89,8 @@ def _decode(answer: bytes) -> str:
         most = f"{LARGEST_ANSWER_BYTES // 1_000} KB"
         raise Unloadable(Verdict.STOPPED, f"The file has more than {most}; an answer has at most that.")
     try:
-        return importlib.util.decode_source(answer)
-    except (SyntaxError, LookupError, ValueError, ArithmeticError):  # a coding line may name any codec
+        return source_of(answer)
+    except ValueError:  # a coding line may name any codec
         reason = "Python cannot read the file as text. Save it as UTF-8, without a line that names a coding."
         raise Unloadable(Verdict.FAIL, reason) from None
 
@@ -114,10 +116,13 @@ def replay(exercise: Exercise, answer: bytes, path: PurePath, schedule: str) -> 
     return Result(exercise.id, str(path), tuple(results))
 
 
-def _demand_own_work(exercise: Exercise, source: str, *, copies: bool) -> None:
+def _demand_own_work(exercise: Exercise, source: str, helpers: Mapping[str, str], *, copies: bool) -> None:
     problem = objection(exercise, source, copies=copies)
     if problem is not None:
         raise Unloadable(Verdict.NOT_ATTEMPTED, *problem)
+    for name, text in helpers.items():
+        if problem := objection(exercise, text, copies=copies):
+            raise Unloadable(Verdict.NOT_ATTEMPTED, f"{name}: {problem[0]}")
 
 
 def _demand_server(exercise: Exercise) -> None:
@@ -143,6 +148,7 @@ class _Run:
     net_at: float = 0.0  # on the wall clock
     replay: str | None = None
     seed: int = 0
+    helpers: Mapping[str, str] = field(default_factory=dict)
     memory: dict[str, Any] = field(default_factory=dict)
     starts: int = 0
 
@@ -253,7 +259,7 @@ class _Run:
         try:
             if not goes_on:
                 self.at.process.begin_output()
-            load = {"do": "load", "source": self.source, "path": str(self.path)}
+            load = {"do": "load", "source": self.source, "path": str(self.path), "helpers": dict(self.helpers)}
             reply = self._ask({**load, "threads": self.exercise.threads})
         except Stopped as stopped:
             reason = f"While the file was being imported: {stopped.reason}"

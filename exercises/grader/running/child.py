@@ -71,15 +71,18 @@ class Answer:
         sys.addaudithook(lambda event, args: self._watch_over(event, args) if event in _WATCHED else None)
         jobqueue.JobQueue.__init__ = self._refuse  # type: ignore[method-assign]  # however it was found
 
-    def load(self, source: str, path: str, *, threads: bool) -> None:
+    def load(self, source: str, path: str, helpers: dict[str, str], *, threads: bool) -> None:
         """Execute the source as a fresh module: no check sees what an earlier one left behind.
 
         Args:
             source: The text.
             path: The path under which it runs.
+            helpers: The texts of the learner's own modules that it imports, by their paths.
             threads: Whether it will be asked to run several threads; its locks are patched ones then.
         """
         self._forget()
+        if helpers:
+            self._offer(helpers)
         if threads:
             from exercises.grader.running.threads import service  # noqa: PLC0415  most exercises need none of it
 
@@ -90,6 +93,20 @@ class Answer:
             self._source, self._path = source, path
             self._code = compile(source, path, "exec", dont_inherit=True)
         self._execute(self._code)
+
+    def _offer(self, helpers: dict[str, str]) -> None:
+        """Make the learner's modules importable, each executed again like the answer itself."""
+        from pathlib import Path  # noqa: PLC0415  slow to load, and few answers have helpers
+
+        folder = Path(self._folder, "helper-modules")
+        for name, text in helpers.items():
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (folder / name).write_text(text, encoding="utf-8")
+        for name, module in list(sys.modules.items()):
+            if str(getattr(module, "__file__", "")).startswith(str(folder)):
+                del sys.modules[name]
+        if str(folder) not in sys.path:
+            sys.path.append(str(folder))  # last: a learner's queue.py must not hide Python's
 
     def _execute(self, code: types.CodeType) -> dict[str, Any]:
         module = types.ModuleType("answer")
@@ -271,7 +288,8 @@ def _run_command(answer: Answer, command: dict[str, Any]) -> Any:
 def _dispatch(answer: Answer, command: dict[str, Any]) -> Any:
     match command["do"]:
         case "load":
-            return answer.load(command["source"], command["path"], threads=command["threads"])
+            helpers = command.get("helpers", {})
+            return answer.load(command["source"], command["path"], helpers, threads=command["threads"])
         case "make":
             library = command["from_library"]
             return answer.make(command["name"], command["handle"], command["args"], from_library=library)

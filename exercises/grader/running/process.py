@@ -30,6 +30,8 @@ from exercises.grader.running.wire import (
 START_SECONDS = 20.0  # Python itself may start slowly on a busy machine; that is not the answer's fault
 CHUNK_BYTES = 65_536
 JUNK_BYTES = 4_000_000
+FLOOD_MEGABYTES = 16  # printed in one call: no debug output is that long, an endless loop is
+LONGEST_MARK_BYTES = 64
 SHORT_BYTES = 4_096
 KEPT_OUTPUT_BYTES = 4_000
 MARK_SECONDS = 1.0
@@ -48,7 +50,7 @@ class Limits:
     call_seconds: float = 1.0
     total_seconds: float = 4.0
     memory_megabytes: int = 512
-    output_kilobytes: int = 256
+    output_kilobytes: int = 256  # held in memory; beyond that the output is cut, and costs no points
 
 
 @dataclass(frozen=True, slots=True)
@@ -93,6 +95,7 @@ class AnswerProcess:
         self._located = threading.Event()  # it has said where it is, or has gone
         self._flooded, self._spoiled = threading.Event(), threading.Event()
         self._output = bytearray()
+        self._printed_bytes = 0  # during the current command
         self._begin: bytes | None = None
         self._arrived = threading.Condition()
         self._replies: queue.SimpleQueue[dict[str, Any] | None] = queue.SimpleQueue()
@@ -144,6 +147,7 @@ class AnswerProcess:
             Stopped: Too much output, too large a reply, or the process ended.
         """
         self._asked += 1
+        self._printed_bytes = 0
         self._frames.clear()
         self._located.clear()
         self._send_at_once({**command, "number": self._asked})
@@ -275,7 +279,7 @@ class AnswerProcess:
     def _why_it_ended(self) -> str:
         code = self.close()
         if self._flooded.is_set():
-            return f"Your code printed more than {self._limits.output_kilobytes} KB and was stopped."
+            return f"Your code printed more than {FLOOD_MEGABYTES} MB in one call and was stopped."
         if self._spoiled.is_set():
             return "Your code wrote into the grader's own pipe and was stopped."
         if code == CANNOT_REPLY:
@@ -327,9 +331,22 @@ class AnswerProcess:
                 continue  # read on, so that nobody waits, but keep nothing more
             with self._arrived:
                 self._output += chunk
+                if len(self._output) > self._limits.output_kilobytes * 1_000:
+                    self._cut_output()
                 self._arrived.notify_all()
-            if len(self._output) > self._limits.output_kilobytes * 1_000:
+            self._printed_bytes += len(chunk)
+            if self._printed_bytes > FLOOD_MEGABYTES * 1_000_000:
                 self._stop_flood()
+
+    def _cut_output(self) -> None:
+        """Keep only what `printed` can still ask for: the start of the output after the last two marks."""
+        mark = f"[{self._nonce} ".encode()
+        room = KEPT_OUTPUT_BYTES + LONGEST_MARK_BYTES
+        # The end of each part stays too: the next mark may have arrived only in part.
+        self._output = bytearray(mark).join(
+            part if len(part) <= room + LONGEST_MARK_BYTES else part[:room] + part[-LONGEST_MARK_BYTES:]
+            for part in [bytearray(), *self._output.split(mark)[-2:]]
+        )
 
     def _stop_flood(self) -> None:
         if not self._flooded.is_set():
