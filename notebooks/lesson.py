@@ -15,7 +15,8 @@ from zlib import crc32
 from lesson_charts import bars, tiles
 from lesson_exercise import PRE, register
 from lesson_processes import PostOffice
-from lesson_questions import Box, Quiz, Reveal, predict, quiz, reveal
+from lesson_questions import Box, Quiz, Reveal, reveal
+from lesson_released import compare, predict, quiz
 from lesson_sessions import Sessions, recorded_claims
 from lesson_setup import installed
 from lesson_shown import IN_BROWSER, Drag, Shown, card, drag, picture
@@ -45,6 +46,7 @@ __all__ = [
     "bars",
     "board",
     "code",
+    "compare",
     "done_by",
     "drag",
     "facts",

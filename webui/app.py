@@ -1,5 +1,6 @@
 """The Flask application: the board around simulated worlds, and a live queue's pages and API."""
 
+import mimetypes
 import re
 from collections.abc import Mapping
 from typing import Any
@@ -8,7 +9,7 @@ from flask import Flask, Response
 from werkzeug.exceptions import HTTPException
 
 from jobqueue.simulation.link import BadLinkError
-from webui import api
+from webui import api, released
 from webui.answers.pages import Recordings, answers
 from webui.board.actions import actions
 from webui.board.drawers import drawers
@@ -24,6 +25,15 @@ from webui.missions.pages import missions
 from webui.security import Prefix, compress, guard
 
 _NUMBER_AND_UNIT = re.compile(r"(\d) s\b")
+
+# Python takes file types from the Windows registry, where a program may have made .js text/plain. A browser
+# refuses a script or a style sheet of the wrong type.
+_STATIC_TYPES = {
+    ".js": "text/javascript",
+    ".mjs": "text/javascript",
+    ".css": "text/css",
+    ".svg": "image/svg+xml",
+}
 
 DEFAULTS: dict[str, Any] = {
     # Notebooks show the board in a frame: Jupyter's, and VS Code's, whose windows have their own schemes.
@@ -42,6 +52,8 @@ def create_app(config: Mapping[str, Any] | None = None, service: Service | None 
         config: settings that replace those in `DEFAULTS`.
         service: a queue to be served as well, by API and pages; None for the simulated boards alone.
     """
+    for suffix, kind in _STATIC_TYPES.items():
+        mimetypes.add_type(kind, suffix)
     app = Flask("webui")
     app.config.update(DEFAULTS)
     app.config.update(config or {})
@@ -60,6 +72,7 @@ def create_app(config: Mapping[str, Any] | None = None, service: Service | None 
         app.extensions["service"] = service
         api.register(app)
         app.register_blueprint(live)
+    released.register(app)
     app.register_error_handler(HTTPException, _friendly)
     guard(app)
     app.after_request(compress)

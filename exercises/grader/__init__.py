@@ -36,3 +36,11 @@ class UnknownExerciseError(ExerciseError):
 
 class BadExerciseError(ExerciseError):
     """An exercise folder lacks something or contradicts itself."""
+
+
+def __getattr__(name: str) -> object:
+    """Return what release 056418b exported here for writing checks; each is imported when it is asked for."""
+    homes = {"Case": "case", "Check": "check", "check": "check"}
+    if name not in homes:
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+    return getattr(__import__(f"{__name__}.judging.{homes[name]}", fromlist=[name]), name)

@@ -1,5 +1,6 @@
 """A world around the queue in which time is a number: producers, workers that crash, and a record of it all."""
 
+from jobqueue.simulation.released import Rules
 from jobqueue.simulation.scenario import (
     Habits,
     Mishap,
@@ -21,6 +22,7 @@ __all__ = [
     "MishapKind",
     "Outage",
     "Poke",
+    "Rules",
     "Scenario",
     "ScenarioOptions",
     "Task",

@@ -15,8 +15,9 @@ from exercises.grader.judging.misconceptions import Misconception
 from exercises.grader.judging.records import Result as Found
 from tests.exercises import newcomers
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER, SOLUTION, with_fail
-from webui.cli.exercises import COMMANDS
+from webui.cli import main
 
+COMMANDS = [main.commands[name] for name in ("list", "start", "check", "hint", "reset", "progress")]
 JOBKIT = click.Group("jobkit", commands={str(command.name): command for command in COMMANDS})
 ANSWER = Path("answers/ex03_tokens.py")
 

@@ -140,7 +140,7 @@ def test_after_passing_the_way_goes_on() -> None:
     assert jobkit("check", "ex03").stdout.endswith("Next: jobkit start ex04\n")
     progress = Progress.read(Path())
     for one in catalogue():
-        progress.of(one.id).best = one.points
+        progress.of(one.id).best = progress.of(one.id).possible = one.points
     progress.write()
     assert jobkit("check", "ex03").stdout.endswith("All exercises are done.\n")
 

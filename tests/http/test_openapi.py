@@ -13,6 +13,7 @@ from jsonschema import Draft202012Validator  # type: ignore[import-untyped]
 
 from jobqueue import JobQueue, Limits, ManualClock, RetryPolicy
 from tests.http.api_calls import Api, shared
+from webui import create_app
 from webui.api import DESCRIPTION, PREFIX, ROUTES, document  # type: ignore[attr-defined]
 from webui.auth import Role
 
@@ -59,7 +60,13 @@ def test_it_names_every_route_and_no_other(api: Any) -> None:
     }
     assert {(method, path) for method, path, _ in OPERATIONS} == served
     assert len(served) == len(ROUTES) + 1
-    assert api.get("/openapi.json", None).json == DOCUMENT
+    assert api.get("/openapi.json", None).json == DOCUMENT | {"servers": [{"url": "/"}]}
+
+
+def test_it_names_the_prefix_as_its_server(api: Any) -> None:
+    """A generated client puts the server before each path, and must arrive behind the proxy."""
+    client = create_app({"PREFIX": "/user/ada"}, api.app.extensions["service"]).test_client()
+    assert client.get(f"/user/ada{PREFIX}/openapi.json").json["servers"] == [{"url": "/user/ada"}]
 
 
 def test_it_is_a_valid_document() -> None:

@@ -41,7 +41,7 @@ def urls(app: Flask, board: BoardClient, method: str) -> list[str]:
     adapter = app.url_map.bind("localhost")
     found = []
     for rule in app.url_map.iter_rules():
-        if method in (rule.methods or set()):
+        if method in (rule.methods or set()) and not rule.endpoint.startswith("released."):  # only redirects
             fill = FILL | {"code": board.board.code, "name": OF_PAGE.get(rule.endpoint, "zombie")}
             found.append(adapter.build(rule.endpoint, {name: fill[name] for name in rule.arguments}))
     return found

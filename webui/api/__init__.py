@@ -22,7 +22,8 @@ def document() -> dict[str, Any]:
 
 
 def _describe(_call: Call) -> Response:
-    return answer(document())
+    # Behind --prefix a client must put that folder before each path.
+    return answer(document() | {"servers": [{"url": request.script_root or "/"}]})
 
 
 DESCRIPTION = Route(

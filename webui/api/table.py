@@ -280,8 +280,8 @@ ROUTES = (
             ("resume", "Hand out jobs of a type again.", operators.resume),
         )
         for path, name, body, problems in (
-            (f"/types/{verb}", verb, (_TYPE,), _REFUSALS | {413, 422}),
-            (f"/types/<name:type>/{verb}", f"{verb}_by_path", (), _REFUSALS | {404, 413, 422}),
+            (f"/types/{verb}", f"{verb}_by_body", (_TYPE,), _REFUSALS | {413, 422}),
+            (f"/types/<name:type>/{verb}", verb, (), _REFUSALS | {404, 413, 422}),
         )
     ),
     Route(

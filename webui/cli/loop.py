@@ -223,7 +223,7 @@ def solution(context: click.Context, name: str | None, other: int | None) -> Non
     progress = Progress.read(Path())
     state = progress.exercises.get(exercise.id, ExerciseProgress())
     warn(progress.warning)
-    if state.best < exercise.points:
+    if not state.has_passed:
         show(_what_is_missing(exercise, state))
         context.exit(1)
     others = exercise.alternatives()

@@ -117,7 +117,7 @@ class Record:
     def read(cls, saved: dict[str, Any]) -> Self:
         """Make it from plain values, as `as_json` gives them."""
         grades = tuple(Grade.read(one) for one in saved["grades"])
-        return cls(saved["learner"], grades, tuple(saved["older"]), tuple(saved["late"]))
+        return cls(saved["learner"], grades, tuple(saved.get("older", ())), tuple(saved.get("late", ())))
 
 
 @dataclass(frozen=True, slots=True)

@@ -24,7 +24,8 @@ class ExerciseProgress:
     `hints` counts the hints shown, for each misconception in each text: a new text is a new try. Of a timed
     challenge, `clock` is when it was started, in seconds since the epoch; `in_time` the points reached before
     its time was over, `took` the seconds up to the pass. `met` names the misconceptions met so far, and the
-    promises that were broken, by their checks.
+    promises that were broken, by their checks. `has_passed` says that an answer once passed every check that
+    the exercise had then.
     """
 
     points: int = 0
@@ -41,6 +42,11 @@ class ExerciseProgress:
     in_time: int = 0
     took: int | None = None
     met: list[str] = field(default_factory=list)
+    has_passed: bool = False
+
+    def __post_init__(self) -> None:
+        """Older files have no `has_passed`; their scores say it."""
+        self.has_passed = self.has_passed or 0 < self.possible <= self.best
 
     def meet(self, *names: str) -> None:
         """Remember misconceptions and checks, each once, the first ones first."""
@@ -121,8 +127,9 @@ SOUND: dict[str, Callable[[Any], bool]] = {
     "in_time": _points,
     "took": _seconds,
     "met": _met,
+    "has_passed": lambda saved: isinstance(saved, bool),
 }
-LATER = {"clock", "in_time", "took", "met"}  # files of the first versions lack them
+LATER = {"clock", "in_time", "took", "met", "has_passed"}  # files of the first versions lack them
 SCORES = ("points", "best", "possible", "passed")
 ALL = tuple(one.name for one in fields(ExerciseProgress))
 

@@ -70,7 +70,8 @@ def take_in(progress: Progress, source: Path) -> Merged:
 def _merge(mine: ExerciseProgress, theirs: ExerciseProgress) -> None:
     """Take the best of both into mine. What the last check found here stays: it speaks of the file here."""
     mine.best = max(mine.best, theirs.best)
-    mine.possible = mine.possible or theirs.possible
+    mine.possible = max(mine.possible, theirs.possible)
+    mine.has_passed = mine.has_passed or theirs.has_passed
     for hinted, shown in theirs.hints.items():
         if hinted in mine.hints or len(mine.hints) < MOST_HINTED:
             mine.hints[hinted] = max(shown, mine.hints.get(hinted, 0))

@@ -144,7 +144,7 @@ class Progress:
         """Start again; the progress stays, and a running clock continues."""
         self.last = exercise
         old = self.of(exercise)
-        fresh = ExerciseProgress(best=old.best, possible=old.possible, met=old.met)
+        fresh = ExerciseProgress(best=old.best, possible=old.possible, met=old.met, has_passed=old.has_passed)
         self.exercises[exercise] = replace(fresh, clock=old.clock, in_time=old.in_time, took=old.took)
 
     def note_result(self, result: Result, answer: bytes) -> None:
@@ -153,6 +153,7 @@ class Progress:
         state = self.of(result.exercise)
         state.points, state.possible, state.passed = result.points, result.possible, result.passed
         state.best = max(state.best, result.points)
+        state.has_passed = state.has_passed or result.passed
         state.answer, state.finding = mark(answer), list(result.finding)
         reported, found = result.reported_check, result.diagnosis
         state.check, state.verdict = (reported.name, str(reported.verdict)) if reported else (None, "")
@@ -164,7 +165,7 @@ class Progress:
         """The first exercise that is not done, from the one after `after` on, then from the beginning."""
         place = next(number for number, one in enumerate(exercises) if one.id == after.id)
         for one in (*exercises[place + 1 :], *exercises[:place]):
-            if self.exercises.get(one.id, ExerciseProgress()).best < one.points:
+            if not self.exercises.get(one.id, ExerciseProgress()).has_passed:
                 return one
         return None
 

@@ -89,7 +89,9 @@ def table(exercises: list[Exercise], progress: Progress) -> list[Line]:
     for exercise in exercises:
         begun = progress.exercises.get(exercise.id)
         reached = begun or ExerciseProgress()
-        state = "done" if reached.best == exercise.points else "begun" if begun else "-"
+        state = "done" if reached.has_passed else "begun" if begun else "-"
+        if reached.has_passed and reached.best < exercise.points:
+            state += f"; new checks: jobkit check {exercise.short}"
         name = names[exercise.id]
         rows.append(Line(f"{name:<{width}}{reached.points:>5}{reached.best:>6}{exercise.points:>5}  {state}"))
         total, possible = total + reached.best, possible + exercise.points

@@ -207,6 +207,8 @@ class Case:
         self._note(reply)
         return reply
 
+    lend = call_with_objects  # its name in release 056418b
+
     def glance(self, target: Handle, method: str, *args: Any) -> Any:
         """Call without taking a step of the story; None if that does not work. For a look behind a failure."""
         reply = self._ask(_call(target, method, args, {}))

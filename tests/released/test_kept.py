@@ -1,0 +1,171 @@
+"""What users made with a release still works. Each release wrote its own files in kept/; none is edited."""
+
+import json
+import shutil
+from io import BytesIO
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from exercises.grader.classroom.record import Record
+from exercises.grader.explaining.progress import Progress
+from exercises.grader.judging import runner
+from exercises.grader.judging.catalogue import catalogue, find
+from jobqueue import JobQueue, ManualClock, RetryPolicy
+from jobqueue.simulation import SCENARIOS, World
+from tests.notebooks.conftest import Session, one_address  # noqa: F401 - a fixture
+from webui import create_app
+from webui.cli import main
+from webui.live.service import serving_queue
+
+KEPT = Path(__file__).parent / "kept"
+RELEASES = sorted(path.name for path in KEPT.iterdir())
+STORIES = [(release, story) for release in RELEASES for story in ("walk_1", "free_0")]
+
+
+def read(release, name):
+    return (KEPT / release / name).read_text(encoding="utf-8")
+
+
+def lessons(release):
+    """Return the code cells of each lesson, by its name."""
+    parts = ("\n" + read(release, "lessons.txt")).split("\n# lesson ")[1:]
+    return {name: cells for name, *cells in (part.split("\n# cell\n") for part in parts)}
+
+
+def run(release, name):
+    session = Session()
+    for number, cell in enumerate(lessons(release)[name]):
+        session.run(f"cell {number}", cell)
+    return session
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("release", "name"), [(one, name) for one in RELEASES for name in lessons(one)])
+def test_a_copy_of_a_lesson_runs_to_its_end(release, name, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    session = run(release, name)
+    assert session.failed == {}
+    said = "\n".join(map(session.text, session.shown))
+    assert "Run the cells above first" not in said
+    assert "in the lesson as written" not in said
+
+
+def test_an_old_prediction_is_judged_and_a_question_that_is_gone_says_so():
+    names = run("056418b", "03_zombies_and_fencing").names
+    box, compare = names["lease_end"], names["lesson"].compare
+    box.guess("running")
+    assert "✗ You said RUNNING." in compare(box).text
+    assert compare(box).text.endswith("The answer is PENDING.")
+    box.guess("PENDING")
+    assert "✓ You said PENDING" in compare(box).text
+    assert "✓" in names["lesson"].Quiz("Two and two?", lambda: 4, [3, 4], {}).guess(4).text
+    same_name, longer_lease, *_ = names["questions"]
+    assert "is right" in same_name.guess(same_name.answer).text
+    assert repr(longer_lease).startswith("This question is no longer in the lesson.")
+    assert "\n" not in repr(longer_lease)
+
+
+def run_saved(source):
+    names = {}
+    exec(source, names)  # noqa: S102 - a test that a board wrote
+    (test,) = (value for name, value in names.items() if name.startswith("test_"))
+    test()
+
+
+@pytest.mark.parametrize(("release", "story"), STORIES)
+def test_a_saved_test_passes_and_can_fail(release, story):
+    source = read(release, f"saved_{story}.txt")
+    run_saved(source)
+    with pytest.raises(AssertionError):
+        run_saved(source.replace("world.effects == {", 'world.effects == {"J99": 1, '))
+
+
+def test_a_world_takes_a_lease_where_it_takes_a_type():
+    world = World(SCENARIOS["long_jobs"])
+    type, millis = next(iter(world.scenario.work_millis.items()))
+    queue = JobQueue(ManualClock(), RetryPolicy(1, 0, 0))
+    queue.submit(type)
+    lease = queue.poll("A", 1)
+    assert world.work_millis_of(lease) == world.work_millis_of(lease=lease) == millis
+    assert world.work_millis_of(type) == world.work_millis_of(type=type) == millis
+
+
+@pytest.mark.parametrize(("release", "story"), STORIES)
+def test_a_link_and_a_file_open_the_board_that_was_saved(release, story):
+    client, saved = create_app().test_client(), json.loads(read(release, "boards.json"))[story]
+    by_link = client.get(f"/labs/zombie-abcdefgh?s={saved['link']}", follow_redirects=True)
+    file = {"file": (BytesIO(saved["file"].encode()), "story.json")}
+    by_file = client.post("/boards", data=file, follow_redirects=True)
+    assert (by_link.status_code, by_file.status_code) == (200, 200)
+    tests = [
+        client.get(f"{one.request.path}/test.py", query_string=one.request.args) for one in (by_link, by_file)
+    ]
+    assert tests[0].text == tests[1].text
+    run_saved(tests[0].text)
+    download = client.get(f"/labs/zombie-abcdefgh/story.json?s={saved['link']}", follow_redirects=True)
+    assert download.json == json.loads(saved["file"])
+
+
+def test_old_addresses_without_a_state_lead_on():
+    client = create_app({"PREFIX": "/user/ada"}).test_client()
+    assert client.get("/labs/zombie-abcdefgh").status_code == 410
+    assert client.get("/labs/zombie-abcdefgh?s=nonsense").status_code == 400
+    opened = client.post("/scenarios/zombie/labs")
+    assert opened.location.startswith("/user/ada/b/")
+    state = {"state": opened.location.rpartition("/")[2], "type": "fax"}
+    assert client.post("/labs/zombie-abcdefgh/submit", data=state).location == f"{opened.location}/submit"
+    assert client.post("/labs/zombie-abcdefgh/tick", data=state).location == opened.location
+
+
+def test_the_old_address_of_a_pause_leads_to_todays(tmp_path, monkeypatch):
+    for home in ("HOME", "XDG_DATA_HOME", "LOCALAPPDATA"):
+        monkeypatch.setenv(home, str(tmp_path))
+    with serving_queue("memory:", None) as (service, _):
+        answer = create_app(service=service).test_client().post("/live/types/mail/eu/pause")
+    assert (answer.status_code, answer.location) == (307, "/live/types/pause?type=mail/eu")
+
+
+@pytest.fixture(params=RELEASES)
+def learner(request, tmp_path, monkeypatch):
+    """A learner's folder in which a release noted that ex02 has passed and ex03 is begun."""
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "answers").mkdir()
+    shutil.copy(KEPT / request.param / "progress.json", tmp_path / "answers")
+    return json.loads(read(request.param, "progress.json"))
+
+
+def row(short):
+    lines = CliRunner().invoke(main, ["progress"]).output.splitlines()
+    return " ".join(next(line for line in lines if line.startswith(short)).split())
+
+
+def test_a_progress_file_opens_whole(learner):
+    progress = Progress.read(Path())
+    assert progress.warning is None
+    for name, fields in learner["exercises"].items():
+        assert fields.items() <= progress.packed()["exercises"][name].items()
+
+
+def test_what_has_passed_stays_passed_when_there_are_new_checks(learner):
+    ex02, reached = find("ex02"), learner["exercises"]["ex02_leases_and_expiry"]["best"]
+    note = "; new checks: jobkit check ex02" if reached < ex02.points else ""
+    assert row("ex02").endswith(f"{reached} {ex02.points} done{note}")
+    assert row("ex03").endswith("begun")
+    assert CliRunner().invoke(main, ["solution", "ex02"]).exit_code == 0
+
+    progress, starter = Progress.read(Path()), ex02.text("starter.py").encode()
+    progress.note_result(runner.run(ex02, starter, Path("ex02.py")), starter)
+    progress.note_reset(ex02.id)
+    progress.write()
+    assert row("ex02").endswith(f"done{note}")
+    assert Progress.read(Path()).next_open(catalogue(), find("ex01")).short == "ex03"
+
+
+def test_a_grade_record_opens_whole():
+    saved = json.loads(read("056418b", "grade_record.json"))
+    record = Record.read(saved)
+    assert (record.points, record.possible) == (saved["points"], saved["possible"])
+    (grade,), (then,) = record.as_json()["grades"], saved["grades"]
+    assert [check["name"] for check in grade["checks"]] == [check["name"] for check in then["checks"]]

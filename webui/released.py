@@ -1,0 +1,56 @@
+"""Addresses that a release offered and that have changed since. No page of the kit links to them.
+
+A board of release 056418b lived in the server's memory under an id, and its address carried its state as `s`.
+Such an address leads to the same board. An id alone names nothing, as after a restart of that release.
+"""
+
+from flask import Blueprint, Flask, Response, abort, redirect, request, url_for
+from werkzeug.wrappers import Response as BaseResponse
+
+from jobqueue.simulation import SCENARIOS
+from jobqueue.simulation.link import decode, encode
+from jobqueue.simulation.recipe import VERBS, Recipe
+from webui.failures import problem
+
+_old = Blueprint("released", __name__)
+
+
+def register(app: Flask) -> None:
+    """Serve the old addresses; those of the live pages only where there is a live queue."""
+    app.register_blueprint(_old)
+    if "service" in app.extensions:
+        app.add_url_rule("/live/types/<name:type>/<any(pause, resume):verb>", None, _paused, methods=["POST"])
+
+
+@_old.get("/labs/<lab_id>")
+@_old.get("/labs/<lab_id>/<part>")
+@_old.post("/labs/<lab_id>/<part>")
+def _lab(lab_id: str, part: str = "") -> Response | BaseResponse:  # noqa: ARG001 - the state says it all
+    """Lead to the board, or the file of it, that the state names."""
+    state = request.args.get("s") or request.form.get("state")
+    if not state:
+        words = "This address names a board that a server kept in memory. Open its story from the start page."
+        return problem(410, "This board is no longer here", words)
+    board = url_for("pages.board", code=encode(decode(state)))
+    if part in VERBS if request.method == "POST" else part in _FILES or part.startswith("chart-"):
+        return redirect(f"{board}/{part}", 307)
+    return redirect(board, 303)
+
+
+_FILES = frozenset({"test.py", "story.json", "timeline.svg", "timeline.txt"})
+
+
+@_old.post("/scenarios/<name>/labs")
+def _open_lab(name: str) -> BaseResponse:
+    if name not in SCENARIOS:
+        abort(404, "There is no such scenario.")
+    return redirect(url_for("pages.board", code=encode((Recipe(name),))), 303)
+
+
+@_old.get("/lessons/05_dead_letters_and_redrive")
+def _lesson() -> BaseResponse:
+    return redirect(url_for("texts.lesson", name="05_dead_letters"), 303)
+
+
+def _paused(type: str, verb: str) -> BaseResponse:
+    return redirect(url_for("live.set_paused", verb=verb, type=type), 307)
