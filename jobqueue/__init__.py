@@ -17,6 +17,7 @@ from jobqueue.events import Event, EventKind, EventLog
 from jobqueue.handlers import Context, PermanentError, handler
 from jobqueue.model import JobStatus, Outcome
 from jobqueue.queue import JobQueue
+from jobqueue.released import keep_old_names
 from jobqueue.retry import Jitter, RetryBudget, RetryPolicy
 from jobqueue.scheduling import (
     DeficitRoundRobin,
@@ -73,3 +74,5 @@ __all__ = [
     "handler",
     "open_queue",
 ]
+
+keep_old_names()

@@ -91,9 +91,17 @@ class JobRequest(NamedTuple):
         return self._asdict()
 
     def content_hash(self) -> str:
-        """Return the hash of what a request key is bound to: all but the key and its tenant."""
-        content = self._asdict()
-        del content["request_key"], content["tenant"]
+        """Return the hash of what a request key is bound to: every argument but the key and its tenant.
+
+        Stores keep these hashes. So an argument with a default here counts only when it has another value:
+        otherwise adding one would turn each repeat of a stored request into a conflict.
+        """
+        defaults = self._field_defaults
+        content = {
+            name: value
+            for name, value in self._asdict().items()
+            if name not in {"request_key", "tenant"} and (name not in defaults or value != defaults[name])
+        }
         return content_hash(**content)
 
     def job(self, number: int, now: int) -> Job:

@@ -7,7 +7,7 @@ instant at which time alone moves it. It follows from the job and the instant, b
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from operator import attrgetter
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, get_args, get_type_hints
 
 from jobqueue.arguments import number_of
 from jobqueue.lifecycle import Lifecycle
@@ -38,6 +38,22 @@ FIELDS = Job.__slots__
 COLUMNS = (*FIELDS, *Position._fields)
 ATTEMPT_COLUMNS = ("number", *Attempt.__dataclass_fields__)
 NOWHERE = Position()
+
+
+def _sql_type(annotation: Any) -> str:
+    """Return the SQL type of a field that is annotated as a str or an int, optional or not."""
+    kind = next(iter(get_args(annotation)), annotation)
+    if not issubclass(kind, str | int):
+        raise TypeError(f"a stored field must be a str or an int, found {annotation}")
+    return "text" if issubclass(kind, str) else "bigint"
+
+
+COLUMN_TYPES = {
+    name: _sql_type(annotation)
+    for record in (Job, Position, Attempt)
+    for name, annotation in get_type_hints(record).items()
+}
+"""The type of each column, taken from the field that it stores."""
 
 _HOLDER = "generation worker_id lease_until outcome ended_at"  # to check a token, and to say why it's stale
 _ATTEMPT = "attempts generation worker_id started_at ended_at outcome last_error redrive_count"

@@ -12,11 +12,13 @@ The first three take the `fast_path`; other reports run what `fail` does. In a p
 even without a sync: it writes 3 pages to the log, or more with `secondary_indexes`. A quarter is Python's.
 """
 
+import logging
 import os
 import sqlite3
 import threading
 from collections.abc import Callable, Mapping
-from contextlib import suppress
+from contextlib import closing, suppress
+from functools import cache
 from typing import Any
 
 from jobqueue.errors import NOT_DONE, PERHAPS_DONE, StoreError
@@ -25,10 +27,19 @@ from jobqueue.stores.database import CHANGED_MEANWHILE, SQLITE, Dialect, Row, Wr
 from jobqueue.stores.schema import migrate
 from jobqueue.stores.sqlite_files import SqliteFiles
 
+_logger = logging.getLogger(__name__)
+
+OLDEST_SQLITE = (3, 35)
+"""The first version that has RETURNING."""
+
 APPLICATION_ID = 0x6A6F626B
 """Marks a file as one of ours: the letters "jobk" in the place that SQLite has for it."""
 
 SYNCHRONOUS = ("full", "normal", "off")
+
+_NEEDS_LOCAL_DISK = (
+    "WAL mode doesn't work in a network folder: move the file to a local disk, or use PostgreSQL"
+)
 
 _TRIES_TO_OPEN = 100
 _WAIT_MILLIS = 5
@@ -235,6 +246,9 @@ class SqliteDatabase:
             connection.execute("PRAGMA page_size = 2048")
             self._use_wal(connection)
             connection.execute(f"PRAGMA synchronous = {self._synchronous}")
+            # On macOS a plain fsync leaves the data in the drive's cache. Other systems ignore these two.
+            connection.execute(f"PRAGMA fullfsync = {self._synchronous == 'full'}")
+            connection.execute(f"PRAGMA checkpoint_fullfsync = {self._synchronous != 'off'}")
             # Copying the log into the file more rarely saves a tenth of the time; it grows to 16 MB.
             (page_size,) = connection.execute("PRAGMA page_size").fetchone()
             connection.execute(f"PRAGMA wal_autocheckpoint = {2**24 // page_size}")
@@ -261,17 +275,20 @@ class SqliteDatabase:
             "stop every program that uses it, put the files back, then start them again"
         )
 
-    @staticmethod
-    def _use_wal(connection: sqlite3.Connection) -> None:
-        """Write ahead: readers do not wait. While others open the file, the change may be refused at once."""
+    def _use_wal(self, connection: sqlite3.Connection) -> None:
+        """Switch to the write-ahead log, so that readers don't wait; warn if SQLite refuses it."""
         for tries_left in reversed(range(_TRIES_TO_OPEN)):
             try:
-                if connection.execute("PRAGMA journal_mode = WAL").fetchone()[0] == "wal":
-                    return
+                (mode,) = connection.execute("PRAGMA journal_mode = WAL").fetchone()
             except sqlite3.OperationalError as error:
+                # While others open the file, the switch can fail at once, whatever the busy timeout is.
                 if not tries_left or "locked" not in str(error):
                     raise
-            threading.Event().wait(0.05)
+                threading.Event().wait(0.05)
+            else:
+                if mode != "wal":
+                    _warn_without_wal(self._place, mode)
+                return
 
     def _check_it_is_ours(self, connection: sqlite3.Connection) -> None:
         """Refuse a file of somebody else, before anything in it is changed."""
@@ -285,6 +302,11 @@ class SqliteDatabase:
 
     def open(self) -> None:
         """Make the tables, or bring those of an older version up to date: all of it or nothing."""
+        if lack := _lack_of_library():
+            raise StoreError(
+                f"cannot open {self._path}: this Python has SQLite {sqlite3.sqlite_version}, {lack}; "
+                "use a Python with a newer SQLite, such as one from python.org or conda-forge, or PostgreSQL"
+            )
         self.begin()
         try:
             (version,) = self.read("PRAGMA user_version", {})[0]
@@ -304,10 +326,37 @@ class SqliteDatabase:
         is_busy = _is_busy(error)
         if not is_busy and self._files.known is not None:
             self.check_files(doing)  # this may be the reason
+        if getattr(error, "sqlite_errorname", "").startswith(("SQLITE_IOERR_SHM", "SQLITE_PROTOCOL")):
+            return StoreError(
+                f"cannot {doing} {self._path}: {error} in the index of its write-ahead log; "
+                f"check that the disk isn't full. {_NEEDS_LOCAL_DISK}"
+            )
         hint = f"; others kept it busy for {self._busy_timeout_millis} ms" if is_busy else ""
         # After a commit that failed half-way, the next program may find it complete.
         known = PERHAPS_DONE if doing == "commit" and not is_busy else NOT_DONE
         return StoreError(f"cannot {doing} {self._path}: {error}{hint}; {known}")
+
+
+def _lack_of_library() -> str | None:
+    """Return what the statements need and this SQLite library lacks; None if it has everything."""
+    if sqlite3.sqlite_version_info < OLDEST_SQLITE:
+        return f"and the queue needs {'.'.join(map(str, OLDEST_SQLITE))} or newer"
+    with closing(sqlite3.connect(":memory:")) as connection:
+        try:
+            connection.execute("SELECT * FROM json_each('[]')")
+        except sqlite3.OperationalError:  # before 3.38 they are an option of the build
+            return "built without the JSON functions that the queue needs"
+    return None
+
+
+@cache  # once for each file: a queue connects again after each fork, and to wait for changes
+def _warn_without_wal(path: str, mode: str) -> None:
+    _logger.warning(
+        "SQLite refused WAL mode for %s and keeps mode %s, in which readers and writers block each other. %s.",
+        path,
+        mode,
+        _NEEDS_LOCAL_DISK,
+    )
 
 
 def _is_busy(error: sqlite3.Error) -> bool:

@@ -3,14 +3,12 @@
 The texts are the same for all databases but for the words of a `Dialect`. Nothing is decided here.
 """
 
-import re
 from collections.abc import Iterable, Mapping
 from functools import lru_cache
 
 from jobqueue.model import JobStatus
 from jobqueue.stores.database import Dialect, Write
-from jobqueue.stores.rows import ATTEMPT_COLUMNS, COLUMNS
-from jobqueue.stores.schema import VERSION_1
+from jobqueue.stores.rows import ATTEMPT_COLUMNS, COLUMN_TYPES, COLUMNS
 
 ORDER = "rank0, rank1, rank2, number"
 LANE = "band, tenant, type, is_retry"
@@ -74,16 +72,9 @@ SURPLUS = f"""
 # -- writing jobs ------------------------------------------------------------------------------------------
 
 
-_TEXTS = frozenset(re.findall(r"(\w+) TEXT", " ".join(VERSION_1)))
-"""The columns that have text; all others have integers."""
-
-
 def _given(names: Iterable[str], *more: str) -> str:
     """Return the rows of `:rows` as a table."""
-    kinds = {
-        name: "text" if name.removeprefix("was_").removeprefix("past_") in _TEXTS else "bigint"
-        for name in names
-    }
+    kinds = {name: COLUMN_TYPES[name.removeprefix("was_").removeprefix("past_")] for name in names}
     columns = ", ".join(f"{name} {kind}" for name, kind in kinds.items())
     # MATERIALIZED: in their order, and each once.
     return f"""WITH given AS MATERIALIZED (

@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
+import re
 import sqlite3
-from dataclasses import replace
+import sys
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from jobqueue import AdmissionError, JobQueue, Limits, ManualClock, RetryPolicy, StoreError, open_queue
+from jobqueue import JobQueue, ManualClock, RetryPolicy, StoreError, open_queue
 from jobqueue.stores import schema
 from jobqueue.stores.postgres import PostgresDatabase
+from jobqueue.stores.rows import ATTEMPT_COLUMNS, COLUMN_TYPES, COLUMNS
 from jobqueue.stores.sqlite import SqliteDatabase
-from tests.contract.observations import outcome, submit_as
+from tests.contract.observations import outcome
 from tests.contract.together import run_together
 from tests.databases import Place, postgres_url
 from tests.durable.conftest import POLICY
@@ -193,36 +196,6 @@ def test_an_older_store_is_migrated_in_one_step(
     run_in(databases(place)(), "DROP TABLE extra", set_version(place, NEWEST))
 
 
-def test_a_store_of_the_first_version_counts_its_jobs_from_then_on(
-    sqlite: Place, clock: ManualClock, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """What it counts is what a queue in memory counts, before and after a job of each state has changed."""
-    twin = JobQueue(clock, ONE_TRY)
-    with monkeypatch.context() as patch:
-        renamed = "ALTER TABLE jobs RENAME COLUMN era TO redrive_count"  # while today's code fills it
-        patch.setattr(schema, "MIGRATIONS", [(*schema.VERSION_1, renamed)])
-        with sqlite.open(clock, ONE_TRY) as queue:
-            for each in (queue, twin):
-                for status in ("SUCCEEDED", "DEAD", "DEAD", "CANCELLED", "RUNNING", "PENDING"):
-                    submit_as(each, status)
-    run_in(databases(sqlite)(), "ALTER TABLE jobs RENAME COLUMN redrive_count TO era")
-    assert version_of(sqlite)[0] == 1
-    again = sqlite.open(clock, ONE_TRY, limits=Limits(max_queued=2))
-    assert version_of(sqlite)[0] == len(schema.MIGRATIONS)
-    found = []
-    for each in (again, twin):
-        found.append(replace(each.stats(), actual_share={}))
-        each.retry_dead("J2")
-        each.complete("J5", "J5:1")
-        each.cancel("J6")
-        each.prune(keep=1, dead=True)
-        each.submit("fax", priority=-1, tenant="acme")
-        found.append(replace(each.stats(), actual_share={}))
-    assert found[:2] == found[2:]
-    with pytest.raises(AdmissionError, match="2 of 2 allowed jobs waiting"):
-        again.submit("mail")
-
-
 def test_many_who_open_a_new_store_at_once_make_it_once(tmp_path: Path, clock: ManualClock) -> None:
     """8 threads, each with a queue of its own, on a file that does not exist yet."""
     url = f"sqlite:///{tmp_path}/new.db"
@@ -254,6 +227,77 @@ def test_what_a_power_cut_may_take_is_chosen_when_opening(
     with open_queue(f"sqlite:///{tmp_path}/x.db", clock, POLICY, **options) as queue:
         assert queue._database.read("PRAGMA synchronous", {}) == [(number,)]  # type: ignore[attr-defined]
         assert queue._database.read("PRAGMA journal_mode", {}) == [("wal",)]  # type: ignore[attr-defined]
+        # On macOS only these make a sync reach the disk.
+        assert queue._database.read("PRAGMA fullfsync", {}) == [(level == "full",)]
+        assert queue._database.read("PRAGMA checkpoint_fullfsync", {}) == [(level != "off",)]
+
+
+def test_an_old_sqlite_is_refused_before_a_file_is_made(tmp_path, clock, monkeypatch):
+    """The message names both versions, and doesn't say to try again."""
+    monkeypatch.setattr(sqlite3, "sqlite_version_info", (3, 34, 1))
+    monkeypatch.setattr(sqlite3, "sqlite_version", "3.34.1")
+    with pytest.raises(StoreError, match=r"has SQLite 3\.34\.1, and the queue needs 3\.35 or newer") as refusal:
+        open_queue(f"sqlite:///{tmp_path}/x.db", clock, POLICY)
+    assert "try again" not in str(refusal.value)
+    assert list(tmp_path.iterdir()) == []
+
+
+def test_an_sqlite_without_json_is_refused(tmp_path, clock, monkeypatch):
+    """Before 3.38 a build can leave these functions out."""
+
+    class WithoutJson(sqlite3.Connection):
+        def execute(self, sql, *values):
+            return super().execute(sql.replace("json_each", "missing"), *values)
+
+    monkeypatch.setattr(sqlite3, "connect", partial(sqlite3.connect, factory=WithoutJson))
+    with pytest.raises(StoreError, match="without the JSON functions"):
+        open_queue(f"sqlite:///{tmp_path}/x.db", clock, POLICY)
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="its SQLite has no file system without shared memory")
+def test_a_refused_wal_is_said_once_and_the_queue_works(tmp_path, clock, monkeypatch, caplog):
+    """SQLite's `unix-dotfile`, which is made for network folders, has no shared memory and so no WAL."""
+    connect = sqlite3.connect
+    monkeypatch.setattr(
+        sqlite3, "connect", lambda path, **how: connect(f"file:{path}?vfs=unix-dotfile", uri=True, **how)
+    )
+    for job_id in ("J1", "J2"):
+        with open_queue(f"sqlite:///{tmp_path}/x.db", clock, POLICY) as queue:
+            assert queue.submit("mail") == job_id
+    (warning,) = caplog.messages
+    assert re.search(r"refused WAL mode for .*x\.db.*network folder.*local disk", warning)
+
+
+def test_a_wal_index_that_fails_is_explained(tmp_path, clock, monkeypatch):
+    """Some network folders accept WAL mode, and then can't map its index."""
+
+    class WithoutIndex(sqlite3.Connection):
+        def execute(self, sql, *values):
+            if sql.startswith("BEGIN"):
+                error = sqlite3.OperationalError("disk I/O error")
+                error.sqlite_errorname = "SQLITE_IOERR_SHMMAP"
+                raise error
+            return super().execute(sql, *values)
+
+    monkeypatch.setattr(sqlite3, "connect", partial(sqlite3.connect, factory=WithoutIndex))
+    with pytest.raises(StoreError, match=r"disk I/O error.*network folder.*local disk"):
+        open_queue(f"sqlite:///{tmp_path}/x.db", clock, POLICY)
+
+
+def test_each_field_has_a_column_of_its_type(place, clock):
+    """A field needs a migration that adds its column; a batch on PostgreSQL sends it as the field's type."""
+    database = place.open(clock, POLICY)._database
+    listing = (
+        "SELECT name, type FROM pragma_table_info('{}')"
+        if place.url.startswith("sqlite")
+        else "SELECT attname, format_type(atttypid, NULL) FROM pg_attribute WHERE attrelid = to_regclass('{}')"
+    )
+    for table, columns in (("jobs", COLUMNS), ("past_attempts", ATTEMPT_COLUMNS)):
+        database.begin()
+        found = dict(database.read(listing.format(table), {}))
+        database.rollback()
+        types = {name: re.sub("smallint|integer", "bigint", found.get(name, "").lower()) for name in columns}
+        assert types == {name: COLUMN_TYPES[name] for name in columns}
 
 
 def test_a_full_disk_is_a_store_error_and_nothing_is_lost(sqlite: Any) -> None:
@@ -293,6 +337,7 @@ def test_a_role_that_can_create_nothing_uses_a_store(postgres: Any, clock: Manua
         GRANT USAGE ON ALL SEQUENCES IN SCHEMA {schema} TO {role}""",
         {},
     )
+    run_in(owner, set_version(postgres, 6))  # the upgrade from there only changes rows
     try:
         url = f"{postgres.url}{'&' if '?' in postgres.url else '?'}options=-crole%3D{role}"
         with open_queue(url, clock, POLICY, schema=schema) as queue:

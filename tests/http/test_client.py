@@ -249,3 +249,21 @@ def test_an_answer_of_somebody_else_is_a_store_error(answer: str) -> None:
     for call in calls:
         with pytest.raises(StoreError, match="is it from a board"):
             call()
+
+
+def test_a_call_to_loopback_goes_past_a_proxy(api, monkeypatch):
+    """Whatever the environment names as a proxy never gets the token."""
+    with (
+        socket.create_server(("127.0.0.1", 0)) as proxy,
+        closing(listen("127.0.0.1", 0)) as sock,
+        serving(api.app, sock),
+    ):
+        for name in ("http_proxy", "HTTP_PROXY", "all_proxy", "ALL_PROXY"):
+            monkeypatch.setenv(name, f"http://127.0.0.1:{proxy.getsockname()[1]}")
+        for name in ("no_proxy", "NO_PROXY"):
+            monkeypatch.delenv(name, raising=False)
+        for host in ("127.0.0.1", "localhost"):
+            assert QueueClient(f"http://{host}:{sock.getsockname()[1]}", "operator").paused() == []
+        proxy.setblocking(False)
+        with pytest.raises(BlockingIOError):
+            proxy.accept()

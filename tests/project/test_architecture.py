@@ -59,6 +59,7 @@ LAYERS = (
         "jobqueue.heartbeat",
         "jobqueue.handlers",
         "jobqueue.worker",
+        "jobqueue.released",
         "jobqueue",
     ),
     ("jobqueue.simulation",),

@@ -1,0 +1,43 @@
+"""Old names of the library lead to today's code, and the rules that were functions still work as functions."""
+
+import inspect
+from importlib import import_module
+
+import pytest
+
+from jobqueue import IllegalStateError, RetryPolicy, StaleTokenError, lifecycle, released
+from jobqueue.model import Job
+from jobqueue.retry import RetryRule
+
+
+def test_each_old_name_leads_somewhere():
+    """A later move must not leave an entry of the tables behind."""
+    for module, places in released.MOVED.items():
+        old = import_module(f"jobqueue.{module}".rstrip("."))
+        assert not hasattr(old, "never_offered")
+        assert all(vars(released._resolved(place)) for place in places.split())
+    for name, place in released.RENAMED.items():
+        module, _, attribute = name.rpartition(".")
+        assert getattr(import_module(f"jobqueue.{module}"), attribute) == released._resolved(place)
+
+
+def test_the_rules_as_functions_return_the_next_version_of_a_job():
+    rule = RetryRule(RetryPolicy(2, 1000, 60_000))
+    new = Job(1, "mail", "", 0, "default", 1, submitted_at=0, run_at=0)
+    running = lifecycle.leased(new, 0, "a", 5000, max_run_millis=3000)
+    assert (new.status, running.token, running.lease_until) == ("PENDING", "J1:1", 3000)
+    assert lifecycle.renewed(running, 100, 5000, "half").lease_until == 5100
+    assert lifecycle.completed(running, 7, result="sent").result == "sent"
+    assert lifecycle.released(running, 7).attempts == 0
+    assert lifecycle.expired(running, rule).run_at == 4000
+    dead = lifecycle.failed(running, 700, "no route", rule, permanent=True)
+    assert lifecycle.cancelled(lifecycle.brought_back(dead, 800), 900).era == 1
+    with pytest.raises(StaleTokenError):
+        lifecycle.check_token(dead, "J1:1", "complete")
+    with pytest.raises(IllegalStateError):
+        lifecycle.follow(dead, "poll")
+
+
+def test_an_old_lesson_shows_the_rule_and_not_its_wrapper():
+    assert inspect.getsource(lifecycle.leased) == inspect.getsource(lifecycle.Lifecycle.leased)
+    assert inspect.getsource(lifecycle.brought_back) == inspect.getsource(lifecycle.Lifecycle.redriven)
