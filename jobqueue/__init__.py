@@ -15,7 +15,7 @@ from jobqueue.errors import (
 )
 from jobqueue.events import Event, EventKind, EventLog
 from jobqueue.handlers import Context, PermanentError, handler
-from jobqueue.model import JobStatus, Outcome
+from jobqueue.model import Attempt, JobStatus, JobView, Lease, Outcome, Redrivable, Redrive, RedriveRow
 from jobqueue.queue import JobQueue
 from jobqueue.released import keep_old_names
 from jobqueue.retry import Jitter, RetryBudget, RetryPolicy
@@ -30,7 +30,6 @@ from jobqueue.scheduling import (
 from jobqueue.statistics import Stats
 from jobqueue.stores.urls import open_queue
 from jobqueue.submission import Submission
-from jobqueue.views import Attempt, JobView, Lease, Redrivable, Redrive, RedriveRow
 from jobqueue.worker import Worker
 
 __all__ = [

@@ -8,6 +8,9 @@ the queue's lock.
 import re
 from collections.abc import Iterable
 
+from jobqueue.ids import number_of
+from jobqueue.model import JobStatus
+
 LARGEST_INTEGER = 2**53 - 1
 """The largest integer that every reader of JSON keeps exactly."""
 
@@ -21,9 +24,6 @@ _UNSTORABLE = re.compile("[\x00\ud800-\udfff]")
 
 # Nearly every name matches this, so one step is enough for it.
 _PLAIN_NAME = re.compile("[ -~]{0,199}[!-~]")
-
-# The queue's own form, with a bound on its length.
-_JOB_ID = re.compile("J[1-9][0-9]{0,15}")
 
 
 def check_integer(name: str, value: int, *, low: int = -LARGEST_INTEGER, high: int = LARGEST_INTEGER) -> int:
@@ -95,13 +95,11 @@ def check_job_id(name: str, value: str) -> int:
     return number
 
 
-def number_of(job_id: str) -> int | None:
-    """Return the number in a job id; None if `job_id` isn't one.
-
-    >>> number_of("J12"), number_of("J012"), number_of("12")
-    (12, None, None)
-    """
-    return int(job_id[1:]) if _JOB_ID.fullmatch(job_id) else None
+def check_status(status: str) -> JobStatus:
+    """Return the `JobStatus` of this name."""
+    if check_string("status", status) not in set(JobStatus):
+        raise ValueError(f"status: {status[:40]!a} is not a state, expected one of {', '.join(JobStatus)}")
+    return JobStatus(status)
 
 
 def check_asked(name: str, values: Iterable[str] | None) -> frozenset[str] | None:

@@ -5,38 +5,37 @@ for a completion, a renewal, and a submit with a request key.
 """
 
 import json
+import re
 from collections.abc import Callable, Iterable, Mapping
+from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from typing import Any
-from urllib.parse import urlencode
+from urllib.parse import quote, urlencode, urlsplit
 
 from jobqueue import errors
 from jobqueue.arguments import (
+    LARGEST_INTEGER,
     check_asked,
     check_integer,
     check_string,
     error_text,
 )
 from jobqueue.batches import Refusal, Report, checked, failure_of, request_of, success_of
-from jobqueue.protocol import (
-    TIMEOUT_SECONDS,
-    Connecting,
-    Transport,
-    about_token,
-    fitting,
-    generation_of,
-    lease_of,
-    path_of,
-    payload_of,
-    refusal_of,
-    row_of,
-)
+from jobqueue.ids import generation_in, token_of
+from jobqueue.model import Attempt, JobView, Lease, Redrive, RedriveRow
 from jobqueue.statistics import Stats
 from jobqueue.submission import Submission
-from jobqueue.views import Attempt, JobView, Lease, Redrive, RedriveRow
-from jobqueue.wire import LARGEST_BODY, Answered, from_wire
+from jobqueue.wire import LARGEST_ANSWER, LARGEST_BODY, Answered, from_wire, reference, snake
 
 _PREFIX = "/api/v1"
 _SENT_AS = {"run_at_millis": "runAt", "deadline_millis": "deadline", "request_key": "requestKey"}
+_NO_GENERATION = LARGEST_INTEGER
+_LARGEST_ERROR = 240_000  # bytes of a request body that errors can take
+_LONGEST_ESCAPE = 6
+
+TIMEOUT_SECONDS = 10.0
+
+Answer = tuple[int, bytes]
+Transport = Callable[[str, str, bytes | None, Mapping[str, str]], Answer]
 
 
 class QueueClient:
@@ -49,18 +48,16 @@ class QueueClient:
         transport: sends a request and returns (status, body).
     """
 
-    polls_wait = (
-        True  # `poll_many` takes `wait_millis`; a worker asks for it instead of polling again and again
-    )
+    # `poll_many` takes `wait_millis`; a worker asks for it instead of polling again and again.
+    polls_wait = True
 
     def __init__(
         self, url: str, token: str, *, timeout: float = TIMEOUT_SECONDS, transport: Transport | None = None
     ) -> None:
         self._token = token
         self._send = Connecting(url, timeout) if transport is None else transport
-        self._longest_wait = round(
-            timeout * 500
-        )  # half of it: an answer that comes too late would lose its jobs
+        # Half of the timeout: an answer that comes too late would lose its jobs.
+        self._longest_wait = round(timeout * 500)
 
     # -- producers ---------------------------------------------------------------------------------------
 
@@ -331,3 +328,130 @@ class QueueClient:
         if status >= 400:  # noqa: PLR2004 - where refusals begin
             raise refusal_of(status, answered)
         return answered
+
+
+class Connecting:
+    """Sends each request over a connection of its own, so that threads share nothing.
+
+    It connects straight to the server: no proxy from the environment gets the token.
+    """
+
+    def __init__(self, url: str, timeout: float) -> None:
+        parts = urlsplit(url)
+        if parts.scheme not in {"http", "https"} or not parts.hostname:
+            raise ValueError(f"url: expected an address such as http://127.0.0.1:8000/, found {url[:80]!a}")
+        self._connect = HTTPSConnection if parts.scheme == "https" else HTTPConnection
+        self._host, self._port, self._timeout = parts.hostname, parts.port, timeout
+        self._below = parts.path.rstrip("/")
+
+    def __call__(self, method: str, path: str, body: bytes | None, headers: Mapping[str, str]) -> Answer:
+        """Send a request; return the status and the body of its answer."""
+        connection = self._connect(self._host, self._port, timeout=self._timeout)
+        known = ""
+        try:
+            connection.connect()
+            known = "" if method == "GET" else f"; {errors.PERHAPS_DONE}"  # the request may arrive from now on
+            connection.request(method, self._below + path, body, dict(headers))
+            answer = connection.getresponse()
+            read = answer.read(LARGEST_ANSWER + 1)
+        except (OSError, HTTPException) as error:
+            reason = str(error) or type(error).__name__
+            raise errors.StoreError(f"{method} {path}: no answer from {self._host}: {reason}{known}") from error
+        finally:
+            connection.close()
+        if len(read) > LARGEST_ANSWER:
+            raise errors.StoreError(f"{method} {path}: the answer is larger than {LARGEST_ANSWER} bytes")
+        return answer.status, read
+
+
+# -- writing requests and reading answers ------------------------------------------------------------------
+
+
+def fitting(error: str, parts: int = 1) -> str:
+    """Return an error's text, cut if its JSON would overflow its share of a request with `parts` errors.
+
+    Reporting a failure must not fail because its text is long.
+    """
+    room = _LARGEST_ERROR // parts
+    if len(json.dumps(error)) <= room:
+        return error
+    note = f" [cut: {len(error)} characters in total]"
+    return error[: max(0, room - len(note)) // _LONGEST_ESCAPE] + note
+
+
+def about_token(refusal: errors.StaleTokenError, job_id: str, token: str) -> None:
+    """Let a refusal name the token that was given, where the API has seen only a generation."""
+    refusal.token = token
+    refusal.args = (str(refusal).replace(token_of(job_id, _NO_GENERATION), ascii(token[:40])),)
+
+
+def row_of(row: Mapping[str, Any]) -> Submission | errors.JobQueueError | ValueError:
+    """Return the outcome of one item of a batch: its job, or its refusal."""
+    problem = row["problem"]
+    if problem is None:
+        return from_wire(Submission, row)
+    refusal = refusal_of(int(problem["status"]), problem)
+    if isinstance(refusal, errors.StoreError) or not isinstance(refusal, errors.JobQueueError | ValueError):
+        raise refusal
+    return refusal
+
+
+def refusal_of(status: int, problem: Mapping[str, Any]) -> Exception:
+    """Return the error that the queue raised at the other end."""
+    words, job_id = str(problem.get("detail", "")), str(problem.get("jobId", ""))
+    state = {
+        "job_id": job_id,
+        "operation": str(problem.get("operation", "")),
+        "status": str(problem.get("jobStatus", "")),
+    }
+    match problem.get("error"):
+        case "StaleTokenError":
+            lost = {"token": str(problem.get("token", "")), "reason": str(problem.get("reason", ""))}
+            return errors.StaleTokenError(words, **state, **lost)
+        case "RequestKeyConflictError":
+            return errors.RequestKeyConflictError(words, **state)
+        case "IllegalStateError":
+            return errors.IllegalStateError(words, **state)
+        case "UnknownJobError":
+            return errors.UnknownJobError(words, job_id=job_id)
+        case "AdmissionError":
+            return errors.AdmissionError(words, retry_after_millis=int(problem.get("retryAfterMillis", 0)))
+    field = str(problem.get("field", ""))
+    # Under the name that the argument has here.
+    words = re.sub(f"^{re.escape(field)}", snake(field), words) if field else words
+    kinds = {400: TypeError, 401: PermissionError, 403: PermissionError, 413: ValueError, 422: ValueError}
+    return kinds.get(status, errors.StoreError)(words)
+
+
+def lease_of(row: Mapping[str, Any]) -> Lease:
+    """Return the lease in a row of an answer."""
+    return from_wire(Lease, Answered(row, payload=payload_of(row)))
+
+
+def payload_of(row: Mapping[str, Any]) -> str:
+    """Return the payload as the queue stores it; an external payload is stored as a reference."""
+    where = row["payloadRef"]
+    return str(row["payload"]) if where is None else reference(where)
+
+
+def generation_of(job_id: str, token: str) -> int:
+    """Return the generation in a token. For anything but a token of this job, return one that no job reaches.
+
+    >>> generation_of("J1", "J1:4"), generation_of("J1", "J1:04") == generation_of("J1", "J2:4") > 10**15
+    (4, True)
+    """
+    return min(generation_in(token, job_id) or _NO_GENERATION, _NO_GENERATION)
+
+
+def path_of(job_id: str, place: str, *verb: str) -> str:
+    """Return the URL path of a job.
+
+    Raises:
+        UnknownJobError: no URL can hold the id, because proxies and servers decode and normalise paths.
+
+    >>> path_of("J1", "jobs", "cancel")
+    '/jobs/J1/cancel'
+    """
+    if "/" in check_string("job_id", job_id) or job_id in {"", ".", ".."}:
+        raise errors.UnknownJobError(f"no job has the id {job_id[:40]!a}", job_id=job_id)
+    return "/".join(["", place, quote(job_id, safe=""), *verb])

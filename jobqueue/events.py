@@ -4,19 +4,16 @@ Subscribers get an event after the change that it records, so they can't prevent
 """
 
 import logging
-import os
 import threading
 from collections import deque
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass
 from enum import StrEnum
-from functools import partial
 from types import NoneType
 from typing import Any, NoReturn
-from weakref import WeakSet
 
 from jobqueue.arguments import check_instance, check_integer
+from jobqueue.locks import FORKED, is_held, release_all
 
 _logger = logging.getLogger(__name__)
 
@@ -129,25 +126,6 @@ class EventLog:
         return self._rebuild([e for e in events if now is None or e.at <= now], now)
 
 
-FORKED: "WeakSet[Any]" = WeakSet()
-"""Whatever has locks. After a fork `begin_in_child` is called in the child, and around it, in the parent,
-`stop_to_fork` and `go_on_after_fork` where there are any."""
-
-
-def _call_all(name: str) -> None:
-    for part in list(FORKED):
-        if hasattr(part, name):
-            getattr(part, name)()
-
-
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(
-        before=partial(_call_all, "stop_to_fork"),
-        after_in_parent=partial(_call_all, "go_on_after_fork"),
-        after_in_child=partial(_call_all, "begin_in_child"),
-    )
-
-
 class EventDispatcher:
     """Collects events inside the queue's lock and delivers them to subscribers outside it.
 
@@ -215,7 +193,7 @@ class EventDispatcher:
         subscriber that calls the queue. The loop checks again after releasing the lock, so it misses no event
         that arrives in that moment.
         """
-        if self._delivering._is_owned():  # type: ignore[attr-defined]  # noqa: SLF001 - as a Condition does
+        if is_held(self._delivering):
             return  # a subscriber has called the queue
         try:
             while self.waiting and self._delivering.acquire(blocking=False):
@@ -223,8 +201,7 @@ class EventDispatcher:
                     self._tell(*self.waiting.popleft())
                 self._delivering.release()
         except BaseException:  # Ctrl-C, perhaps before it has the lock
-            with suppress(RuntimeError):
-                self._delivering._release_save()  # type: ignore[attr-defined]  # noqa: SLF001 - it as well
+            release_all(self._delivering)
             raise
 
     def _tell(self, event: Event, subscribers: dict[object, Subscriber]) -> None:

@@ -12,7 +12,7 @@ from typing import Any, TypeVar
 
 from jobqueue.arguments import check_name, check_text, error_text
 from jobqueue.heartbeat import Heartbeat, HeldLease
-from jobqueue.views import Lease
+from jobqueue.model import Lease
 
 _BIT_MILLIS = 50
 _MARK = "job_types"

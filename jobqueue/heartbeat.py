@@ -13,7 +13,7 @@ from typing import Any
 from jobqueue.arguments import check_text, error_text
 from jobqueue.clock import TimeSource
 from jobqueue.errors import JobQueueError, StoreError
-from jobqueue.views import Lease
+from jobqueue.model import Lease
 
 _logger = logging.getLogger(__name__)
 

@@ -11,98 +11,30 @@ What a call does with default options while nothing is due. Nothing is ever sear
 """
 
 import threading
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from contextlib import suppress
-from itertools import islice, repeat
+from contextlib import contextmanager
+from itertools import islice
+from typing import Any
 
-from jobqueue.clock import let_others_run
 from jobqueue.errors import REFUSALS
-from jobqueue.events import FORKED, EventDispatcher
-from jobqueue.indexes import Indexes, count_in
+from jobqueue.events import EventDispatcher
+from jobqueue.ids import id_of
 from jobqueue.lifecycle import PERMANENT, Lifecycle
-from jobqueue.model import DEAD, PENDING, RUNNING, Job
+from jobqueue.locks import FORKED, is_available, is_cut_short, make_way, release_all
+from jobqueue.model import DEAD, PENDING, RUNNING, Attempt, Job, Redrive, latest_attempt
 from jobqueue.notifier import Notifier
-from jobqueue.options import QueueOptions
+from jobqueue.options import QueueOptions, Retention
+from jobqueue.scheduling.indexed_heap import IndexedHeap
 from jobqueue.scheduling.lanes import Asked
-from jobqueue.scheduling.plain import PlainSchedule
+from jobqueue.scheduling.strict import PlainSchedule
 from jobqueue.statistics import Stats, stats_of
 from jobqueue.store import Access, Search
+from jobqueue.submission import RequestKeys
 from jobqueue.transitions import Changes
-from jobqueue.views import Attempt, Redrive, latest_attempt
 
 
-class Transaction:
-    """Holds the queue's one lock, so nobody else can look between "is it free?" and "it's mine".
-
-    At its end it records a refusal, releases the lock, and then delivers the events.
-
-    Args:
-        dispatcher: has the events.
-        repair: puts right what Ctrl-C or a fork has left half done; the next call begins with it.
-    """
-
-    __slots__ = ("__weakref__", "_dispatcher", "_is_half_done", "_let_go", "_lock", "_repair", "record")
-
-    def __init__(self, dispatcher: EventDispatcher, repair: Callable[[], None]) -> None:
-        self.record: Callable[[Exception], None] = lambda _: None
-        self._dispatcher = dispatcher
-        self._repair = repair
-        self._is_half_done = False
-        self._make_lock()
-        FORKED.add(self)
-
-    def __enter__(self) -> None:
-        try:
-            if not self._lock.acquire(blocking=False):
-                self._wait()
-            if self._is_half_done:
-                self._repair()
-                self._is_half_done = False  # only now: Ctrl-C can strike again
-        except BaseException:
-            with suppress(RuntimeError):  # it does not have the lock yet
-                self._let_go()
-            raise
-
-    def __exit__(self, kind: object, fault: BaseException | None, trace: object) -> None:
-        try:
-            if fault is None:
-                pass  # as nearly always
-            elif isinstance(fault, REFUSALS):
-                self.record(fault)
-            elif not isinstance(fault, Exception) or isinstance(fault, RecursionError):
-                self._is_half_done = True
-        finally:
-            self._let_go()
-            if self._dispatcher.waiting:
-                self._dispatcher.deliver()
-
-    def _wait(self) -> None:
-        """Take the lock as soon as the thread that has it gives it back.
-
-        A thread that sleeps until then wakes with the lock, but still has to wait for the interpreter. All that
-        run meanwhile find the lock taken and sleep, too. So at first it only lets others run, and asks again.
-        """
-        for _ in range(30):  # a thread that only asked would wait for long, if many others are busy
-            let_others_run()
-            if self._lock.acquire(blocking=False):
-                return
-        self._lock.acquire()
-
-    def _make_lock(self) -> None:
-        # Ctrl-C can leave a thread with the lock. With this kind it can go on, and then lets go of all of it.
-        self._lock = threading.RLock()
-        self._let_go = self._lock._release_save  # type: ignore[attr-defined]  # noqa: SLF001 - as a Condition does
-
-    def begin_in_child(self) -> None:
-        """Start fresh after a fork: the thread that had the lock, if one had it, is only in the parent."""
-        if not self._lock.acquire(blocking=False):
-            self._make_lock()
-            self._is_half_done = True
-        else:
-            self._lock.release()
-
-
-class MemoryStore(Indexes):
+class MemoryStore:
     """The jobs, their ended attempts, and the indexes that find them.
 
     A ready job is in the schedule. A job that time will change is among the timers: a running one until its
@@ -112,22 +44,60 @@ class MemoryStore(Indexes):
     newest = None
 
     def __init__(self, options: QueueOptions, lifecycle: Lifecycle, dispatcher: EventDispatcher) -> None:
-        super().__init__(options)
-        self.last_batch = 0
-        self._is_plain = isinstance(self.schedule, PlainSchedule)  # which counts nothing that runs
         self.dispatcher = dispatcher
         self.notifier = Notifier()
+        self.schedule = options.schedule()
+        self.last_number, self.next_number, self.last_batch = 0, 1, 0
+        self._options = options
         self._lifecycle = lifecycle
-        self._transaction = Transaction(dispatcher, self._make_indexes)
+        self._is_plain = isinstance(self.schedule, PlainSchedule)  # which counts nothing that runs
+        self._counts_queued = options.limits.limits_submits  # only where a limit asks for it
+        self._jobs: dict[str, Job] = {}
+        self._past: dict[str, list[Attempt]] = {}  # without the latest attempt, which is in the job
         self._redrives: dict[str, list[Redrive]] = {}
+        self._make_indexes()
+        self._lock = threading.RLock()
+        self._is_open = False  # a transaction has begun, and hasn't ended in good order
+        self._changing: tuple[Job, Changes] | None = None
+        self._record_refusal: Callable[[Exception], None] = lambda _: None
+        FORKED.add(self)
 
-    def transaction(self, access: Access) -> Transaction:  # noqa: ARG002 - one lock for all
-        """Return the queue's only transaction."""
-        return self._transaction
+    @contextmanager
+    def transaction(self, access: Access) -> Iterator[None]:  # noqa: ARG002 - one lock for all
+        """Hold the queue's one lock, so nobody else can look between "is it free?" and "it's mine".
+
+        Subscribers get their events afterwards, outside the lock. The rest is for Ctrl-C: see `locks`.
+        """
+        if self._is_open:
+            make_way(self._lock)
+        try:
+            with self._lock:
+                if self._is_open:
+                    self._repair()
+                self._is_open = True
+                try:
+                    yield  # the operation runs here
+                except BaseException as error:
+                    self._end_with(error)
+                    raise
+                self._is_open = False
+        except KeyboardInterrupt:
+            release_all(self._lock)
+            raise
+        finally:
+            if self.dispatcher.waiting:
+                self.dispatcher.deliver()
+
+    def _end_with(self, error: BaseException) -> None:
+        """End a transaction that raised: record a refusal, and leave a half-done change for `_repair`."""
+        if isinstance(error, REFUSALS):
+            self._record_refusal(error)
+        if not is_cut_short(error, self._lock):
+            self._is_open = False
 
     def on_refusal(self, record: Callable[[Exception], None]) -> None:
         """Call `record` with each refusal, before its transaction ends."""
-        self._transaction.record = record
+        self._record_refusal = record
 
     def close(self) -> None:
         """Nothing to do: it has no connections or files."""
@@ -135,7 +105,7 @@ class MemoryStore(Indexes):
     # -- finding -----------------------------------------------------------------------------------------
 
     def get(self, job_id: str) -> Job | None:
-        """Return a job."""
+        """Return a job; None if there is none."""
         return self._jobs.get(job_id)
 
     def find(self, job_ids: Iterable[str]) -> list[Job]:
@@ -158,8 +128,16 @@ class MemoryStore(Indexes):
         return past[generation - 1] if generation <= len(past) else latest_attempt(job)
 
     def redrives(self, job: Job) -> list[Redrive]:
-        """Return the records of a job, oldest first."""
+        """Return the redrives of a job, oldest first."""
         return list(self._redrives.get(job.id, ()))
+
+    def queued(self, tenant: str | None = None) -> int:
+        """Return how many jobs are PENDING, in total or for one tenant."""
+        return self._queued.total() if tenant is None else self._queued[tenant]
+
+    def dead(self) -> list[Job]:
+        """Return the DEAD jobs in submission order."""
+        return [self._jobs[id_of(number)] for number in sorted(self._dead)]
 
     def search(self, search: Search) -> list[Job]:
         """Return the matching jobs, newest first."""
@@ -169,7 +147,7 @@ class MemoryStore(Indexes):
 
     def add(self, job: Job, now: int) -> str:
         """Store a new job and return its id."""
-        job_id = f"J{job.number}"
+        job_id = id_of(job.number)
         self._jobs[job_id] = job
         self.last_number, self.next_number = job.number, job.number + 1
         if job.request_key is not None:
@@ -179,7 +157,7 @@ class MemoryStore(Indexes):
         self._wait(job, now)
         return job_id
 
-    def put(self, job: Job, changes: Changes, now: int) -> None:  # noqa: PLR0912 - one call deep: it is on the way of all
+    def put(self, job: Job, changes: Changes, now: int) -> None:  # noqa: PLR0912 - a branch for each index
         """Apply these changes to a job, and update the indexes."""
         before, after = job.status, changes.get("status", job.status)
         if before is PENDING:  # what it left behind where it waited would pile up
@@ -192,8 +170,10 @@ class MemoryStore(Indexes):
             self._dead.discard(job.number)
         if ("started_at" in changes or before is DEAD) and job.worker_id is not None:
             self._past.setdefault(job.id, []).append(latest_attempt(job))  # the next one takes its place
-        # One call of C sets them all, so neither Ctrl-C nor a fork finds a job half changed.
-        any(map(setattr, repeat(job), changes, changes.values()))
+        self._changing = job, changes  # for `_repair`, should Ctrl-C or a fork leave the job half changed
+        for name, value in changes.items():
+            setattr(job, name, value)
+        self._changing = None
         if after is RUNNING:
             due_at = self._lifecycle.due_at(job, None, is_ready=False)
             if due_at is not None:
@@ -215,6 +195,13 @@ class MemoryStore(Indexes):
         else:
             self._retention.add(job, now)
 
+    def _count_waiting(self, job: Job, step: int) -> None:
+        """Count a job that becomes PENDING (`step` 1), or stops being PENDING (-1)."""
+        if self._counts_queued:
+            count_in(self._queued, job.tenant, step)
+        if job.attempts:
+            count_in(self._waiting_retries, job.attempts, step)
+
     def drop(self, job: Job) -> None:
         """Delete a finished job, with its history and its request key."""
         del self._jobs[job.id]  # first: if Ctrl-C strikes, no job is there without its history
@@ -233,7 +220,7 @@ class MemoryStore(Indexes):
         """Yield the oldest finished jobs beyond the newest `keep`; the caller drops each."""
         if len(self._retention) <= keep:
             return iter(())  # as nearly always, after a change of any job
-        return (self._jobs[f"J{number}"] for number in self._retention.surplus(keep, now))
+        return (self._jobs[id_of(number)] for number in self._retention.surplus(keep, now))
 
     def prunable(self, keep: int, now: int, *, dead: bool) -> Iterator[Job]:
         """Yield the surplus, and on request also that of the DEAD jobs."""
@@ -269,7 +256,7 @@ class MemoryStore(Indexes):
             (instant, number), _ = first
             self._is_in_instant = True
             self.schedule.begin_instant(instant)
-            job = self._jobs[f"J{number}"]
+            job = self._jobs[id_of(number)]
             if job.status is RUNNING or job.deadline == instant:
                 yield job, instant
             else:
@@ -302,7 +289,7 @@ class MemoryStore(Indexes):
         can_be_spent = bool(retries) and most_attempts is not None and max(retries) >= most_attempts
         position = self.schedule.save() if can_be_spent else None
         number = self.schedule.pick(types, tenants)
-        job = None if number is None else self._jobs[f"J{number}"]
+        job = None if number is None else self._jobs[id_of(number)]
         if can_be_spent and job is not None and job.attempts >= (most_attempts or 0):
             self.schedule.load(position)
         return job
@@ -313,7 +300,7 @@ class MemoryStore(Indexes):
 
     def waiting_until(self, most: int, now: int) -> list[int]:
         """Return the instants at which the next jobs become ready."""
-        timed = (self._jobs[f"J{number}"] for _, number in self._timers.ordered())
+        timed = (self._jobs[id_of(number)] for _, number in self._timers.ordered())
         return list(islice((job.run_at for job in timed if job.status is PENDING and job.run_at > now), most))
 
     def why_not(self, job: Job, now: int, most_attempts: int) -> str | None:
@@ -323,7 +310,7 @@ class MemoryStore(Indexes):
         return self.schedule.why_not(job, now, self._spent(most_attempts))
 
     def _spent(self, most_attempts: int) -> Callable[[int], bool]:
-        return lambda number: self._jobs[f"J{number}"].attempts >= most_attempts
+        return lambda number: self._jobs[id_of(number)].attempts >= most_attempts
 
     def blocked_by(self, job: Job, now: int) -> str | None:
         """Return what holds this one ready job back: its type's retry budget."""
@@ -343,5 +330,66 @@ class MemoryStore(Indexes):
         return changes
 
     def stats(self, counts: Mapping[str, int], now: int) -> Stats:
-        """Return the figures of this instant."""
+        """Return the statistics of this instant."""
         return stats_of(self._jobs.values(), counts, self.schedule, now)
+
+    # -- after Ctrl-C or a fork --------------------------------------------------------------------------
+
+    def begin_in_child(self) -> None:
+        """After a fork, replace a lock that is held by a thread of the parent."""
+        if not is_available(self._lock):
+            self._lock = threading.RLock()
+
+    def _repair(self) -> None:
+        """Put right what a transaction has left half done.
+
+        Ctrl-C can stop a call between any two steps, and a fork can copy the store there. The jobs are all
+        there then, but one can be half changed, and an index can miss it.
+        """
+        if self._changing is not None:
+            job, changes = self._changing
+            for name, value in changes.items():
+                setattr(job, name, value)
+            self._changing = None
+        self._make_indexes()
+
+    def _make_indexes(self) -> None:
+        """Make all indexes from the jobs alone. Turns and credits start again."""
+        self._keys = RequestKeys()
+        self._queued = Counter[str]()  # PENDING jobs by tenant
+        self._waiting_retries = Counter[int]()  # PENDING jobs by the attempts that they have had, if any
+        self._timers: IndexedHeap[int] = IndexedHeap()
+        self._dead: set[int] = set()
+        self._retention = Retention(self._options.key_life_millis)
+        self._is_in_instant = False
+        schedule = self._options.schedule()
+        schedule.paused.update(self.schedule.paused)
+        self.schedule = schedule
+        for job in sorted(self._jobs.values(), key=lambda job: (job.finished_at or 0, job.number)):
+            self._index(job)
+
+    def _index(self, job: Job) -> None:
+        """Enter a job into the indexes of its state."""
+        self.last_number = max(self.last_number, job.number)
+        self.next_number = self.last_number + 1
+        self._keys.bind(job)
+        past = self._past.get(job.id)
+        if past and job.worker_id is not None and past[-1].generation == job.generation:
+            past.pop()  # it was being moved there
+        if job.status is PENDING:
+            self._count_waiting(job, 1)
+            self._timers.put(job.number, (job.run_at, job.number))
+        elif job.status is RUNNING:
+            self._timers.put(job.number, (job.lease_until or 0, job.number))
+            self.schedule.started(job)
+        elif job.status is DEAD:
+            self._dead.add(job.number)
+        else:
+            self._retention.add(job, job.finished_at or 0)
+
+
+def count_in(counter: Counter[Any], key: object, step: int) -> None:
+    """Change a count by `step`; a count of 0 is deleted, since tenants come and go."""
+    counter[key] += step
+    if not counter[key]:
+        del counter[key]

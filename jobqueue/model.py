@@ -1,11 +1,13 @@
-"""The record of a job, as the queue keeps it.
+"""The records: a job as the queue keeps it, and the frozen copies that workers and other callers get.
 
-Only a store changes it, by what a rule of `lifecycle` returned. What workers and others get are frozen copies,
-made in `views`. Instants are integer milliseconds.
+Only a store changes a `Job`, by what a rule of `lifecycle` returned. Instants are integer milliseconds.
 """
 
 from dataclasses import dataclass
 from enum import StrEnum
+from typing import NamedTuple
+
+from jobqueue.ids import id_of, token_of
 
 
 class JobStatus(StrEnum):
@@ -75,12 +77,12 @@ class Job:
     @property
     def id(self) -> str:
         """The job's id: the letter J and its place in submission order."""
-        return f"J{self.number}"
+        return id_of(self.number)
 
     @property
     def token(self) -> str:
-        """The token of the latest hand-out. It's readable on purpose: it fences, it's no secret."""
-        return f"J{self.number}:{self.generation}"
+        """The token of the latest hand-out. It fences off the holders of earlier ones."""
+        return token_of(id_of(self.number), self.generation)
 
     @property
     def ready_since(self) -> int:
@@ -88,10 +90,177 @@ class Job:
         return max(self.run_at, self.pending_since)
 
 
-def job_number(job_id: str) -> int:
-    """Return a job's place in submission order; ids compared as text would put J10 before J2.
+HIGH, NORMAL, LOW = BANDS = "HNL"
+"""The bands, highest first."""
 
-    >>> sorted(["J10", "J2"], key=job_number)
-    ['J2', 'J10']
+
+def band_of(priority: int) -> str:
+    """Return the band of a priority: H above 0, N at 0, L below.
+
+    >>> [band_of(priority) for priority in (9, 0, -1)]
+    ['H', 'N', 'L']
     """
-    return int(job_id[1:])
+    return HIGH if priority > 0 else NORMAL if priority == 0 else LOW
+
+
+# -- what callers get ---------------------------------------------------------------------------------------
+
+
+@dataclass(frozen=True, slots=True)
+class Lease:
+    """One worker's hold on a job, valid while now < `lease_until`."""
+
+    job_id: str
+    token: str
+    type: str
+    payload: str
+    attempt: int
+    lease_until: int
+    generation: int
+    worker_id: str
+    tenant: str = "default"
+    checkpoint: str | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Attempt:
+    """One hand-out of a job: who had it, from when to when, and how it ended (None while it runs)."""
+
+    attempt: int
+    generation: int
+    worker_id: str
+    started_at: int
+    ended_at: int | None = None
+    outcome: Outcome | None = None
+    error: str | None = None
+    era: int = 0
+
+
+@dataclass(frozen=True, slots=True)
+class JobView:
+    """A job as everybody sees it, at one instant.
+
+    `next_run_at` is the run_at of the last time the job was PENDING; `worker_id` and `lease_until` are there
+    only while it is RUNNING, `failed_at` and `dead_reason` only while it is DEAD.
+    """
+
+    id: str
+    type: str
+    priority: int
+    status: JobStatus
+    attempts: int
+    next_run_at: int
+    last_error: str | None
+    tenant: str = "default"
+    cost: int = 1
+    deadline: int | None = None
+    request_key: str | None = None
+    submitted_at: int = 0
+    generation: int = 0
+    worker_id: str | None = None
+    lease_until: int | None = None
+    finished_at: int | None = None
+    failed_at: int | None = None
+    dead_reason: str | None = None
+    redrive_generation: int = 0
+    result: str | None = None
+    hold: str | None = None
+
+
+def latest_attempt(job: Job) -> Attempt:
+    """Return the record of a job's latest attempt, running or ended."""
+    assert job.started_at is not None and job.worker_id is not None  # noqa: S101, PT018 - for the type checker
+    return Attempt(
+        job.attempts + (job.outcome is Outcome.RELEASED),  # a release took the attempt off the count
+        job.generation,
+        job.worker_id,
+        job.started_at,
+        job.ended_at,
+        job.outcome,
+        job.last_error if job.outcome in {Outcome.FAILED, Outcome.EXPIRED} else None,
+        job.redrive_count,
+    )
+
+
+def lease_of(job: Job) -> Lease:
+    """Return what the worker that holds this RUNNING job gets to see."""
+    assert job.lease_until is not None and job.worker_id is not None  # noqa: S101, PT018 - for the type checker
+    job_id = id_of(job.number)
+    return Lease(
+        job_id,
+        token_of(job_id, job.generation),
+        job.type,
+        job.payload,
+        job.attempts,
+        job.lease_until,
+        job.generation,
+        job.worker_id,
+        job.tenant,
+        job.checkpoint,
+    )
+
+
+def view_of(job: Job, hold: str | None = None) -> JobView:
+    """Return a job's view; `hold` says what holds it back although it's ready."""
+    is_running = job.status is RUNNING
+    return JobView(
+        id=job.id,
+        type=job.type,
+        priority=job.priority,
+        status=job.status,
+        attempts=job.attempts,
+        next_run_at=job.run_at,
+        last_error=job.last_error,
+        tenant=job.tenant,
+        cost=job.cost,
+        deadline=job.deadline,
+        request_key=job.request_key,
+        submitted_at=job.submitted_at,
+        generation=job.generation,
+        worker_id=job.worker_id if is_running else None,
+        lease_until=job.lease_until if is_running else None,
+        finished_at=job.finished_at,
+        failed_at=job.failed_at,
+        dead_reason=job.dead_reason,
+        redrive_generation=job.redrive_count,
+        result=job.result,
+        hold=hold,
+    )
+
+
+@dataclass(frozen=True, slots=True)
+class Redrive:
+    """One redrive of a job.
+
+    `redrive_generation` counts them for each job from 1; `batch` is the same for all of one `redrive_many`.
+    """
+
+    job_id: str
+    redrive_generation: int
+    at: int
+    run_at: int
+    actor: str | None
+    note: str | None
+    has_new_payload: bool = False
+    deadline: int | None = None
+    batch: int | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class RedriveRow:
+    """What became of one id in a `redrive_many`.
+
+    `outcome` is `done` or `skipped`; a skipped one has a `reason`: unknown, wrong_state, deadline or permanent.
+    """
+
+    job_id: str
+    outcome: str
+    reason: str | None = None
+    redrive: Redrive | None = None
+
+
+class Redrivable(NamedTuple):
+    """Whether `redrive_many` would redrive a job: `reason` is None if so, else that of the skipped row."""
+
+    job_id: str
+    reason: str | None

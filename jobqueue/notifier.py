@@ -4,10 +4,15 @@ import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
-from jobqueue.events import FORKED
+from jobqueue.locks import FORKED
 
 WaitForChange = Callable[[int], bool]
 """Waits for a change, for so many milliseconds at most; returns whether there was one."""
+
+LOOK_MILLIS = 200
+"""How long a waiting thread sleeps at most before it checks whether it should stop."""
+APART_MILLIS = 20
+"""The least time between the ends of two waits: a busy neighbour's changes must not make idle workers spin."""
 
 
 class Notifier:

@@ -15,8 +15,8 @@ from jobqueue.retry import Jitter, RetryBudget, RetryPolicy, RetryRule
 from jobqueue.scheduling import DispatchLimit, Limits, StrictPriority, WeightedBands
 from jobqueue.scheduling.indexed_heap import IndexedHeap
 from jobqueue.scheduling.limits import ActiveLimits
-from jobqueue.scheduling.plain import PlainSchedule
 from jobqueue.scheduling.schedule import LaneSchedule, Scheduler, schedule_for
+from jobqueue.scheduling.strict import PlainSchedule
 
 
 @dataclass(frozen=True, slots=True)

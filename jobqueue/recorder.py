@@ -8,9 +8,11 @@ from typing import Any
 from jobqueue.arguments import LONGEST_NAME
 from jobqueue.errors import IllegalStateError, StaleTokenError
 from jobqueue.events import EventDispatcher, EventKind
-from jobqueue.model import CANCELLED, DEAD, PENDING, RUNNING, SUCCEEDED, Job, JobStatus, Outcome
+from jobqueue.model import CANCELLED, DEAD, PENDING, RUNNING, SUCCEEDED, Attempt, Job, JobStatus, Outcome
 from jobqueue.tokens import token_generation
-from jobqueue.views import Attempt
+
+Details = Callable[[], Mapping[str, Any]]
+"""Returns more details for an event. It's called only if somebody listens."""
 
 
 class Recorder:
@@ -38,7 +40,7 @@ class Recorder:
         before: JobStatus | None,
         kinds: tuple[EventKind, ...],
         at: int,
-        details: Callable[[], Mapping[str, Any]],
+        details: Details | None,
         token: str | None = None,
     ) -> None:
         """Build the events of one change; a report is about the attempt that its token was made for."""
@@ -47,7 +49,7 @@ class Recorder:
         worker_id = job.worker_id if is_about_attempt else None
         attempt = job.attempts + (is_about_attempt and job.outcome is Outcome.RELEASED)
         generation = job.generation
-        more = dict(details())
+        more = {} if details is None else dict(details())
         if token is not None and (made_for := token_generation(job, token)) not in {0, generation}:
             of_token, generation, more["token"] = self._attempt_of(job, made_for), made_for, token
             worker_id, attempt = of_token.worker_id, of_token.attempt

@@ -10,6 +10,7 @@ from functools import partial
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from inspect import signature
+from operator import attrgetter
 from types import ModuleType
 from typing import Any, TypeVar
 
@@ -22,16 +23,25 @@ MOVED = {
     "": "",  # the packages: an old module is also an attribute of its package
     "scheduling": "",
     "stores": "",
-    "client": "wire protocol",
+    "arguments": "ids",
+    "batches": "queue:JobQueue",
+    "indexes": "memory",
     "lifecycle": "released model transitions tokens redrive",
-    "model": "views submission",
-    "operations": "operator",
+    "model": "submission ids",
+    "operations": "arguments",
+    "operator": "queue:JobQueue arguments",
     "orders": "submission",
+    "protocol": "client",
+    "redrive": "queue:JobQueue",
+    "replay": "queue",
     "requests": "submission",
     "retention": "options",
     "scheduling.aging": "scheduling.bands",
+    "scheduling.bands": "model",
     "scheduling.line": "scheduling.indexed_heap",
-    "storage": "store memory",
+    "scheduling.plain": "scheduling.strict",
+    "steps": "recorder",
+    "storage": "store stores.database",
     "stores.opening": "stores.urls",
     "stores.picking": "stores.picker",
     "stores.reading": "stores.figures",
@@ -39,15 +49,21 @@ MOVED = {
     "stores.statements": "stores.job_counts",
     "table": "",
     "turn": "scheduling.limits",
+    "views": "model",
+    "wakeups": "notifier queue:JobQueue",
 }
 """For each module below `jobqueue`, the places that now have names of it; `module:Class` for methods."""
 
 RENAMED = {
+    "batches.R": "queue:R",
+    "batches.complete_each": "queue:JobQueue._complete_each",
+    "batches.submit_each": "queue:JobQueue._submit_each",
     "events.Outbox": "events:EventDispatcher",
     "heartbeat.Held": "heartbeat:HeldLease",
     "heartbeat.Renewing": "queue:JobQueue",
-    "lifecycle.check_redrive": "redrive:_check_redrive",
+    "indexes.Indexes": "memory:MemoryStore",
     "operations.Operations": "queue:JobQueue",
+    "operator.accept_once": "queue:JobQueue._accept_once",
     "orders.Order": "submission:JobRequest",
     "orders.order": "submission:job_request",
     "replay.detail": "recorder:detail_of",
@@ -55,6 +71,7 @@ RENAMED = {
     "scheduling.limits.Gates": "scheduling.limits:ActiveLimits",
     "scheduling.line.Line": "scheduling.indexed_heap:IndexedHeap",
     "scheduling.schedule.GatedSchedule": "scheduling.schedule:LaneSchedule",
+    "steps.Steps": "queue:JobQueue",
     "storage.Aim": "store:Access",
     "storage.LOOKING": "store:READING",
     "storage.Table": "store:Store",
@@ -67,7 +84,7 @@ RENAMED = {
     "stores.statements.SETTLED_AT_ONCE": "stores.statements:SWEPT_AT_ONCE",
     "stores.table.StoredTable": "stores.table:DurableStore",
     "table.JobTable": "memory:MemoryStore",
-    "views.attempt_of": "views:latest_attempt",
+    "views.attempt_of": "model:latest_attempt",
 }
 
 # -- the rules as functions that return the job's next version -------------------------------------------------
@@ -158,7 +175,7 @@ _OLD_MODULES |= {f"jobqueue.{name.rpartition('.')[0]}" for name in RENAMED}
 def _resolved(place: str) -> Any:
     module, _, name = place.partition(":")
     found = import_module(f"jobqueue.{module}")
-    return getattr(found, name) if name else found
+    return attrgetter(name)(found) if name else found
 
 
 def _old_name(module: str, name: str) -> Any:

@@ -5,18 +5,16 @@ rebuild the whole queue.
 """
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Iterable
 
-from jobqueue.clock import ManualClock
 from jobqueue.events import Event, EventKind
+from jobqueue.ids import job_number
 from jobqueue.lifecycle import DEADLINE, Lifecycle
-from jobqueue.model import PENDING, Job, Outcome, job_number
+from jobqueue.model import PENDING, Job, Outcome, Redrive
 from jobqueue.recorder import kinds_of
-from jobqueue.steps import Steps
 from jobqueue.store import Store
 from jobqueue.submission import JobRequest
 from jobqueue.transitions import Changes
-from jobqueue.views import Redrive
 
 
 def changes_of(event: Event, job: Job, ending: Event | None, lifecycle: Lifecycle) -> Changes | None:  # noqa: PLR0911 - one return per arrow
@@ -77,27 +75,7 @@ def _ending(event: Event) -> tuple[str, Outcome]:
     return event.detail["error"], Outcome.EXPIRED if expired else Outcome.FAILED
 
 
-def rebuilt(
-    fresh: Callable[[ManualClock], Steps], began_at: int, events: Sequence[Event], now: int | None
-) -> Steps:
-    """Return a queue in the state that the events lead to; see `EventLog.replay`.
-
-    Args:
-        fresh: makes an empty queue on a clock.
-        began_at: where the clock of the queue that the events are from stood at first.
-        events: all of them, from the first.
-        now: where the new queue's clock is to stand; None for the last event's instant.
-    """
-    last = events[-1].at if events else began_at
-    end = last if now is None else now
-    clock = ManualClock(min(began_at, end))
-    queue = fresh(clock)
-    queue._now = _redo_all(events, queue._store, queue._lifecycle, queue._recorder.counts) or queue._now
-    clock.advance_to(max(began_at, end))
-    return queue
-
-
-def _redo_all(events: Iterable[Event], store: Store, lifecycle: Lifecycle, counts: Counter[str]) -> int | None:
+def redo_all(events: Iterable[Event], store: Store, lifecycle: Lifecycle, counts: Counter[str]) -> int | None:
     """Repeat the changes that the events record, each at its instant; return the last instant."""
     ending = None
     for event in events:

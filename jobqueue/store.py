@@ -11,15 +11,15 @@ from itertools import islice
 from string import ascii_lowercase, ascii_uppercase
 from typing import Any, NamedTuple, Protocol
 
-from jobqueue.arguments import check_asked, number_of
+from jobqueue.arguments import check_asked
 from jobqueue.events import EventDispatcher
-from jobqueue.model import Job, JobStatus
+from jobqueue.ids import number_of
+from jobqueue.model import Attempt, Job, JobStatus, Redrive
 from jobqueue.notifier import Notifier
 from jobqueue.scheduling.lanes import Asked
 from jobqueue.statistics import Stats
 from jobqueue.submission import JobRequest
 from jobqueue.transitions import Changes
-from jobqueue.views import Attempt, Redrive
 
 
 class Access(NamedTuple):

@@ -1,6 +1,7 @@
 """Reads tokens: which hand-out a token belongs to, and why the queue refuses it."""
 
 from jobqueue.errors import StaleTokenError
+from jobqueue.ids import generation_in
 from jobqueue.model import RUNNING, Job, Outcome
 
 
@@ -39,13 +40,8 @@ def token_generation(job: Job, token: str) -> int:
     >>> token_generation(job, "J4:2"), token_generation(job, "J4:3"), token_generation(job, "J1:2")
     (2, 0, 0)
     """
-    prefix, _, digits = token.partition(":")
-    # A length check first: int() of a million digits would take a while.
-    if prefix != job.id or not (digits.isascii() and digits.isdigit() and len(digits) <= 16):  # noqa: PLR2004
-        return 0
-    generation = int(digits)
-    # "J1:01" also reads as 1, but the queue never hands out such a token.
-    return generation if str(generation) == digits and generation <= job.generation else 0
+    generation = generation_in(token, job.id) or 0
+    return generation if generation <= job.generation else 0
 
 
 def quoted(token: str) -> str:

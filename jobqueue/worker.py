@@ -22,7 +22,7 @@ from jobqueue.handlers import Context as Context  # noqa: PLC0414 - programs imp
 from jobqueue.handlers import Handler, HandlerThreads, Run
 from jobqueue.handlers import PermanentError as PermanentError  # noqa: PLC0414
 from jobqueue.heartbeat import LOOK_MILLIS, Heartbeat
-from jobqueue.views import Lease
+from jobqueue.model import Lease
 
 _logger = logging.getLogger(__name__)
 

@@ -12,7 +12,7 @@ import lesson_questions
 from lesson_questions import Box, Questions, Quiz, written
 from lesson_shown import Shown, card
 
-from jobqueue import JobQueue, lifecycle
+from jobqueue import JobQueue
 from jobqueue.simulation.svg import tag
 
 _GONE = "This question is no longer in the lesson. Delete your copy of the lesson to get today's."
@@ -129,11 +129,6 @@ def _said(question: str, words: str, *, right: bool | None = None) -> Shown:
 for _owner, _name, _source in (
     (Box, "__new__", staticmethod(_new_box)),
     (Box, "reply", lambda box: box.heard()),
-    (lifecycle, "leased", lifecycle.Lifecycle.leased),
-    (lifecycle, "renewed", lifecycle.Lifecycle.renewed),
-    (lifecycle, "expired", lifecycle.Lifecycle.expired),
-    (lifecycle, "check_token", lifecycle.Lifecycle.check_token),
-    (lifecycle, "brought_back", lifecycle.Lifecycle.redriven),
     (JobQueue, "_settle", JobQueue.sweep),
 ):
     if _name not in vars(_owner):

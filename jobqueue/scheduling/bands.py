@@ -5,22 +5,11 @@ from dataclasses import dataclass, field
 from math import gcd
 
 from jobqueue.arguments import check_integer
+from jobqueue.model import BANDS
 from jobqueue.scheduling.lanes import Group, Lanes, Ticket
 from jobqueue.scheduling.tenants import RoundRobin, RoundRobinTurns, TenantOrder, TenantTurns
 
-HIGH, NORMAL, LOW = BANDS = "HNL"
-"""The bands, highest first."""
-
 LONGEST_CYCLE = 10_000
-
-
-def band_of(priority: int) -> str:
-    """Return the band of a priority: H above 0, N at 0, L below.
-
-    >>> [band_of(priority) for priority in (9, 0, -1)]
-    ['H', 'N', 'L']
-    """
-    return HIGH if priority > 0 else NORMAL if priority == 0 else LOW
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,12 +11,13 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
+from jobqueue.model import BANDS
 from jobqueue.scheduling.indexed_heap import IndexedHeap
 
 MANY_GROUPS = 32
 """With more groups a poll for all types doesn't look at each: it asks for the summary of each band."""
 
-_KINDS = [(band, is_retry) for band in "HNL" for is_retry in (False, True)]
+_KINDS = [(band, is_retry) for band in BANDS for is_retry in (False, True)]
 """The groups that one type can have."""
 
 Asked = frozenset[str] | None

@@ -8,12 +8,19 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Protocol
 
-from jobqueue.model import Job, Outcome
-from jobqueue.scheduling.bands import BANDS, BandTurns, WeightedBands, band_at, band_of, next_age_at
+from jobqueue.model import BANDS, Job, Outcome, band_of
+from jobqueue.scheduling.bands import BandTurns, WeightedBands, band_at, next_age_at
 from jobqueue.scheduling.lanes import Asked, Group, GroupKey, Lanes, Ticket
 from jobqueue.scheduling.limits import ActiveLimits
-from jobqueue.scheduling.plain import PlainSchedule, Spent, counted, place_in_line, shares
-from jobqueue.scheduling.strict import StrictPriority, rank
+from jobqueue.scheduling.strict import (
+    PlainSchedule,
+    Spent,
+    StrictPriority,
+    counted,
+    place_in_line,
+    rank,
+    shares,
+)
 from jobqueue.scheduling.tenants import RoundRobin
 
 Scheduler = StrictPriority | WeightedBands

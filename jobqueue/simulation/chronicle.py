@@ -5,10 +5,9 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
 from jobqueue.events import Event
-from jobqueue.model import JobStatus
+from jobqueue.model import JobStatus, JobView
 from jobqueue.queue import JobQueue
 from jobqueue.simulation.units import in_seconds, seconds
-from jobqueue.views import JobView
 
 
 @dataclass(frozen=True, slots=True)

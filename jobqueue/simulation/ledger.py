@@ -8,8 +8,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from jobqueue.events import Event, EventKind
-from jobqueue.model import JobStatus
-from jobqueue.scheduling.bands import BANDS, band_of
+from jobqueue.model import BANDS, JobStatus, band_of
 
 ENDINGS = frozenset({EventKind.COMPLETED, EventKind.FAILED, EventKind.LEASE_EXPIRED, EventKind.RELEASED})
 """The events that end an attempt."""

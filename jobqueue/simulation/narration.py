@@ -92,7 +92,7 @@ _OUTSIDE = Rule(
 _DENIED = {
     "leased": {"check_token"},  # a token that was used before proves nothing
     "due_at": {"expired", "check_token"},
-    "_end_what_is_due": {"expired"},
+    "_expire_due": {"expired"},
     "_hand_out": {"leased"},
     "since": {"leased"},
 }

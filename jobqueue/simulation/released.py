@@ -4,11 +4,11 @@ import sys
 from functools import wraps
 from typing import Any
 
+from jobqueue.model import Lease
 from jobqueue.simulation import scenario
 from jobqueue.simulation.flawed import tokens
 from jobqueue.simulation.scenario import Scenario, ScenarioOptions
 from jobqueue.simulation.world import World
-from jobqueue.views import Lease
 
 Rules = ScenarioOptions
 

@@ -4,6 +4,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 
 from jobqueue.events import Event, EventKind
+from jobqueue.ids import token_of
 from jobqueue.simulation.chronicle import Entry, Note
 from jobqueue.simulation.units import seconds
 
@@ -103,7 +104,7 @@ def timeline(
 def _read_event(event: Event, bars: Bars, marks: list[Mark]) -> None:
     if event.worker_id is None:
         return
-    hand_out = f"{event.job_id}:{event.generation}"
+    hand_out = token_of(str(event.job_id), event.generation)
     key = hand_out, event.worker_id
     if event.kind is EventKind.LEASED:
         if key in bars:  # a flawed queue makes one hand-out of two

@@ -8,12 +8,12 @@ from dataclasses import dataclass
 from itertools import zip_longest
 from textwrap import fill
 
-from jobqueue.model import JobStatus, job_number
+from jobqueue.ids import job_number
+from jobqueue.model import JobStatus, JobView
 from jobqueue.simulation.chronicle import Entry, Note
 from jobqueue.simulation.narration import Rule, breaks, narrate
 from jobqueue.simulation.units import seconds
 from jobqueue.simulation.world import World
-from jobqueue.views import JobView
 
 _ABSENT = "not submitted"
 

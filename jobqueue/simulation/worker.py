@@ -10,10 +10,10 @@ from enum import StrEnum
 from typing import Protocol
 
 from jobqueue.errors import StaleTokenError
+from jobqueue.model import Lease
 from jobqueue.queue import JobQueue
 from jobqueue.simulation.engine import Action, Engine, Planned
 from jobqueue.simulation.scenario import Habits, Mishap, MishapKind
-from jobqueue.views import Lease
 
 
 class WorkerState(StrEnum):

@@ -14,7 +14,8 @@ from jobqueue.arguments import check_name
 from jobqueue.clock import ManualClock
 from jobqueue.errors import AdmissionError, JobQueueError
 from jobqueue.events import EventLog
-from jobqueue.model import JobStatus
+from jobqueue.ids import id_of
+from jobqueue.model import JobStatus, JobView, Lease
 from jobqueue.queue import JobQueue
 from jobqueue.simulation.chronicle import Chronicle, Note, why_nothing
 from jobqueue.simulation.engine import Engine
@@ -22,7 +23,6 @@ from jobqueue.simulation.scenario import Poke, Promises, Scenario, Task
 from jobqueue.simulation.timeline import Timeline, timeline
 from jobqueue.simulation.watch import Watch
 from jobqueue.simulation.worker import SimulatedWorker
-from jobqueue.views import JobView, Lease
 
 DOWN = "what it needs is down"
 GIVEN_UP = "failed by hand"
@@ -97,7 +97,7 @@ class World:
         """Return all jobs in submission order."""
         # Each step looks at them several times, so the views are kept until something happens.
         if self._jobs is None or self._jobs[0] != self.state() or len(self._jobs[1]) != self._submitted:
-            views = [self.queue.view(f"J{number}") for number in range(1, self._submitted + 1)]
+            views = [self.queue.view(id_of(number)) for number in range(1, self._submitted + 1)]
             self._jobs = (self.state(), views)
         return list(self._jobs[1])
 

@@ -5,8 +5,8 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 
-from jobqueue.events import FORKED
-from jobqueue.scheduling.plain import PlainSchedule
+from jobqueue.locks import FORKED
+from jobqueue.scheduling.strict import PlainSchedule
 from jobqueue.store import Access
 from jobqueue.stores.session import Session
 from jobqueue.stores.table import DurableStore

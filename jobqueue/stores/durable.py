@@ -9,8 +9,8 @@ from jobqueue.errors import StoreError
 from jobqueue.events import EventLog, Subscriber
 from jobqueue.queue import JobQueue
 from jobqueue.retry import RetryPolicy
-from jobqueue.scheduling.plain import PlainSchedule
 from jobqueue.scheduling.schedule import LaneSchedule
+from jobqueue.scheduling.strict import PlainSchedule
 from jobqueue.store import CHANGING, READING, Store
 from jobqueue.stores import statements
 from jobqueue.stores.connections import Connection, Connections

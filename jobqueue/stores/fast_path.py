@@ -24,9 +24,9 @@ from jobqueue.arguments import LARGEST_INTEGER, check_integer, check_name, check
 from jobqueue.batches import Refusal, Report
 from jobqueue.errors import UnknownJobError
 from jobqueue.lifecycle import Lifecycle
-from jobqueue.model import RUNNING, Job
-from jobqueue.scheduling.bands import band_of
-from jobqueue.scheduling.plain import PlainSchedule
+from jobqueue.locks import release_all
+from jobqueue.model import RUNNING, Job, Lease, band_of
+from jobqueue.scheduling.strict import PlainSchedule
 from jobqueue.store import SUBMITTING, Access, access_of_poll
 from jobqueue.stores import fast_statements as sql
 from jobqueue.stores.connections import Connection
@@ -36,7 +36,6 @@ from jobqueue.stores.messages import ROWS_AT_ONCE
 from jobqueue.stores.rows import COLUMNS_OF, position_of, stored_job_from, values_of
 from jobqueue.submission import JobRequest, Submission, job_request
 from jobqueue.tokens import stale_token
-from jobqueue.views import Lease
 
 Columns = tuple[str, ...]
 Values = dict[str, Any]
@@ -94,7 +93,7 @@ class FastQueue(DurableQueue):
             decision = _submitted(self._lifecycle, *kinds.pop())
             if rows := self._apply(SUBMITTING, decision, _submit, [asked.payload for asked in good]):
                 return [f"J{number}" for _, number in sorted(rows)]
-        return batches.submit_each(self, requests)
+        return self._submit_each(requests)
 
     def poll(  # noqa: D102
         self,
@@ -138,7 +137,7 @@ class FastQueue(DurableQueue):
     def complete(self, job_id: str, token: str, result: str | None = None) -> None:  # noqa: D102
         text = None if result is None else check_text("result", result)
         job_id, token = check_string("job_id", job_id), check_string("token", token)
-        outcomes = self._complete_each([Report(job_id, token, text)])
+        outcomes = self._complete_fast([Report(job_id, token, text)])
         if not outcomes:
             super().complete(job_id, token, result)
         elif outcomes[0] is not None:
@@ -146,9 +145,9 @@ class FastQueue(DurableQueue):
 
     def complete_many(self, items: Iterable[tuple[Any, ...]]) -> list[Refusal | None]:  # noqa: D102
         reports = batches.checked("items", items, batches.success_of)
-        return self._complete_each(reports) or batches.complete_each(self, reports)
+        return self._complete_fast(reports) or self._complete_each(reports)
 
-    def _complete_each(self, reports: list[Report | ValueError]) -> list[Refusal | None]:
+    def _complete_fast(self, reports: list[Report | ValueError]) -> list[Refusal | None]:
         """Return for each report None or its refusal; an empty list if the general path has to do them."""
         if self._plain is None or not 0 < len(reports) <= ROWS_AT_ONCE:
             return []
@@ -221,7 +220,7 @@ class FastQueue(DurableQueue):
             try:
                 database.rollback()  # whatever isn't committed
             finally:
-                session.let_go()
+                release_all(session.lock)
         return []
 
 

@@ -4,18 +4,16 @@ from collections import Counter
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from jobqueue.arguments import number_of
-from jobqueue.model import PENDING, RUNNING, SUCCEEDED, Job
-from jobqueue.scheduling.bands import BANDS
-from jobqueue.scheduling.plain import PlainSchedule
+from jobqueue.ids import number_of
+from jobqueue.model import BANDS, PENDING, RUNNING, SUCCEEDED, Attempt, Job, Redrive, latest_attempt
 from jobqueue.scheduling.schedule import LaneSchedule
+from jobqueue.scheduling.strict import PlainSchedule
 from jobqueue.statistics import Stats
 from jobqueue.store import Search, lowered
 from jobqueue.stores import statements
 from jobqueue.stores.database import Row
 from jobqueue.stores.rows import attempt_from, redrive_from
 from jobqueue.stores.session import Session
-from jobqueue.views import Attempt, Redrive, latest_attempt
 
 
 def search_values(search: Search) -> dict[str, Any]:

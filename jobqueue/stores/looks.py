@@ -9,7 +9,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
-from jobqueue.arguments import LARGEST_INTEGER, number_of
+from jobqueue.arguments import LARGEST_INTEGER
+from jobqueue.ids import number_of
 from jobqueue.store import Access
 from jobqueue.stores import selection
 from jobqueue.stores.database import POSTGRES, SQLITE, Dialect, Row

@@ -11,8 +11,8 @@ from jobqueue.arguments import LONGEST_NAME
 from jobqueue.model import Job, Outcome
 from jobqueue.scheduling.lanes import Asked, GroupKey, Ticket
 from jobqueue.scheduling.limits import Running
-from jobqueue.scheduling.plain import MOST_COUNTED, PlainSchedule, Spent, place_in_line
 from jobqueue.scheduling.schedule import LaneSchedule
+from jobqueue.scheduling.strict import MOST_COUNTED, PlainSchedule, Spent, place_in_line
 from jobqueue.stores import selection, statements
 from jobqueue.stores.database import Row
 from jobqueue.stores.rows import Position, ready_position

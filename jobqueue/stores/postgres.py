@@ -23,7 +23,7 @@ from psycopg.pq import TransactionStatus
 from jobqueue.arguments import check_name
 from jobqueue.clock import MonotonicClock
 from jobqueue.errors import NOT_DONE, PERHAPS_DONE, StoreError
-from jobqueue.events import FORKED
+from jobqueue.locks import FORKED
 from jobqueue.stores.database import CHANGED_MEANWHILE, POSTGRES, DeadlockError, Dialect, Row, Write
 from jobqueue.stores.messages import BEGIN, Envelope, calling, can_be_prepared, preparing, together, with_named
 from jobqueue.stores.schema import open_schema

@@ -9,13 +9,12 @@ from dataclasses import dataclass
 from operator import attrgetter
 from typing import Any, NamedTuple, get_args, get_type_hints
 
-from jobqueue.arguments import number_of
+from jobqueue.ids import number_of
 from jobqueue.lifecycle import Lifecycle
-from jobqueue.model import Job, JobStatus, Outcome
-from jobqueue.scheduling.bands import band_of, next_age_at
+from jobqueue.model import Attempt, Job, JobStatus, Outcome, Redrive, band_of
+from jobqueue.scheduling.bands import next_age_at
 from jobqueue.scheduling.schedule import ticket_for
 from jobqueue.stores.database import Row
-from jobqueue.views import Attempt, Redrive
 
 
 class Position(NamedTuple):

@@ -6,18 +6,17 @@ not.
 
 import threading
 from collections.abc import Callable
-from contextlib import suppress
 from typing import Any
 
 from jobqueue.arguments import LARGEST_INTEGER, check_integer
 from jobqueue.clock import TimeSource
 from jobqueue.errors import REFUSALS, UnknownJobError
-from jobqueue.events import FORKED
 from jobqueue.lifecycle import Lifecycle
+from jobqueue.locks import FORKED, is_held, release_all
 from jobqueue.model import PENDING, Job
 from jobqueue.options import QueueOptions
-from jobqueue.scheduling.plain import PlainSchedule
 from jobqueue.scheduling.schedule import LaneSchedule
+from jobqueue.scheduling.strict import PlainSchedule
 from jobqueue.store import READING, Access
 from jobqueue.stores import looks, statements
 from jobqueue.stores.database import SQLITE, Database, DeadlockError, Row, Transaction, Write, locks_of
@@ -77,8 +76,7 @@ class Session:
 
     def stop_to_fork(self) -> None:
         """Let no transaction, and no connection that a child would spoil by having it, be there twice."""
-        is_ours = self.lock._is_owned()  # type: ignore[attr-defined]  # noqa: SLF001 - as a Condition does
-        self._is_forking = not is_ours and self.lock.acquire(timeout=LONGEST_WAIT_FOR_A_FORK)
+        self._is_forking = not is_held(self.lock) and self.lock.acquire(timeout=LONGEST_WAIT_FOR_A_FORK)
         if self._is_forking:
             self.database.before_fork()
 
@@ -90,9 +88,7 @@ class Session:
 
     def begin_in_child(self) -> None:
         """Start fresh: the thread that had the lock, if one had it, is only in the parent."""
-        # Ctrl-C can leave a thread with the lock. With this kind it can go on, and then lets go of all of it.
         self.lock = threading.RLock()
-        self.let_go = self.lock._release_save  # type: ignore[attr-defined]  # noqa: SLF001 - as a Condition does
         self.is_open = self._is_forking = False
 
     def __call__(self, access: Access) -> Transaction:
@@ -113,8 +109,7 @@ class Session:
                 self.indexes.make()
             self._begin(writes=not access.reads)
         except BaseException:
-            with suppress(RuntimeError):  # it does not have the lock yet
-                self.let_go()
+            release_all(self.lock)
             self.dispatcher.deliver()
             raise
 
@@ -136,7 +131,7 @@ class Session:
         finally:
             if self.is_open:
                 self._give_up()
-            self.let_go()
+            release_all(self.lock)
             self.dispatcher.deliver()
 
     def renew(self, *, pauses: bool = True, reads_clock: bool = True) -> None:

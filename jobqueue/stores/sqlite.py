@@ -22,7 +22,7 @@ from functools import cache
 from typing import Any
 
 from jobqueue.errors import NOT_DONE, PERHAPS_DONE, StoreError
-from jobqueue.events import FORKED
+from jobqueue.locks import FORKED
 from jobqueue.stores.database import CHANGED_MEANWHILE, SQLITE, Dialect, Row, Write
 from jobqueue.stores.schema import migrate
 from jobqueue.stores.sqlite_files import SqliteFiles

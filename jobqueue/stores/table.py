@@ -8,9 +8,10 @@ from collections.abc import Iterable, Iterator, Mapping
 from heapq import heappop, heappush
 
 from jobqueue import store
-from jobqueue.arguments import LARGEST_INTEGER, number_of
+from jobqueue.arguments import LARGEST_INTEGER
+from jobqueue.ids import number_of
 from jobqueue.lifecycle import PERMANENT, Lifecycle
-from jobqueue.model import DEAD, FINISHED, RUNNING, Job
+from jobqueue.model import DEAD, FINISHED, RUNNING, Attempt, Job, latest_attempt
 from jobqueue.options import Retention
 from jobqueue.statistics import Stats
 from jobqueue.store import Search
@@ -28,7 +29,6 @@ from jobqueue.stores.rows import (
 )
 from jobqueue.stores.session import Session
 from jobqueue.transitions import Changes
-from jobqueue.views import Attempt, latest_attempt
 
 Values = dict[str, object]
 

@@ -14,6 +14,8 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import JobQueue, Limits, ManualClock, RetryPolicy, StaleTokenError, WeightedBands
+from jobqueue.locks import is_available
+from jobqueue.store import CHANGING
 from tests.cases import one_in
 from tests.contract.observations import outcome, polled
 from tests.contract.together import is_struck, run_interrupted, run_together
@@ -242,6 +244,20 @@ def test_ctrl_c_at_any_step_loses_no_job(
         for job_id in views:
             generations = [attempt.generation for attempt in queue.history(job_id)]
             assert generations == [*range(1, len(generations) + 1)]
+
+
+@pytest.mark.one_store("a database undoes what was not committed")
+def test_a_block_that_ctrl_c_abandoned_holds_nobody_up(make_queue: Callable[..., JobQueue]) -> None:
+    """Ctrl-C can skip the end of a `with`, and a notebook keeps the traceback, and so the block, for long."""
+    queue = make_queue(ManualClock(), RetryPolicy(3, 10, 100))
+    abandoned = queue._store.transaction(CHANGING)
+    abandoned.__enter__()
+    assert queue.submit("mail") == "J1"
+    assert run_together(1, lambda _: queue.submit("mail")) == ["J2"]
+    with queue._store.transaction(CHANGING):
+        del abandoned
+        assert run_together(1, lambda _: is_available(queue._store._lock)) == [False]
+    assert run_together(1, lambda _: queue.submit("mail")) == ["J3"]
 
 
 @pytest.mark.one_store("a database undoes what was not committed")

@@ -17,7 +17,7 @@ from exercises.grader.running.threads.search import Exploration
 from jobqueue import JobQueue, ManualClock, RetryPolicy
 
 pytestmark = pytest.mark.one_store("the lock of the queue in memory")
-WATCHED = ("queue", "operator", "memory")
+WATCHED = ("queue", "memory")
 
 
 def codes() -> Iterator[CodeType]:

@@ -87,7 +87,7 @@ def test_a_flaw_in_a_rule_changes_nothing_but_that_rule(name: str) -> None:
     queue = flaw.queue
     own = {method for kind in queue.__mro__ if "flawed" in kind.__module__ for method in vars(kind)}
     machinery = {method for method in own if not method.startswith("__")} - {"lifecycle", "_bands"}
-    assert machinery <= ({"poll", "_end_what_is_due", "_polls"} if name == "flawed_sweep_date" else set())
+    assert machinery <= ({"poll", "_expire_due", "_polls"} if name == "flawed_sweep_date" else set())
 
 
 @pytest.mark.parametrize("name", FLAWED)

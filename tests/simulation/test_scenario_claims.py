@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 import pytest
 
 from jobqueue import JobStatus, WeightedBands
-from jobqueue.scheduling.bands import band_of
+from jobqueue.model import band_of
 from jobqueue.simulation import SCENARIOS, World, run
 from tests.simulation.worlds import played, reported
 

@@ -6,6 +6,7 @@ from typing import Any
 from flask import Response
 
 from jobqueue import JobQueueError, StaleTokenError, StoreError, Submission
+from jobqueue.ids import token_of
 from webui.api.calls import Call, answer
 from webui.api.problems import ProblemError, problem_of
 from webui.api.producers import submission_of
@@ -58,7 +59,7 @@ def fail(call: Call) -> Response:
 def _held(call: Call, asked: Asked) -> tuple[str, str]:
     """Return a job, once it is sure that the token covers it, and the token that its generation makes."""
     job_id = call.covered(asked["jobId"])
-    return job_id, f"{job_id}:{asked['generation']}"
+    return job_id, token_of(job_id, asked["generation"])
 
 
 def _answer(

@@ -12,6 +12,7 @@ from decimal import Decimal
 from typing import Any, Protocol
 
 from jobqueue.arguments import LARGEST_INTEGER, LONGEST_NAME, check_integer, check_name, check_text
+from jobqueue.ids import ID_PATTERN, number_of
 from webui.api.bodies import Digits, canonical
 from webui.api.problems import ProblemError
 
@@ -171,13 +172,13 @@ class JobId:
 
     def read(self, name: str, value: Any) -> str:
         """Return it."""
-        if not isinstance(value, str) or not re.fullmatch(r"J[1-9][0-9]{0,15}", value, re.ASCII):
+        if not isinstance(value, str) or number_of(value) is None:
             raise TypeError(f"{name}: expected the id of a job, such as J12, found {_called(value)}")
         return value
 
     def schema(self) -> Schema:
         """Return its form."""
-        return {"type": "string", "pattern": "^J[1-9][0-9]{0,15}$"}
+        return {"type": "string", "pattern": f"^{ID_PATTERN}$"}
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,6 +10,7 @@ from functools import partial
 from flask import Response, request
 
 from jobqueue import JobQueueError, JobStatus, Lease, MonotonicClock, StaleTokenError, UnknownJobError
+from jobqueue.ids import token_of
 from jobqueue.wire import LARGEST_ANSWER
 from webui.api.calls import Call, answer
 from webui.api.records import Claimed, Completed, JobAnswer, handed_out
@@ -92,7 +93,7 @@ def was_completed_so(call: Call, job_id: str, token: str, result: str | None) ->
         job = call.queue.view(job_id)
     except UnknownJobError:  # forgotten since the report was refused
         return False
-    if job.status is not JobStatus.SUCCEEDED or token != f"{job_id}:{job.generation}":
+    if job.status is not JobStatus.SUCCEEDED or token != token_of(job_id, job.generation):
         return False
     if job.result is None or result is None:
         return job.result is result
@@ -116,7 +117,7 @@ def release(call: Call) -> Response:
 def _held(call: Call) -> tuple[str, str]:
     """Return the job of the address, and the token that its generation makes."""
     job_id = call.job_id()
-    return job_id, f"{job_id}:{call.asked['generation']}"
+    return job_id, token_of(job_id, call.asked["generation"])
 
 
 _LONGEST_REST = 2000

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 from flask import Blueprint, abort, render_template, request, url_for
 
 from jobqueue import EventKind, Stats, UnknownJobError
-from jobqueue.scheduling.bands import BANDS
+from jobqueue.model import BANDS
 from jobqueue.simulation.charts import BarChart, Row
 from jobqueue.simulation.diagram import LifeDiagram, path_of
 from jobqueue.simulation.free_lab import FREE

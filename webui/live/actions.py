@@ -9,7 +9,7 @@ from flask import abort, redirect, render_template, request, url_for
 from werkzeug.wrappers import Response
 
 from jobqueue import JobQueueError, StoreError
-from jobqueue.model import job_number
+from jobqueue.ids import ID_PATTERN, job_number
 from webui.api.calls import service
 from webui.api.problems import NAMES
 from webui.api.table import LARGEST_PAGE, MOST_REDRIVEN
@@ -19,7 +19,7 @@ from webui.live.pages import filters_of, job_or_404, page_url
 
 __all__ = ["live"]  # with every page on it: those that only show came with `pages`
 
-_ID = re.compile(r"J[1-9][0-9]{0,15}", re.ASCII)
+_ID = re.compile(ID_PATTERN)
 _LONGEST_NUMBER = 17
 _REASONS = {
     "unknown": ("is no longer kept.", "are no longer kept."),

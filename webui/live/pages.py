@@ -7,7 +7,8 @@ from urllib.parse import urlencode
 from flask import Response, abort, render_template, request, url_for
 
 from jobqueue import JobStatus, JobView, StoreError, UnknownJobError
-from jobqueue.arguments import check_text, number_of
+from jobqueue.arguments import check_text
+from jobqueue.ids import number_of
 from webui.api.calls import service
 from webui.api.table import MOST_REDRIVEN
 from webui.failures import problem

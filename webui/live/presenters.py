@@ -5,7 +5,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
 from jobqueue import Attempt, JobStatus, JobView, Stats
-from jobqueue.scheduling.bands import BANDS, band_of
+from jobqueue.model import BANDS, band_of
 from jobqueue.wire import reference_of
 from webui.live.instants import span
 from webui.live.recent import Line, Trend, Waiting, trend_of, waiting_of

@@ -21,7 +21,7 @@ from jobqueue import (
     WeightedBands,
     open_queue,
 )
-from jobqueue.model import job_number
+from jobqueue.ids import job_number
 from webui.auth import Access, Grant, Role, own_tokens, read_tokens
 from webui.live.health import Health
 from webui.live.snapshots import MOST_CLAIMS, MOST_STREAMS, TICK_MILLIS, Snapshots, Streams, Workers

@@ -3,10 +3,9 @@
 from typing import Any
 
 from jobqueue.lifecycle import LEASE_EXPIRED, Lifecycle
-from jobqueue.model import PENDING, RUNNING, Job, Outcome
+from jobqueue.model import PENDING, RUNNING, Job, Lease, Outcome
 from jobqueue.simulation.scenario import FlawedQueue
 from jobqueue.transitions import Changes
-from jobqueue.views import Lease
 
 
 class _LateByOne(Lifecycle):
@@ -40,9 +39,9 @@ class SweepsOnlyInPoll(FlawedQueue):
         finally:
             self._polls = False
 
-    def _end_what_is_due(self) -> int:
+    def _expire_due(self) -> int:
         if self._polls:
-            return super()._end_what_is_due()
+            return super()._expire_due()
         self._now = max(self._now, self._time.now())
         return 0
 

@@ -4,13 +4,13 @@ from dataclasses import replace
 from typing import Any
 
 from jobqueue.events import EventKind
+from jobqueue.ids import id_of
 from jobqueue.lifecycle import Lifecycle
-from jobqueue.model import PENDING, RUNNING, SUCCEEDED, Job, Outcome
+from jobqueue.model import PENDING, RUNNING, SUCCEEDED, Job, Lease, Outcome, lease_of
 from jobqueue.queue import JobQueue
 from jobqueue.simulation.scenario import FlawedQueue
 from jobqueue.store import POLLING, Access
 from jobqueue.transitions import Changes
-from jobqueue.views import Lease, lease_of
 
 
 class _BelievesAnybody(Lifecycle):
@@ -92,7 +92,7 @@ class ChecksThenActs(JobQueue):
         for at in until[:-1]:
             del self._looks[at]
         chosen = self._looks[until[-1]] if until else []
-        return self._store.get(f"J{chosen[0]}") if chosen else None
+        return self._store.get(id_of(chosen[0])) if chosen else None
 
     def _hand_out(self, worker_id: str, lease_millis: int, access: Access, now: int) -> Lease | None:
         job = self._seen_at(now - GAP_MILLIS)  # and take it, even if another worker has it by now

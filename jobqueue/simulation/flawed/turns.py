@@ -5,14 +5,14 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from jobqueue.memory import MemoryStore
+from jobqueue.model import BANDS, Lease
 from jobqueue.queue import JobQueue
 from jobqueue.scheduling import DeficitRoundRobin, Limits, WeightedBands
-from jobqueue.scheduling.bands import BANDS, BandTurns
+from jobqueue.scheduling.bands import BandTurns
 from jobqueue.scheduling.deficit import DeficitTurns
 from jobqueue.scheduling.lanes import Group, Lanes, Ticket
 from jobqueue.scheduling.schedule import LaneSchedule, Scheduler
 from jobqueue.scheduling.tenants import RoundRobinTurns
-from jobqueue.views import Lease
 
 Open = Mapping[str, Sequence[Group]]
 

@@ -6,20 +6,18 @@ searching are all a matter of playing a list again.
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
-from typing import TypeVar, cast
+from typing import TypeVar
 
-from jobqueue import replay
 from jobqueue.clock import ManualClock
 from jobqueue.errors import JobQueueError
 from jobqueue.events import Event, EventLog
-from jobqueue.model import DEAD, PENDING, RUNNING
-from jobqueue.queue import JobQueue
+from jobqueue.model import DEAD, PENDING, RUNNING, JobView, Lease
+from jobqueue.queue import JobQueue, rebuilt
 from jobqueue.simulation.chronicle import Chronicle, Entry, Note, why_nothing
 from jobqueue.simulation.missions.mission import LAMPS, LEASE_MILLIS, ONE_EFFECT, Mission, Move, Receiver
 from jobqueue.simulation.scenario import Promises, Task
 from jobqueue.simulation.timeline import Timeline, timeline
 from jobqueue.simulation.watch import Violation, Watch
-from jobqueue.views import JobView, Lease
 
 T = TypeVar("T")
 
@@ -155,7 +153,7 @@ class Play:
         """Let the queue forget everything but its log, and rebuild itself from that."""
         self._survived = (*self._survived, *self.log.since(0))
         now, before = self.now(), {job.id: job.status for job in self.jobs()}
-        self._open(lambda fresh: cast("JobQueue", replay.rebuilt(fresh, 0, self._survived, now)))
+        self._open(lambda fresh: rebuilt(fresh, 0, self._survived, now))
         after = {job.id: job.status for job in self.jobs()}
         changed = [f"{job_id} is gone." for job_id in before if job_id not in after]
         changed += [

@@ -8,12 +8,11 @@ from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass, replace
 
 from jobqueue.events import Event
-from jobqueue.model import JobStatus
+from jobqueue.model import JobStatus, JobView
 from jobqueue.simulation.ledger import ENDINGS, JobRecord
 from jobqueue.simulation.missions.mission import Mission, Move
 from jobqueue.simulation.missions.play import Play, played
 from jobqueue.simulation.scenario import ScenarioOptions
-from jobqueue.views import JobView
 
 
 def fingerprint(play: Play) -> Hashable:

@@ -8,13 +8,12 @@ from dataclasses import dataclass
 from functools import cache
 from textwrap import dedent
 
-from jobqueue.model import JobStatus
+from jobqueue.model import JobStatus, JobView
 from jobqueue.scheduling import WeightedBands
 from jobqueue.simulation.missions.mission import Mission, Move
 from jobqueue.simulation.missions.play import Play, Step
 from jobqueue.simulation.narration import due, narrate
 from jobqueue.simulation.units import seconds
-from jobqueue.views import JobView
 
 
 def happened(play: Play, step: Step) -> list[str]:

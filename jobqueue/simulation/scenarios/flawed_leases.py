@@ -57,7 +57,7 @@ SWEEPS_ONLY_IN_POLL = flawed_story(
         queues.SweepsOnlyInPoll,
         "whether a lease counts depends on whether another worker has polled since",
         "ends_in_time",
-        method="_end_what_is_due",
+        method="_expire_due",
     ),
     "from 10 s on, the board shows a RUNNING job whose lease has expired",
 )

@@ -5,8 +5,10 @@ from dataclasses import dataclass
 from typing import Any, Protocol
 
 from jobqueue.events import Event, EventKind
+from jobqueue.ids import token_of
+from jobqueue.model import band_of
 from jobqueue.scheduling import StrictPriority
-from jobqueue.scheduling.bands import band_at, band_of
+from jobqueue.scheduling.bands import band_at
 from jobqueue.simulation.chronicle import EmptyPolls, Entry, Note
 from jobqueue.simulation.narration import Sentence, narrate
 from jobqueue.simulation.watch import Violation
@@ -82,7 +84,7 @@ def _details(kind: str, event: Event) -> Move:  # noqa: PLR0911 - one return for
                 "generation": event.generation,
             }
         case "renew":
-            return {"token": f"{event.job_id}:{event.generation}", "until": detail["lease_until"]}
+            return {"token": token_of(str(event.job_id), event.generation), "until": detail["lease_until"]}
         case "rest":
             return {"until": detail["run_at"] if detail["run_at"] > event.at else None}
         case "redrive":
@@ -93,7 +95,7 @@ def _details(kind: str, event: Event) -> Move:  # noqa: PLR0911 - one return for
         case "pause" | "resume":
             return {"type": detail["type"]}
         case "done" | "fail":
-            return {"token": detail.get("token", f"{event.job_id}:{event.generation}")}
+            return {"token": detail.get("token", token_of(str(event.job_id), event.generation))}
     return {}
 
 

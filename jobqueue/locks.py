@@ -1,0 +1,77 @@
+"""Keeps locks usable after Ctrl-C and after a fork. You can skip this file on a first reading.
+
+Ctrl-C raises between any two steps of Python code, also between a lock's `acquire` and the `try` that would
+release it. So the queue's locks are reentrant: the interrupted thread can get in again, and then releases every
+hold that it has.
+"""
+
+import os
+from functools import partial
+from threading import RLock
+from typing import Any
+from weakref import WeakSet
+
+from jobqueue.clock import let_others_run
+
+_TRIES_BEFORE_SLEEPING = 30
+"""A thread that only kept asking would wait for long while many others are busy."""
+
+
+def is_held(lock: RLock) -> bool:
+    """Return whether this thread holds the lock."""
+    return bool(lock._is_owned())  # type: ignore[attr-defined]  # noqa: SLF001 - as `threading.Condition` does
+
+
+def release_all(lock: RLock) -> None:
+    """Release the lock however often this thread has acquired it, which can be never."""
+    if is_held(lock):
+        lock._release_save()  # type: ignore[attr-defined]  # noqa: SLF001 - as `threading.Condition` does
+
+
+def is_available(lock: RLock) -> bool:
+    """Return whether this thread could take the lock without waiting."""
+    if not lock.acquire(blocking=False):
+        return False
+    release_all(lock)
+    return True
+
+
+def make_way(lock: RLock) -> None:
+    """Before taking a busy lock: release what Ctrl-C left this thread holding, or let the holder finish.
+
+    A thread that sleeps on a lock wakes up holding it, but still has to wait for the interpreter. Every thread
+    that runs meanwhile finds the lock taken and sleeps, too. So a thread first only yields, and asks again.
+    """
+    for _ in range(_TRIES_BEFORE_SLEEPING):
+        if is_available(lock):
+            return
+        let_others_run()
+
+
+def is_cut_short(error: BaseException, lock: RLock) -> bool:
+    """Return whether an error can have struck halfway through a change; call it inside `with lock`."""
+    if isinstance(error, GeneratorExit):
+        # Ctrl-C abandoned the `with` block, and only the garbage collector ends it now. Its hold is for
+        # `make_way` to release, which may have happened. So give the block one to release in its place.
+        lock.acquire()
+        return True
+    return not isinstance(error, Exception) or isinstance(error, RecursionError)
+
+
+FORKED: "WeakSet[Any]" = WeakSet()
+"""The objects with locks or connections. A fork calls their `begin_in_child` in the child. In the parent it
+calls `stop_to_fork` before and `go_on_after_fork` afterwards, if they have these."""
+
+
+def _call_all(name: str) -> None:
+    for part in list(FORKED):
+        if hasattr(part, name):
+            getattr(part, name)()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(
+        before=partial(_call_all, "stop_to_fork"),
+        after_in_parent=partial(_call_all, "go_on_after_fork"),
+        after_in_child=partial(_call_all, "begin_in_child"),
+    )
