@@ -1,7 +1,10 @@
 """`jobkit grade` over a whole class: right and wrong answers, hostile ones, and a grader that breaks."""
 
+import ast
 import json
 import os
+import re
+import socket
 import subprocess
 import sys
 from pathlib import Path
@@ -11,9 +14,12 @@ from click.testing import CliRunner, Result
 
 from exercises.grader.classroom import class_run
 from exercises.grader.classroom.class_run import NOT_REACHED, Run, WorkerPool
+from exercises.grader.classroom.download import files_below
 from exercises.grader.classroom.results import Results, file_names
-from exercises.grader.classroom.submissions import files_below, sort_out
+from exercises.grader.classroom.similarity import Answer, similar
+from exercises.grader.classroom.submissions import sort_out
 from exercises.grader.judging import catalogue
+from tests.exercises.classes import EX01, RIGHT, table_in
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
 from webui.cli.classroom import grade
 
@@ -65,8 +71,8 @@ def jobkit_grade(*words: object) -> Result:
 def a_run(folder: Path, *learners: str) -> Run:
     for learner in learners:
         (folder / f"{learner}_ex03.py").touch()
-    found = sort_out(files_below(folder), list(EXERCISES))
-    run = Run(found, EXERCISES, Results(folder.with_name("out"), file_names(found.learners)))
+    found = sort_out(files_below(folder), [EXERCISE])
+    run = Run(found, EXERCISES, Results(folder.with_name("out"), file_names(list(found.learners))))
     run.results.prepare()
     return run
 
@@ -98,7 +104,8 @@ def test_a_class_is_graded_and_written_down_the_same_each_time(folder: Path) -> 
     assert "gave no answer within" in str(json.loads(written["learners/eve.json"])["grades"][0]["report"])
     assert {"grades.csv", "junit.xml", "learners/Böb.html", "gradescope/eve/results.json"} <= set(written)
     assert not {name for name in written if name.endswith(".new")}
-    assert "\nZoe,0,0,,,,,\n" in written["grades.csv"].decode()
+    assert "\nZoe,0,39,,,,,,,,\n" in written["grades.csv"].decode()
+    assert written["grades.csv"].startswith(b"\xef\xbb\xbflearner,")  # or Excel garbles Böb
     assert "Nothing from:</strong> Zoe<" in written["class.html"].decode()
     again = jobkit_grade(folder, *options, "--jobs", 1, "--out", "again")
     assert again.exit_code == 1
@@ -115,7 +122,7 @@ def test_a_grader_that_breaks_costs_only_its_own_submission(
     """Crash, hang and nonsense each are a problem by name; all the others have their grades."""
     monkeypatch.setattr(class_run, "COMMAND", FAKE_COMMAND)
     run = a_run(folder, "ada", "crash", "hang", "noise", "zoe")
-    run.go(WorkerPool(folder, EXERCISES, most_seconds=1.0), 5, lambda _: None)
+    run.go(WorkerPool(EXERCISES, most_seconds=1.0), 5, lambda _: None)
     assert [record.learner for record in run.records] == ["ada", "crash", "hang", "noise", "zoe"]
     problems = {learner: grade.problem for learner, grade in run.ungraded}
     assert problems == {
@@ -133,7 +140,7 @@ def test_an_answer_that_stops_its_grader_keeps_nobody_waiting(
     """It is noticed at once, not after the minutes that a grader has."""
     monkeypatch.setattr(class_run, "COMMAND", FAKE_COMMAND)
     run = a_run(folder, "still")
-    run.go(WorkerPool(folder, EXERCISES), 1, lambda _: None)
+    run.go(WorkerPool(EXERCISES), 1, lambda _: None)
     problems = [grade.problem for _, grade in run.ungraded]
     assert problems == ["The grader itself failed: the answer stopped its process"]
 
@@ -149,7 +156,9 @@ def test_what_stays_undecided_is_no_silent_zero(folder: Path, monkeypatch: pytes
     assert f"Undecided: {words}\n" in said.output
     assert said.output.count("Undecided") == 1
     out = folder.with_name("handed in-grades")
-    assert f"open,1,39,1,,{words},,\nopenfirst,1,39,1,,,,\n" in (out / "grades.csv").read_text(encoding="utf-8")
+    assert f"open,1,39,1,,{words},,,,,\nopenfirst,1,39,1,,,,,,,\n" in (out / "grades.csv").read_text(
+        encoding="utf-8"
+    )
     assert "6 of 39 points undecided" in (out / "learners" / "open.html").read_text(encoding="utf-8")
 
 
@@ -161,7 +170,7 @@ def test_ctrl_c_leaves_what_is_done(folder: Path, monkeypatch: pytest.MonkeyPatc
     def ctrl_c(_: object) -> None:
         raise KeyboardInterrupt
 
-    run.go(WorkerPool(folder, EXERCISES), 2, ctrl_c)
+    run.go(WorkerPool(EXERCISES), 2, ctrl_c)
     assert run.stopped
     assert [(learner, grade.problem) for learner, grade in run.ungraded] == [("hang", NOT_REACHED)]
     assert (run.results.folder / "learners" / "ada.json").exists()
@@ -213,14 +222,6 @@ def test_a_mistake_is_answered_in_one_line(folder: Path, words: tuple[str, ...],
     assert sorted(path.name for path in Path().rglob("*.*")) == ["ada_ex03.py"]
 
 
-def test_a_dry_run_says_what_is_recognised_and_grades_nothing(folder: Path) -> None:
-    """So names can be mended first."""
-    (folder / "ada_ex03.py").touch()
-    said = jobkit_grade(folder, "--dry-run")
-    assert (said.exit_code, said.output) == (0, "Recognised: 1 submission of 1 learner.\n")
-    assert not folder.with_name("handed in-grades").exists()
-
-
 def test_what_an_earlier_run_wrote_is_named(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """A learner who is gone keeps the old files; nobody should take them for new ones."""
     monkeypatch.setattr(class_run, "COMMAND", FAKE_COMMAND)
@@ -245,3 +246,89 @@ def test_a_copy_of_the_solution_is_no_silent_zero(folder: Path) -> None:
     result = jobkit_grade(folder)
     assert result.exit_code == 1
     assert "No grade: ada_ex03.py: This is the kit's own solution" in result.output
+
+
+SPY = """
+import os, pathlib, socket
+def fails(act):
+    try:
+        act()
+    except OSError:
+        return True
+    return False
+pathlib.Path("scratch.txt").write_text("allowed")
+IS_ISOLATED = [
+    fails(pathlib.Path({classmate!r}).read_text),
+    fails(lambda: pathlib.Path(os.__file__).open("a").close()),
+    fails(lambda: socket.create_connection(("127.0.0.1", {port})).close()),
+    "GRADEBOOK_PASSWORD" not in os.environ,
+]
+"""
+
+
+@pytest.mark.slow
+def test_an_isolated_answer_reaches_no_classmate_network_or_environment(folder, monkeypatch):
+    """The spy's answer is right only if all four are out of reach; without isolation it isn't."""
+    if (obstacle := WorkerPool({}).obstacle) and not (os.environ.get("CI") and sys.platform == "linux"):
+        pytest.skip(obstacle)
+    monkeypatch.setenv("GRADEBOOK_PASSWORD", "secret")
+    (folder / "bo_ex01.py").write_text(RIGHT, encoding="utf-8")
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        spy = SPY.format(classmate=str(folder / "bo_ex01.py"), port=server.getsockname()[1])
+        answer = spy + RIGHT.replace('"J"', '("J" if all(IS_ISOLATED) else str(IS_ISOLATED[::2]))')
+        (folder / "spy_ex01.py").write_text(answer, encoding="utf-8")
+        inside, outside = jobkit_grade(folder), jobkit_grade(folder, "--no-isolation", "--out", "outside")
+    assert "Answers run isolated by bubblewrap" in inside.output
+    assert "\nspy    27 of 27" in inside.output
+    assert "not isolated: it was turned off." in outside.output
+    assert "[False, False]" in Path("outside/learners/spy.json").read_text(encoding="utf-8")
+
+
+def test_without_bubblewrap_the_class_is_graded_and_the_summary_says_so(folder, monkeypatch):
+    monkeypatch.setenv("PATH", "")
+    (folder / "ada_ex01.py").write_text(RIGHT, encoding="utf-8")
+    said = jobkit_grade(folder)
+    assert (said.exit_code, "Answers run with your rights, not isolated: " in said.output) == (0, True)
+
+
+def disguised(source):
+    """Rename every name of the author's, reverse the methods, and add junk to each and below."""
+    tree = ast.parse(source)
+    for node in ast.walk(tree):
+        for field in ("id", "arg", "attr", "name"):
+            if isinstance(name := getattr(node, field, None), str):
+                setattr(node, field, f"my_{name}")
+        if isinstance(node, ast.ClassDef):
+            node.body.reverse()
+    for node in [node for node in ast.walk(tree) if isinstance(node, ast.FunctionDef)]:
+        node.body[-1:-1] = ast.parse("unused = [n * 3 for n in range(7)]").body
+    return f"{ast.unparse(tree)}\ndef junk(a, b):\n    return {{k: a ** b for k in b}}\n"
+
+
+@pytest.mark.parametrize("exercise", catalogue.catalogue(), ids=lambda one: one.short)
+def test_a_disguised_copy_of_the_kits_solution_is_noticed_and_a_starter_is_not(exercise):
+    starter = exercise.text("starter.py")
+    answers = [
+        Answer(("ada",), disguised(exercise.text("solution.py"))),
+        *(Answer((n,), starter) for n in "bc"),
+    ]
+    assert similar(exercise, answers) == {"ada": "the kit's solution"}
+
+
+def test_a_disguised_copy_of_a_classmate_is_noticed_and_a_group_is_no_copy():
+    mine = [Answer(("ada", "al"), RIGHT), Answer(("cy",), EX01.text("solution.py"))]
+    assert similar(EX01, mine) == {"cy": "the kit's solution"}
+    found = similar(EX01, [*mine, Answer(("bo",), disguised(RIGHT))])
+    assert found == {"ada": "bo", "al": "bo", "bo": "ada, al", "cy": "the kit's solution"}
+
+
+def test_a_similar_answer_keeps_its_points_and_only_the_teacher_reads_of_it(folder):
+    for name in ("ada", "bo"):
+        (folder / f"{name}_ex01.py").write_text(RIGHT, encoding="utf-8")
+    said, out = jobkit_grade(folder), folder.with_name("handed in-grades")
+    assert (said.exit_code, "Similar: ada, ex01: bo" in said.output) == (0, True)
+    assert [(row["points"], row["similar to"]) for row in table_in(out / "grades.csv")] == [
+        ("27", "ex01: bo"),
+        ("27", "ex01: ada"),
+    ]
+    assert not [path for path in out.glob("*/ada*.*") if re.search(r"\bbo\b", path.read_text(encoding="utf-8"))]

@@ -38,7 +38,7 @@ EVIL = "</script><script>alert(1)</script>\"'&<b>"
 CHECKS = (
     CheckMark("in_order", 1, "The first comes first.", "pass", 3, 3, ()),
     CheckMark("late", 2, f"Late is late {EVIL}", "fail", 0, 4, (f"expected {EVIL}", "got \x00 \x1b[2J \ufffe")),
-    CheckMark("loops", 2, "It ends.", "stopped", 0, 2, ("Your code gave no answer.",)),
+    CheckMark("loops", 2, "It ends.", "stopped", 0, 2, ("Your code gave no answer.",), line=12),
     CheckMark("after", 2, "It goes on.", "skipped", 0, 2, ("It waits for late.",)),
     CheckMark("bound", 2, "It is safe.", "inconclusive", 0, 2, ("12 of 90 were run.",)),
 )
@@ -53,6 +53,18 @@ OTHER = Record("ada", (replace(GOOD, checks=CHECKS[:1], points=3, possible=3, pa
 def test_a_record_survives_its_own_json() -> None:
     """What is written is all that there is."""
     assert Record.read(json.loads(json.dumps(RECORD.as_json()))) == RECORD
+    whole = replace(
+        RECORD, id="7", not_graded=(("a.pdf", "why"),), flags=("look",), assigned=99, unique_name="x"
+    )
+    assert Record.read(json.loads(json.dumps(whole.as_json()))) == whole
+    first = {
+        "version": 1,
+        "learner": "ada",
+        "points": 0,
+        "possible": 0,
+        "grades": [],
+    }  # as it was first released
+    assert Record.read(first) == Record("ada", ())
     assert (RECORD.as_json()["points"], RECORD.as_json()["possible"]) == (3, 33)
 
 
@@ -69,10 +81,13 @@ def test_the_table_has_a_row_for_each_learner_and_no_formula() -> None:
         "undecided",
         "not counted",
         "late",
+        "id",
+        "notes",
+        "similar to",
     ]
     assert first[:5] == [f"'={EVIL}", "3", "33", "3", "not graded"]
     assert first[5].startswith("'=x.py: The grader failed")
-    assert second == ["ada", "3", "3", "3", "", "", "", "", ""]
+    assert second == ["ada", "3", "3", "3", *[""] * 8]
 
 
 def test_junit_counts_what_it_holds() -> None:
@@ -105,6 +120,7 @@ def test_github_classroom_gets_what_its_reporter_reads() -> None:
     assert (results["version"], results["status"], results["max_score"]) == (1, "error", 33)
     assert [test["status"] for test in results["tests"]] == ["pass", "fail", "fail", "fail", "error", "error"]
     assert sum(test["score"] for test in results["tests"]) == 3
+    assert [test["line_no"] for test in results["tests"]] == [0, 0, 12, 0, 0, 0]
     assert json.loads(github(OTHER))["status"] == "pass"
     assert json.loads(github(Record("nobody", ())))["status"] == "fail"
     name, _, value = as_output(github(RECORD)).partition("=")
@@ -144,7 +160,8 @@ def test_the_class_page_says_what_is_common_and_who_needs_help() -> None:
     stuck = replace(GOOD, misconception="Late by one", likeness="ab12")
     records = (Record("ada", (stuck,), late=("ex03 by 2 h",)), Record("Bob & Co", (stuck,)), RECORD)
     others = (Record("eve", ()), replace(OTHER, learner="zoe"))
-    text = class_page(Course((*records, *others), 4711, {"Bob & Co": "learners/B #1.html"}))
+    similar = {"ada": {GOOD.exercise: "Bob & Co"}}
+    text = class_page(Course((*records, *others), 4711, {"Bob & Co": "learners/B #1.html"}, similar))
     for words in (
         "<p>1 of 4 have passed it.</p>",
         "<strong>Nothing from:</strong> eve</p>",
@@ -155,7 +172,7 @@ def test_the_class_page_says_what_is_common_and_who_needs_help() -> None:
         '<td>ada</td><td class="number">3 of 13</td><td>Task 2: Late is late &lt;/script&gt;',
         '<td>The first comes first.</td><td class="number">4 of 4</td><td>1</td>',
         '<td>It ends.</td><td class="number">0 of 3</td>',
-        'Bob &amp; Co</a></td><td class="number">2</td></tr>',  # alike
+        "<td>ada</td><td>Bob &amp; Co</td></tr>",  # alike
         "jobkit grade FOLDER --seed 4711",
         "<td>Not graded: The grader failed",
     ):

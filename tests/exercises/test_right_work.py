@@ -1,41 +1,15 @@
 """Right work keeps its points, however it was saved and whatever stands around it."""
 
+import json
 from pathlib import PurePosixPath
 
 import pytest
 
+from exercises.grader.classroom.notebook import notebook, points
+from exercises.grader.classroom.single import grade
 from exercises.grader.judging import catalogue, runner
+from tests.exercises.classes import EX01, RIGHT, WRONG
 
-EX01 = catalogue.find("ex01")
-RIGHT = """\
-class WaitingRoom:
-    def __init__(self):
-        self.count = 0
-        self.waiting, self.known = {}, {}
-
-    def submit(self, priority=0, run_at=0):
-        self.count += 1
-        name = "J" + str(self.count)
-        self.known[name] = (-priority, self.count)
-        self.give_back(name, run_at)
-        return name
-
-    def best(self, now):
-        for key, name in sorted((key, name) for name, key in self.waiting.items()):
-            if key[1] <= now:
-                return name
-        return None
-
-    def take(self, now):
-        name = self.best(now)
-        self.waiting.pop(name, None)
-        return name
-
-    def give_back(self, job_id, run_at):
-        urgency, place = self.known[job_id]
-        self.waiting[job_id] = (urgency, run_at, place)
-"""
-WRONG = RIGHT.replace("<= now", "< now")
 PATH = PurePosixPath("ex01.py")
 
 
@@ -68,3 +42,72 @@ def test_a_helper_module_cannot_do_what_an_answer_cannot():
     result = runner.run(EX01, b"from room import *", PATH, helpers={"room.py": EX01.text("solution.py")})
     assert result.points == 0
     assert result.checks[0].reason.startswith("room.py: This is the kit's own solution")
+
+
+@pytest.mark.parametrize(
+    "below",
+    [
+        "room = WaitingRoom()\nprint(room.submit(int(input())))",
+        "import sys\nsys.exit(0)",
+        "def main():\n    while True:\n        input()\nmain()",
+        "import a_plotting_library",
+        "name = WaitingRoom().best(0)\nassert name",
+    ],
+)
+def test_code_around_a_right_class_costs_nothing_and_is_noted(below):
+    needed = "STEP = {}\nSTEP.update(size=1)\n" + RIGHT.replace("+= 1", "+= STEP['size']")
+    made = grade(EX01, PATH, f"{needed}\n{below}\n".encode(), 0)
+    assert (made.points, made.flag) == (27, "")
+    assert made.note.startswith("Graded without its prints and the code around the answer. As handed in: ")
+
+
+def test_trimming_neither_mends_a_mistake_nor_moves_its_line():
+    plain, trimmed = (grade(EX01, PATH, f"{top}\n{WRONG}".encode(), 0) for top in ("", "input()"))
+    assert 0 < trimmed.points < 27
+    assert trimmed.checks == plain.checks
+
+
+def test_a_file_that_does_not_load_says_why_and_a_missing_module_is_flagged():
+    broken = grade(EX01, PATH, f"{RIGHT}def (".encode(), 0)
+    assert (broken.points, broken.flag, "SyntaxError" in broken.note) == (0, "", True)
+    needy = grade(EX01, PATH, f"from lost import one\n{RIGHT.replace('+= 1', '+= one')}".encode(), 0)
+    assert needy.flag == "It needs something that isn't here: ModuleNotFoundError: No module named 'lost'"
+
+
+def handed_in(exercise, marked, before=(), after=()):
+    """Grade the exercise's notebook with these texts in answer cells, and in cells of the learner's own."""
+    cells = notebook(exercise)["cells"]
+    own = [[{"cell_type": "code", "source": text} for text in texts] for texts in (before, after)]
+    cells[2:3] = [*own[0], *({**cells[2], "source": text} for text in marked), *own[1]]
+    return grade(exercise, PurePosixPath("a.ipynb"), json.dumps({"cells": cells}).encode(), 0)
+
+
+HEAD, TAIL = RIGHT[: RIGHT.index("    def take")], RIGHT[RIGHT.index("    def take") :]
+
+
+@pytest.mark.parametrize(
+    "cells",
+    [
+        {"marked": [HEAD, TAIL]},
+        {"marked": [HEAD], "after": [TAIL]},
+        {"marked": [], "after": [HEAD, TAIL, "WaitingRoom().best(0)"]},
+        {"marked": [RIGHT, RIGHT]},
+        {"marked": [RIGHT.replace("+= 1", "+= ONE")], "before": ["!pip list", "ONE = 1\ninput()"]},
+    ],
+    ids=["split", "goes on below", "own cells", "duplicated", "needs another cell"],
+)
+def test_a_right_notebook_keeps_its_points(cells):
+    made = handed_in(EX01, **cells)
+    assert (made.points, made.flag, made.problem) == (27, "", "")
+
+
+def test_two_different_answer_cells_are_for_the_teacher():
+    made = handed_in(EX01, [RIGHT, WRONG])
+    assert (made.points, made.flag.startswith("The notebook has 2 answer cells, with 27 and ")) == (27, True)
+
+
+@pytest.mark.slow
+def test_tests_can_have_names_of_their_own(capsys):
+    test = "def test_mine(make_queue):\n    queue, _ = make_queue()\n    assert queue.submit('mail') == 'J1'\n"
+    assert handed_in(catalogue.find("ex13"), [test]).points == points("ex13", [test]) > 0
+    assert "No cell" not in capsys.readouterr().out

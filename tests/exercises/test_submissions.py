@@ -1,185 +1,338 @@
-"""Whose file is it, and what does it answer? Names as classes really hand them in."""
+"""Who is who, and which file counts: downloads as course systems and people pack them."""
 
+import io
 import os
+import unicodedata
 import zipfile
 from datetime import datetime
 from pathlib import Path, PurePosixPath, PureWindowsPath
-from typing import Any
 
 import pytest
 
 from exercises.grader import ExerciseError
+from exercises.grader.classroom import download, submissions
+from exercises.grader.classroom.download import files_below
 from exercises.grader.classroom.results import file_names
-from exercises.grader.classroom.submissions import Listing, files_below, keep, recognise, sort_out
+from tests.exercises.classes import EX01, EXERCISES, RIGHT, STARTER, WRONG, packed, sorted_out
 
-IDS = {3: "ex03_tokens", 4: "ex04_backoff", 12: "ex12_idempotent_submit"}
-ALL = sorted(IDS.values())
+EX04 = EXERCISES[3].text("solution.py")
+NOON = (2026, 3, 1, 12, 0, 0)
 
 
-@pytest.mark.parametrize(
-    ("path", "learner", "number"),
-    [
-        ("ada/ex03_tokens.py", "ada", 3),
-        ("ada/ex3.py", "ada", 3),
-        ("ada/answers/ex12_idempotent_submit.py", "ada", 12),
-        ("ada_ex03.py", "ada", 3),
-        ("ada_ex03.ipynb", "ada", 3),
-        ("ada-ex03_tokens.py", "ada", 3),
-        ("ADA.EX03_TOKENS.PY", "ADA", 3),
-        ("Ada Lovelace ex03 (1).py", "Ada Lovelace", 3),
-        ("lovelaceada_4711_1234_ex03_tokens-2.py", "lovelaceada", 3),
-        ("lovelaceada_LATE_4711_1234_ex03_tokens.py", "lovelaceada", 3),
-        ("ada_ex03_LATE.py", "ada", 3),
-        ("ex04/ada/answer.py", "ada", 4),
-        ("Zoë Löwe_99_assignsubmission_file/ex04.py", "Zoë Löwe", 4),
-        ("ex04/ada.py", "ada", 4),
-        ("ex04_backoff/ada/ex04.py", "ada", 4),
-        ("ex04/ada_ex04.py", "ada", 4),
-        ("rex04/ex04.py", "rex04", 4),
-        ("ada.zip/answers/ex04.py", "ada", 4),
-        ("ada_ex04.ZIP/main.py", "ada", 4),
-    ],
-)
-@pytest.mark.parametrize("kind", [PurePosixPath, PureWindowsPath])
-def test_a_submission_is_recognised(kind: Any, path: Any, learner: Any, number: Any) -> None:
-    """By folder or by file name, on every system."""
-    one = recognise(kind(*path.split("/")), IDS)
-    assert not isinstance(one, str), one
-    assert (one.learner, one.exercise) == (learner, IDS[number])
+def rows(found):
+    """Each learner as (name, id), with the files that are graded."""
+    graded = {label: [] for label in found.learners}
+    for one in found.submissions:
+        graded[one.learner].append(str(one.path))
+    return {(one.name, one.id): graded[label] for label, one in found.learners.items()}
+
+
+def flags(found):
+    return [*found.doubts, *(flag for one in found.learners.values() for flag in one.flags)]
+
+
+def at(*parts):
+    return datetime(*parts).timestamp()  # noqa: DTZ001
 
 
 @pytest.mark.parametrize(
-    ("path", "why"),
+    ("layout", "people"),
     [
-        ("ada/notes.txt", "no Python file and no notebook"),
-        ("ada/queue.py", "say which exercise"),
-        ("ada/ex99.py", "say which exercise"),
-        ("ada/ex03_backoff.py", "say which exercise"),
-        ("index03.py", "say which exercise"),
-        ("ex03_tokens.py", "whose it is"),
-        ("ex03/ex04.py", "different exercises"),
-        ("x" * 101 + "/ex03.py", "too long"),
-        ("a\x1b[2J/ex03.py", "no name"),
+        (
+            "Canvas",
+            {"larkwei_11_901_ex01.py": ("larkwei", "11"), "larkwei_LATE_12_902_a.py": ("larkwei", "12")},
+        ),
+        (
+            "Canvas",
+            {"latekim_11_901_ex01-1.py": ("latekim", "11"), "de_vries_an_12_9_ex1.py": ("de_vries_an", "12")},
+        ),
+        ("Canvas", {"anon_aB3_901_ex01.py": ("anon_aB3",) * 2, "LATE_anon_Ab3_902_ex01.py": ("anon_Ab3",) * 2}),
+        ("Canvas", {"11_901_ex01.py": ("11", "11"), "LATE_12_902_ex01.py": ("12", "12")}),
+        (
+            "Moodle",
+            {
+                "Wei Lark_101_assignsubmission_file/ex01.py": ("Wei Lark", "101"),
+                "Wei\u00a0Lark_102_assignsubmission_file_/src/ex01.py": ("Wei Lark", "102"),
+                "Participant_103_assignsubmission_file_ex01.py": ("Participant", "103"),
+            },
+        ),
+        (
+            "Blackboard",
+            {
+                "HW_1_a_quill_attempt_2026-03-01-10-00-00_ex01.py": ("a_quill", "a_quill"),
+                "HW_1_b_quill_attempt_2026-03-01-10-00-00_ex01.py": ("b_quill", "b_quill"),
+            },
+        ),
+        (
+            "Brightspace",
+            {
+                "11-88 - Ada Quill-Tern - Mar 1, 2026 215\u202fPM/ex01.py": ("Ada Quill-Tern", "11"),
+                "12-88 - Tern, Bo - 1 March 2026 1415 - my - ex01.py": ("Tern, Bo", "12"),
+            },
+        ),
+        (
+            "Gradescope",
+            {"submission_1/ex01.py": ("submission_1", "1"), "submission_2/a/b.py": ("submission_2", "2")},
+        ),
     ],
 )
-def test_what_is_not_recognised_says_why(path: Any, why: Any) -> None:
-    """Nothing is guessed."""
-    said = recognise(PurePosixPath(path), IDS)
-    assert isinstance(said, str)
-    assert why in said
+@pytest.mark.parametrize("wrapper", ["", "CS 340/spring/"])
+def test_a_course_systems_learners_are_its_ids(tmp_path, layout, people, wrapper):
+    files = {wrapper + name: RIGHT for name in people} | {f"{wrapper}index.html": ""}
+    found = sorted_out(tmp_path, files)
+    assert found.layout == layout
+    assert rows(found) == {who: [wrapper + name] for name, who in people.items()}
+    assert flags(found) == []
 
 
-def test_a_second_answer_to_one_exercise_is_named_and_not_graded() -> None:
-    """The newest counts, else the first in order; no submission is chosen in silence."""
-    both = (PurePosixPath("ada/ex03_tokens.py"), PurePosixPath("ada_ex03.py"))
-    newer = sort_out(Listing(both, saved_at={both[0]: 1.0, both[1]: 2.0}), ALL)
-    assert [one.path for one in newer.submissions] == [both[1]]
-    assert newer.older == {"ada": ("ada/ex03_tokens.py",)}
-    found = sort_out(Listing(both), ALL)
-    assert [str(one.path) for one in found.submissions] == ["ada/ex03_tokens.py"]
-    assert found.others == (
-        (PurePosixPath("ada_ex03.py"), "ada has another answer to ex03_tokens: ada/ex03_tokens.py is graded"),
+@pytest.mark.parametrize(
+    "people",
+    [
+        {"ada/ex01.py": "ada"},
+        {"ada/answers/ex01.py": "ada", "bo/my project/ex01.py": "bo", "cy/heap/ex01.py": "cy"},
+        {"ada_ex01.py": "ada", "Bo Tern-4711 EX1 (2).py": "Bo Tern-4711", "AlexEx01.py": "Alex", "di.py": "di"},
+        {"ex01_ada.py": "ada", "ex01_student_1.py": "student_1", "ex01_student_2.py": "student_2"},
+        {"ada_2026_11_ex01.py": "ada_2026_11", "bo_2026_11_ex01.py": "bo_2026_11"},
+        {"ex01/ada.py": "ada", "ex01/bo/answer.py": "bo", "ex01_who_is_next/cy_final.py": "cy"},
+        {"Kim Late/ex01.py": "Kim Late", "Kim/ex01.py": "Kim", "Kim (1)/ex01.py": "Kim (1)"},
+        {"main/ex01.py": "main", "late_ex01.py": "late", "ada/ex01.py": "ada"},
+        {"CS 340/ada/ex01.py": "ada"},
+        {"CS 340/ada_ex01.py": "ada", "CS 340/bo_ex01.py": "bo"},
+        {"all/Monday/ada/ex01.py": "ada", "all/Monday/bo/ex01.py": "bo", "all/Friday/cy/ex01.py": "cy"},
+        {"Section A/ada/ex01.py": "ada", "Section B/bo/ex01.py": "bo", "Secil/heap/ex01.py": "Secil"},
+        {"Monday/ex01_ada.py": "ada", "Monday/ex01_bo.py": "bo", "Friday/ex01_cy.py": "cy"},
+        {"hw1-ada/ex01.py": "ada", "hw1-bo/ex01.py": "bo"},
+    ],
+    ids=" ".join,
+)
+def test_plain_folders_and_files_are_seen_through(tmp_path, people):
+    found = sorted_out(tmp_path, dict.fromkeys(people, RIGHT))
+    assert rows(found) == {(name, ""): [path] for path, name in people.items()}
+    assert flags(found) == []
+
+
+def test_spelling_and_packing_change_nobody(tmp_path):
+    decomposed = unicodedata.normalize("NFD", "Zoë Marrón")
+    inner = packed({"answers\\ex01.py": RIGHT, "__MACOSX/._ex04.py": EX04, "venv/lib/ex04.py": EX04})
+    content = packed({f"{decomposed}/ex01.py": RIGHT, "zoë\u00a0MARRÓN/ex04.py": EX04, "bo.ZIP": inner})
+    for header, offset in ((b"PK\x03\x04", 7), (b"PK\x01\x02", 9)):  # as macOS packs: no flag for UTF-8
+        parts = content.split(header)
+        content = header.join([parts[0], *(one[: offset - 4] + b"\0" + one[offset - 3 :] for one in parts[1:])])
+    assert not any(one.flag_bits for one in zipfile.ZipFile(io.BytesIO(content)).infolist())
+    assert rows(sorted_out(tmp_path, content)) == {
+        ("Zoë Marrón", ""): ["Zoë Marrón/ex01.py", "zoë\u00a0MARRÓN/ex04.py"],
+        ("bo", ""): ["bo.ZIP/answers/ex01.py"],
+    }
+
+
+def test_gradescopes_metadata_names_groups_and_times(tmp_path):
+    metadata = (
+        '---\nsubmission_7:\n  :submitters:\n  - :name: "Zo\\xEB Marrón"\n    :sid: 007\n'
+        "    :email: z@example.edu\n  - :name: Bo Tern\n    :sid:\n    :email: b@example.edu\n"
+        "  :created_at: 2026-03-02 10:00:00.5 Z\n...\n"
     )
+    files = {"export/submission_7/ex01.py": RIGHT, "export/submission_metadata.yml": metadata}
+    found = sorted_out(tmp_path, files, due=datetime.fromisoformat("2026-03-02 08:00+01:00").timestamp())
+    assert [*rows(found)] == [("Zoë Marrón", "007"), ("Bo Tern", "b@example.edu")]
+    assert [one.late for one in found.learners.values()] == [["ex01 by 3 h"]] * 2
 
 
-def test_a_folder_can_be_one_learners() -> None:
-    """Then no name has to say whose it is, and none that does is believed."""
-    paths = tuple(map(PurePosixPath, ("answers/ex03_tokens.py", "ex04.py", "bob_ex12.py")))
-    found = sort_out(Listing(paths), ALL, "ada/l")
-    assert {one.learner for one in found.submissions} == {"ada/l"}
-    assert [one.exercise for one in found.submissions] == ALL
-    assert found.others == ()
+@pytest.mark.parametrize(
+    "name",
+    [
+        *("EX01.PY", "ex01.py.txt", "ex_01.py", "exercise1.py", "ex01_ada.py", "ex01-who-is-next - Copy.py"),
+        *("solution.py", "code.txt", "ex02.py", "test_ex01.py"),
+    ],
+)
+def test_an_answer_is_found_by_its_name_or_its_class(tmp_path, name):
+    found = sorted_out(tmp_path, {f"ada/{name}": RIGHT, "bo/ex01.py": "def broken(:"})
+    assert [(one.learner, one.exercise) for one in found.submissions] == [("ada", EX01.id), ("bo", EX01.id)]
 
 
-def test_answers_to_exercises_that_are_not_graded_now_are_passed_over() -> None:
-    """Nothing is wrong with them, so nothing is said of them; a file that nobody can place is still named."""
-    paths = tuple(map(PurePosixPath, ("ada/ex03.py", "ada/ex04.py", "ada/ex04_old.py")))
-    found = sort_out(Listing(paths), ALL, only=["ex03_tokens"])
-    assert [one.exercise for one in found.submissions] == ["ex03_tokens"]
-    assert [path.name for path, _ in found.others] == ["ex04_old.py"]
+@pytest.mark.parametrize(
+    ("counts", "other", "text", "why"),
+    [
+        ("ada/ex01.py", "ada/test_ex01.py", "from ex01 import WaitingRoom", "it's a test file"),
+        ("ada/ex01_old.py", "ada/ex01.py", f"# mine\n{STARTER}", "it's the untouched starter"),
+        ("ada/ex01_final.py", "ada/ex01.py", WRONG, "ada/ex01_final.py counts for ex01"),
+        ("ada/ex01_v10.py", "ada/ex01_v9.py", WRONG, "ada/ex01_v10.py counts for ex01"),
+        ("ada/ex01.py", "ada/old/ex01.py", WRONG, "ada/ex01.py counts for ex01"),
+        ("ada/ex01.py", "ada/scratch.py", WRONG, "ada/ex01.py counts for ex01"),
+        ("ada/ex01.py", "ada/notes.pdf", "", "no Python file and no notebook"),
+        ("ada/ex01.py", "ada/ex01_who_is_next.backup-1.py", WRONG, "jobkit wrote it"),
+        ("ada/ex01.py", "ada/ex04.py", EX04, "ex04 isn't graded in this run"),
+        ("a_1_95_ex01.py", "a_1_91_ex01.py", WRONG, "a_1_95_ex01.py counts for ex01"),
+        (
+            "1-8 - A - Mar 1, 2026 105 PM/ex01.py",
+            "1-8 - A - Mar 1, 2026 1259 PM/ex01_final.py",
+            WRONG,
+            "1-8 - A - Mar 1, 2026 105 PM/ex01.py counts for ex01",
+        ),
+    ],
+    ids=lambda value: value[:30],
+)
+def test_every_other_file_is_in_its_learners_row_with_the_reason(tmp_path, counts, other, text, why):
+    found = sorted_out(tmp_path, {counts: RIGHT, other: text}, only=[EX01.id])
+    [learner] = found.learners.values()
+    assert [str(one.path) for one in found.submissions] == [counts]
+    assert (learner.not_graded, flags(found)) == ({PurePosixPath(other): why}, [])
 
 
-def test_a_folder_is_listed_without_links_and_without_what_tools_leave(tmp_path: Path) -> None:
-    """Links are named, not followed; hidden folders, caches and the kit's own files are passed over."""
-    for name in (
-        "ada/ex03_tokens.py",
-        "ada/ex03_tokens.md",
-        "ada/ex03_tokens.backup-1.py",
-        "ada/progress.json",
-    ):
-        (tmp_path / name).parent.mkdir(exist_ok=True)
-        (tmp_path / name).touch()
-    for name in ("__pycache__", ".git", "__MACOSX"):
-        (tmp_path / name).mkdir()
-        (tmp_path / name / "bob_ex03.py").touch()
-    outside = tmp_path.parent / "outside"
-    outside.mkdir()
-    (outside / "ex03.py").touch()
+def test_of_two_versions_the_one_saved_later_counts(tmp_path):
+    files = {"ada/ex01.py": (RIGHT, (2026, 3, 2, 9, 0, 0)), "ada/ex01 copy.py": (WRONG, NOON)}
+    found = sorted_out(tmp_path, files)
+    assert (rows(found), flags(found)) == ({("ada", ""): ["ada/ex01.py"]}, [])
+
+
+@pytest.mark.parametrize(
+    ("files", "learners", "says"),
+    [
+        ({"ada/ex01.py": RIGHT, "ada/ex01 copy.py": WRONG}, 1, "Different answers to ex01"),
+        ({"week1/wei/ex01.py": RIGHT, "week2/wei/ex01_v2.py": WRONG}, 1, "Different answers to ex01"),
+        ({"ex01.py": RIGHT, "ex01 (1).py": WRONG}, 1, "Different answers to ex01"),
+        ({"Section A/wei/ex01.py": RIGHT, "Section B/wei/ex01.py": RIGHT}, 2, "a learner of this name too"),
+        ({"Wei_1_assignsubmission_file/ex01.py": RIGHT, "wei_ex01.py": RIGHT}, 2, "a learner of this name too"),
+        (
+            dict.fromkeys(("a/ex1.py", "b/ex1.py", "c/di/ex1.py", "c/ed/ex1.py"), RIGHT),
+            3,
+            "several people: di, ed",
+        ),
+        ({"ada/ex01.py": RIGHT, "ex01.py": RIGHT}, 1, "Nobody's file: ex01.py"),
+        ({"ada/ex01.py": RIGHT, "bo/report.pdf": ""}, 2, "Handed in, not graded: bo/report.pdf"),
+        ({"ada/ex01.py": RIGHT, "ada/ex04.docx": ""}, 1, "Handed in, not graded: ada/ex04.docx"),
+        ({"ada/ex01.py": RIGHT, "bo.rar": ""}, 1, "bo.rar: only zip files are opened"),
+        ({"ada/ex01.py": RIGHT, "bo.zip": "PK"}, 2, "bo.zip: it isn't a zip file, or it's damaged"),
+        (
+            {"ada/ex01.py": RIGHT, "bo/ex01.py": "#" * 300_000},
+            2,
+            "it has 300 KB, and the limit for such a file is 256",
+        ),
+        ({"ada/ex01.py": RIGHT, "bo/ex01.ipynb": "#" * 11_000_000}, 2, "the limit for such a file is 10 MB"),
+    ],
+    ids=lambda value: value if isinstance(value, str) else "",
+)
+def test_what_is_unclear_is_flagged(tmp_path, files, learners, says):
+    found = sorted_out(tmp_path, files)
+    assert len(found.learners) == learners
+    assert says in flags(found)[0]
+
+
+def test_one_name_twice_in_a_zip_file_loses_neither(tmp_path):
+    files = {unicodedata.normalize("NFD", "zoë/ex01.py"): RIGHT, "zoë/ex01.py": WRONG}
+    assert "Different answers to ex01" in flags(sorted_out(tmp_path, files))[0]
+
+
+def test_helpers_go_with_the_answer_that_imports_them(tmp_path):
+    files = {
+        "ada_1_91_ex01.py": f"import os, order\n{RIGHT}",
+        "ada_1_92_order-1.py": "from keys import key",
+        "ada_1_93_keys.py": "key = 1",
+        "ada_1_94_unused.py": "",
+        "bo_2_95_keys.py": "key = 2",
+    }
+    found = sorted_out(tmp_path, files)
+    assert found.submissions[0].helpers == {"order.py": b"from keys import key", "keys.py": b"key = 1"}
+    assert [*map(str, found.learners["ada"].not_graded)] == ["ada_1_94_unused.py"]
+
+
+def test_a_folder_can_be_one_learners(tmp_path):
+    found = sorted_out(tmp_path, {"answers/ex01.py": RIGHT, "bo_ex04.py": EX04}, learner="ada/l")
+    assert rows(found) == {("ada/l", ""): ["answers/ex01.py", "bo_ex04.py"]}
+
+
+@pytest.mark.parametrize(
+    ("files", "late", "undated"),
+    [
+        (["ada/ex01.py"], ["ex01 by 3 h"], 0),
+        (["ada_ex01_LATE.py", ".git/HEAD"], ["ex01"], 0),
+        (["ada/ex01.py", "ada/.git/HEAD"], [], 1),
+        (["ada/ex01.py", "bo/ex01.py", "cy/ex01.py"], [], 3),
+        (["ada_11_901_ex01.py"], [], 1),
+        (["ada_LATE_11_901_ex01.py"], ["ex01"], 0),
+        (["Ada_11_assignsubmission_file/ex01.py"], [], 1),
+        (["HW_ada_attempt_2026-03-01-08-00-00_ex01.py"], [], 0),
+        (["HW_ada_attempt_2026-03-01-09-30-00_ex01.py"], ["ex01 by 30 min"], 0),
+        (["1-8 - Ada - 1 mars 2026 21h00/ex01.py"], ["ex01 by 12 h"], 0),
+        (["1-8 - Ada - Mar 1, 2026 1201 AM/ex01.py"], [], 0),
+    ],
+)
+@pytest.mark.parametrize("is_unpacked", [False, True])
+def test_lateness_needs_evidence(tmp_path, files, late, undated, is_unpacked):
+    """Every file here was saved at noon, three hours after the deadline."""
+    due = at(2026, 3, 1, 9)
+    if is_unpacked:
+        for name in files:
+            (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+            (tmp_path / name).write_text(RIGHT, encoding="utf-8")
+            os.utime(tmp_path / name, (at(*NOON), at(*NOON)))
+        found = submissions.sort_out(files_below(tmp_path), EXERCISES, due=due)
+    else:
+        found = sorted_out(tmp_path, dict.fromkeys(files, RIGHT), due=due)
+    assert (next(iter(found.learners.values())).late, found.undated) == (late, undated)
+
+
+@pytest.mark.parametrize("is_unpacked", [False, True])
+def test_of_a_clone_of_the_kit_only_the_answers_are_the_learners(tmp_path, is_unpacked):
+    names = ("answers/ex01.py", "exercises/ex04_backoff/solution.py", "jobqueue/queue.py", "webui/a.py", "x.py")
+    (tmp_path / "class.zip").write_bytes(packed({f"ada/jobkit/{name}": RIGHT for name in names}))
+    zipfile.ZipFile(tmp_path / "class.zip").extractall(tmp_path / "class")
+    listing = files_below(tmp_path / ("class" if is_unpacked else "class.zip"))
+    assert [*map(str, listing.files)] == ["ada/jobkit/answers/ex01.py"]
+
+
+def test_links_and_unreadable_folders_are_named(tmp_path, monkeypatch):
+    for name in ("class/ada", "class/bo", "outside"):
+        (tmp_path / name).mkdir(parents=True)
+        (tmp_path / name / "ex01.py").touch()
     try:
-        (tmp_path / "eve").symlink_to(outside, target_is_directory=True)
-        (tmp_path / "mallory_ex03.py").symlink_to(outside / "ex03.py")
+        (tmp_path / "class/eve").symlink_to(tmp_path / "outside", target_is_directory=True)
     except OSError:
         pytest.skip("this system lets not everybody make links")
-    found = sort_out(files_below(tmp_path), ALL)
-    assert [(one.learner, one.path.as_posix()) for one in found.submissions] == [("ada", "ada/ex03_tokens.py")]
-    assert [path.as_posix() for path, _ in found.others] == ["eve", "mallory_ex03.py"]
-    assert {why for _, why in found.others} == {"it is a link, and links are not followed"}
-
-
-@pytest.mark.parametrize("whole", [True, False], ids=["the folder", "in the folder"])
-def test_a_zip_file_counts_as_a_folder(tmp_path: Path, whole: bool) -> None:
-    """Each learner's, or the one with all of them; what cannot be read is named, and no path leads out."""
-    inside = "ada/" if whole else ""
-    with zipfile.ZipFile(tmp_path / "ada.zip", "w") as packed:
-        for name in ("ex03_tokens.py", "__MACOSX/ex04.py", ".hidden/ex04.py"):
-            packed.writestr(inside + name, "x = 1\n")
-        packed.writestr("../ex12.py", "")
-    (tmp_path / "bob.zip").write_bytes(b"PK no zip file")
-    folder = tmp_path / "ada.zip" if whole else tmp_path
-    found = sort_out(files_below(folder), ALL, due=datetime(2020, 1, 1).timestamp())  # noqa: DTZ001
-    assert [(one.learner, one.exercise) for one in found.submissions] == [("ada", "ex03_tokens")]
-    assert [path.name for path, _ in found.others] == ([] if whole else ["bob.zip"])
-    assert found.late["ada"][0].startswith("ex03 by ")
-    keep(folder, found, tmp_path / "read")
-    assert (tmp_path / "read" / found.submissions[0].path).read_text(encoding="utf-8") == "x = 1\n"
-
-
-def test_a_folder_that_cannot_be_read_is_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A learner's work must not be passed over in silence."""
-    for name in ("ada", "bob"):
-        (tmp_path / name).mkdir()
-        (tmp_path / name / "ex03.py").touch()
     scandir = os.scandir
 
-    def locked(path: str) -> Any:
-        if Path(path).name == "bob":
+    def locked(path):
+        if Path(path).name == "bo":
             raise PermissionError(13, "Permission denied", str(path))
         return scandir(path)
 
-    monkeypatch.setattr("os.scandir", locked)
-    found = sort_out(files_below(tmp_path), ALL)
-    assert [one.learner for one in found.submissions] == ["ada"]
-    assert [(str(path), why) for path, why in found.others] == [("bob", "it cannot be read: Permission denied")]
+    with monkeypatch.context() as patch:
+        patch.setattr("os.scandir", locked)
+        found = submissions.sort_out(files_below(tmp_path / "class"), EXERCISES)
+    assert rows(found) == {("ada", ""): ["ada/ex01.py"]}
+    assert flags(found) == [
+        "Nobody's file: bo: it can't be read: Permission denied.",
+        "Nobody's file: eve: it's a link, and links aren't followed.",
+    ]
 
 
-def test_a_folder_with_too_much_in_it_is_refused(tmp_path: Path) -> None:
-    """Somebody may have named the wrong one."""
-    for number in range(4):
-        (tmp_path / f"{number}").touch()
-    with pytest.raises(ExerciseError, match="holds more than 3 files"):
-        files_below(tmp_path, most=3)
-    with pytest.raises(ExerciseError, match="There is no folder"):
-        files_below(tmp_path / "nowhere")
+def test_each_limit_is_refused_by_name(tmp_path, monkeypatch):
+    files = {f"{name}/ex01.py": RIGHT for name in ("ada", "bo", "cy", "di")}
+    monkeypatch.setattr(submissions, "MOST_LEARNERS", 3)
+    with pytest.raises(ExerciseError, match="has 4 learners, and the limit is 3"):
+        sorted_out(tmp_path, files)
+    with pytest.raises(ExerciseError, match=r"class\.zip: .* the limit of 3 files"):
+        files_below(tmp_path / "class.zip", most=3)
+    monkeypatch.setattr(download, "MOST_UNPACKED_BYTES", 2_000)
+    with pytest.raises(ExerciseError, match=r"class\.zip: unpacked, .* the limit of 2 KB"):
+        files_below(tmp_path / "class.zip")
+    found = sorted_out(tmp_path, {"ada/ex01.py": RIGHT, "bo.zip": packed({"ex01.py": "#" * 9_000})})
+    assert (len(found.submissions), "bo.zip: unpacked" in flags(found)[0]) == (1, True)
 
 
-def test_every_learner_gets_a_file_name_that_every_system_takes() -> None:
+def test_a_zip_file_is_opened_once(tmp_path, monkeypatch):
+    content, opened, real = packed({f"p{n}/ex01.py": RIGHT for n in range(50)}), [], zipfile.ZipFile
+    monkeypatch.setattr(zipfile, "ZipFile", lambda file: opened.append(file) or real(file))
+    assert {one.content for one in sorted_out(tmp_path, content).submissions} == {RIGHT.encode()}
+    assert len(opened) == 1
+
+
+def test_every_learner_gets_a_file_name_that_every_system_takes():
     """No device, no path, no name twice where case does not count."""
     learners = ["ada", "ADA", "..", "a/b", r"a\b", "CON", "nul.txt", "x" * 300, "Zoë", "a:b?", " b", "ada-2"]
     names = file_names(learners)
     assert len({name.casefold() for name in names.values()}) == len(learners)
+    assert (names["CON"], names["nul.txt"], names["Zoë"]) == ("_CON", "_nul.txt", "Zoë")
     for name in names.values():
-        assert not PureWindowsPath(name).is_reserved()
         assert len(PureWindowsPath(name).parts) == len(PurePosixPath(name).parts) == 1
         assert name == name.strip(" .")
         assert len(name) < 100
-    assert names["Zoë"] == "Zoë"

@@ -4,7 +4,7 @@ import json
 import os
 import subprocess
 import sys
-from pathlib import Path, PurePath
+from pathlib import Path, PurePosixPath
 from typing import Any
 
 import nbformat
@@ -159,9 +159,8 @@ def test_the_marked_answer_cell_wins_over_a_later_definition(is_filled_in: bool)
     ("line", "doubted"),
     [("display(1)", True), ("__init__ = lambda *_: heapq", True), ("__init__ = lambda *_: typo", False)],
 )
-def test_a_cell_that_needs_its_notebook_goes_to_the_teacher(line: str, doubted: bool, tmp_path: Path) -> None:
+def test_a_cell_that_needs_its_notebook_goes_to_the_teacher(line: str, doubted: bool) -> None:
     """A name that no other cell has either is a mistake like any other."""
     cells = [{"cell_type": "code", "source": one} for one in ("import heapq", f"class TokenQueue: {line}")]
-    (tmp_path / "a.ipynb").write_text(json.dumps({"cells": cells}), encoding="utf-8")
-    found = grade(tmp_path, PurePath("a.ipynb"), find("ex03").folder, 1, 0)
+    found = grade(find("ex03"), PurePosixPath("a.ipynb"), json.dumps({"cells": cells}).encode(), 0)
     assert ("doesn't run by itself" in found.problem) == doubted

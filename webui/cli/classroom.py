@@ -2,67 +2,96 @@
 
 import math
 import sys
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, suppress
 from datetime import datetime
 from pathlib import Path
 
 import click
 
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.class_run import Run, WorkerPool, missing_from
+from exercises.grader.classroom import gradebook as gradebooks
+from exercises.grader.classroom.class_run import Run, WorkerPool
+from exercises.grader.classroom.download import files_below
+from exercises.grader.classroom.gradebook import Gradebook
 from exercises.grader.classroom.notebook import write_notebook
 from exercises.grader.classroom.results import FORMATS, Results, file_names
-from exercises.grader.classroom.submissions import Sorted, files_below, keep, sort_out
+from exercises.grader.classroom.roster import Matches, enrol, flag_unmatched, match, read_roster
+from exercises.grader.classroom.submissions import Sorted, in_order, sort_out
 from exercises.grader.explaining.page import Line
-from exercises.grader.judging.catalogue import catalogue, find
+from exercises.grader.judging.catalogue import Exercise, catalogue, find
 from exercises.grader.judging.runner import LARGEST_SEED
 from exercises.grader.running.interpreter import usable_processors
-from exercises.grader.running.workspace import working_folder
-from webui.cli.exercises import NO_SANDBOX, explained, warn
+from webui.cli.exercises import explained, warn
 from webui.cli.terminal import examples, say, show
 
 MOST_SHOWN = 20
 STOPPED = 130  # what a shell gives for Ctrl-C
+A_FILE = click.Path(path_type=Path, dir_okay=False, exists=True)
+
+
+def _deadline(_: click.Context, __: click.Parameter, text: str | None) -> datetime | None:
+    """Read --due as an instant. A date alone means the last second of that day."""
+    if text is None:
+        return None
+    whole = (text if ":" in text else f"{text} 23:59:59").replace("T", " ")
+    for form in ("%H:%M", "%H:%M:%S", "%H:%M%z", "%H:%M:%S%z"):
+        with suppress(ValueError):
+            due = datetime.strptime(whole, f"%Y-%m-%d {form}")  # noqa: DTZ007  without a zone it's this machine's
+            return due if due.tzinfo else due.astimezone()
+    raise click.BadParameter(f'{text!r} is no deadline. Write 2026-03-02, or "2026-03-02 18:00".')
 
 
 @click.command(
     epilog=examples(
-        "jobkit grade submissions                   ada/ex03_tokens.py, or ada_ex03.py",
-        "jobkit grade submissions --only ex03 --format csv --out marks",
+        "jobkit grade submissions.zip --dry-run     who is who, and which files count",
+        "jobkit grade submissions.zip --only ex03 --gradebook export.csv",
+        'jobkit grade handed_in --roster class.xlsx --due "2026-03-02 18:00"',
         "jobkit grade handed_in --learner ada       the folder is one learner's",
-        'jobkit grade moodle.zip --roster class.txt --due "2026-03-02 18:00"',
-        note=NO_SANDBOX,
+        note="Answers run isolated where bubblewrap works (Linux). Elsewhere they run with your rights.",
     )
 )
 @click.argument("folder", type=click.Path(path_type=Path))
 @click.option(
     "--out", type=click.Path(path_type=Path), help="Where results go; by default FOLDER-grades, beside it."
 )
-@click.option("--only", multiple=True, metavar="NAME", help="Only this exercise; may be repeated.")
+@click.option(
+    "--only",
+    multiple=True,
+    metavar="NAME",
+    help="An exercise that was assigned; may be repeated. By default each one that somebody handed in.",
+)
 @click.option("--learner", help="The whole folder is this learner's.")
 @click.option("--format", "formats", multiple=True, type=click.Choice(FORMATS), help="By default all of them.")
 @click.option("--jobs", type=click.IntRange(1, 64), help="How many at once; by default one for each processor.")
 @click.option(
-    "--roster",
-    type=click.Path(path_type=Path, dir_okay=False, exists=True),
-    help="A file with all learners' names, one per line. The results then list who handed in nothing.",
+    "--roster", type=A_FILE, help="Who is in the class, as text, CSV or .xlsx. Shows who handed in nothing."
 )
 @click.option(
+    "--gradebook",
+    type=A_FILE,
+    help="An export from Canvas, Moodle or Brightspace. A copy with the points goes into the results.",
+)
+@click.option("--column", metavar="TITLE", help="The gradebook's column for the points, if several could be.")
+@click.option(
     "--due",
-    type=click.DateTime(["%Y-%m-%d", "%Y-%m-%dT%H:%M", "%Y-%m-%d %H:%M"]),
-    help="The deadline, in this machine's time. Files saved later are marked as late.",
+    metavar="DATE",
+    callback=_deadline,
+    help="The deadline, in this machine's time unless it ends like +01:00. A date alone means 23:59:59.",
 )
 @click.option(
     "--seed",
     type=click.IntRange(0, LARGEST_SEED - 1),
     help="Use the hidden inputs of an earlier run, for an appeal. Its class.html shows the seed.",
 )
-@click.option("--dry-run", is_flag=True, help="Only list the submissions that are recognised.")
+@click.option("--no-isolation", is_flag=True, help="Run answers without bubblewrap, with your rights.")
+@click.option("--dry-run", is_flag=True, help="Only list learners, files and roster matches.")
 @click.pass_context
 @explained
-def grade(  # noqa: PLR0917  click passes options by name
+def grade(
     context: click.Context,
+    *,
     folder: Path,
     out: Path | None,
     only: tuple[str, ...],
@@ -70,43 +99,65 @@ def grade(  # noqa: PLR0917  click passes options by name
     formats: tuple[str, ...],
     jobs: int | None,
     roster: Path | None,
+    gradebook: Path | None,
+    column: str | None,
     due: datetime | None,
     seed: int | None,
-    dry_run: bool,  # noqa: FBT001  click passes flags so
+    no_isolation: bool,
+    dry_run: bool,
 ) -> None:
     """Grade a folder of submissions, or a zip file of them.
 
-    One file, folder or zip file for each learner. Each run grades everything again. In the results,
-    class.html shows common mistakes, how many pass each check, and who is stuck, late, missing or alike.
+    It reads the downloads of Canvas, Moodle, Blackboard, Brightspace and Gradescope, and one file, folder or
+    zip file for each learner. In the results, class.html shows common mistakes, how many pass each check, and
+    who is stuck, late, missing or alike.
 
-    The exit code is 0 if every recognised submission has a full grade, otherwise 1.
+    The exit code is 0 if the points can be taken as they are, and 1 if something needs your decision.
     """
+    if column and not gradebook:
+        raise click.UsageError("--column names a column of the gradebook, so it needs --gradebook.")
     exercises = {one.id: one for one in catalogue()}
-    until = due.timestamp() if due else math.inf
-    found = sort_out(files_below(folder), sorted(exercises), learner, until, [find(one).id for one in only])
-    show(_recognised(found))
-    if not found.submissions:
+    rosters = [read_roster(path) for path in (gradebook, roster) if path]
+    until, assigned = due.timestamp() if due else math.inf, [find(one).id for one in only]
+    found = sort_out(files_below(folder), list(exercises.values()), learner, until, assigned)
+    show(_recognised(found, whole=dry_run))
+    if not found.submissions and not (learner and found.learners):
         names = "ada/ex03_tokens.py or ada_ex03.py"
         raise ExerciseError(f"No submission in {folder} was recognised. Name them like {names}.")
+    matches = [match(found, one) for one in rosters]
+    for one, matched in zip(rosters, matches, strict=True):
+        flag_unmatched(found, one, matched, needs_all=one.path == gradebook)
+    if rosters:
+        enrol(found, matches[-1])
+    book = None
+    if gradebook:
+        book = Gradebook(rosters[0], {name: exercises[name].points for name in found.assigned}, column)
+        if not only:
+            _demand_clear_assignment(book, found)
+        say(f"Gradebook from {book.system}: {'; '.join(book.plan())}.")
+    show(_assigned(found, is_given=bool(only)))
+    show(_lateness(found, due))
     if dry_run:
-        return
-    missing = missing_from(roster.read_text("utf-8-sig"), found.learners) if roster else ()
+        show(_who_is_who(found, matches[-1] if matches else None))
+        flags = [f"{label}: {flag}" for label, one in found.learners.items() for flag in one.flags]
+        show(_listed("Needs a look", [*found.doubts, *flags], whole=True))
+        context.exit(1 if flags or found.doubts else 0)
     to = out if out is not None else folder.resolve().with_name(f"{folder.resolve().name}-grades")
-    run = Run(found, exercises, Results(to, file_names(found.learners), formats or FORMATS), missing)
+    handed_in = [label for label, one in found.learners.items() if not one.is_missing]
+    run = Run(found, exercises, Results(to, file_names(sorted(handed_in, key=in_order)), formats or FORMATS))
     run.results.prepare()
-    with working_folder() as read, _progress(len(found.submissions)) as bar:
-        keep(folder, found, read)
-        run.go(WorkerPool(read, exercises, seed), jobs or usable_processors(), lambda _: bar.update(1))
-    show(_summary(run, to))
-    left_over = run.results.left_over()
-    if left_over:
-        are = (
-            "is from an earlier run and was kept"
-            if len(left_over) == 1
-            else "are from an earlier run and were kept"
-        )
-        warn(f"{_count(len(left_over), 'file')} in {to} {are}, like {left_over[0]}.")
-    context.exit(STOPPED if run.stopped else 1 if run.ungraded or run.undecided else 0)
+    pool = WorkerPool(exercises, seed, isolate=not no_isolation)
+    say(_isolation(pool, [exercises[name] for name in found.assigned]))
+    with _progress(len(found.submissions)) as bar:
+        run.go(pool, jobs or usable_processors(), lambda _: bar.update(1))
+    show(_summary(run))
+    if book:
+        show(_fill(book, run, matches[0]))
+    done, words = len(found.submissions) - len(run.ungraded), "Stopped. " if run.stopped else ""
+    show([Line(f"{words}{done} of {len(found.submissions)} graded. Results: {to}", "strong")])
+    _warn_of_left_overs(run.results)
+    needs_a_look = found.doubts or any(record.needs_a_look for record in run.records)
+    context.exit(STOPPED if run.stopped else 1 if needs_a_look else 0)
 
 
 @contextmanager
@@ -116,32 +167,121 @@ def _progress(count: int) -> Iterator["click._termui_impl.ProgressBar[int]"]:
         yield bar
 
 
-def _recognised(found: Sorted) -> Iterator[Line]:
+def _recognised(found: Sorted, *, whole: bool) -> Iterator[Line]:
     submissions, learners = _count(len(found.submissions), "submission"), _count(len(found.learners), "learner")
     yield Line(f"Recognised: {submissions} of {learners}.", "strong")
-    yield from (Line(f"  not graded: {path}: {why}", "bad") for path, why in found.others[:MOST_SHOWN])
-    if len(found.others) > MOST_SHOWN:
-        yield Line(f"  and {len(found.others) - MOST_SHOWN} more files")
+    files = dict(found.strays)
+    for learner in found.learners.values() if not whole or not found.submissions else ():
+        files |= learner.not_graded  # a dry run lists them under each learner
+    yield from _listed("  not graded", [f"{path}: {why}" for path, why in files.items()], "quiet", whole=whole)
+    yield Line(f"Layout: {found.layout}.")
 
 
-def _count(number: int, what: str) -> str:
-    return f"{number} {what}{'' if number == 1 else 's'}"
+def _assigned(found: Sorted, *, is_given: bool) -> Iterator[Line]:
+    counts = Counter(one.exercise for one in found.submissions)
+    each = ", ".join(f"{name[:4]} ({counts[name]} handed in)" for name in found.assigned)
+    advice = "" if is_given or len(found.assigned) <= 1 else " If one wasn't, name the others with --only."
+    yield Line(f"Assigned: {each or 'nothing'}.{advice}")
 
 
-def _summary(run: Run, to: Path) -> Iterator[Line]:
-    width = max((len(record.learner) for record in run.records), default=0)
-    for record in run.records:
+def _demand_clear_assignment(book: Gradebook, found: Sorted) -> None:
+    """One learner's extra exercise would raise the possible points, and so lower everybody's scaled grade."""
+    counts = Counter(one.exercise for one in found.submissions)
+    for column in book.columns:
+        usual = max(counts[name] for name in column.exercises)
+        for name in column.exercises:
+            if 2 * counts[name] < usual and column.maximum != book.total(column):
+                raise ExerciseError(
+                    f"Only {counts[name]} of {usual} learners handed in {name[:4]}. Was it assigned? "
+                    "Name each exercise that counts with --only."
+                )
+
+
+def _lateness(found: Sorted, due: datetime | None) -> Iterator[Line]:
+    if due is not None:
+        yield Line(f"Late means after {due.isoformat(' ', 'seconds')}.")
+        if found.undated:
+            count = _count(found.undated, "submission")
+            yield Line(f"For {count} the download doesn't say when they came, so --due can't mark them.")
+
+
+def _who_is_who(found: Sorted, matches: Matches | None) -> Iterator[Line]:
+    answers: dict[str, list[str]] = {}
+    for one in found.submissions:
+        helpers = f", with {', '.join(one.helpers)}" if one.helpers else ""
+        answers.setdefault(one.learner, []).append(f"  {one.exercise[:4]}: {one.path}{helpers}")
+    for label in sorted(found.learners, key=in_order):
+        learner = found.learners[label]
+        yield Line(f"{learner.name}, id {learner.id}" if learner.id else learner.name, "strong")
+        if learner.is_missing:
+            yield Line("  handed in nothing")
+        elif matches:
+            entry = matches.entries.get(label)
+            yield Line(f"  roster: {entry.name}, by {matches.rules[label]}" if entry else "  roster: no match")
+        yield from map(Line, answers.get(label, ()))
+        yield from (Line(f"  not graded: {path}: {why}", "quiet") for path, why in learner.not_graded.items())
+        yield from (Line(f"  late: {one}") for one in learner.late)
+
+
+def _isolation(pool: WorkerPool, exercises: Sequence[Exercise]) -> str:
+    if pool.obstacle:
+        return f"Answers run with your rights, not isolated: {pool.obstacle}."
+    outside = ", ".join(one.short for one in exercises if not pool.isolates(one))
+    but = f" Those to {outside} don't: they need the server in JOBKIT_PG_DSN." if outside else ""
+    return f"Answers run isolated by bubblewrap: no network, no other learner's files.{but}"
+
+
+def _summary(run: Run) -> Iterator[Line]:
+    records = run.records
+    width = max((len(record.label) for record in records), default=0)
+    for record in records:
         grades = "  ".join(
             f"{one.short} {'-' if one.problem else one.points}{'?' if one.undecided else ''}/{one.possible}"
             for one in record.grades
         )
-        points = f"{record.points:>4} of {record.possible:<4}  {grades}" if grades else "   - handed in nothing"
-        yield Line(f"{record.learner:<{width}}  {points}")
-    yield from (Line(f"No grade: {one.file}: {one.problem}", "bad") for _, one in run.ungraded[:MOST_SHOWN])
-    yield from (Line(f"Undecided: {one.file}: {one.undecided}", "bad") for one in run.undecided[:MOST_SHOWN])
-    done = len(run.found.submissions) - len(run.ungraded)
-    words = "Stopped. " if run.stopped else ""
-    yield Line(f"{words}{done} of {len(run.found.submissions)} graded. Results: {to}", "strong")
+        nothing = "   - handed in, not graded" if record.not_graded else "   - handed in nothing"
+        points = f"{record.points:>4} of {record.possible:<4}  {grades}" if grades else nothing
+        late = f"  late: {', '.join(record.late)}" if record.late else ""
+        yield Line(f"{record.label:<{width}}  {points}{late}")
+    notes = [f"{one.file}: {one.note}" for record in records for one in record.grades if one.note]
+    alike = [
+        f"{label}, {name[:4]}: {whose}" for label, mine in run.similar.items() for name, whose in mine.items()
+    ]
+    flags = [f"{record.label}: {flag}" for record in records for flag in record.all_flags]
+    yield from _listed("Note", notes, "quiet")
+    yield from _listed("Similar", alike, "plain")
+    yield from _listed("No grade", [f"{one.file}: {one.problem}" for _, one in run.ungraded])
+    yield from _listed("Undecided", [f"{one.file}: {one.undecided}" for one in run.undecided])
+    yield from _listed("Needs a look", run.found.doubts, whole=True)  # no row of the results has these
+    yield from _listed("Needs a look", flags)
+
+
+def _fill(book: Gradebook, run: Run, matches: Matches) -> Iterator[Line]:
+    filled, path = book.filled(run.records, matches.entries), run.results.folder / gradebooks.FILE
+    path.write_bytes(filled.content)
+    run.results.written.add(path)
+    yield from _listed("Not in the gradebook", [f"{label}: {why}" for label, why in filled.left.items()])
+    replaced = f" They replace {_count(filled.replaced, 'earlier grade')}." if filled.replaced else ""
+    yield Line(
+        f"Points for {filled.rows} of {len(book.roster.entries)} learners are in {path}.{replaced}", "strong"
+    )
+
+
+def _warn_of_left_overs(results: Results) -> None:
+    if left_over := results.left_over():
+        are = "is from an earlier run and was" if len(left_over) == 1 else "are from an earlier run and were"
+        warn(f"{_count(len(left_over), 'file')} in {results.folder} {are} kept, like {left_over[0]}.")
+
+
+def _listed(title: str, items: Sequence[str], tone: str = "bad", *, whole: bool = False) -> Iterator[Line]:
+    shown = items if whole else items[:MOST_SHOWN]
+    yield from (Line(f"{title}: {one}", tone) for one in shown)
+    if len(items) > len(shown):
+        yield Line(f"{title}: {len(items) - len(shown)} more, in grades.csv", tone)
+
+
+def _count(number: int, what: str) -> str:
+    return f"{number} {what}{'' if number == 1 else 's'}"
 
 
 @click.command(

@@ -1,5 +1,6 @@
 """One run over a class: from the sorted submissions to the written results, whatever happens in between."""
 
+import base64
 import json
 import os
 import queue
@@ -7,24 +8,31 @@ import secrets
 import signal
 import subprocess
 import sys
+import tempfile
 import threading
 import time
 from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager
 from dataclasses import dataclass, field
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 from typing import Any
 
-from exercises.grader.classroom.record import Grade, Record, ungraded
+from exercises.grader.classroom import isolation
+from exercises.grader.classroom.download import is_notebook
+from exercises.grader.classroom.notebook import BadNotebookError, answer_in
+from exercises.grader.classroom.record import Course, Grade, Record, ungraded
 from exercises.grader.classroom.results import Results
+from exercises.grader.classroom.similarity import Answer, similar
+from exercises.grader.classroom.single import READY
 from exercises.grader.classroom.submissions import Sorted, Submission, in_order
 from exercises.grader.explaining.page import plain_text
 from exercises.grader.judging import runner
+from exercises.grader.judging.answers import source_of
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.running.interpreter import PACKAGE_ROOT, stands_still
 from exercises.grader.running.stopwatch import NET
-from exercises.grader.running.workspace import working_folder
+from exercises.grader.running.workspace import remove_tree, working_folder
 
 GRACE_SECONDS = 60.0  # beyond the exercise's own limit: starting Python counts for nobody
 PATIENCE, ALONE = 2, 4  # times as long as in `jobkit check`; the second for what is run once more, alone
@@ -40,15 +48,18 @@ class WorkerPool:
 
     def __init__(
         self,
-        folder: Path,
         exercises: Mapping[str, Exercise],
         seed: int | None = None,
         *,
         most_seconds: float | None = None,
+        isolate: bool = True,
     ) -> None:
         """`seed` is what the hidden inputs of all are drawn from; by default it is drawn itself."""
+        with working_folder() as scratch:
+            # Why answers can't be isolated; empty if they are.
+            self.obstacle = isolation.obstacle(COMMAND, scratch, READY) if isolate else "it was turned off"
         self.seed = secrets.randbelow(runner.LARGEST_SEED) if seed is None else seed
-        self._folder, self._exercises, self._most_seconds = folder.absolute(), exercises, most_seconds
+        self._exercises, self._most_seconds = exercises, most_seconds
         self._running: set[subprocess.Popen[bytes]] = set()
         self._lock = threading.Lock()
         self._stopped = False
@@ -72,6 +83,10 @@ class WorkerPool:
             for one in again:
                 pool.submit(self._one, one, scratch, done, ALONE)
                 yield _outcome(done)
+
+    def isolates(self, exercise: Exercise) -> bool:
+        """Whether its answers run isolated. A database server that the teacher names needs the network."""
+        return not self.obstacle and not (exercise.server and os.environ.get("JOBKIT_PG_DSN"))
 
     @contextmanager
     def _workers(self, at_once: int) -> Iterator[ThreadPoolExecutor]:
@@ -102,21 +117,25 @@ class WorkerPool:
             done.put(fault)
 
     def _graded(self, one: Submission, exercise: Exercise, scratch: Path, patience: int) -> Grade:
-        command: dict[str, Any] = {"folder": str(self._folder), "file": str(one.path)}
+        command: dict[str, Any] = {"file": str(one.path), "content": base64.b64encode(one.content).decode()}
+        command["helpers"] = {name: base64.b64encode(text).decode() for name, text in one.helpers.items()}
         command |= {"exercise": str(exercise.folder), "patience": patience, "seed": self.seed}
         seconds = exercise.limits.total_seconds * patience * NET + GRACE_SECONDS
         file = one.path.as_posix()
+        own = Path(tempfile.mkdtemp(dir=scratch))
         try:
-            return self._run(json.dumps(command).encode(), scratch, self._most_seconds or seconds)
+            return self._run(json.dumps(command).encode(), exercise, own, self._most_seconds or seconds)
         except subprocess.TimeoutExpired as late:
             return ungraded(exercise, file, f"The grader gave no result within {late.timeout:.0f} s.")
         except _Failed as failed:
             return ungraded(exercise, file, f"The grader itself failed: {plain_text(str(failed))}")
+        finally:
+            remove_tree(str(own))
 
-    def _run(self, command: bytes, scratch: Path, seconds: float) -> Grade:
-        process = self._begin(scratch)
+    def _run(self, command: bytes, exercise: Exercise, scratch: Path, seconds: float) -> Grade:
+        process = self._begin(command, exercise, scratch)
         try:
-            output, errors = _output(process, command, seconds)
+            output, errors = _output(process, seconds)
         except subprocess.TimeoutExpired:
             _end(process)
             raise
@@ -131,19 +150,25 @@ class WorkerPool:
         except (ValueError, KeyError, TypeError):
             raise _Failed("its grade cannot be read") from None
 
-    def _begin(self, scratch: Path) -> subprocess.Popen[bytes]:
+    def _begin(self, command: bytes, exercise: Exercise, scratch: Path) -> subprocess.Popen[bytes]:
         temporary = dict.fromkeys(("TMPDIR", "TEMP", "TMP"), str(scratch))
         environment = {**os.environ, "PYTHONPATH": str(PACKAGE_ROOT), "PYTHONUTF8": "1", **temporary}
+        line: Sequence[str] = COMMAND
+        if self.isolates(exercise):
+            line, environment = isolation.isolated(COMMAND, scratch, exercise.folder), {}
         # Ctrl-C reaches every process of the terminal's group; these are ended in turn, by `stop`.
         own_group: dict[str, Any] = {"start_new_session": True}
         if sys.platform == "win32":
             own_group = {"creationflags": subprocess.CREATE_NEW_PROCESS_GROUP}
         pipe = subprocess.PIPE
-        with self._lock:
+        # From a file: a notebook is larger than a pipe, and `communicate` doesn't write on after a timeout.
+        with tempfile.TemporaryFile() as given, self._lock:
             if self._stopped:
                 raise _Failed("it was stopped")
+            given.write(command)
+            given.seek(0)
             process = subprocess.Popen(  # noqa: S603  our own interpreter
-                COMMAND, stdin=pipe, stdout=pipe, stderr=pipe, cwd=scratch, env=environment, **own_group
+                line, stdin=given, stdout=pipe, stderr=pipe, cwd=scratch, env=environment, **own_group
             )
             self._running.add(process)
         return process
@@ -169,13 +194,13 @@ class _Failed(Exception):  # noqa: N818  becomes a grade's problem
     """A grader process ended without a grade."""
 
 
-def _output(process: subprocess.Popen[bytes], command: bytes, seconds: float) -> tuple[bytes, bytes]:
+def _output(process: subprocess.Popen[bytes], seconds: float) -> tuple[bytes, bytes]:
     """Wait for what the process writes. If its answer has stopped it, as Ctrl-Z would, nothing will come."""
-    until, given = time.monotonic() + seconds, command
+    until = time.monotonic() + seconds
     while True:
         left = until - time.monotonic()
         try:
-            return process.communicate(given, timeout=min(LOOK_SECONDS, left))
+            return process.communicate(timeout=min(LOOK_SECONDS, left))
         except subprocess.TimeoutExpired as late:
             if stands_still(process):
                 process.send_signal(signal.SIGCONT)  # so that it can end its answer
@@ -184,7 +209,6 @@ def _output(process: subprocess.Popen[bytes], command: bytes, seconds: float) ->
             if left <= LOOK_SECONDS:
                 late.timeout = seconds
                 raise
-        given = b""  # it has it
 
 
 def _end(process: subprocess.Popen[bytes]) -> None:
@@ -200,27 +224,6 @@ def _end(process: subprocess.Popen[bytes]) -> None:
 NOT_REACHED = "The run was stopped before its turn."
 
 
-def missing_from(roster: str, learners: Sequence[str]) -> tuple[str, ...]:
-    r"""Return who is on the roster, a name a line, and handed in nothing. Only letters and digits count.
-
-    >>> missing_from("Lovelace, Ada\nBob\n\n", ["lovelaceada"])
-    ('Bob',)
-    >>> missing_from("Ada King Lovelace", ["lovelaceadaking"])  # Canvas puts the last name first
-    ()
-    """
-
-    def letters(name: str) -> str:
-        return "".join(filter(str.isalnum, name)).casefold()
-
-    def orders(name: str) -> set[str]:
-        words = name.split()
-        return {letters("".join(words[first:] + words[:first])) for first in range(len(words))}
-
-    there = set(map(letters, learners))
-    names = dict.fromkeys(line.strip() for line in roster.splitlines())
-    return tuple(name for name in names if letters(name) and not orders(name) & there)
-
-
 @dataclass(slots=True)
 class Run:
     """What a run has found so far; `records` may be asked for at any time."""
@@ -228,14 +231,15 @@ class Run:
     found: Sorted
     exercises: Mapping[str, Exercise]
     results: Results
-    missing: tuple[str, ...] = ()  # who is on the roster and handed in nothing
     grades: dict[Submission, Grade] = field(default_factory=dict)
+    similar: dict[str, dict[str, str]] = field(default_factory=dict)  # by learner and exercise
     stopped: bool = False
     _of: dict[str, list[Submission]] = field(init=False, default_factory=dict)
 
     def __post_init__(self) -> None:
+        self._of = {label: [] for label, one in self.found.learners.items() if not one.is_missing}
         for one in self.found.submissions:
-            self._of.setdefault(one.learner, []).append(one)
+            self._of[one.learner].append(one)
 
     def go(self, pool: WorkerPool, at_once: int, tell: Callable[[Outcome], None]) -> None:
         """Grade everything; write each learner's files as soon as they are complete, the class's at the end.
@@ -243,6 +247,8 @@ class Run:
         Ctrl-C ends the grading, not the writing: what is done by then is kept, the rest named as not reached.
         """
         waiting = {learner: len(mine) for learner, mine in self._of.items()}
+        for learner in (learner for learner, count in waiting.items() if not count):
+            self.results.write_learner(self._record(learner))
         try:
             with closing(pool.grade(self.found.submissions, at_once)) as outcomes:
                 for one, grade in outcomes:
@@ -251,33 +257,71 @@ class Run:
                     if not waiting[one.learner]:
                         self.results.write_learner(self._record(one.learner))
                     tell((one, grade))
+            self._compare()
         except KeyboardInterrupt:
             self.stopped = True
             for learner, missing in waiting.items():
                 if missing and missing < len(self._of[learner]):
                     self.results.write_learner(self._record(learner))
-        self.results.write_class(self.records, pool.seed)
+        assigned = tuple(self.found.assigned)
+        self.results.write_class(
+            Course(tuple(self.records), pool.seed, similar=self.similar, exercises=assigned)
+        )
+
+    def _compare(self) -> None:
+        """Find similar answers. A group's members share one file, and aren't compared with each other."""
+        for exercise in self.found.assigned:
+            by_file: dict[PurePosixPath, list[Submission]] = {}
+            for one in self.found.submissions:
+                if one.exercise == exercise:
+                    by_file.setdefault(one.path, []).append(one)
+            answers = (
+                Answer(tuple(one.learner for one in group), _source(self.exercises[exercise], group[0]))
+                for group in by_file.values()
+            )
+            for learner, whose in similar(self.exercises[exercise], answers).items():
+                self.similar.setdefault(learner, {})[exercise] = whose
 
     @property
     def records(self) -> list[Record]:
         """A record for each learner, in order; an empty one for who handed in nothing."""
-        return [self._record(one) for one in sorted({*self.found.learners, *self.missing}, key=in_order)]
+        return [self._record(one) for one in sorted(self.found.learners, key=in_order)]
 
     @property
     def ungraded(self) -> list[tuple[str, Grade]]:
         """Every submission without a grade: whose it is, and why."""
-        return [(record.learner, grade) for record in self.records for grade in record.problems]
+        return [(record.label, grade) for record in self.records for grade in record.problems]
 
     @property
     def undecided(self) -> list[Grade]:
         """Every grade in which something could not be decided."""
         return [grade for record in self.records for grade in record.undecided]
 
-    def _record(self, learner: str) -> Record:
-        grades = tuple(map(self._grade, self._of.get(learner, ())))
-        return Record(learner, grades, self.found.older.get(learner, ()), self.found.late.get(learner, ()))
+    def _record(self, label: str) -> Record:
+        learner, mine = self.found.learners[label], self._of.get(label, [])
+        return Record(
+            learner=learner.name,
+            grades=tuple(map(self._grade, mine)),
+            older=tuple(learner.older),
+            late=tuple(learner.late),
+            id=learner.id,
+            not_graded=tuple((str(path), why) for path, why in learner.not_graded.items()),
+            flags=tuple(learner.flags),
+            assigned=sum(self.exercises[name].points for name in self.found.assigned),
+            missing=tuple(sorted({*self.found.assigned} - {one.exercise for one in mine})),
+            unique_name=label if label != learner.name else "",
+        )
 
     def _grade(self, one: Submission) -> Grade:
         if one in self.grades:
             return self.grades[one]
         return ungraded(self.exercises[one.exercise], one.path.as_posix(), NOT_REACHED)
+
+
+def _source(exercise: Exercise, one: Submission) -> str:
+    """Return all of a submission's Python: the answer and its helpers."""
+    try:
+        answer = answer_in(exercise, one.content) if is_notebook(one.path.name) else source_of(one.content)
+        return "\n".join([answer, *map(source_of, one.helpers.values())])
+    except (BadNotebookError, ValueError):
+        return ""

@@ -19,7 +19,6 @@ from exercises.grader import ExerciseError
 from exercises.grader.explaining import report
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import Exercise, find, patient
-from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.judging.syntax import parse
 
 HOLE = re.compile(r"^([ \t]*)raise NotImplementedError\(.*\)$", re.MULTILINE)
@@ -31,7 +30,10 @@ NOT_PYTHON = re.compile(r"\s*%%(script|bash|sh|markdown|html|latex|javascript|js
 UNREADABLE = (SyntaxError, ValueError, RecursionError, MemoryError)
 DEFINITIONS = (ast.ClassDef, ast.FunctionDef, ast.AsyncFunctionDef)
 PATIENCE = 4  # times as long as in `jobkit check`: nbgrader runs nothing a second time
-LARGEST_NOTEBOOK_BYTES = 10_000_000  # with pictures in it
+A_TEST = re.compile(
+    r"(?m)^def test_\w*\( *make_queue\b"
+)  # where the learner writes tests, their names are free
+GOES_ON = re.compile(r"(?:[ \t]*(?:#.*)?\n)*[ \t]+(?:def \w+\( *self\b|@(?!dataclass))")  # an indented method
 HOW = """\
 Write your whole answer into the next cell, imports too, and run it; then run the one after it, which checks
 the cell's text in a fresh process. It needs jobkit where this notebook's kernel runs. Cells of your own are
@@ -108,26 +110,72 @@ def answer_in(exercise: Exercise, content: bytes) -> str:
     Raises:
         BadNotebookError: It is no notebook, or none of its cells is an answer.
     """
+    return answers_in(exercise, content)[0]
+
+
+def answers_in(exercise: Exercise, content: bytes) -> list[str]:
+    """Return the answer in a notebook; several, the last one first, if the answer cell was duplicated.
+
+    Raises:
+        BadNotebookError: It is no notebook, or none of its cells is an answer.
+    """
     cells = _code_cells(content)
-    own = newest_answer(exercise, [code for name, code in cells if name == f"{exercise.id}_answer"])
-    if own and not HOLE.search(own) and own.strip() != exercise.text("starter.py").strip():
-        return own
-    answer = newest_answer(exercise, [code for _, code in cells])
+    # Splitting or duplicating a cell in Jupyter gives both cells its metadata.
+    marked, is_marked = list[str](), False
+    for name, code in cells:
+        is_marked = name == f"{exercise.id}_answer" or (is_marked and bool(GOES_ON.match(code)))
+        marked += [code] if is_marked else []
+    whole = [answer for code in _rejoined(marked) if (answer := newest_answer(exercise, [code]))]
+    if len(whole) <= 1 and (joined := newest_answer(exercise, ["\n".join(marked)])):
+        whole = [joined]
+    starter = exercise.text("starter.py").strip()
+    written = [one for one in reversed(whole) if one.strip() != starter]
+    if written and (exercise.kind == "tests" or not all(map(HOLE.search, written))):
+        return list(dict.fromkeys(written))
+    others = [code for _, code in cells if code not in marked and code.strip() != starter]
+    answer = (
+        newest_answer(exercise, others)
+        or next(iter(written or whole), None)
+        or newest_answer(exercise, ["\n".join(python_cells(content))])  # two classes can have a cell each
+    )
     if answer is None:
-        raise BadNotebookError(f"No cell of the notebook defines {', '.join(defined(exercise))}.")
-    return answer
+        raise BadNotebookError(f"No cell of the notebook defines {_wanted(exercise)}.")
+    return [answer]
 
 
-def needs_its_notebook(result: Result, content: bytes) -> str:
-    """Say why a teacher should look at a cell that may work in Jupyter, but doesn't by itself; else ""."""
-    codes = [code for _, code in _code_cells(content)]
-    for check in result.checks:
-        missing = re.match(r"NameError: name '(\w+)'", check.got)
-        is_elsewhere = missing and sum(missing[1] in re.findall(r"\w+", code) for code in codes) > 1
-        did_not_load = check.verdict is Verdict.FAIL and not check.expected and not result.points
-        if is_elsewhere or did_not_load:
-            return f"Its answer cell doesn't run by itself; try it in Jupyter. {check.got or check.reason}"
-    return ""
+def code_in(content: bytes) -> str:
+    """Return all code cells of a notebook as one text, as they were typed.
+
+    Raises:
+        BadNotebookError: It is no notebook.
+    """
+    return "\n".join(code for _, code in _code_cells(content))
+
+
+def python_cells(content: bytes) -> list[str]:
+    """Return each code cell of a notebook that Python can read, without its magics."""
+    found = []
+    for code in _rejoined([code for _, code in _code_cells(content) if not NOT_PYTHON.match(code)]):
+        with suppress(BadNotebookError, *UNREADABLE):
+            python = as_python(code)
+            parse(python)
+            found.append(python)
+    return found
+
+
+def _rejoined(cells: Sequence[str]) -> list[str]:
+    """Join a cell that starts with an indented method to the one before it: a class was split there."""
+    joined: list[str] = []
+    for cell in cells:
+        if joined and GOES_ON.match(cell):
+            joined[-1] += f"\n{cell}"
+        else:
+            joined.append(cell)
+    return joined
+
+
+def _wanted(exercise: Exercise) -> str:
+    return "a test, like test_order(make_queue)" if exercise.kind == "tests" else ", ".join(defined(exercise))
 
 
 def _code_cells(content: bytes) -> list[tuple[str | None, str]]:
@@ -145,7 +193,9 @@ def _code_cells(content: bytes) -> list[tuple[str | None, str]]:
 def newest_answer(exercise: Exercise, cells: Sequence[str]) -> str | None:
     """Find the newest cell that defines what the starter leaves to write, whether Python can read it or not."""
     wanted = {*defined(exercise)}
-    for cell in reversed(cells):
+    for cell in reversed(_rejoined(cells)):
+        if exercise.kind == "tests" and A_TEST.search(cell) and not NOT_PYTHON.match(cell):
+            return as_python(cell)
         if wanted and wanted <= {*re.findall(r"(?:def|class) +(\w+)", cell)} and not NOT_PYTHON.match(cell):
             python = as_python(cell)
             if wanted <= _names_in(python):
@@ -229,8 +279,7 @@ def points(name: str, cells: Sequence[str] | None = None) -> int:
     exercise = find(name)
     answer = newest_answer(exercise, _cells_run() if cells is None else cells)
     if answer is None:
-        wanted = ", ".join(defined(exercise))
-        print(f"No cell that was run defines {wanted}. Run the cell with your answer first.")
+        print(f"No cell that was run defines {_wanted(exercise)}. Run the cell with your answer first.")
         return 0
     result = runner.run(patient(exercise, PATIENCE), answer.encode(), Path(f"{exercise.id}.py"))
     print(report.plain(result, exercise))

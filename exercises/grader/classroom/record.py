@@ -27,6 +27,7 @@ class CheckMark:
     earned: int
     points: int
     finding: tuple[str, ...]
+    line: int = 0  # of the answer, where it broke; 0 if none is to blame
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,7 +35,8 @@ class Grade:
     """One exercise of one learner. `problem` says why it could not be graded; then there is nothing but it.
 
     `report` holds the lines that `jobkit check` would print, each with its tone. `likeness` is the same for
-    answers that differ only in names, comments and layout; an untouched starter has none.
+    answers that differ only in names, comments and layout; an untouched starter has none. `note` says what
+    was done to grade it, or why it doesn't load. `flag` says what the teacher has to decide about its points.
     """
 
     exercise: str
@@ -48,6 +50,8 @@ class Grade:
     checks: tuple[CheckMark, ...] = ()
     report: tuple[tuple[str, str], ...] = ()
     likeness: str = ""
+    note: str = ""
+    flag: str = ""
 
     @property
     def short(self) -> str:
@@ -80,6 +84,27 @@ class Record:
     grades: tuple[Grade, ...]
     older: tuple[str, ...] = ()  # further answers to the same exercises, which do not count
     late: tuple[str, ...] = ()  # the exercises that came late, each with what is known of it
+    id: str = ""  # the course system's, or the roster's
+    not_graded: tuple[tuple[str, str], ...] = ()  # every other file that was handed in, with the reason
+    flags: tuple[str, ...] = ()  # what the teacher has to decide about whose work it is, or which file counts
+    assigned: int = 0  # the points of all exercises that were assigned
+    missing: tuple[str, ...] = ()  # the ids of those that this learner didn't hand in
+    unique_name: str = ""  # only where two learners share a name
+
+    @property
+    def label(self) -> str:
+        """What tells this learner from all others: the name, with the id if needed."""
+        return self.unique_name or self.learner
+
+    @property
+    def all_flags(self) -> list[str]:
+        """All that the teacher has to decide, except what got no grade or stayed undecided."""
+        return [*self.flags, *(f"{grade.file}: {grade.flag}" for grade in self.grades if grade.flag)]
+
+    @property
+    def needs_a_look(self) -> bool:
+        """Whether the points can't be taken as they are."""
+        return bool(self.all_flags or self.problems or self.undecided)
 
     @property
     def points(self) -> int:
@@ -88,8 +113,8 @@ class Record:
 
     @property
     def possible(self) -> int:
-        """The points that the submitted exercises give."""
-        return sum(grade.possible for grade in self.grades)
+        """The points of all that was assigned, whether it was handed in or not."""
+        return self.assigned or sum(grade.possible for grade in self.grades)
 
     @property
     def undecided(self) -> list[Grade]:
@@ -111,13 +136,30 @@ class Record:
             "grades": [asdict(one) for one in self.grades],
             "older": list(self.older),
             "late": list(self.late),
+            "id": self.id,
+            "label": self.label,
+            "not_graded": dict(self.not_graded),
+            "flags": list(self.flags),
+            "missing": list(self.missing),
         }
 
     @classmethod
     def read(cls, saved: dict[str, Any]) -> Self:
         """Make it from plain values, as `as_json` gives them."""
         grades = tuple(Grade.read(one) for one in saved["grades"])
-        return cls(saved["learner"], grades, tuple(saved.get("older", ())), tuple(saved.get("late", ())))
+        name, label = saved["learner"], saved.get("label", saved["learner"])
+        return cls(
+            learner=name,
+            grades=grades,
+            older=tuple(saved.get("older", ())),
+            late=tuple(saved.get("late", ())),
+            id=saved.get("id", ""),
+            not_graded=tuple(saved.get("not_graded", {}).items()),
+            flags=tuple(saved.get("flags", ())),
+            assigned=saved["possible"] if saved["possible"] != sum(one.possible for one in grades) else 0,
+            missing=tuple(saved.get("missing", ())),
+            unique_name=label if label != name else "",
+        )
 
 
 @dataclass(frozen=True, slots=True)
@@ -125,12 +167,15 @@ class Course:
     """The whole class: everybody's record, also of those who handed in nothing.
 
     `seed` is what hidden inputs were drawn from: with it an answer is graded in the same way again. `pages` has
-    the name of each learner's page.
+    the name of each learner's page, and `similar` whose work theirs is like, by exercise; both go by label.
+    That names classmates, so it's in no learner's own record.
     """
 
     records: tuple[Record, ...]
     seed: int = 0
     pages: Mapping[str, str] = field(default_factory=dict)
+    similar: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    exercises: tuple[str, ...] = ()  # the ids of those that were assigned
 
 
 def graded(result: Result, exercise: Exercise) -> Grade:
@@ -177,7 +222,10 @@ def _closed(check: CheckResult, family: str) -> CheckResult:
 def _mark(check: CheckResult, path: str) -> CheckMark:
     earned = check.points if check.verdict is Verdict.PASS else 0
     finding = _finding(check, path) if check.verdict is not Verdict.PASS else ()
-    return CheckMark(check.name, check.task, check.promise, str(check.verdict), earned, check.points, finding)
+    line = check.line.number if check.line and finding else 0
+    return CheckMark(
+        check.name, check.task, check.promise, str(check.verdict), earned, check.points, finding, line
+    )
 
 
 def _finding(check: CheckResult, path: str) -> tuple[str, ...]:

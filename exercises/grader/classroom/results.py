@@ -1,6 +1,7 @@
 r"""Writes a class's results to a folder, each file whole, without overwriting other people's files.
 
 class.html  grades.json  grades.csv  junit.xml           the class
+gradebook.csv                                            with --gradebook
 learners/ada.json  learners/ada.html                     one learner
 gradescope/ada/results.json  github/ada.json  github/ada.output
 """
@@ -8,7 +9,7 @@ gradescope/ada/results.json  github/ada.json  github/ada.output
 import json
 import re
 from collections.abc import Callable, Collection, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from exercises.grader import ExerciseError
@@ -22,20 +23,21 @@ RESERVED = re.compile(
     r"(con|prn|aux|nul|com\d|lpt\d)(\..*)?", re.IGNORECASE
 )  # Windows opens devices under these
 NOT_IN_NAMES = re.compile(r'[<>:"/\\|?*%\x00-\x1f]')
-LONGEST_NAME = 80
+LONGEST_NAME, LONGEST_BYTES = 80, 200
+FOR_EXCEL = "\ufeff"  # without a byte order mark Excel reads UTF-8 as the local code page
 
 Texts = dict[str, str]
 
 
 def _as_json(course: Course) -> str:
     learners = [record.as_json() for record in course.records]
-    results = {"version": VERSION, "seed": course.seed, "learners": learners}
+    results = {"version": VERSION, "seed": course.seed, "learners": learners, "similar": course.similar}
     return json.dumps(results, indent=2, ensure_ascii=False) + "\n"
 
 
 OF_THE_CLASS: dict[str, Callable[[Course], Texts]] = {
     "json": lambda course: {SIGN: _as_json(course)},
-    "csv": lambda course: {"grades.csv": table(course.records)},
+    "csv": lambda course: {"grades.csv": FOR_EXCEL + table(course.records, course.exercises, course.similar)},
     "html": lambda course: {"class.html": class_page(course)},
     "junit": lambda course: {"junit.xml": junit(course.records)},
 }
@@ -62,7 +64,7 @@ def file_names(learners: Sequence[str]) -> dict[str, str]:
     names: dict[str, str] = {}
     taken: set[str] = set()
     for learner in learners:
-        name = NOT_IN_NAMES.sub("_", learner)[:LONGEST_NAME]
+        name = NOT_IN_NAMES.sub("_", learner)[:LONGEST_NAME].encode()[:LONGEST_BYTES].decode(errors="ignore")
         name = re.sub(r"[. ]+$|^[. ]+", lambda found: "_" * len(found[0]), name) or "_"
         name = f"_{name}" if RESERVED.fullmatch(name) else name
         number, free = 1, name
@@ -103,25 +105,25 @@ class Results:
         """Write the files of one learner, as soon as all is known of them."""
         for name, made in OF_A_LEARNER.items():
             if name == "json" or name in self.formats:
-                self._write(made(record, self.names[record.learner]))
+                self._write(made(record, self.names[record.label]))
 
-    def write_class(self, records: Sequence[Record], seed: int) -> None:
+    def write_class(self, course: Course) -> None:
         """Write the files of the class."""
         pages = {learner: f"learners/{name}.html" for learner, name in self.names.items()}
-        course = Course(tuple(records), seed, pages)
+        course = replace(course, pages=pages if "html" in self.formats else {})
         for name, made in OF_THE_CLASS.items():
             if name == "json" or name in self.formats:
                 self._write(made(course))
 
     def left_over(self) -> list[Path]:
-        """The learners' files that an earlier run wrote and this one did not: they may be out of date."""
+        """The files that an earlier run wrote and this one did not: they may be out of date."""
         there = {
             path
             for kind in ("learners", "gradescope", "github")
             for path in (self.folder / kind).rglob("*")
             if path.is_file()
         }
-        return sorted(there - self.written)
+        return sorted({*there, *self.folder.glob("gradebook.csv")} - self.written)
 
     def _write(self, texts: Texts) -> None:
         for name, text in texts.items():

@@ -1,68 +1,140 @@
 """Grades one submission in a process of its own: standard input brings the command, output takes the grade.
 
 Apart from the others, so that nothing that goes wrong here (a grader out of memory, a check that hangs) touches
-them. What the answer itself prints never comes here: it runs in yet another process.
+them. What the answer itself prints never comes here: it runs in yet another process. The submission comes with
+the command, so an isolated grader needs no access to the class's files.
 """
 
+import base64
 import hashlib
 import json
+import re
 import sys
+from collections.abc import Callable, Mapping
 from dataclasses import asdict, replace
-from pathlib import Path, PurePath, PurePosixPath
-from typing import cast
+from pathlib import Path, PurePosixPath
 
-from exercises.grader.classroom.notebook import (
-    LARGEST_NOTEBOOK_BYTES,
-    BadNotebookError,
-    answer_in,
-    needs_its_notebook,
-)
+from exercises.grader.classroom.download import is_notebook
+from exercises.grader.classroom.notebook import BadNotebookError, answers_in, code_in, python_cells
 from exercises.grader.classroom.record import Grade, graded, ungraded
+from exercises.grader.classroom.trimming import trimmed
 from exercises.grader.judging import provenance, runner
-from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, read_regular
+from exercises.grader.judging.answers import source_of
 from exercises.grader.judging.catalogue import Exercise, load, patient
+from exercises.grader.judging.records import Result, Verdict
+
+READY = "ready"
+FUTURE = re.compile(r"(?m)^from __future__ import .*$")
+NOT_THERE = re.compile(r"(ModuleNotFoundError|ImportError|FileNotFoundError): .*")
 
 
-def grade(folder: Path, file: PurePath, exercise_folder: Path, patience: int, seed: int) -> Grade:
-    """Grade the file that lies there in the folder of submissions, with so many times the exercise's time.
+def grade(
+    exercise: Exercise,
+    file: PurePosixPath,
+    content: bytes,
+    seed: int,
+    helpers: Mapping[str, bytes] | None = None,
+) -> Grade:
+    """Grade one file or notebook.
 
-    Hidden inputs are drawn from the seed.
+    Args:
+        exercise: What it answers.
+        file: Its path in the download; shown, never opened.
+        content: Its bytes.
+        seed: What hidden inputs are drawn from.
+        helpers: The learner's modules that it imports, by their paths.
     """
-    exercise = patient(load(exercise_folder), patience)
-    shown = file.as_posix()  # the same record on every system
-    is_notebook = file.suffix.lower() == ".ipynb"
     try:
-        content = read_regular(folder / file, LARGEST_NOTEBOOK_BYTES if is_notebook else LARGEST_ANSWER_BYTES)
-        text = answer_in(exercise, content).encode("utf-8", "replace") if is_notebook else content
-    except OSError as problem:
-        return ungraded(exercise, shown, f"The file cannot be read: {problem.strerror}")
+        sources = answers_in(exercise, content) if is_notebook(file.name) else [source_of(content)]
+        modules = {name: source_of(text) for name, text in (helpers or {}).items()}
     except BadNotebookError as problem:
-        return ungraded(exercise, shown, str(problem))
-    if objection := provenance.objection(exercise, text.decode("utf-8-sig", "replace")):
-        return ungraded(exercise, shown, objection[0])  # for the teacher to decide: never a silent 0
-    where = cast("Path", PurePosixPath(shown))  # the runner shows it and never opens it
-    result = runner.run(exercise, text, where, seed=seed)
-    if is_notebook and (doubt := needs_its_notebook(result, content)):
-        return ungraded(exercise, shown, doubt)
-    return replace(graded(result, exercise), likeness=likeness(exercise, text))
+        return ungraded(exercise, str(file), str(problem))
+    except ValueError as problem:
+        return ungraded(exercise, str(file), f"Python can't read it as text: {problem}")
+
+    def run(source: str) -> Result:
+        return runner.run(exercise, source.encode("utf-8", "replace"), file, seed=seed, helpers=modules)
+
+    for source in (*sources, *modules.values()):
+        if objection := provenance.objection(exercise, source):
+            return ungraded(exercise, str(file), objection[0])  # for the teacher to decide: never a silent 0
+    notebook = content if is_notebook(file.name) else None
+    grades = [_with_second_try(exercise, source, notebook, run) for source in sources]
+    best = max(grades, key=lambda one: one.points)
+    if len({one.points for one in grades}) > 1:
+        points = " and ".join(str(one.points) for one in reversed(grades))
+        return replace(best, flag=f"The notebook has {len(grades)} answer cells, with {points} points.")
+    return best
 
 
-def likeness(exercise: Exercise, text: bytes) -> str:
+def _with_second_try(
+    exercise: Exercise, source: str, notebook: bytes | None, run: Callable[[str], Result]
+) -> Grade:
+    """Grade a text. If what stands around the answer may have cost points, grade the answer without that."""
+    result, note = run(source), ""
+    is_cut_short = any(check.verdict in {Verdict.STOPPED, Verdict.INCONCLUSIVE} for check in result.checks)
+    if notebook and _needs_other_cells(result, notebook):
+        whole = "\n".join([*python_cells(notebook), source])
+        other = trimmed(exercise, "\n".join([*FUTURE.findall(whole), FUTURE.sub("", whole)]))
+        if (again := run(other)).points > result.points:
+            result, note = again, "Graded with what it needs from the notebook's other cells, and nothing else."
+    elif (_load_failure(result) or is_cut_short) and (other := trimmed(exercise, source)) != source:  # noqa: SIM102
+        if (again := run(other)).points > result.points:
+            why = _load_failure(result) or "It ran out of time."
+            result, note = (
+                again,
+                f"Graded without its prints and the code around the answer. As handed in: {why}",
+            )
+    if notebook and (why := _needs_other_cells(result, notebook)):
+        return ungraded(
+            exercise, result.path, f"Its answer cell doesn't run by itself; try it in Jupyter. {why}"
+        )
+    made = replace(
+        graded(result, exercise), likeness=likeness(exercise, source), note=note or _load_failure(result)
+    )
+    missing = next(
+        (found for one in result.checks if (found := NOT_THERE.search(f"{one.reason}{one.got}"))), None
+    )
+    return replace(made, flag=f"It needs something that isn't here: {missing[0]}") if missing else made
+
+
+def _load_failure(result: Result) -> str:
+    """Say why the file couldn't even be executed, which gives every check the same reason; else ""."""
+    reasons = {check.reason for check in result.checks}
+    return reasons.pop() if len(reasons) == 1 and not result.points and not result.checks[0].trace else ""
+
+
+def _needs_other_cells(result: Result, notebook: bytes) -> str:
+    """Say why a cell that may work in Jupyter doesn't work by itself; else ""."""
+    for check in result.checks:
+        missing = re.search(r"NameError: name '(\w+)'", check.got)
+        name = re.escape(missing[1]) if missing else "(?!)"
+        if re.search(
+            rf"(?m)^(?:(?:from .*)?import .*\b{name}\b|(?:def|class) {name}\b|{name}\b.*=)", code_in(notebook)
+        ):
+            return check.got
+    return _load_failure(result) if result.checks[0].verdict is Verdict.FAIL else ""
+
+
+def likeness(exercise: Exercise, source: str) -> str:
     """A short mark that is the same for texts that differ only in names, comments and layout."""
-    starter = provenance.shape_of(exercise.text("starter.py"))
-    shape = provenance.shape_of(text.decode("utf-8", "replace"))
+    starter, shape = provenance.shape_of(exercise.text("starter.py")), provenance.shape_of(source)
     return "" if shape in {None, starter} else hashlib.sha256(str(shape).encode()).hexdigest()[:16]
 
 
 def main() -> None:
-    """Read one command, write one grade."""
-    request = json.loads(sys.stdin.buffer.read())
+    """Read one command, write one grade. Without a command, only show that a grader can start here."""
+    command = sys.stdin.buffer.read()
+    if not command:
+        sys.stdout.buffer.write(READY.encode())
+        return
+    request = json.loads(command)
     made = grade(
-        Path(request["folder"]),
-        PurePath(request["file"]),
-        Path(request["exercise"]),
-        request["patience"],
+        patient(load(Path(request["exercise"])), request["patience"]),
+        PurePosixPath(request["file"]),
+        base64.b64decode(request["content"]),
         request["seed"],
+        {name: base64.b64decode(text) for name, text in request["helpers"].items()},
     )
     sys.stdout.buffer.write(json.dumps(asdict(made)).encode())
 

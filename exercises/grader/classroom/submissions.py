@@ -1,86 +1,92 @@
-"""Finds submissions in a folder: whose each is, and what it answers. It goes by names, and never by content."""
+"""Sorts a download into learners and their submissions. Every file ends up graded, or named with the reason."""
 
 import math
-import os
-import re
-import zipfile
-from collections.abc import Iterator, Mapping, Sequence, Sized
-from contextlib import suppress
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from datetime import datetime
-from itertools import islice
-from pathlib import Path, PurePath, PurePosixPath
-from typing import NamedTuple
+from pathlib import PurePosixPath
 
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.notebook import LARGEST_NOTEBOOK_BYTES
-from exercises.grader.judging.answers import read_regular
+from exercises.grader.classroom.answer_files import PYTHON, Candidate, Finding, Recogniser, choose, helpers_of
+from exercises.grader.classroom.download import GRADESCOPE_METADATA, Listing, is_notebook
+from exercises.grader.classroom.file_names import folded
+from exercises.grader.classroom.layouts import PLAIN, Upload, recognise_layout
+from exercises.grader.classroom.plain_layout import plain
+from exercises.grader.judging.catalogue import Exercise
 
-MOST_FILES = 50_000
-LONGEST_LEARNER = 100
-LINK = "it is a link, and links are not followed"
-GRADED = {".py", ".ipynb"}
-PASSED_OVER = {"__pycache__", "__macosx", "node_modules"}
-OF_THE_KIT = re.compile(r"progress(\.broken-\d+)?\.json|ex\d\d_\w+\.md|ex\d\d_\w+\.backup-\d+\.py")
-NAMED = re.compile(
-    r"(?:(?P<learner>.+?)[ _.+-]+)??"  # nothing before it: the folder tells whose it is
-    r"ex(?P<number>\d{1,2})(?P<topic>(?:_[a-z][a-z0-9]*)*)"
-    r"(?:[ _.-]*\(?\d+\)?)?",  # as browsers and course systems number a second one
-    re.IGNORECASE,
-)
-
-
-CALLED_LATE = re.compile(r"[ _.-]late(?=[ _.-]|$)", re.IGNORECASE)
-ZIP = re.compile(r"\.zip$", re.IGNORECASE)
-LATE = re.compile(r"[ _.-]+late$", re.IGNORECASE)
-COURSE_SYSTEMS = (
-    re.compile(r"(?P<learner>.+)_\d+_assignsubmission_(?:file|onlinetext)_?"),  # Moodle
-    re.compile(r"(?P<learner>.+?)(?:_late)?_\d+_\d+", re.IGNORECASE),  # Canvas
-    re.compile(r"(?P<learner>.+)[ _.-]late", re.IGNORECASE),
-)
-
-
-class Found(NamedTuple):
-    """What a name tells: whose it is (None if it does not say) and the exercise's id."""
-
-    learner: str | None
-    exercise: str
+MOST_LEARNERS = 5_000
+COPIED_WITHIN_SECONDS, FEWEST_COPIED = 60, 3  # so many learners don't all save their work in the same minute
+INDEXES = {GRADESCOPE_METADATA, "index.html"}  # what Gradescope and Brightspace put beside the submissions
 
 
 @dataclass(frozen=True, slots=True)
 class Submission:
-    """One answer of one learner; `path` is as it lies in the folder."""
+    """One answer of one learner. `learner` is the label; `helpers` has the modules that the answer imports."""
 
     learner: str
     exercise: str
-    path: PurePath
+    path: PurePosixPath
+    content: bytes = field(default=b"", compare=False, repr=False)
+    helpers: Mapping[str, bytes] = field(default_factory=dict, compare=False, repr=False)
 
 
-@dataclass(frozen=True, slots=True)
-class Listing:
-    """What lies in a folder and below: files, and what is not looked into, with the reason.
+@dataclass(slots=True)
+class Learner:
+    """One row of the results, before grading.
 
-    `saved_at` says when a file was last written, as far as that is known.
+    Args:
+        name: As the download, or else the roster, has it.
+        id: The course system's, or else the roster's; empty if there is none.
+        email: The address, if the download has it.
+        not_graded: Each file that isn't graded, with the reason.
+        older: Those of them that answer an exercise, but give way to another file.
+        late: The exercises that came late, each with what is known.
+        flags: What the teacher has to decide. The gradebook gets no points until then.
+        is_missing: Whether only the roster knows this learner.
     """
 
-    files: tuple[PurePath, ...]
-    refused: tuple[tuple[PurePath, str], ...] = ()
-    saved_at: Mapping[PurePath, float] = field(default_factory=dict)
+    name: str
+    id: str = ""
+    email: str = ""
+    not_graded: dict[PurePosixPath, str] = field(default_factory=dict)
+    older: list[str] = field(default_factory=list)
+    late: list[str] = field(default_factory=list)
+    flags: list[str] = field(default_factory=list)
+    is_missing: bool = False
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class Sorted:
-    """All that a folder holds: submissions by learner and exercise; each other file with the reason why not."""
+    """A download, sorted.
 
-    submissions: tuple[Submission, ...]
-    others: tuple[tuple[PurePath, str], ...]
-    older: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # by learner: answers that do not count
-    late: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # by learner: exercises that came late
+    Args:
+        layout: The course system that packed it, or `PLAIN`.
+        learners: By label: the name, and the id too where two share a name.
+        submissions: What is graded.
+        assigned: The ids of the exercises that count.
+        strays: The files that are nobody's, each with the reason.
+        doubts: What the teacher has to decide that belongs in no learner's row.
+        undated: How many submissions have no time that could show whether they're late.
+    """
 
-    @property
-    def learners(self) -> list[str]:
-        """All learners in order."""
-        return sorted({one.learner for one in self.submissions}, key=in_order)
+    layout: str
+    learners: dict[str, Learner] = field(default_factory=dict)
+    submissions: list[Submission] = field(default_factory=list)
+    assigned: list[str] = field(default_factory=list)
+    strays: dict[PurePosixPath, str] = field(default_factory=dict)
+    doubts: list[str] = field(default_factory=list)
+    undated: int = 0
+
+    def add(self, learner: Learner, *, has_namesake: bool = False) -> str:
+        """Add a row, and return its label."""
+        is_taken = has_namesake or learner.name in self.learners
+        label = f"{learner.name} ({learner.id})" if is_taken and learner.id else learner.name
+        free, number = label, 1
+        while free in self.learners:
+            number += 1
+            free = f"{label} ({number})"
+        self.learners[free] = learner
+        return free
 
 
 def in_order(learner: str) -> tuple[str, str]:
@@ -88,129 +94,173 @@ def in_order(learner: str) -> tuple[str, str]:
     return learner.casefold(), learner
 
 
-def named(stem: str, ids: Mapping[int, str]) -> Found | None:
-    """Read a file's name without its ending; `ids` are the exercises by number.
-
-    >>> ids = {3: "ex03_tokens"}
-    >>> named("ex03_tokens", ids), named("ada_ex03", ids)
-    (Found(learner=None, exercise='ex03_tokens'), Found(learner='ada', exercise='ex03_tokens'))
-    >>> named("Lovelace Ada-4711 EX3 (2)", ids)
-    Found(learner='Lovelace Ada-4711', exercise='ex03_tokens')
-    >>> named("ex03_leases", ids), named("ex99", ids), named("index03", ids)
-    (None, None, None)
-    """
-    match = NAMED.fullmatch(LATE.sub("", stem.strip()))
-    exercise = ids.get(int(match["number"])) if match else None
-    if match is None or exercise is None:
-        return None
-    topic = match["topic"].lower().lstrip("_")
-    if topic and topic != exercise.partition("_")[2]:
-        return None
-    return Found(match["learner"], exercise)
-
-
-def recognise(path: PurePath, ids: Mapping[int, str]) -> Submission | str:
-    r"""Tell whose the file at this path in the folder is, or why nobody can tell.
-
-    >>> from pathlib import PureWindowsPath
-    >>> ids = {3: "ex03_tokens"}
-    >>> one = recognise(PureWindowsPath(r"ada\answers\ex03_tokens.py"), ids)
-    >>> one.learner, one.exercise
-    ('ada', 'ex03_tokens')
-    >>> recognise(PureWindowsPath(r"ex03\ada.py"), ids).learner
-    'ada'
-    >>> recognise(PureWindowsPath("ex03_tokens.py"), ids)
-    "its name doesn't say whose it is"
-    """
-    if path.suffix.lower() not in GRADED:
-        return "no Python file and no notebook"
-    folders = [ZIP.sub("", one) for one in path.parts[:-1]]
-    found = named(path.stem, ids)
-    of_folder = named(folders[0], ids) if folders else None
-    if of_folder is not None:
-        if found is not None and found.exercise != of_folder.exercise:
-            return "its name and its folder stand for different exercises"
-        if of_folder.learner is None:  # a folder for each exercise
-            folders = folders[1:]
-            found = found or Found(None if folders else path.stem, of_folder.exercise)
-        else:
-            folders, found = [of_folder.learner], of_folder
-    if found is None:
-        return "its name doesn't say which exercise it is"
-    learner = _without_numbers((folders[0] if folders else found.learner or "").strip())
-    if not learner:
-        return "its name doesn't say whose it is"
-    if len(learner) > LONGEST_LEARNER or not learner.isprintable():
-        return "the learner's name is too long, or no name"
-    return Submission(learner, found.exercise, path)
-
-
-def _without_numbers(name: str) -> str:
-    """Take from a learner's name what a course system adds to it, which is another thing each time.
-
-    >>> _without_numbers("Zoë Löwe_99_assignsubmission_file"), _without_numbers("lovelaceada_LATE_4711_1234")
-    ('Zoë Löwe', 'lovelaceada')
-    """
-    match = next((found for one in COURSE_SYSTEMS if (found := one.fullmatch(name))), None)
-    return match["learner"] if match else name
-
-
 def sort_out(
     listing: Listing,
-    exercises: Sequence[str],
+    exercises: Sequence[Exercise],
     learner: str | None = None,
     due: float = math.inf,
     only: Sequence[str] = (),
 ) -> Sorted:
-    """Sort the files of a folder into submissions and others.
-
-    Of several answers of one learner to one exercise the newest counts. One whose own name tells the exercise
-    comes before one that only lies in the exercise's folder. Of those saved at the same time, the one with the
-    higher numbers in its name counts: course systems and browsers number a second one.
+    """Recognise the layout, then find each learner's answers.
 
     Args:
-        listing: What lies in the folder.
-        exercises: The ids of all exercises.
-        learner: Whose the whole folder is, if it is one learner's.
-        due: What was saved after this instant (in seconds since the epoch) came late, like what is called so.
-        only: The exercises that are graded; by default all. Answers to others are passed over.
+        listing: What the download holds.
+        exercises: All exercises.
+        learner: Whose the whole download is, if it's one learner's.
+        due: What was handed in after this instant (in seconds since the epoch) is late.
+        only: The ids of the exercises that were assigned; by default every one that somebody handed in.
+
+    Raises:
+        ExerciseError: There are too many learners.
     """
-    ids = {int(one[2:4]): one for one in exercises}
-    taken: dict[tuple[str, str], list[Submission]] = {}
-    others = [*listing.refused]
-    for path in listing.files:
-        if OF_THE_KIT.fullmatch(path.name):
-            continue
-        one = recognise(type(path)("-", path) if learner else path, ids)
-        if isinstance(one, str):
-            others.append((path, one))
-            continue
-        if only and one.exercise not in only:
-            continue
-        one = Submission(learner or one.learner, one.exercise, path)
-        taken.setdefault((one.learner, one.exercise), []).append(one)
-    submissions = list[Submission]()
-    older: dict[str, tuple[str, ...]] = {}
+    recogniser = Recogniser(exercises, only)
+    layout, uploads = (PLAIN, []) if learner else recognise_layout(listing)
+    own_paths = {path: path for path in sorted((*listing.files, *listing.refused))}
+    own_paths |= {one.path: one.own_path for one in uploads}
+    findings = {
+        path: Finding(why_not=listing.refused[path], could_be_work=True)
+        if path in listing.refused
+        else recogniser.finding(own, listing.files[path])
+        for path, own in own_paths.items()
+    }
+    findings |= {
+        one.path: Finding(why_not=f"{layout} wrote it", is_generated=True) for one in uploads if one.is_receipt
+    }
+    by_system = {one.path for one in uploads}
+    rest = {path: finding.exercises for path, finding in findings.items() if path not in by_system}
+    if learner:
+        uploads = [Upload(path, learner, "", path) for path in rest]
+    else:
+        # Beside a course system's files there can be some that came by email.
+        uploads += plain(rest, recogniser.names, {folder for one in uploads for folder in one.path.parents})
+        if not uploads and any(rest.values()):  # no name says whose: it's one learner's own folder
+            uploads = [Upload(path, listing.name, "", path, home=path.parts) for path in rest]
+    people = _by_learner(uploads)
+    found = Sorted(layout)
+    owned = {one.path for one in uploads}
+    loose = [Upload(path, "", "", path) for path in rest if path not in owned and path.name not in INDEXES]
+    times = _evident_times(listing, [one for one in uploads if rest.get(one.path)])
+    sorter = _Sorter(listing, recogniser, findings, times, loose, due, only, found)
+    namesakes = Counter(folded(mine[0].name) for mine in people)
+    for mine in people:
+        sorter.add(mine, has_namesake=namesakes[folded(mine[0].name)] > 1)
+    sorter.add_strays()
+    for one in found.learners.values():
+        if not one.id and namesakes[folded(one.name)] > 1:
+            one.flags.append(f"{layout} has a learner of this name too; each has a row.")
+    found.submissions.sort(key=lambda one: (in_order(one.learner), one.exercise))
+    found.assigned = sorted({*only} or {one.exercise for one in found.submissions})
+    return found
 
-    def rank(one: Submission) -> tuple[bool, float, list[int]]:
-        numbers = [int(digits) for digits in re.findall(r"[0-9]{1,18}", one.path.stem)]
-        return named(one.path.stem, ids) is not None, listing.saved_at.get(one.path, 0.0), numbers
 
-    for (name, exercise), answers in taken.items():
-        best = max(answers, key=rank)
-        submissions.append(best)
-        for one in answers:
+def _by_learner(uploads: Iterable[Upload]) -> list[list[Upload]]:
+    """Group by id, or else by name. Two names under one id are two rows: people mistype ids in Gradescope."""
+    people: dict[tuple[str, str], list[Upload]] = {}
+    for one in sorted(uploads, key=lambda one: one.path):
+        people.setdefault((one.id, one.email.casefold() if one.id else folded(one.name)), []).append(one)
+    if len(people) > MOST_LEARNERS:
+        raise ExerciseError(
+            f"The download has {len(people):,} learners, and the limit is {MOST_LEARNERS:,}. Grade it in parts."
+        )
+    return list(people.values())
+
+
+def _evident_times(listing: Listing, answers: Sequence[Upload]) -> dict[PurePosixPath, float]:
+    """Return when plain files were saved; nothing if their times are those of one copy of them all."""
+    times = {one.path: listing.saved_at[one.path] for one in answers if one.path in listing.saved_at}
+    learners = {one.name for one in answers if one.path in times}
+    is_copy = (
+        len(learners) >= FEWEST_COPIED and max(times.values()) - min(times.values()) < COPIED_WITHIN_SECONDS
+    )
+    return {} if is_copy else times
+
+
+@dataclass(slots=True)
+class _Sorter:
+    """Puts one learner after the other into `found`. `loose` are the files that are nobody's."""
+
+    listing: Listing
+    recogniser: Recogniser
+    findings: Mapping[PurePosixPath, Finding]
+    saved_at: Mapping[PurePosixPath, float]
+    loose: Sequence[Upload]
+    due: float
+    only: Sequence[str]
+    found: Sorted
+    used: set[PurePosixPath] = field(default_factory=set)  # as an answer or its helper
+
+    def add(self, uploads: Sequence[Upload], *, has_namesake: bool) -> None:
+        first = uploads[0]
+        learner = Learner(first.name, first.id, first.email, flags=[first.doubt] if first.doubt else [])
+        label = self.found.add(learner, has_namesake=has_namesake)
+        candidates: dict[str, list[Candidate]] = {}
+        for one in uploads:
+            finding = self.findings[one.path]
+            learner.not_graded[one.path] = finding.why_not
+            for name in finding.exercises:
+                if self.only and name not in self.only:
+                    learner.not_graded[one.path] = f"{name[:4]} isn't graded in this run"
+                    continue
+                content, exercise = self.listing.files[one.path], self.recogniser.exercises[name]
+                candidate = Candidate(
+                    one, content, exercise, finding.has_the_class, self.saved_at.get(one.path)
+                )
+                candidates.setdefault(name, []).append(candidate)
+        used = {path for name in sorted(candidates) for path in self._submit(label, candidates[name], uploads)}
+        self.used |= used
+        learner.not_graded = {path: why for path, why in learner.not_graded.items() if path not in used}
+        learner.older = [path for path in learner.older if PurePosixPath(path) not in used]
+        self._flag_lost_work(learner, [one for one in uploads if one.path not in used], {*candidates})
+
+    def _submit(
+        self, label: str, candidates: list[Candidate], uploads: Sequence[Upload]
+    ) -> list[PurePosixPath]:
+        """Submit the best of a learner's answers to one exercise; return its file and those of its helpers."""
+        learner = self.found.learners[label]
+        best, rivals = choose(candidates, self.recogniser.names)
+        upload, short = best.upload, best.exercise.short
+        for one in candidates:
             if one is not best:
-                older[name] = (*older.get(name, ()), one.path.as_posix())
-                others.append((one.path, f"{name} has another answer to {exercise}: {best.path} is graded"))
-    submissions.sort(key=lambda one: (in_order(one.learner), one.exercise))
-    late: dict[str, tuple[str, ...]] = {}
-    for one in submissions:
-        by = listing.saved_at.get(one.path, 0.0) - due
-        if by > 0 or any(CALLED_LATE.search(part) for part in (one.path.stem, *one.path.parts[:-1])):
-            words = f"{one.exercise[:4]} by {_duration(by)}" if by > 0 else one.exercise[:4]
-            late[one.learner] = (*late.get(one.learner, ()), words)
-    return Sorted(tuple(submissions), tuple(others), older, late)
+                why = "it's the untouched starter" if one.is_starter else f"{upload.path} counts for {short}"
+                learner.not_graded[one.upload.path] = why
+                learner.older.append(one.upload.path.as_posix())
+        if rivals:
+            others = ", ".join(str(one.upload.path) for one in rivals)
+            learner.flags.append(f"Different answers to {short}: {upload.path} is graded, and {others} isn't.")
+        shared = [one for one in self.loose if one.path.parent == upload.path.parent]
+        helpers = helpers_of(upload, [*shared, *uploads], self.listing.files)
+        contents = {name: self.listing.files[one.path] for name, one in helpers.items()}
+        self.found.submissions.append(Submission(label, best.exercise.id, upload.path, best.content, contents))
+        at = upload.submitted_at or best.saved_at
+        if at is not None and at > self.due:
+            learner.late.append(f"{short} by {_duration(at - self.due)}")
+        elif upload.is_late:
+            learner.late.append(short)
+        elif at is None:
+            self.found.undated += 1
+        return [upload.path, *(one.path for one in helpers.values())]
+
+    def _flag_lost_work(self, learner: Learner, unused: Sequence[Upload], answered: set[str]) -> None:
+        """Flag each file that isn't graded although it may be the learner's answer."""
+        for one in unused:
+            finding = self.findings[one.path]
+            if finding.exercises or finding.is_generated:
+                continue
+            named = {*self.recogniser.named(one.own_path)} & {*(self.only or self.recogniser.exercises)}
+            is_all_there_is = not answered and not any(self.findings[other.path].exercises for other in unused)
+            if finding.could_be_work or named - answered or is_all_there_is:
+                learner.flags.append(f"Handed in, not graded: {one.path}: {finding.why_not}.")
+                if is_all_there_is:  # the row lists the other files
+                    return
+
+    def add_strays(self) -> None:
+        for one in self.loose:
+            finding = self.findings[one.path]
+            if one.path not in self.used:
+                self.found.strays[one.path] = why = finding.why_not or "its name doesn't say whose it is"
+                is_code = PYTHON.search(one.path.name) or is_notebook(one.path.name)
+                if finding.exercises or finding.could_be_work or (is_code and not finding.is_generated):
+                    self.found.doubts.append(f"Nobody's file: {one.path}: {why}.")
 
 
 def _duration(seconds: float) -> str:
@@ -223,118 +273,3 @@ def _duration(seconds: float) -> str:
         if seconds >= 2 * length:
             return f"{seconds / length:.0f} {unit}"
     return f"{math.ceil(seconds / 60)} min"
-
-
-def files_below(folder: Path, most: int = MOST_FILES) -> Listing:
-    """List the files below a folder, each as it lies in it. Hidden files and folders are passed over.
-
-    A zip file counts as a folder, also as the whole one.
-
-    Raises:
-        ExerciseError: There is no such folder, or it holds more files than any class hands in.
-    """
-    if folder.is_file() and ZIP.search(folder.name):
-        return _with_archives(folder.parent, Listing((PurePath(folder.name),)), most, below=folder.name)
-    if not folder.is_dir():
-        raise ExerciseError(f"There is no folder {folder}.")
-    files: list[PurePath] = []
-    refused: list[tuple[PurePath, str]] = []
-
-    def unreadable(problem: OSError) -> None:
-        where = Path(problem.filename) if problem.filename else folder
-        refused.append((PurePath(where.relative_to(folder)), f"it cannot be read: {problem.strerror}"))
-
-    for place, folders, names in os.walk(folder, onerror=unreadable):
-        folders[:] = [one for one in folders if one[0] != "." and one.lower() not in PASSED_OVER]
-        paths = [Path(place, name) for name in names if name[0] != "."]
-        links = {path for path in (*paths, *(Path(place, one) for one in folders)) if path.is_symlink()}
-        refused += [(PurePath(path.relative_to(folder)), LINK) for path in links]
-        files += [PurePath(path.relative_to(folder)) for path in paths if path not in links]
-        _demand_few(folder, files, refused, most)
-    saved_at = {path: (folder / path).lstat().st_mtime for path in files}
-    return _with_archives(folder, Listing(tuple(files), tuple(refused), saved_at), most)
-
-
-def _with_archives(folder: Path, listing: Listing, most: int, below: str = "") -> Listing:
-    """Put what is in each zip file in the place of the file; `below` is what no path begins with."""
-    files: list[PurePath] = []
-    refused, saved_at = [*listing.refused], {**listing.saved_at}
-    for path in listing.files:
-        if not ZIP.search(path.name):
-            files.append(path)
-            continue
-        try:
-            inside = list(islice(members(folder / path), most + 1))
-        except OSError as problem:
-            refused.append((path, f"it cannot be read: {problem.strerror}"))
-            continue
-        for member, saved in inside:
-            if not any(part[0] == "." or part.lower() in PASSED_OVER for part in member.parts):
-                whole = (path / member).relative_to(below)
-                files.append(whole)
-                saved_at[whole] = saved
-        _demand_few(folder, files, refused, most)
-    return Listing(tuple(sorted(files)), tuple(sorted(refused)), saved_at)
-
-
-def _demand_few(folder: Path, files: Sized, refused: Sized, most: int) -> None:
-    if len(files) + len(refused) > most:
-        raise ExerciseError(f"{folder} holds more than {most} files. Is it the folder of the submissions?")
-
-
-def keep(folder: Path, found: Sorted, to: Path) -> None:
-    """Copy all submissions before the first is run: an answer could write over those of others.
-
-    Unreadable files are left out; the grading reports them.
-    """
-    for one in found.submissions:
-        target = to / one.path
-        target.parent.mkdir(parents=True, exist_ok=True)
-        with suppress(OSError):
-            packed = read_member(folder / one.path, LARGEST_NOTEBOOK_BYTES)
-            target.write_bytes(
-                read_regular(folder / one.path, LARGEST_NOTEBOOK_BYTES) if packed is None else packed
-            )
-
-
-UNREADABLE = (zipfile.BadZipFile, NotImplementedError, RuntimeError, OSError, EOFError, ValueError)
-
-
-def members(archive: Path) -> Iterator[tuple[PurePosixPath, float]]:
-    """Yield the files in a zip file, each with the time at which it was saved.
-
-    Raises:
-        OSError: It is damaged, or no zip file.
-    """
-    try:
-        with zipfile.ZipFile(archive) as opened:
-            listed = opened.infolist()
-    except UNREADABLE as problem:
-        raise OSError(0, "it isn't a zip file, or it's damaged") from problem
-    for one in listed:
-        path = PurePosixPath(one.filename)
-        if not one.is_dir() and not path.is_absolute() and ".." not in path.parts:
-            yield path, _saved_at(one)
-
-
-def read_member(path: Path, most_bytes: int) -> bytes | None:
-    """Read a file that is in a zip file, one byte more than `most_bytes` at most; None if it is in none.
-
-    Raises:
-        OSError: It cannot be read: damaged, or locked with a password.
-    """
-    archive = next((one for one in path.parents if one.is_file()), None)
-    if archive is None:
-        return None
-    try:
-        with zipfile.ZipFile(archive) as opened, opened.open(path.relative_to(archive).as_posix()) as file:
-            return file.read(most_bytes + 1)
-    except (*UNREADABLE, KeyError) as problem:
-        raise OSError(0, f"it cannot be unpacked: {problem}") from problem
-
-
-def _saved_at(one: zipfile.ZipInfo) -> float:
-    try:
-        return datetime(*one.date_time).timestamp()  # noqa: DTZ001  a zip file has the local time
-    except (ValueError, OverflowError, OSError):
-        return 0.0

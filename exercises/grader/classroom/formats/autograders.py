@@ -1,8 +1,9 @@
-"""One learner's result as the autograders of Gradescope and GitHub Classroom take it: each check is a test.
+"""One learner's result as Gradescope and GitHub's grading reporter take it: each check is a test.
 
-Gradescope reads `results.json` (its autograder specification, output format). GitHub's reporter is a step of a
-workflow. It reads, for each runner, the variable `<RUNNER>_RESULTS`: this JSON in base64, which an earlier step
-writes as its output `result` (github.com/classroom-resources/autograding-grading-reporter).
+Gradescope reads `results.json` (its autograder specification, output format). The reporter, made for GitHub
+Classroom, is a step of any Actions workflow. It reads, for each runner, the variable `<RUNNER>_RESULTS`: this
+JSON in base64, which an earlier step writes as its output `result`
+(github.com/classroom-resources/autograding-grading-reporter).
 """
 
 import base64
@@ -13,12 +14,14 @@ from typing import Any
 from exercises.grader.classroom.record import CheckMark, Grade, Record
 from exercises.grader.judging.records import Verdict
 
+MOST_FILES = 20
+
 
 def gradescope(record: Record) -> str:
     """Write one learner's results."""
     results: dict[str, Any] = {
         "score": record.points,
-        "output": "\n".join(_summary(grade) for grade in record.grades),
+        "output": "\n".join(_summary(record)),
         "output_format": "text",
         "visibility": "visible",
         "stdout_visibility": "hidden",
@@ -28,9 +31,18 @@ def gradescope(record: Record) -> str:
     return json.dumps(results, indent=2) + "\n"
 
 
-def _summary(grade: Grade) -> str:
-    ended = f"not graded: {grade.problem}" if grade.problem else f"{grade.points} of {grade.possible} points"
-    return f"{grade.short} {grade.title}: {ended}"
+def _summary(record: Record) -> Iterator[str]:
+    for grade in record.grades:
+        ended = (
+            f"not graded: {grade.problem}" if grade.problem else f"{grade.points} of {grade.possible} points"
+        )
+        yield f"{grade.short} {grade.title}: {ended}"
+        if grade.short not in grade.file.lower():
+            yield f"  Expected a file named {grade.exercise}.py; graded {grade.file} in its place."
+        yield from (f"  {words}" for words in (grade.note, grade.flag, grade.undecided) if words)
+    for exercise in record.missing:
+        yield f"{exercise[:4]}: no answer found. Hand in a file named {exercise}.py."
+    yield from (f"Not graded: {file}: {why}." for file, why in record.not_graded[:MOST_FILES])
 
 
 def _tests(grade: Grade) -> Iterator[dict[str, Any]]:
@@ -85,7 +97,16 @@ def as_output(result: str) -> str:
 def _github_tests(grade: Grade) -> list[dict[str, Any]]:
     if grade.problem:
         name = f"{grade.short} {grade.title}"
-        return [{"name": name, "status": "error", "score": 0, "message": grade.problem, "filename": grade.file}]
+        return [
+            {
+                "name": name,
+                "status": "error",
+                "score": 0,
+                "message": grade.problem,
+                "filename": grade.file,
+                "line_no": 0,
+            }
+        ]
     return [_github_test(grade, check) for check in grade.checks]
 
 
@@ -97,4 +118,5 @@ def _github_test(grade: Grade, check: CheckMark) -> dict[str, Any]:
         "message": "\n".join(check.finding) or None,
         "test_code": check.promise,
         "filename": grade.file,
+        "line_no": check.line,
     }

@@ -55,8 +55,8 @@ def head(title: str) -> str:
 
 
 def _parts(record: Record) -> Iterator[str]:
-    learner = escape(record.learner)
-    yield head(f"{record.learner}: {record.points} of {record.possible}")
+    learner = escape(record.label)
+    yield head(f"{record.label}: {record.points} of {record.possible}")
     yield f'<h1>{learner}</h1>\n<p class="strong">{record.points} of {record.possible} points</p>\n'
     yield TABLE_HEAD
     for grade in record.grades:
@@ -65,6 +65,10 @@ def _parts(record: Record) -> Iterator[str]:
         yield f'<tr><th scope="row">{name}</th><td>{escape(grade.file)}</td>'
         yield f'<td class="number">{points}</td><td class="number">{grade.possible}</td></tr>\n'
     yield "</tbody>\n</table>\n"
+    yield _names("No answer found", record.missing)
+    yield from _table(
+        "Handed in, not graded", ("File", "Why"), ([*map(escape, one)] for one in record.not_graded)
+    )
     for grade in record.grades:
         yield from _section(grade)
     yield END
@@ -77,6 +81,7 @@ def _section(grade: Grade) -> Iterator[str]:
         return
     if grade.undecided:
         yield f'<p class="bad">Not all of it could be decided: {escape(grade.undecided)}</p>\n'
+    yield from (f"<p>{escape(words)}</p>\n" for words in (grade.note, grade.flag) if words)
     yield "<pre>"
     for text, tone in grade.report:
         words = escape(text)
@@ -95,12 +100,13 @@ def class_page(course: Course) -> str:
 
 def _class_parts(course: Course) -> Iterator[str]:
     exercises = sorted({grade.exercise for record in course.records for grade in record.grades})
-    nothing = [record.learner for record in course.records if not record.grades]
-    late = [f"{record.learner}: {', '.join(record.late)}" for record in course.records if record.late]
+    nothing = [record.label for record in course.records if not record.grades]
+    late = [f"{record.label}: {', '.join(record.late)}" for record in course.records if record.late]
     yield head("The class")
     yield f"<h1>The class</h1>\n<p>Learners: {len(course.records)}. Exercises: {len(exercises)}.</p>\n"
     yield _names("Handed in nothing that was recognised", nothing)
     yield _names("Late", late)
+    yield from _table("Needs a look", ("Learner", "Why"), _to_decide(course))
     yield f'<p class="quiet">Hidden inputs are drawn from seed {course.seed}. To grade an answer with the same '
     yield f"ones again, after an appeal: <code>jobkit grade FOLDER --seed {course.seed}</code></p>\n"
     for name in exercises:
@@ -112,16 +118,14 @@ def _class_parts(course: Course) -> Iterator[str]:
 def _exercise(course: Course, answers: Answers) -> Iterator[str]:
     first = answers[0][1]
     done = sum(grade.passed for _, grade in answers)
-    handed_in = {record.learner for record, _ in answers}
+    handed_in = {record.label for record, _ in answers}
     yield f'<section id="{escape(first.exercise)}">\n<h2>{escape(first.short)} {escape(first.title)}</h2>\n'
     yield f"<p>{done} of {len(answers)} have passed it.</p>\n"
-    yield _names("Nothing from", [one.learner for one in course.records if one.learner not in handed_in])
+    yield _names("Nothing from", [one.label for one in course.records if one.label not in handed_in])
     yield from _table("Common mistakes", ("Mistake", "Learners", "Who"), _mistakes(course, answers))
     yield from _table("Stuck", ("Learner", "Points", "At"), _stuck(course, answers))
     yield from _table("Checks", ("Promise", "Pass", "Task"), _checks(answers))
-    yield from _table(
-        "Identical except for names, comments and layout", ("Who", "Learners"), _alike(course, answers)
-    )
+    yield from _table("Similar answers", ("Learner", "Largely the same as"), _alike(course, answers))
     yield "</section>\n"
 
 
@@ -166,12 +170,19 @@ def _checks(answers: Answers) -> Iterator[Sequence[str]]:
 
 
 def _alike(course: Course, answers: Answers) -> Iterator[Sequence[str]]:
-    """Answers that are the same; of short ones that can be chance."""
-    who: dict[str, list[Record]] = {}
+    """Answers that are largely another's; of short ones that can be chance."""
     for record, grade in answers:
-        if grade.likeness:
-            who.setdefault(grade.likeness, []).append(record)
-    yield from ((_links(course, same), str(len(same))) for same in who.values() if len(same) > 1)
+        if whose := course.similar.get(record.label, {}).get(grade.exercise):
+            yield _links(course, [record]), escape(whose)
+
+
+def _to_decide(course: Course) -> Iterator[Sequence[str]]:
+    """Whose points can't be taken as they are, and why."""
+    for record in course.records:
+        grades = [
+            f"{one.file}: {one.problem or one.undecided}" for one in (*record.problems, *record.undecided)
+        ]
+        yield from ((_links(course, [record]), escape(why)) for why in (*record.all_flags, *grades))
 
 
 def _names(title: str, names: Sequence[str]) -> str:
@@ -180,19 +191,19 @@ def _names(title: str, names: Sequence[str]) -> str:
 
 def _links(course: Course, records: Iterable[Record]) -> str:
     return ", ".join(
-        f'<a href="{quote(course.pages[one.learner])}">{escape(one.learner)}</a>'
-        if one.learner in course.pages
-        else escape(one.learner)
+        f'<a href="{quote(course.pages[one.label])}">{escape(one.label)}</a>'
+        if one.label in course.pages
+        else escape(one.label)
         for one in records
     )
 
 
 def _table(title: str, columns: Sequence[str], rows: Iterable[Sequence[str]]) -> Iterator[str]:
-    """Write a table of cells that are HTML already; nothing if it has no rows. The second column is numbers."""
+    """Write a table of cells that are HTML already; nothing if it has no rows. A middle column is numbers."""
     rows = list(rows)
     if not rows:
         return
-    kinds = ("", ' class="number"', "")
+    kinds = ("", ' class="number"', "") if len(columns) == 3 else ("", "")  # noqa: PLR2004
     yield f"<h3>{title}</h3>\n<table>\n<thead><tr>"
     yield "".join(f'<th scope="col"{kind}>{one}</th>' for kind, one in zip(kinds, columns, strict=False))
     yield "</tr></thead>\n<tbody>\n"

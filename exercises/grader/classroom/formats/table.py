@@ -6,27 +6,39 @@ Source of the XML: the schema that Jenkins reads (testsuites, testsuite, testcas
 import csv
 import io
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from xml.etree.ElementTree import Element, SubElement, indent, tostring
 
 from exercises.grader.classroom.record import CheckMark, Grade, Record
 from exercises.grader.judging.records import Verdict
 
 FORMULA = ("=", "+", "-", "@", "\t", "\r")  # what a spreadsheet would take for one, and run
+REMARKS = ("problems", "undecided", "not counted", "late", "id", "notes", "similar to")
 
 
-def table(records: Sequence[Record]) -> str:
+def table(
+    records: Sequence[Record],
+    assigned: Sequence[str] = (),
+    similar: Mapping[str, Mapping[str, str]] | None = None,
+) -> str:
     """Write the table: learner, sum, possible, points of each exercise; empty where nothing was handed in."""
-    exercises = sorted({grade.exercise for record in records for grade in record.grades})
+    exercises = sorted({*assigned, *(grade.exercise for record in records for grade in record.grades)})
     written = io.StringIO()
     rows = csv.writer(written, lineterminator="\n")
-    rows.writerow(["learner", "points", "possible", *exercises, "problems", "undecided", "not counted", "late"])
+    rows.writerow(["learner", "points", "possible", *exercises, *REMARKS])
     for record in records:
         by_exercise = {grade.exercise: grade for grade in record.grades}
         cells = [_cell(by_exercise.get(name)) for name in exercises]
-        problems = "; ".join(f"{grade.file}: {grade.problem}" for grade in record.problems)
-        undecided = "; ".join(f"{grade.file}: {grade.undecided}" for grade in record.undecided)
-        last = [harmless(one) for one in (problems, undecided, "; ".join(record.older), "; ".join(record.late))]
+        remarks = (
+            [*(f"{grade.file}: {grade.problem}" for grade in record.problems), *record.all_flags],
+            [f"{grade.file}: {grade.undecided}" for grade in record.undecided],
+            [f"{file}: {why}" for file, why in record.not_graded] or record.older,
+            record.late,
+            [record.id],
+            [f"{grade.file}: {grade.note}" for grade in record.grades if grade.note],
+            [f"{name[:4]}: {whose}" for name, whose in (similar or {}).get(record.label, {}).items()],
+        )
+        last = [harmless("; ".join(one)) for one in remarks]
         rows.writerow([harmless(record.learner), record.points, record.possible, *cells, *last])
     return written.getvalue()
 
@@ -62,7 +74,7 @@ def junit(records: Sequence[Record]) -> str:
     root = Element("testsuites", name="jobkit")
     for record in records:
         for grade in record.grades:
-            _suite(root, record.learner, grade)
+            _suite(root, record.label, grade)
     for count in ("tests", "failures", "errors", "skipped"):
         root.set(count, str(sum(int(suite.get(count, "0")) for suite in root)))
     indent(root)

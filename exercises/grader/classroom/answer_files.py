@@ -1,0 +1,182 @@
+"""Which of a learner's files count: the exercise that a file answers, the best of several, and its helpers."""
+
+import re
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+from pathlib import PurePosixPath
+
+from exercises.grader.classroom.download import is_notebook
+from exercises.grader.classroom.file_names import ENDINGS, NameReader
+from exercises.grader.classroom.layouts import Upload
+from exercises.grader.classroom.notebook import A_TEST, BadNotebookError, answer_in, code_in, defined
+from exercises.grader.judging.answers import source_of
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.provenance import shape_of
+
+OF_THE_KIT = re.compile(
+    r"(?:.*/)?(?:progress(?:\.broken-\d+)?\.json|ex\d\d_\w+\.(?:md|backup-\d+\.py)|answers/lessons/.*)"
+)
+PYTHON = re.compile(r"(?i)\.py(\.txt)?$")
+ARCHIVE = re.compile(r"(?i)\.(rar|7z|tar|tgz|gz)$")
+DEFINITION = re.compile(r"(?m)^[ \t]*(?:class|def) +(\w+)")
+IMPORT = re.compile(r"(?m)^[ \t]*(?:from +(\w+)|import +([\w., ]+))")
+SAME_TIME_SECONDS = 5  # files that were copied together differ by less
+
+
+@dataclass(frozen=True, slots=True)
+class Finding:
+    """What a file is: an answer to `exercises`, or else none, for the reason `why_not`.
+
+    `could_be_work` is set if a file that isn't graded may hold an answer all the same.
+    """
+
+    exercises: tuple[str, ...] = ()
+    why_not: str = ""
+    could_be_work: bool = False
+    is_generated: bool = False  # by jobkit or the course system
+    has_the_class: bool = False
+
+
+def text_of(path: PurePosixPath, content: bytes) -> str:
+    """Return the Python in a file or a notebook; empty if it can't be read."""
+    try:
+        return code_in(content) if is_notebook(path.name) else source_of(content)
+    except (BadNotebookError, ValueError):
+        return ""
+
+
+class Recogniser:
+    """Tells which exercise a file answers: by its name, and failing that by the class that it defines."""
+
+    def __init__(self, exercises: Sequence[Exercise], assigned: Collection[str] = ()) -> None:
+        self.exercises, self._assigned = {one.id: one for one in exercises}, assigned
+        self._classes = {one.id: {*defined(one)} for one in exercises if one.kind != "tests"}
+        self._of_tests = [one.id for one in exercises if one.kind == "tests"]
+        self.names = NameReader(self.exercises, sorted(set[str]().union(*self._classes.values())))
+
+    def named(self, path: PurePosixPath) -> tuple[str, ...]:
+        """Return the exercises that a file's name says, or else the nearest folder that names any."""
+        names = (self.names.file(path.name), *map(self.names.folder, reversed(path.parts[:-1])))
+        return next((one.exercises for one in names if one.exercises), ())
+
+    def finding(self, path: PurePosixPath, content: bytes) -> Finding:  # noqa: PLR0911  one for each kind of file
+        """Judge a file by its path as the learner named it, and its content."""
+        if OF_THE_KIT.fullmatch(path.as_posix()):
+            return Finding(why_not="jobkit wrote it", is_generated=True)
+        if ARCHIVE.search(path.name):
+            return Finding(why_not="only zip files are opened", could_be_work=True)
+        name, named, text = self.names.file(path.name), self.named(path), text_of(path, content)
+        found = {*DEFINITION.findall(text)}
+        defines = [exercise for exercise, classes in self._classes.items() if classes & found]
+        if A_TEST.search(text):
+            defines += [exercise for exercise in self._of_tests if exercise in named or not name.exercises]
+        for preferred in (named, self._assigned):
+            defines = [exercise for exercise in defines if exercise in preferred] or defines
+        if defines:
+            return Finding(tuple(defines), has_the_class=True)
+        if not is_notebook(path.name) and not PYTHON.search(path.name):
+            return Finding(why_not="no Python file and no notebook")
+        if name.is_test and not {*named} & {*self._of_tests}:
+            return Finding(why_not="it's a test file")
+        if named:
+            return Finding(named[:1])
+        why_not = "its name says no exercise, and it defines no exercise's class"
+        return Finding(why_not=why_not, could_be_work=name.is_numbered or (is_notebook(path.name) and not text))
+
+
+@dataclass(eq=False)
+class Candidate:
+    """One of a learner's answers to an exercise. `saved_at` is None where the file's time is no evidence."""
+
+    upload: Upload
+    content: bytes
+    exercise: Exercise
+    has_the_class: bool
+    saved_at: float | None
+
+    @cached_property
+    def shape(self) -> str | bytes:
+        """What two files share if they differ only in names, comments and layout."""
+        try:
+            is_cell = is_notebook(self.upload.own_path.name)
+            text = answer_in(self.exercise, self.content) if is_cell else source_of(self.content)
+        except (BadNotebookError, ValueError):
+            return self.content
+        return shape_of(text) or self.content
+
+    @property
+    def is_starter(self) -> bool:
+        """Whether nothing was written into it."""
+        return self.shape in {shape_of(self.exercise.text("starter.py")), shape_of("")}
+
+
+def choose(candidates: Sequence[Candidate], names: NameReader) -> tuple[Candidate, list[Candidate]]:
+    """Return the answer that counts, and the different ones that could count as well."""
+    if len(candidates) == 1:
+        return candidates[0], []
+
+    def rank(one: Candidate) -> tuple[float, ...]:
+        path = one.upload.own_path
+        name = names.file(path.name)
+        is_old = name.is_old or any(names.folder(part).is_old for part in path.parts[:-1])
+        attempt = one.upload.submitted_at or 0
+        return (
+            not one.is_starter,
+            one.has_the_class,
+            attempt,
+            not name.is_test,
+            not is_old,
+            bool(name.exercises),
+        )
+
+    def version(one: Candidate) -> tuple[int, ...]:
+        path = one.upload.own_path
+        folders = [names.folder(part).version for part in path.parts[len(one.upload.home) : -1]]
+        return (*max([names.file(path.name).version, *folders]), one.upload.number)
+
+    top = max(map(rank, candidates))
+    equals = [one for one in candidates if rank(one) == top]
+    last_saved_at = max(one.saved_at or 0 for one in equals)
+    newest = [one for one in equals if one.saved_at is None or last_saved_at - one.saved_at < SAME_TIME_SECONDS]
+    best = max(newest, key=version)
+    return best, [
+        one
+        for one in equals
+        if one.shape != best.shape
+        and (
+            one.upload.home != best.upload.home  # these may be two people
+            or version(one) > version(best)  # the names say one thing, the times another
+            or (one in newest and version(one) == version(best))
+        )
+    ]
+
+
+def helpers_of(
+    answer: Upload, uploads: Sequence[Upload], files: Mapping[PurePosixPath, bytes]
+) -> dict[str, Upload]:
+    """Return the modules beside an answer that it imports, directly or not, by their paths below it."""
+    folder, beside = answer.own_path.parent, dict[str, Upload]()
+    for one in sorted(uploads, key=lambda one: (one.submitted_at or 0, one.number)):
+        if one.path != answer.path and PYTHON.search(one.own_path.name) and one.own_path.is_relative_to(folder):
+            # Canvas and browsers number a file that comes a second time.
+            module = re.sub(
+                r"(-\d+| ?\(\d+\))$", "", ENDINGS.sub("", one.own_path.relative_to(folder).as_posix())
+            )
+            if all(part.isidentifier() for part in module.split("/")) and one.path in files:
+                beside[f"{module}.py"] = one
+    found: dict[str, Upload] = {}
+    waiting = [answer] if beside else []
+    while waiting:
+        importer = waiting.pop()
+        imported = {*_imported(text_of(importer.own_path, files[importer.path]))}
+        for path, one in beside.items():
+            if path not in found and path.split("/")[0].removesuffix(".py") in imported:
+                found[path] = one
+                waiting.append(one)
+    return found
+
+
+def _imported(text: str) -> Iterator[str]:
+    for module, modules in IMPORT.findall(text):
+        yield from [module] if module else re.findall(r"(?:^|,) *(\w+)", modules)

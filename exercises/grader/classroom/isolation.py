@@ -1,0 +1,92 @@
+"""Isolates a grader process and its answer with bubblewrap, on Linux.
+
+Inside there is no network, none of the teacher's environment, and no file but Python, the system's programs and
+libraries, the kit and a scratch folder. Only the scratch folder is writable.
+"""
+
+import os
+import shutil
+import site
+import subprocess
+import sys
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+from exercises.grader.running.interpreter import PACKAGE_ROOT
+
+# Never all of /usr or of a Python's prefix: a container's work folder is often /usr/src/app, and a virtual
+# environment can be the very folder that holds the download.
+SYSTEM = (
+    "/bin",
+    "/lib",
+    "/lib32",
+    "/lib64",
+    "/usr/bin",
+    "/usr/lib",
+    "/usr/lib64",
+    "/usr/local/lib",
+    "/usr/share",
+    "/nix/store",
+)
+SYSTEM_FILES = ("/etc/ld.so.cache", "/etc/alternatives", "/etc/localtime", "/etc/passwd", "/etc/group")
+OF_A_PYTHON = ("bin", "lib", "lib64", "pyvenv.cfg")
+NOBODY = "65534"
+TRIAL_SECONDS = 60
+
+
+def obstacle(command: Sequence[str], scratch: Path, expected: str) -> str:
+    """Try a command isolated. Return why that doesn't work here; empty if it printed what is expected."""
+    if sys.platform != "linux":
+        return "that needs Linux with bubblewrap"
+    if shutil.which("bwrap") is None:
+        return "bubblewrap isn't installed"
+    try:
+        tried = subprocess.run(  # noqa: S603  our own command
+            isolated(command, scratch),
+            input=b"",
+            env={},
+            capture_output=True,
+            timeout=TRIAL_SECONDS,
+            check=False,
+        )
+    except (OSError, subprocess.TimeoutExpired) as problem:
+        return f"bubblewrap doesn't start: {problem}"
+    last = tried.stderr.decode("utf-8", "replace").strip().rpartition("\n")[2]
+    return "" if tried.stdout == expected.encode() else f"bubblewrap doesn't work here: {last}"
+
+
+def isolated(command: Sequence[str], scratch: Path, *readable: Path) -> list[str]:
+    """Return the command line that runs a command isolated. Start it with an empty environment.
+
+    Args:
+        command: What to run.
+        scratch: The one folder that it can write to; inside it's /tmp.
+        *readable: Further folders that it can read.
+    """
+    # As process 1 the grader gets no signal from the answer, and all that the answer started ends with it.
+    line = [
+        shutil.which("bwrap") or "bwrap",
+        "--unshare-all",
+        "--die-with-parent",
+        "--new-session",
+        "--as-pid-1",
+    ]
+    if sys.platform == "linux" and os.getuid() == 0:  # root would keep its capabilities; PostgreSQL refuses it
+        line += ["--unshare-user", "--uid", NOBODY, "--gid", NOBODY, "--cap-drop", "ALL"]
+    line += ["--proc", "/proc", "--dev", "/dev", "--bind", str(scratch), "/tmp"]  # noqa: S108
+    for path in dict.fromkeys(map(str, (*SYSTEM, *SYSTEM_FILES, *_python(), *readable))):
+        line += ["--ro-bind-try", path, path]
+    environment = {"PATH": "/usr/bin:/bin", "HOME": "/tmp", "PYTHONPATH": str(PACKAGE_ROOT), "PYTHONUTF8": "1"}  # noqa: S108
+    line += [word for name, value in environment.items() for word in ("--setenv", name, value)]
+    return [*line, "--remount-ro", "/", "--chdir", "/tmp", "--", *command]  # noqa: S108
+
+
+def _python() -> Iterator[Path]:
+    """Yield what this Python and the kit are made of."""
+    interpreter = Path(sys.executable)
+    homes = [Path(sys.prefix), Path(sys.base_prefix), interpreter.resolve().parents[1]]
+    if interpreter.is_symlink():  # uv links to a folder that is a link itself
+        homes.append((interpreter.parent / interpreter.readlink()).parent.parent)
+    yield from (home / part for home in homes for part in OF_A_PYTHON)
+    yield from map(Path, site.getsitepackages())
+    yield from (PACKAGE_ROOT / package for package in ("exercises", "jobqueue"))

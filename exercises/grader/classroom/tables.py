@@ -1,0 +1,115 @@
+"""Reads a table as people save it: text with any separator and encoding, or an Excel workbook."""
+
+import codecs
+import csv
+import io
+import json
+import re
+import warnings
+import zipfile
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+from exercises.grader import ExerciseError
+from exercises.grader.judging.answers import read_regular
+
+LARGEST_TABLE_BYTES = 20_000_000
+MOST_ROWS = 50_000
+SEPARATORS = ",;\t|"
+OLD_EXCEL = b"\xd0\xcf\x11\xe0"
+# What Excel saves as "CSV": by the computer's language, or on an old Mac. The likeliest comes first.
+CODE_PAGES = ["cp1252", "mac_roman", "cp1250", "cp1251", "cp1254", "cp932", "gb18030", "cp949"]
+
+
+@dataclass(frozen=True, slots=True)
+class Table:
+    """Rows of text, and how to write them back. The encoding is UTF-8 unless the file was in UTF-16."""
+
+    rows: list[list[str]]
+    separator: str = ","
+    encoding: str = "utf-8"
+    newline: str = "\r\n"
+
+    def as_bytes(self) -> bytes:
+        """Write the table as CSV."""
+        text = io.StringIO()
+        csv.writer(text, delimiter=self.separator, lineterminator=self.newline).writerows(self.rows)
+        return text.getvalue().encode(self.encoding)
+
+
+def readings(path: Path) -> list[Table]:
+    """Return the ways to read a file as a table: one for each separator, or for each sheet of a workbook.
+
+    Raises:
+        ExerciseError: It's too large, or no table.
+    """
+    content = read_regular(path, LARGEST_TABLE_BYTES)
+    if len(content) > LARGEST_TABLE_BYTES:
+        raise ExerciseError(f"{path} is larger than the limit for a table, {LARGEST_TABLE_BYTES // 10**6} MB.")
+    if content.startswith(b"PK"):
+        return list(_sheets(path, content))
+    text, encoding = _decoded(content)
+    if content.startswith((OLD_EXCEL, b"%PDF")) or "\0" in text:
+        raise ExerciseError(f"{path} is neither text nor an .xlsx workbook. Save it as CSV or .xlsx.")
+    newline = "\r\n" if "\r" in text else "\n"
+    separators = SEPARATORS
+    if hint := re.match(r'"?sep=(.)"?[\r\n]+', text):  # a first line for Excel
+        text, separators = text[hint.end() :], hint[1]
+    found, problem = [], None
+    for separator in separators:
+        has_gaps = f'{separator} "' in text  # as typed by hand; otherwise a cell keeps its spaces
+        try:
+            rows = csv.reader(io.StringIO(text, newline=""), delimiter=separator, skipinitialspace=has_gaps)
+            found.append(Table(list(rows), separator, encoding, newline))
+        except csv.Error as error:
+            problem = error
+    if not found:
+        raise ExerciseError(f"{path} can't be read as CSV: {problem}. Save it again as CSV or .xlsx.")
+    return found
+
+
+def _decoded(content: bytes) -> tuple[str, str]:
+    encoding = json.detect_encoding(content)  # by the byte order mark, or by where the zero bytes are
+    try:
+        text = content.decode(encoding)
+    except UnicodeDecodeError:
+        text, encoding = _in_a_code_page(content.removeprefix(codecs.BOM_UTF8)), "utf-8"
+    return text.lstrip("\ufeff").rstrip("\x1a"), encoding
+
+
+def _in_a_code_page(content: bytes) -> str:
+    from charset_normalizer import from_bytes  # noqa: PLC0415  slow to load, and seldom needed
+
+    # A few short names are too little for statistics, so cp1252 wins if it gives letters and nothing odd.
+    western = content.decode("cp1252", "replace")
+    odd = [c for c in re.findall(r"(?<=\w)[^\x00-\x7f]|[^\x00-\x7f](?=\w)", western) if not c.isalpha()]
+    if not {*odd} - {"\xa0", "\u2019"} and not re.search(
+        r"[^\x00-\x7f]{4}|[a-z][\x8a-\xde\u0152\u0160\u017d]", western
+    ):
+        return western
+    best = from_bytes(content, cp_isolation=CODE_PAGES).best()
+    return western if best is None else str(best)
+
+
+def _sheets(path: Path, content: bytes) -> Iterator[Table]:
+    from openpyxl import load_workbook  # noqa: PLC0415  slow to load, and seldom needed
+
+    try:
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore")  # about styles that it doesn't know
+            book = load_workbook(io.BytesIO(content), read_only=True, data_only=True)
+            for sheet in book.worksheets:
+                sheet.reset_dimensions()  # some programs write a wrong size
+                rows = zip(range(MOST_ROWS), sheet.iter_rows(values_only=True), strict=False)
+                yield Table([[_cell(value) for value in row] for _, row in rows])
+    except (zipfile.BadZipFile, KeyError, ValueError, OSError, SyntaxError):
+        raise ExerciseError(
+            f"{path} isn't an .xlsx workbook, or it's damaged. Save it as CSV or .xlsx."
+        ) from None
+
+
+def _cell(value: object) -> str:
+    if isinstance(value, float) and value.is_integer():
+        value = int(value)
+    return "" if value is None else str(value)

@@ -1,0 +1,72 @@
+"""What the tests of a class share: answers to ex01, and downloads packed in code."""
+
+import csv
+import io
+import zipfile
+
+from click.testing import CliRunner
+
+from exercises.grader.classroom.download import files_below
+from exercises.grader.classroom.submissions import sort_out
+from exercises.grader.judging import catalogue
+from webui.cli import main
+
+EXERCISES = catalogue.catalogue()
+EX01 = catalogue.find("ex01")
+RIGHT = """\
+class WaitingRoom:
+    def __init__(self):
+        self.count = 0
+        self.waiting, self.known = {}, {}
+
+    def submit(self, priority=0, run_at=0):
+        self.count += 1
+        name = "J" + str(self.count)
+        self.known[name] = (-priority, self.count)
+        self.give_back(name, run_at)
+        return name
+
+    def best(self, now):
+        for key, name in sorted((key, name) for name, key in self.waiting.items()):
+            if key[1] <= now:
+                return name
+        return None
+
+    def take(self, now):
+        name = self.best(now)
+        self.waiting.pop(name, None)
+        return name
+
+    def give_back(self, job_id, run_at):
+        urgency, place = self.known[job_id]
+        self.waiting[job_id] = (urgency, run_at, place)
+"""
+WRONG = RIGHT.replace("<= now", "< now")
+STARTER = EX01.text("starter.py")
+
+
+def packed(files):
+    """Return a zip file of texts by name. A text can come with its time; else it's noon of 2026-03-01."""
+    content = io.BytesIO()
+    with zipfile.ZipFile(content, "w") as archive:
+        for name, given in files.items():
+            text, time = given if isinstance(given, tuple) else (given, (2026, 3, 1, 12, 0, 0))
+            archive.writestr(zipfile.ZipInfo(name, time), text, zipfile.ZIP_DEFLATED)
+    return content.getvalue()
+
+
+def downloaded(folder, files):
+    (folder / "class.zip").write_bytes(files if isinstance(files, bytes) else packed(files))
+    return folder / "class.zip"
+
+
+def sorted_out(folder, files, **options):
+    return sort_out(files_below(downloaded(folder, files)), EXERCISES, **options)
+
+
+def jobkit(*words):
+    return CliRunner().invoke(main, [str(word) for word in words], catch_exceptions=False)
+
+
+def table_in(path, **dialect):
+    return list(csv.DictReader(io.StringIO(path.read_text(encoding="utf-8-sig")), **dialect))

@@ -1,0 +1,275 @@
+"""Rosters and gradebooks as people save them, and a class's way from the download back into the gradebook."""
+
+import csv
+import io
+import sys
+from itertools import islice, product
+
+import openpyxl
+import pytest
+
+from exercises.grader import ExerciseError
+from exercises.grader.classroom import class_run
+from exercises.grader.classroom.roster import match, read_roster
+from tests.exercises.classes import RIGHT, STARTER, downloaded, jobkit, sorted_out, table_in
+
+CLASS = {"Ada Quill/ex01.py": RIGHT, "Zoë Marrón/ex01.py": RIGHT}
+NAMES = "Ada Quill\nZoë Marrón\nBo Tern\n"
+
+
+def matched(tmp_path, files, roster):
+    (tmp_path / "roster").write_bytes(roster if isinstance(roster, bytes) else roster.encode())
+    return match(sorted_out(tmp_path, files), read_roster(tmp_path / "roster"))
+
+
+def workbook():
+    book, content = openpyxl.Workbook(), io.BytesIO()
+    book.active.append(["Read me first"])
+    sheet = book.create_sheet()
+    for row in (["CS 340"], [], ["No.", "Student ID", "Surname", "Given name"], [1, 7.0, "Quill", "Ada"]):
+        sheet.append(row)
+    sheet.append([2, 8, "Marrón", "Zoë"])
+    sheet.append([3, 9, "Tern", "Bo"])
+    book.save(content)
+    return content.getvalue()
+
+
+ROSTERS = {
+    **{name: NAMES.encode(name) for name in ("utf-8-sig", "utf-16", "utf-16-le", "cp1252", "mac_roman")},
+    "old line ends": NAMES.replace("\n", "\r"),
+    "title": f"Class list, spring 2026\n\n{NAMES}\n3 students",
+    "last name first": "Quill, Ada\nMARRON, ZOE\nTern, Bo",
+    "numbered": "1. Ada M. Quill\n2. Zoe\u00a0Marron Vidal\n3. Bo Tern",
+    "no headings": "7;Quill;Ada;aq@example.edu\n8;Marrón;Zoë;zm@example.edu\n9;Tern;Bo;bt@example.edu",
+    "German": "sep=;\nName;Vorname\nQuill;Ada\nMarrón;Zoë\n;\nTern;Bo",
+    "tabs": "CS 340\t\nFirst Name\tLast Name\tRole\nAda\tQuill\tStudent\nZoë\tMarrón\t\n"
+    "Bo\tTern\t\nDi\tOwl\tTeacher",
+    "Canvas": 'Student,ID,SIS Login ID,Section\n,,,\n  Points Possible,,,\n"Quill, Ada",1,aq,A\n'
+    '"Quill, Ada",1,aq,B\n"Marrón, Zoë",2,zm,A\n"Tern, Bo",3,bt,A\n"Student, Test",4,x,A',
+    "Blackboard": '"Last Name"\t"First Name"\t"Username"\nQuill\tAda\taq\nMarrón\tZoë\tzm\nTern\tBo\tbt'.encode(
+        "utf-16"
+    ),
+    "xlsx": workbook(),
+}
+
+
+@pytest.mark.parametrize("roster", ROSTERS.values(), ids=ROSTERS)
+def test_only_bo_is_missing(tmp_path, roster):
+    matches = matched(tmp_path, CLASS, roster)
+    assert sorted(matches.entries) == ["Ada Quill", "Zoë Marrón"]
+    assert [sorted(one.name.replace(",", "").split()) for one in matches.missing] == [["Bo", "Tern"]]
+
+
+@pytest.mark.parametrize(
+    ("files", "roster", "pairs"),
+    [
+        (["quillada_1_9_ex01.py"], "Ada M. Quill\nBo Tern", ["Ada M. Quill"]),
+        (["Juergen Mueller/ex01.py"], "Jürgen Müller", ["Jürgen Müller"]),
+        (["aquill/ex01.py"], "Name,Email\nAda Quill,aquill@example.edu", ["Ada Quill"]),
+        (["Kim Lee/ex01.py", "Lee Kim/ex01.py"], "Lee Kim\nKim Lee", ["Kim Lee", "Lee Kim"]),
+        (["Zoe Lark/ex01.py", "Zoë Lark/ex01.py"], "Zoë Lark\nZoe Lark", ["Zoe Lark", "Zoë Lark"]),
+        (["newname_1_9_ex01.py"], "Student,ID\nOld Name,1\nNew Name,2", ["Old Name"]),
+        (
+            ["Participant_7_assignsubmission_file/ex01.py"],
+            "Identifier,Grade\nParticipant 7,",
+            ["Participant 7"],
+        ),
+        (["larkwei_1_9_ex01.py"], "Student,ID\nWei Lark,2", [None]),
+        (["1-8 - Ada Quill - Mar 1, 2026 215 PM/ex01.py"], "OrgDefinedId,Name\n#1,Bo Tern", [None]),
+        (["Ada Quill/ex01.py"], "Ada M. Quill\nAda K. Quill", [None]),
+        (["Ada M Quill/ex01.py"], "Ada K. Quill", [None]),
+        (["Wei Lark/ex01.py"], "Name,ID\nWei Lark,1\nWei Lark,2", [None]),
+        (["ada/ex01.py", "Ada Quill/ex01.py"], "Ada Quill\nAda Tern", ["Ada Quill", None]),
+    ],
+)
+def test_people_are_matched_only_where_there_is_no_choice(tmp_path, files, roster, pairs):
+    matches = matched(tmp_path, dict.fromkeys(files, RIGHT), roster)
+    names = [entry.name for _, entry in sorted(matches.entries.items())]
+    assert [*names, *[None] * (len(matches.unclear) + len(matches.unknown))] == pairs
+
+
+@pytest.mark.parametrize(
+    ("content", "says"),
+    [(b"\n\n", "names nobody"), (b"PK\x03\x04", "isn't an .xlsx"), (b"\xd0\xcf\x11\xe0\xa1", "Save it as CSV")],
+)
+def test_what_is_no_roster_names_its_cause(tmp_path, content, says):
+    with pytest.raises(ExerciseError, match=says):
+        matched(tmp_path, CLASS, content)
+
+
+def test_a_dry_run_lists_learners_files_and_matches(tmp_path):
+    (tmp_path / "class.txt").write_text("Ada M. Quill\nWei Lark\nWei Lark", encoding="utf-8")
+    download = downloaded(
+        tmp_path, {"Ada Quill/ex01.py": RIGHT, "Ada Quill/a.pdf": "", "Wei Lark/ex01.py": RIGHT}
+    )
+    said = jobkit("grade", download, "--roster", tmp_path / "class.txt", "--due", "2026-03-01", "--dry-run")
+    assert "Late means after 2026-03-01 23:59:59" in said.output
+    assert said.output.splitlines()[4:] == [
+        "Ada Quill",
+        "  roster: Ada M. Quill, by name, without middle names",
+        "  ex01: Ada Quill/ex01.py",
+        "  not graded: Ada Quill/a.pdf: no Python file and no notebook",
+        "Wei Lark",
+        "  roster: no match",
+        "  ex01: Wei Lark/ex01.py",
+        "Wei Lark",
+        "  handed in nothing",
+        "Needs a look: Wei Lark: In class.txt this learner fits Wei Lark or Wei Lark.",
+    ]
+    assert (said.exit_code, sorted(path.name for path in tmp_path.iterdir())) == (1, ["class.txt", "class.zip"])
+
+
+# A grader that gives the points which the file's last line asks for, so that every row can differ.
+ASKED_FOR = """
+import base64, json, sys
+asked = json.load(sys.stdin)
+points = int(base64.b64decode(asked["content"]).split()[-1])
+print(json.dumps({"exercise": "ex01_who_is_next", "title": "T", "file": asked["file"], "points": points,
+    "possible": 27, "passed": False, "checks": [], "report": []}))
+"""
+FIRST = ["Ada", "Zoë", "Wei", "Kim", "José María", "Åse", "Bo", "Anne-Marie", "Li", "Jo", "Ōta"]
+LAST = ["Quill", "Marrón", "Lark", "Late", "O'Wren", "van der Tern", "Müller", "Ng", "Finch-Owl", "Łuk", "New"]
+PEOPLE = [(n, *name) for n, name in enumerate(islice(product(FIRST, LAST), 123), 101)]
+FILES = {
+    "Canvas": lambda n, first, last: f"{''.join(filter(str.isalpha, last + first)).lower()}_{n}_9{n}_ex01.py",
+    "Moodle": lambda n, first, last: f"{first} {last}_{n}_assignsubmission_file/ex01.py",
+    "Brightspace": lambda n, first, last: f"5{n}-88 - {first} {last} - Mar 1, 2026 215 PM/ex01.py",
+    "Blackboard": lambda n, *_: f"HW 1_u{n}_attempt_2026-03-01-12-00-00_ex01.py",
+    "Gradescope": lambda n, *_: f"export/submission_9{n}/ex01.py",
+    "plain": lambda n, first, last: f"CS 340/room {n % 3}/{last}, {first}/ex01.py",
+}
+BOOKS = {
+    "Canvas": (
+        ["Student", "ID", "SIS User ID", "SIS Login ID", "Section", "Quiz (7)", "HW 1 (8)", "Final Score"],
+        ["    Points Possible", "", "", "", "", "10.00", "27.00", "(read only)"],
+        lambda n, first, last: [f"{last}, {first}", n, f"S{n}", f"u{n}", "A", "9.00", "", "90"],
+    ),
+    "Moodle": (
+        ["Identifier", "Full name", "Email address", "Status", "Grade", "Maximum Grade", "Feedback comments"],
+        None,
+        lambda n, first, last: [
+            f"Participant {n}",
+            f"{first} {last}",
+            f"u{n}@example.edu",
+            "",
+            "",
+            "27.00",
+            "",
+        ],
+    ),
+    "Brightspace": (
+        [
+            "OrgDefinedId",
+            "Last Name",
+            "First Name",
+            "HW 1 Points Grade <Numeric MaxPoints:27>",
+            "End-of-Line Indicator",
+        ],
+        None,
+        lambda n, first, last: [f"#S{n}", last, first, "", "#"],
+    ),
+}
+
+
+@pytest.fixture
+def asked_for(monkeypatch):
+    monkeypatch.setattr(class_run, "COMMAND", (sys.executable, "-S", "-c", ASKED_FOR))
+
+
+def written(path, rows, **dialect):
+    with path.open("w", encoding="utf-8-sig", newline="") as file:
+        csv.writer(file, **dialect).writerows(filter(None, rows))
+    return path
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("asked_for")
+@pytest.mark.parametrize("layout", FILES)
+def test_a_class_of_120_goes_from_download_to_upload(tmp_path, layout):
+    """One more is on the roster, and hands in nothing. Where ids are shared, two have the same name."""
+    people = [
+        *PEOPLE[:119],
+        (220, *PEOPLE[0][1:]) if layout in {"Canvas", "Moodle"} else PEOPLE[119],
+        PEOPLE[120],
+    ]
+    files = {FILES[layout](*one): f"{RIGHT}# {one[0] % 28}" for one in people[:120]}
+    if layout == "Gradescope":
+        files["export/submission_metadata.yml"] = "".join(
+            f"submission_9{n}:\n  :submitters:\n  - :name: {first} {last}\n    :sid: S{n}\n"
+            for n, first, last in people[:120]
+        )
+    head, second, row = BOOKS.get(layout, BOOKS["Canvas"])
+    export = written(tmp_path / "export.csv", [head, second, *(row(*one) for one in people)])
+    said = jobkit("grade", downloaded(tmp_path, files), "--gradebook", export, "--out", tmp_path / "out")
+    assert (said.exit_code, "Points for 120 of 121 learners" in said.output) == (0, True)
+    wanted, column = table_in(export), next(one for one in head if one.startswith(("HW 1", "Grade")))
+    for one, cells in zip(people[:120], wanted[bool(second) :], strict=False):
+        cells[column] = str(one[0] % 28)
+    assert table_in(tmp_path / "out/gradebook.csv") == wanted
+    grades = table_in(tmp_path / "out/grades.csv")
+    assert (len({one["id"] for one in grades}), {one["possible"] for one in grades}) == (121, {"27"})
+
+
+CANVAS = ["Student", "ID", "Section"]
+
+
+def filled(tmp_path, rows, *options, files=None, **dialect):
+    files = files or {"Ada Quill/ex01.py": f"{RIGHT}# 9", "Bo Tern/ex01.py": f"{RIGHT}# 27"}
+    export = written(tmp_path / "export.csv", rows, **dialect)
+    said = jobkit(
+        "grade", downloaded(tmp_path, files), "--gradebook", export, "--out", tmp_path / "out", *options
+    )
+    book = tmp_path / "out/gradebook.csv"
+    return said, book.read_text(encoding="utf-8-sig").splitlines() if book.exists() else None
+
+
+@pytest.mark.usefixtures("asked_for")
+def test_points_are_scaled_to_the_columns_maximum_in_its_own_notation(tmp_path):
+    head = ["ID", "Vollständiger Name", "Status", "Bewertung", "Bestwertung"]
+    rows = [
+        ["Teilnehmer/in1", "Ada Quill", "", "5,00", "100,00"],
+        ["Teilnehmer/in2", "Bo Tern", "", "", "100,00"],
+    ]
+    said, lines = filled(tmp_path, [head, *rows], delimiter=";")
+    assert lines[1:] == ["Teilnehmer/in1;Ada Quill;;33,33;100,00", "Teilnehmer/in2;Bo Tern;;100;100,00"]
+    assert "scaled from 27 to 100 points" in said.output
+    assert "They replace 1 earlier grade." in said.output
+
+
+@pytest.mark.usefixtures("asked_for")
+def test_an_unclear_column_is_asked_for_before_anything_is_graded(tmp_path):
+    rows = [[*CANVAS, "HW 1 (7)", "HW 10 (8)"], ["Ada Quill", 1, "A", "", ""], ["Bo Tern", 2, "A", "EX", ""]]
+    said, _ = filled(tmp_path, rows)
+    assert (said.exit_code, (tmp_path / "out").exists()) == (2, False)
+    assert 'Pass --column with one of: "HW 1", "HW 10".' in said.output
+    assert filled(tmp_path, rows, "--column", "hw 1")[1][1:] == ["Ada Quill,1,A,9,", "Bo Tern,2,A,EX,"]
+
+
+@pytest.mark.usefixtures("asked_for")
+def test_a_column_is_found_by_its_exercise_or_added(tmp_path):
+    rows = [
+        [*CANVAS, "ex02 (7)", "Exercise 1 (8)"],
+        ["Ada Quill", 1, "A", "", "3"],
+        ["Bo Tern", 2, "A", "", ""],
+    ]
+    assert filled(tmp_path, rows)[1][1:] == ["Ada Quill,1,A,,9", "Bo Tern,2,A,,27"]
+    rows = [["Username", "Name", "End-of-Line Indicator"], ["#aq", "Ada Quill", "#"], ["#bt", "Bo Tern", "#"]]
+    assert filled(tmp_path, rows)[1][:2] == [
+        "Username,Name,jobkit ex01 Points Grade,End-of-Line Indicator",
+        "#aq,Ada Quill,9,#",
+    ]
+
+
+@pytest.mark.usefixtures("asked_for")
+def test_who_cannot_be_placed_gets_no_points_and_is_named(tmp_path):
+    rows = [[*CANVAS, "HW (7)"], ["Ada Quill", 1, "A", ""], ["Ada Quill", 2, "A", ""]]
+    said, lines = filled(tmp_path, rows)
+    assert (said.exit_code, lines[1:]) == (1, ["Ada Quill,1,A,", "Ada Quill,2,A,"])
+    assert "Ada Quill: In export.csv this learner fits Ada Quill (1) or Ada Quill (2)." in said.output
+    assert "Bo Tern: Not found in export.csv." in said.output
+
+
+def test_one_learners_extra_exercise_lowers_nobodys_grade(tmp_path):
+    files = {f"{name}/ex01.py": STARTER for name in ("ada", "bo", "cy")} | {"ada/ex04.py": "x = 1"}
+    said, _ = filled(tmp_path, [[*CANVAS, "HW (7)"], ["Ada Quill", 1, "A", ""]], files=files)
+    assert (said.exit_code, "Only 1 of 3 learners handed in ex04. Was it assigned?" in said.output) == (2, True)
