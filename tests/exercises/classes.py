@@ -43,6 +43,15 @@ class WaitingRoom:
 """
 WRONG = RIGHT.replace("<= now", "< now")
 STARTER = EX01.text("starter.py")
+# The name of a learner's file in each layout.
+FILES = {
+    "Canvas": lambda n, first, last: f"{''.join(filter(str.isalnum, last + first)).lower()}_{n}_9{n}_ex01.py",
+    "Moodle": lambda n, first, last: f"{first} {last}_{n}_assignsubmission_file/ex01.py",
+    "Brightspace": lambda n, first, last: f"5{n}-88 - {first} {last} - Mar 1, 2026 215 PM/ex01.py",
+    "Blackboard": lambda n, *_: f"HW 1_u{n}_attempt_2026-03-01-12-00-00_ex01.py",
+    "Gradescope": lambda n, *_: f"export/submission_9{n}/ex01.py",
+    "plain": lambda n, first, last: f"CS 340/room {n % 3}/{last}, {first}/ex01.py",
+}
 
 
 def packed(files):

@@ -11,7 +11,7 @@ import pytest
 from exercises.grader import ExerciseError
 from exercises.grader.classroom import class_run
 from exercises.grader.classroom.roster import match, read_roster
-from tests.exercises.classes import RIGHT, STARTER, downloaded, jobkit, sorted_out, table_in
+from tests.exercises.classes import FILES, RIGHT, STARTER, downloaded, jobkit, sorted_out, table_in
 
 CLASS = {"Ada Quill/ex01.py": RIGHT, "Zoë Marrón/ex01.py": RIGHT}
 NAMES = "Ada Quill\nZoë Marrón\nBo Tern\n"
@@ -130,14 +130,6 @@ print(json.dumps({"exercise": "ex01_who_is_next", "title": "T", "file": asked["f
 FIRST = ["Ada", "Zoë", "Wei", "Kim", "José María", "Åse", "Bo", "Anne-Marie", "Li", "Jo", "Ōta"]
 LAST = ["Quill", "Marrón", "Lark", "Late", "O'Wren", "van der Tern", "Müller", "Ng", "Finch-Owl", "Łuk", "New"]
 PEOPLE = [(n, *name) for n, name in enumerate(islice(product(FIRST, LAST), 123), 101)]
-FILES = {
-    "Canvas": lambda n, first, last: f"{''.join(filter(str.isalpha, last + first)).lower()}_{n}_9{n}_ex01.py",
-    "Moodle": lambda n, first, last: f"{first} {last}_{n}_assignsubmission_file/ex01.py",
-    "Brightspace": lambda n, first, last: f"5{n}-88 - {first} {last} - Mar 1, 2026 215 PM/ex01.py",
-    "Blackboard": lambda n, *_: f"HW 1_u{n}_attempt_2026-03-01-12-00-00_ex01.py",
-    "Gradescope": lambda n, *_: f"export/submission_9{n}/ex01.py",
-    "plain": lambda n, first, last: f"CS 340/room {n % 3}/{last}, {first}/ex01.py",
-}
 BOOKS = {
     "Canvas": (
         ["Student", "ID", "SIS User ID", "SIS Login ID", "Section", "Quiz (7)", "HW 1 (8)", "Final Score"],
