@@ -13,17 +13,22 @@ Its rooms, in the order in which a `jobkit check` passes through them:
   a learner has reached, and `portable` carries it to another machine.
 * `proving`: `verify` grades the grader. Every exercise must behave as it promises, and so must its flaws
   (`verify_flaws`); some check must notice each small wrong change to a right answer (`mechanical`).
-* `classroom` grades a whole class. `submissions` finds whose files there are, and `class_run` gives each to a
-  grader process (`single`), which makes the learner's `record`. `formats` and `results` write records down.
-  `notebook` turns an exercise into a notebook for nbgrader.
+  `new_exercise` starts a teacher's own.
+* `classroom` grades a whole class. `download` reads the files; `layouts` and `plain_layout` say whose they are,
+  `answer_files` which of them count, and `submissions` puts that together. `class_run` gives each answer to a
+  grader process (`single`, in `isolation`), which makes the learner's `record`. `formats` and `results` write
+  records down. `roster` matches the class list, `gradebook` fills in the points, `similarity` notices copies.
+  `notebook` turns an exercise into a notebook for nbgrader, and `autograder` into a zip file for Gradescope.
 
 The verdict is formed where the answer's code never runs. An answer can print "passed", end its process or
 patch any module it likes: all that reaches the grader are the values that its methods returned. This guards
-against accidents and lazy tricks. It is no sandbox: the answer runs with the rights of its user, so
-check only code that you would also run yourself.
+against accidents and lazy tricks. It is no sandbox: unless `classroom` can isolate it, the answer runs with the
+rights of its user, so check only code that you would also run yourself.
 """
 
 # Nothing is imported here: the process of every answer starts with this file.
+
+OWN_EXERCISES = "JOBKIT_EXERCISES"  # names a folder with a teacher's own exercises
 
 
 class ExerciseError(Exception):

@@ -37,7 +37,7 @@ class Clock:
         self.now = BEGAN + 60 * minutes
 
 
-def found(exercise: Exercise, text: bytes, path: PurePath) -> Found:
+def found(exercise: Exercise, text: bytes, path: PurePath, **_more: object) -> Found:
     """What the grader finds, without asking it: MINE passes, and in everything else no task is begun."""
     verdict = Verdict.PASS if text == MINE.encode() else Verdict.NOT_ATTEMPTED
     results = (CheckResult(one.name, one.task, one.points, one.promise, verdict) for one in exercise.checks)

@@ -34,7 +34,7 @@ def found(name: str, text: bytes, path: PurePath) -> Found:
 @pytest.fixture(autouse=True)
 def own_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """Each learner works in a folder of their own, with a space and an umlaut in its name."""
-    monkeypatch.setattr(runner, "run", lambda exercise, text, path: found(exercise.id, text, path))
+    monkeypatch.setattr(runner, "run", lambda exercise, text, path, **_more: found(exercise.id, text, path))
     folder = tmp_path / "my löve of queues"
     folder.mkdir()
     monkeypatch.chdir(folder)

@@ -8,7 +8,7 @@ import pytest
 from exercises.grader.classroom.notebook import notebook, points
 from exercises.grader.classroom.single import grade
 from exercises.grader.judging import catalogue, runner
-from tests.exercises.classes import EX01, RIGHT, WRONG
+from tests.exercises.classes import EX01, RIGHT, WRONG, jobkit
 
 PATH = PurePosixPath("ex01.py")
 
@@ -36,6 +36,14 @@ def test_a_helper_module_is_imported_fresh_for_each_check():
     helper += "def numbers(room):\n    return itertools.count(room.count + 1)\n"
     helpers = {"tools/__init__.py": "seen = []", "tools/ids.py": helper}
     assert runner.run(EX01, f"{answer}import tools\ntools.seen.pop()".encode(), PATH, helpers=helpers).passed
+
+
+def test_jobkit_check_finds_a_helper_beside_the_answer(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "answers").mkdir()
+    (tmp_path / "answers/ex01_who_is_next.py").write_text("from room import WaitingRoom", encoding="utf-8")
+    (tmp_path / "answers/room.py").write_text(RIGHT, encoding="utf-8")
+    assert jobkit("check", "ex01").exit_code == 0
 
 
 def test_a_helper_module_cannot_do_what_an_answer_cannot():

@@ -11,7 +11,7 @@ from markdown_it import MarkdownIt
 from markdown_it.token import Token
 from markupsafe import Markup
 
-from exercises.grader.judging.catalogue import EXERCISES
+from exercises.grader.judging.catalogue import folders
 from jobqueue.simulation import Scenario
 from webui.jupyter.copies import NOTEBOOKS
 from webui.jupyter.proxy import running_lesson
@@ -88,7 +88,7 @@ def _lessons() -> dict[str, Path]:
 
 @cache
 def _exercises() -> dict[str, Path]:
-    return {path.parent.name.partition("_")[0]: path for path in sorted(EXERCISES.glob("ex*_*/task.md"))}
+    return {folder.name.partition("_")[0]: folder / "task.md" for folder in folders()}
 
 
 @texts.get("/lessons/<name>")

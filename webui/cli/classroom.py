@@ -1,4 +1,4 @@
-"""The commands for a class: grade a folder, make notebooks. They read arguments, ask the grader, and print."""
+"""The commands for a class: grade, notebook, autograder. They read arguments, ask the grader, and print."""
 
 import math
 import sys
@@ -12,6 +12,7 @@ import click
 
 from exercises.grader import ExerciseError
 from exercises.grader.classroom import gradebook as gradebooks
+from exercises.grader.classroom.autograder import write_autograder
 from exercises.grader.classroom.class_run import Run, WorkerPool
 from exercises.grader.classroom.download import files_below
 from exercises.grader.classroom.gradebook import Gradebook
@@ -24,6 +25,7 @@ from exercises.grader.judging.catalogue import Exercise, catalogue, find
 from exercises.grader.judging.runner import LARGEST_SEED
 from exercises.grader.running.interpreter import usable_processors
 from webui.cli.exercises import explained, warn
+from webui.cli.own_exercises import own_exercises
 from webui.cli.terminal import examples, say, show
 
 MOST_SHOWN = 20
@@ -87,6 +89,7 @@ def _deadline(_: click.Context, __: click.Parameter, text: str | None) -> dateti
 )
 @click.option("--no-isolation", is_flag=True, help="Run answers without bubblewrap, with your rights.")
 @click.option("--dry-run", is_flag=True, help="Only list learners, files and roster matches.")
+@own_exercises
 @click.pass_context
 @explained
 def grade(
@@ -295,6 +298,7 @@ def _count(number: int, what: str) -> str:
 @click.option("--all", "everything", is_flag=True, help="Every exercise, into the folder FILE.")
 @click.option("--source", is_flag=True, help="With nbgrader's marks around what the learner writes.")
 @click.option("--replace", is_flag=True, help="Write over a file that is there.")
+@own_exercises
 @explained
 def notebook(names: tuple[str, ...], everything: bool, source: bool, replace: bool) -> None:  # noqa: FBT001  click passes flags so
     """Write an exercise as a notebook for nbgrader.
@@ -310,3 +314,23 @@ def notebook(names: tuple[str, ...], everything: bool, source: bool, replace: bo
     for exercise, path in pairs:
         write_notebook(exercise, path, source=source, replace=replace)
         say(f"{path}: {exercise.short} {exercise.title}, {exercise.points} points")
+
+
+@click.command(epilog=examples("jobkit autograder ex03", "jobkit autograder ex01 ex02 --out week1.zip"))
+@click.argument("names", nargs=-1, required=True, metavar="NAME...")
+@click.option(
+    "--out", type=click.Path(path_type=Path, dir_okay=False), help="By default like ex03-autograder.zip."
+)
+@click.option("--replace", is_flag=True, help="Write over a file that is there.")
+@own_exercises
+@explained
+def autograder(*, names: tuple[str, ...], out: Path | None, replace: bool) -> None:
+    """Write an autograder for Gradescope.
+
+    The zip file holds setup.sh, run_autograder and the kit. Upload it to a programming assignment.
+    """
+    exercises = list({one.id: one for one in map(find, names)}.values())
+    path = out or Path(f"{'-'.join(one.short for one in exercises)}-autograder.zip")
+    write_autograder(exercises, path, replace=replace)
+    say(f"{path}: upload it to a programming assignment of {sum(one.points for one in exercises)} points.")
+    say(f"Learners hand in {', '.join(f'{one.id}.py' for one in exercises)}, or a notebook.")

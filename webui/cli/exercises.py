@@ -19,6 +19,7 @@ from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise, catalogue, find
 from exercises.grader.judging.records import Result
 from webui.cli.board_link import watch_line
+from webui.cli.own_exercises import own_exercises
 from webui.cli.terminal import beside, examples, say, say_lines, show
 
 NO_SANDBOX = (
@@ -76,6 +77,7 @@ def chosen(name: str | None) -> Exercise:
 
 
 @click.command("list", epilog=examples("jobkit list"))
+@own_exercises
 @explained
 def list_() -> None:
     """List all exercises."""
@@ -93,6 +95,7 @@ def list_() -> None:
 )
 @click.argument("name")
 @click.option("--clock", is_flag=True, help="Start the clock of a timed challenge, or restart it.")
+@own_exercises
 @explained
 def start(name: str, clock: bool) -> None:  # noqa: FBT001  click passes flags so
     """Start an exercise: write answers/NAME.py. An existing file is never overwritten."""
@@ -126,6 +129,7 @@ def tell_time(progress: Progress, exercise: Exercise) -> None:
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON, for machines.")
 @click.option("--all", "every", is_flag=True, help="Show every check, and a long story whole.")
 @click.option("--replay", metavar="ID", help="Replay the thread schedule from a report.")
+@own_exercises
 @click.pass_context
 @explained
 def check(
@@ -163,7 +167,7 @@ def graded(
     A reader who closes the pipe early, as `head` does, ends the printing and nothing else.
     """
     progress = Progress.read(Path())
-    result = runner.run(exercise, text, answer.path)
+    result = runner.run(exercise, text, answer.path, helpers=answer.helpers(text))
     progress.note_result(result, text)
     challenge.note(progress.of(exercise.id), exercise, result, int(time.time()))
     keep(progress)
@@ -175,6 +179,7 @@ def graded(
 
 @click.command(epilog=examples("jobkit hint", "jobkit hint ex03"))
 @click.argument("name", required=False)
+@own_exercises
 @explained
 def hint(name: str | None) -> None:
     """Show one more hint for what the last check found."""

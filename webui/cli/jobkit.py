@@ -5,10 +5,12 @@ from importlib import import_module
 
 import click
 
+from webui.cli.own_exercises import own_exercises
 from webui.cli.terminal import PlainGroup
 
 # For each subcommand: its module in webui.cli and its name there, and its line in `jobkit --help`.
 COMMANDS = {
+    "autograder": ("classroom.autograder", "Write an autograder for Gradescope."),
     "bench": ("bench.bench", "Compare jobkit's speed with other queues."),
     "board": ("serve.board", "Serve the board, and a live queue with its API."),
     "check": ("exercises.check", "Check your answer."),
@@ -20,6 +22,7 @@ COMMANDS = {
     "list": ("exercises.list_", "List all exercises."),
     "lite": ("servers.lite", "Serve the lessons as a site that needs no Python."),
     "mission": ("mission.mission", "Break a flawed queue in as few moves as possible."),
+    "new-exercise": ("verify.new_exercise_", "Start an exercise of your own."),
     "notebook": ("classroom.notebook", "Write an exercise as a notebook for nbgrader."),
     "open": ("loop.open_", "Open the task and your answer in your editor."),
     "postgres": ("servers.postgres", "Run a PostgreSQL server, and print its URL."),
@@ -78,6 +81,7 @@ class _Jobkit(PlainGroup):
 
 @click.group(cls=_Jobkit, commands=_Subcommands(), context_settings={"help_option_names": ["-h", "--help"]})
 @click.version_option(package_name="jobkit", prog_name="jobkit")
+@own_exercises
 def main() -> None:
     """Learn how job queues really work: watch, break and build one.
 

@@ -14,12 +14,14 @@ from itertools import count
 import click
 
 from exercises.grader.explaining.page import Line
-from exercises.grader.judging.catalogue import Exercise, catalogue, find
+from exercises.grader.judging.catalogue import Exercise, catalogue, find, own_folder
+from exercises.grader.proving.new_exercise import new_exercise
 from exercises.grader.proving.verify import skipped, verify
 from exercises.grader.running.interpreter import usable_processors
 from jobqueue.simulation.missions import MISSIONS
 from jobqueue.simulation.missions.proofs import FILE, NotProvenError, Proof, as_toml, proofs, prove
 from webui.cli.exercises import explained
+from webui.cli.own_exercises import own_exercises
 from webui.cli.terminal import examples, say, show
 from webui.stopping import stop_politely
 
@@ -53,6 +55,7 @@ class Verified:
 @click.option("--write", is_flag=True, help="Write down what each known mistake fails, if all else is sound.")
 @click.option("--quick", is_flag=True, help="Most known mistakes skip the checks that they passed before.")
 @click.option("--json", "as_json", is_flag=True, help="Print what is found as JSON, for machines.")
+@own_exercises
 @click.pass_context
 @explained
 def verify_(context: click.Context, name: str | None, *, write: bool, quick: bool, as_json: bool) -> None:
@@ -61,16 +64,19 @@ def verify_(context: click.Context, name: str | None, *, write: bool, quick: boo
     Right answers must pass; each known mistake must be found and named. What each mistake fails is written in
     the exercise's verdicts.toml and must be so. For each mission, the fewest moves are proven again.
 
+    With a folder of your own exercises and no NAME, it checks only those.
+
     --quick can miss that a mistake now fails one more check, so it can't be used with --write.
     """
     if quick and write:
         raise click.UsageError("--write needs the result of every check, so it can't be used with --quick.")
     tell, options = not as_json, {"write": write, "quick": quick}
     if name is None:
-        found = dict(_side_by_side(catalogue(), options, tell=tell))
+        wanted = [one for one in catalogue() if one.is_own or not own_folder()]
+        found = dict(_side_by_side(wanted, options, tell=tell))
     else:
         found = {} if name == ALL_MISSIONS else dict([_alone(find(name), options, tell=tell)])
-    if name in {None, ALL_MISSIONS}:
+    if name == ALL_MISSIONS or (name is None and not own_folder()):
         found[ALL_MISSIONS] = _missions(tell=tell, write=write)
     problems = [problem for one in found.values() for problem in one.problems]
     if as_json:
@@ -87,6 +93,32 @@ def verify_(context: click.Context, name: str | None, *, write: bool, quick: boo
             ]
         )
     context.exit(1 if problems or not found else 0)
+
+
+@click.command(
+    "new-exercise",
+    epilog=examples(
+        "jobkit new-exercise rate_limit --exercises my_exercises",
+        "jobkit new-exercise ex60_rate_limit      with a number, into JOBKIT_EXERCISES",
+    ),
+)
+@click.argument("name")
+@own_exercises
+@explained
+def new_exercise_(name: str) -> None:
+    """Start an exercise of your own, from a small one that works."""
+    root = own_folder()
+    if root is None:
+        raise click.UsageError(
+            "Name the folder for your exercises with --exercises DIR, or in JOBKIT_EXERCISES."
+        )
+    exercise = new_exercise(name, root)
+    say(f"{exercise.folder} holds a small example. Make it yours:")
+    say("  task.md, starter.py        what learners get")
+    say("  solution.py                a right answer")
+    say("  checks.py, exercise.toml   the class, and the stories that check it")
+    say("  mutants.toml               mistakes that the checks must catch, with hints")
+    say(f'Then prove it: jobkit verify {exercise.short} --write --exercises "{root}"')
 
 
 def _alone(exercise: Exercise, options: Options, *, tell: bool) -> tuple[str, Verified]:

@@ -1,7 +1,7 @@
 """Which of a learner's files count: the exercise that a file answers, the best of several, and its helpers."""
 
 import re
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import PurePosixPath
@@ -10,7 +10,7 @@ from exercises.grader.classroom.download import is_notebook
 from exercises.grader.classroom.file_names import ENDINGS, NameReader
 from exercises.grader.classroom.layouts import Upload
 from exercises.grader.classroom.notebook import A_TEST, BadNotebookError, answer_in, code_in, defined
-from exercises.grader.judging.answers import source_of
+from exercises.grader.judging.answers import imported_modules, source_of
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.provenance import shape_of
 
@@ -20,7 +20,6 @@ OF_THE_KIT = re.compile(
 PYTHON = re.compile(r"(?i)\.py(\.txt)?$")
 ARCHIVE = re.compile(r"(?i)\.(rar|7z|tar|tgz|gz)$")
 DEFINITION = re.compile(r"(?m)^[ \t]*(?:class|def) +(\w+)")
-IMPORT = re.compile(r"(?m)^[ \t]*(?:from +(\w+)|import +([\w., ]+))")
 SAME_TIME_SECONDS = 5  # files that were copied together differ by less
 
 
@@ -165,18 +164,10 @@ def helpers_of(
             )
             if all(part.isidentifier() for part in module.split("/")) and one.path in files:
                 beside[f"{module}.py"] = one
-    found: dict[str, Upload] = {}
-    waiting = [answer] if beside else []
-    while waiting:
-        importer = waiting.pop()
-        imported = {*_imported(text_of(importer.own_path, files[importer.path]))}
-        for path, one in beside.items():
-            if path not in found and path.split("/")[0].removesuffix(".py") in imported:
-                found[path] = one
-                waiting.append(one)
-    return found
-
-
-def _imported(text: str) -> Iterator[str]:
-    for module, modules in IMPORT.findall(text):
-        yield from [module] if module else re.findall(r"(?:^|,) *(\w+)", modules)
+    if not beside:
+        return {}
+    source = text_of(answer.own_path, files[answer.path])
+    found = imported_modules(
+        source, beside, lambda name: text_of(PurePosixPath(name), files[beside[name].path])
+    )
+    return {name: beside[name] for name in found}

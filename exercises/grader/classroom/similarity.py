@@ -13,7 +13,7 @@ from itertools import islice
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.syntax import UNREADABLE, parse
 
-ALIKE = 0.9  # of the shorter answer is in the longer one
+ALIKE = 0.8  # of the shorter answer is in the longer one; the kit's right answers share at most a third
 SMALLEST = 0.6  # of the kit's shortest solution: an answer that is hardly begun is part of any other
 KIT = "the kit's solution"
 MOST_NAMED = 3

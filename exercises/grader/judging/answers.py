@@ -4,7 +4,9 @@ import errno
 import importlib.util
 import json
 import os
+import re
 import stat
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Self
@@ -15,6 +17,7 @@ from exercises.grader.judging.catalogue import Exercise
 FOLDER = "answers"
 LARGEST_ANSWER_BYTES = 256_000
 NEVER_WAIT = getattr(os, "O_NONBLOCK", 0)  # opening a pipe would wait for its other end
+IMPORT = re.compile(r"(?m)^[ \t]*(?:from +(\w+)|import +([\w., ]+))")
 AS_IT_IS = getattr(os, "O_BINARY", 0)  # Windows would translate line ends
 
 
@@ -75,6 +78,19 @@ class AnswerFile:
         except OSError as problem:
             raise ExerciseError(f"{self.path} cannot be read: {problem.strerror}") from problem
 
+    def helpers(self, content: bytes) -> dict[str, str]:
+        """Return the learner's modules beside the answer that it imports; `content` is the answer's."""
+        folder = self.path.parent
+        beside = {*folder.glob("*.py"), *folder.glob("*/*.py")} - {self.path}
+        try:
+            return imported_modules(
+                source_of(content),
+                [path.relative_to(folder).as_posix() for path in beside],
+                lambda name: source_of(read_regular(folder / name, LARGEST_ANSWER_BYTES)),
+            )
+        except (OSError, ValueError):  # the check reports what it can't read or import
+            return {}
+
     def keep(self) -> Path:
         """Move the answer that is there to another name, with a number, and return where it is now."""
         number = 1
@@ -117,6 +133,25 @@ def source_of(content: bytes) -> str:
             raise ValueError(str(problem)) from None
     # In another code page only comments and strings come out differently, and no check compares those.
     return _with_newlines(content.removeprefix(b"\xef\xbb\xbf").decode("cp1252", "replace"))
+
+
+def imported_modules(source: str, paths: Iterable[str], read: Callable[[str], str]) -> dict[str, str]:
+    """Return the texts of those modules that a text imports, directly or not. A package comes whole.
+
+    >>> texts = {"a.py": "from b.c import d", "b/c.py": "", "e.py": ""}
+    >>> sorted(imported_modules("import os, a", texts, texts.__getitem__))
+    ['a.py', 'b/c.py']
+    """
+    found: dict[str, str] = {}
+    waiting, left = [source], {path: path.split("/")[0].removesuffix(".py") for path in paths}
+    while waiting and left:
+        lines = IMPORT.findall(waiting.pop())
+        names = {name for one, many in lines for name in re.findall(r"(?:^|,) *(\w+)", one or many)}
+        for path in [path for path, name in left.items() if name in names]:
+            del left[path]
+            found[path] = read(path)
+            waiting.append(found[path])
+    return found
 
 
 def _with_newlines(text: str) -> str:

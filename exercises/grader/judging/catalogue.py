@@ -2,14 +2,16 @@
 
 import difflib
 import importlib.util
+import os
 import re
 import tomllib
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
+from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
-from exercises.grader import BadExerciseError, UnknownExerciseError
+from exercises.grader import OWN_EXERCISES, BadExerciseError, UnknownExerciseError
 from exercises.grader.judging.check import Check
 from exercises.grader.judging.misconceptions import (
     SHARED,
@@ -76,6 +78,11 @@ class Exercise:
         return self.id.partition("_")[0]
 
     @property
+    def is_own(self) -> bool:
+        """Whether it's a teacher's own, from outside the kit."""
+        return self.folder.parent != EXERCISES
+
+    @property
     def points(self) -> int:
         """All that can be earned."""
         return sum(task.points for task in self.tasks)
@@ -89,17 +96,41 @@ class Exercise:
         return sorted((self.folder / "alternatives").glob("*.py"))
 
 
-def folders(root: Path = EXERCISES) -> list[Path]:
-    """All exercise folders in order."""
-    return sorted(folder for folder in root.iterdir() if folder.is_dir() and FOLDER_NAME.fullmatch(folder.name))
+def own_folder() -> Path | None:
+    """Return the folder with a teacher's own exercises, if the environment names one."""
+    named = os.environ.get(OWN_EXERCISES)
+    return Path(named).expanduser().resolve() if named else None
 
 
-def catalogue(root: Path = EXERCISES) -> list[Exercise]:
+def folders(root: Path | None = None) -> list[Path]:
+    """All exercise folders below `root`, in order; by default the kit's and the teacher's own.
+
+    Raises:
+        BadExerciseError: The teacher's folder has no exercise, or uses a number twice.
+    """
+    if root is not None:
+        return sorted(one for one in root.iterdir() if one.is_dir() and FOLDER_NAME.fullmatch(one.name))
+    own = own_folder()
+    if own is None or own == EXERCISES:
+        return folders(EXERCISES)
+    if not own.is_dir() or not folders(own):
+        raise BadExerciseError(
+            f"{own} (from --exercises or {OWN_EXERCISES}) holds no folder like ex51_rate_limit. "
+            "`jobkit new-exercise` starts one."
+        )
+    found = sorted([*folders(EXERCISES), *folders(own)], key=lambda one: one.name)
+    for one, other in pairwise(found):
+        if one.name[:4] == other.name[:4]:
+            raise BadExerciseError(f"{one} and {other} have the same number. Give yours one from 51 on.")
+    return found
+
+
+def catalogue(root: Path | None = None) -> list[Exercise]:
     """Read all exercises in order."""
     return [load(folder) for folder in folders(root)]
 
 
-def find(name: str, root: Path = EXERCISES) -> Exercise:
+def find(name: str, root: Path | None = None) -> Exercise:
     """Find an exercise by any sensible form of its name: ex03, 03, 3, ex03_tokens, ex03_tokens.py.
 
     Raises:
@@ -114,8 +145,10 @@ def find(name: str, root: Path = EXERCISES) -> Exercise:
     if wanted in names:
         return load(names[wanted])
     if re.fullmatch(r"(ex)?\d+", wanted):
-        first, *_, last = [folder.name.partition("_")[0] for folder in folders(root)]
-        raise UnknownExerciseError(f"There is no exercise {name!r}. There are {first} to {last}.")
+        kit = [folder.name[:4] for folder in folders(root) if folder.parent == EXERCISES]
+        own = [folder.name[:4] for folder in folders(root) if folder.parent != EXERCISES]
+        there = ", ".join([f"{kit[0]} to {kit[-1]}", *own] if kit else own)
+        raise UnknownExerciseError(f"There is no exercise {name!r}. There are {there}.")
     close = difflib.get_close_matches(wanted, names, n=3, cutoff=0.5)
     suggestions = sorted({names[match].name for match in close})
     advice = f"Did you mean {' or '.join(suggestions)}?" if suggestions else "`jobkit list` shows all."
@@ -143,7 +176,7 @@ def load(folder: Path) -> Exercise:
         if folder not in _known or _known[folder][0] != texts:
             _known[folder] = texts, _read(folder)
         return _known[folder][1]
-    except (OSError, KeyError, TypeError, ValueError) as problem:
+    except (OSError, KeyError, TypeError, ValueError, SyntaxError, ImportError, NameError) as problem:
         raise BadExerciseError(f"{folder.name}: {type(problem).__name__}: {problem}") from problem
 
 

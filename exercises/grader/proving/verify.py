@@ -17,7 +17,7 @@ from itertools import islice
 
 from exercises.grader import BadExerciseError
 from exercises.grader.explaining import report
-from exercises.grader.judging.catalogue import Exercise, check_files, folders
+from exercises.grader.judging.catalogue import Exercise, check_files, folders, own_folder
 from exercises.grader.judging.diagnosis import diagnose
 from exercises.grader.judging.misconceptions import FILE, Form, Misconception, Written
 from exercises.grader.judging.records import Result, Verdict
@@ -76,23 +76,29 @@ def skipped(exercise: Exercise) -> str:
 def _files(exercise: Exercise) -> Iterator[str]:
     present = {path.name for path in exercise.folder.iterdir()} - IGNORED
     wanted = FILES | (verify_flaws.FILES if exercise.kind == "tests" else set())
-    yield from (f"{name} is missing" for name in sorted(wanted - present))
-    checks = {path.name for path in check_files(exercise.folder)}
-    yield from (f"{name} does not belong here" for name in sorted(present - wanted - checks - {FILE}))
-    if len(exercise.alternatives()) < FEWEST_ALTERNATIVES:
-        yield f"there are fewer than {FEWEST_ALTERNATIVES} right answers that are built otherwise"
-    if len(exercise.misconceptions) < FEWEST_MISCONCEPTIONS:
-        yield f"there are fewer than {FEWEST_MISCONCEPTIONS} misconceptions"
+    # The kit holds its own exercises to more than a teacher has to do.
+    is_lenient = exercise.folder.parent == own_folder()
+    missing = wanted - present - ({"alternatives"} if is_lenient else set())
+    yield from (f"{name} is missing" for name in sorted(missing))
+    if not is_lenient:
+        checks = {path.name for path in check_files(exercise.folder)}
+        yield from (f"{name} does not belong here" for name in sorted(present - wanted - checks - {FILE}))
+        if len(exercise.alternatives()) < FEWEST_ALTERNATIVES:
+            yield f"there are fewer than {FEWEST_ALTERNATIVES} right answers that are built otherwise"
+        if len(exercise.misconceptions) < FEWEST_MISCONCEPTIONS:
+            yield f"there are fewer than {FEWEST_MISCONCEPTIONS} misconceptions"
     shown = {"exercise.toml": exercise.scenario, **exercise.scenarios}
     shown |= {one.id: one.scenario for one in exercise.misconceptions}
     yield from (
         f"{where}: no scenario is named {s!r}" for where, s in shown.items() if s and s not in SCENARIOS
     )
-    there = {folder.name.partition("_")[0] for folder in folders(exercise.folder.parent)}
+    there = {
+        folder.name.partition("_")[0] for folder in folders(None if is_lenient else exercise.folder.parent)
+    }
     for name in exercise.prerequisites:
         if name not in there or name >= exercise.short:
             yield f"prerequisite {name!r} is no earlier exercise"
-    for path in sorted(exercise.folder.glob("*.*")):
+    for path in sorted(one for one in exercise.folder.iterdir() if one.suffix in {".py", ".md", ".toml"}):
         named = set(re.findall(r"\bex\d\d", path.read_text(encoding="utf-8")))
         yield from (f"{path.name} names {name}, which does not exist" for name in sorted(named - there))
 

@@ -40,6 +40,7 @@ def _summary(record: Record) -> Iterator[str]:
         if grade.short not in grade.file.lower():
             yield f"  Expected a file named {grade.exercise}.py; graded {grade.file} in its place."
         yield from (f"  {words}" for words in (grade.note, grade.flag, grade.undecided) if words)
+    yield from record.flags
     for exercise in record.missing:
         yield f"{exercise[:4]}: no answer found. Hand in a file named {exercise}.py."
     yield from (f"Not graded: {file}: {why}." for file, why in record.not_graded[:MOST_FILES])

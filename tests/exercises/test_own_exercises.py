@@ -1,0 +1,144 @@
+"""A teacher's own exercise from its start to a graded class, and the autograder for Gradescope."""
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+import zipfile
+from pathlib import Path
+
+import pytest
+
+from tests.exercises.classes import RIGHT, WRONG, downloaded, jobkit, table_in
+
+OWN = """
+class RateLimit:
+    def __init__(self, limit):
+        self.ends = [0] * limit
+
+    def allow(self, now):
+        is_free = self.ends[0] <= now
+        if is_free:
+            self.ends = self.ends[1:] + [now + 1000]
+        return is_free
+"""
+
+
+@pytest.fixture(scope="module")
+def own(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("teacher") / "my exercises"
+    assert jobkit("new-exercise", "Rate limit", "--exercises", folder).exit_code == 0
+    return folder
+
+
+@pytest.mark.slow
+def test_a_new_exercise_is_sound_and_a_weakened_one_is_not(own, tmp_path):
+    said = jobkit("verify", "--exercises", own)
+    assert (said.exit_code, said.output.splitlines()[-1]) == (0, "Verified: 1. Problems: 0.")
+    stories = shutil.copytree(own, tmp_path / "weak") / "ex51_rate_limit/exercise.toml"
+    stories.write_text(
+        stories.read_text(encoding="utf-8").replace("allow 1_000", "allow 1_001"), encoding="utf-8"
+    )
+    said = jobkit("verify", "ex51", "--exercises", tmp_path / "weak")
+    assert (said.exit_code, "counts_too_long survives ends_on_time" in said.output) == (1, True)
+
+
+@pytest.mark.slow
+def test_it_is_started_checked_and_graded_like_the_kits(own, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    assert "ex51" not in jobkit("list").output
+    download = downloaded(
+        tmp_path, {"ada/mine.py": OWN, "bo_ex51.py": OWN.replace("<=", "<").replace("[0] *", "[-1] *")}
+    )
+    assert jobkit("grade", download, "--exercises", own, "--out", "out").exit_code == 0
+    assert [row["ex51_rate_limit"] for row in table_in(Path("out/grades.csv"))] == ["4", "3"]
+    monkeypatch.setenv("JOBKIT_EXERCISES", str(own))
+    assert jobkit("start", "rate_limit").exit_code == 0
+    Path("answers/ex51_rate_limit.py").write_text(OWN, encoding="utf-8")
+    assert jobkit("check").exit_code == 0
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("name", "says"),
+    [("rate_limit", "exists already"), ("ex03_mine", "ex03_tokens exists"), ("../x", "can't name")],
+)
+def test_a_name_that_is_taken_or_malformed_writes_nothing(own, name, says):
+    said = jobkit("new-exercise", name, "--exercises", own)
+    assert (said.exit_code, says in said.output) == (2, True)
+    assert [path.name for path in own.iterdir()] == ["ex51_rate_limit"]
+
+
+def test_a_folder_without_exercises_or_with_one_of_the_kits_numbers_is_named(tmp_path):
+    assert "holds no folder like ex51_rate_limit" in jobkit("--exercises", tmp_path, "list").output
+    (tmp_path / "ex03_mine").mkdir()
+    assert "have the same number" in jobkit("list", "--exercises", tmp_path).output
+
+
+# Stands for Gradescope's Python 3.10: too old, but its pip can install uv, which brings a newer one.
+OLD_PYTHON = """#!/bin/sh
+[ "$1 $2" = "-m pip" ] || exit 1
+[ "$3" = install ] || exit 0
+mkdir -p "$5/bin"
+printf '#!/bin/sh\\nfor last; do :; done\\nexec "%s" -m venv "$last"\\n' "{python}" >"$5/bin/uv"
+chmod +x "$5/bin/uv"
+"""
+
+
+@pytest.fixture(scope="module")
+def image(own, tmp_path_factory):
+    """Build the autograder as Gradescope does, without the network; return its root and how to run in it."""
+    if sys.platform == "win32":
+        pytest.skip("the scripts are for Gradescope's Linux")
+    root, programs = tmp_path_factory.mktemp("autograder"), tmp_path_factory.mktemp("bin")
+    assert jobkit("autograder", "ex01", "ex51", "--exercises", own, "--out", root / "a.zip").exit_code == 0
+    with zipfile.ZipFile(root / "a.zip") as archive:
+        assert archive.getinfo("run_autograder").external_attr >> 16 & 0o111
+        archive.extractall(root / "source")
+    shutil.copy(root / "source/run_autograder", root)
+    for name in ("bash", "cat", "chmod", "dirname", "mkdir", "rm"):
+        (programs / name).symlink_to(shutil.which(name))
+    (programs / "python3").write_text(OLD_PYTHON.format(python=sys.executable))
+    (programs / "python3").chmod(0o755)
+    how = {"cwd": root, "env": {"PATH": str(programs), "PIP_NO_INDEX": "1", "PIP_CONFIG_FILE": os.devnull}}
+    subprocess.run([programs / "bash", "source/setup.sh"], check=True, **how)
+    return root, [programs / "bash", "run_autograder"], how
+
+
+def submitted(image, files):
+    root, command, how = image
+    shutil.rmtree(root / "submission", ignore_errors=True)
+    (root / "submission").mkdir()
+    for name, text in files.items():
+        (root / "submission" / name).write_text(text, encoding="utf-8")
+    subprocess.run(command, check=False, **how)
+    return json.loads((root / "results/results.json").read_text(encoding="utf-8"))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("files", "score", "says"),
+    [
+        ({"ex01_who_is_next.py": RIGHT, "ex51.py": OWN}, 31, "ex51 A rate limit: 4 of 4 points"),
+        ({"solution.py": RIGHT}, 27, "Expected a file named ex01_who_is_next.py; graded solution.py"),
+        ({"ex01.py": WRONG[:20]}, 0, "Python cannot read the file"),
+        ({"homework.pdf": ""}, 0, "ex01: no answer found. Hand in a file named ex01_who_is_next.py."),
+        ({}, 0, "Hand in a file named ex51_rate_limit.py."),
+    ],
+    ids=["right", "other name", "broken", "no answer", "nothing"],
+)
+def test_each_submission_gets_its_results(image, files, score, says):
+    results = submitted(image, files)
+    assert results["score"] == score
+    assert says in results["output"]
+
+
+@pytest.mark.slow
+def test_there_are_results_even_if_the_grader_fails(image):
+    assigned = image[0] / "source/assigned.txt"
+    hidden = assigned.rename(assigned.with_suffix(".gone"))
+    try:
+        assert "The autograder gave no result" in submitted(image, {"ex01.py": RIGHT})["output"]
+    finally:
+        hidden.rename(assigned)

@@ -1,0 +1,31 @@
+"""The option `--exercises DIR`, which adds a teacher's own exercises to the kit's."""
+
+import os
+from pathlib import Path
+
+import click
+
+from exercises.grader import OWN_EXERCISES
+
+
+def _use(context: click.Context, _: click.Parameter, folder: Path | None) -> None:
+    """Put the folder into the environment: the processes that a command starts have to find it too."""
+    if folder is None:
+        return
+    before = os.environ.get(OWN_EXERCISES)
+    os.environ[OWN_EXERCISES] = str(folder.resolve())
+
+    @context.call_on_close
+    def restore() -> None:
+        del os.environ[OWN_EXERCISES]
+        os.environ.update({} if before is None else {OWN_EXERCISES: before})
+
+
+own_exercises = click.option(
+    "--exercises",
+    metavar="DIR",
+    type=click.Path(path_type=Path, file_okay=False),
+    callback=_use,
+    expose_value=False,
+    help=f"A folder with your own exercises; or in {OWN_EXERCISES}.",
+)
