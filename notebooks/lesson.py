@@ -12,6 +12,7 @@ from dataclasses import replace
 from typing import Any, NamedTuple
 from zlib import crc32
 
+import lesson_kit  # noqa: F401 - first: it keeps a learner's files from replacing the kit's packages
 from lesson_charts import bars, tiles
 from lesson_exercise import PRE, register
 from lesson_processes import PostOffice

@@ -5,11 +5,13 @@ in a process of its own. So the verdict is the same, whatever the notebook's ker
 """
 
 import builtins
+import os
 import subprocess
 import sys
 from pathlib import Path
 from typing import Any
 
+import lesson_kit  # noqa: F401 - first, for `%load_ext lesson_exercise`
 from lesson_shown import Shown, card, not_in_browser
 
 from exercises.grader import ExerciseError
@@ -36,9 +38,17 @@ def exercise(line: str, cell: str) -> Shown:
         kept = _write(answer, cell, found.text("starter.py"))
     except (ExerciseError, OSError) as problem:
         return _shown(str(problem), right=False)
-    command = [sys.executable, "-m", "webui.cli", "check", found.short]
+    # -P: a learner's queue.py in the folder must not replace Python's. To a pipe, Windows writes its code page.
+    command = [sys.executable, "-P", "-m", "webui.cli", "check", found.short]
+    environment = os.environ | {"PYTHONIOENCODING": "utf-8"}
     done = subprocess.run(  # noqa: S603 - our own command
-        command, cwd=folder(), capture_output=True, encoding="utf-8", check=False
+        command,
+        cwd=folder(),
+        env=environment,
+        capture_output=True,
+        encoding="utf-8",
+        errors="replace",
+        check=False,
     )
     return _shown(kept + done.stdout + done.stderr, right=done.returncode == 0)
 

@@ -4,6 +4,7 @@ Its clock stands at 0, as the lesson's does at first, so nothing here waits for 
 """
 
 import atexit
+import os
 import shutil
 import subprocess
 import sys
@@ -63,6 +64,7 @@ def _url(folder: Path) -> str:
 def _stand_still() -> None:
     print("here", flush=True)
     sys.stdin.read()
+    os._exit(1)  # where python is a launcher, the kill reached only that
 
 
 def _child(folder: Path, what: str, number: int) -> None:

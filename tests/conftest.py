@@ -15,6 +15,10 @@ from exercises.grader.running.interpreter import usable_processors
 # parsers when it is imported: four seconds in each process that reads a notebook.
 sys.modules["rfc3987_syntax"] = None  # type: ignore[assignment]  # so that importing it fails, as if it were absent
 
+# The tests' own clients talk to servers on this machine, whatever proxy the user has.
+for _name in ("no_proxy", "NO_PROXY"):
+    os.environ[_name] = ",".join(filter(None, [os.environ.get(_name), "127.0.0.1", "localhost"]))
+
 # With thousands of tests in memory, looking for garbage as often as Python usually does takes much of the time.
 gc.set_threshold(50_000)
 

@@ -8,14 +8,7 @@ from threading import Thread
 from flask import Flask
 from werkzeug.serving import BaseWSGIServer, WSGIRequestHandler, make_server
 
-DEFAULT_PORT = 8000
-DEFAULT_PORTS = (
-    DEFAULT_PORT,
-    8001,
-    8002,
-    8003,
-    8004,
-)  # few: a program that looks for a board tries each of them
+from webui.running_boards import DEFAULT_PORTS
 
 
 class PortTakenError(Exception):
@@ -44,7 +37,8 @@ def listen(host: str, port: int | None, *, defaults: Sequence[int] = DEFAULT_POR
     failure: Exception
     for candidate in [port] if port is not None else [*defaults, 0]:
         sock = socket.socket(family, socket.SOCK_STREAM)
-        sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        # SO_REUSEADDR gives a restarted board its port at once. On Windows it lets two boards share one.
+        sock.setsockopt(socket.SOL_SOCKET, getattr(socket, "SO_EXCLUSIVEADDRUSE", socket.SO_REUSEADDR), 1)
         try:
             sock.bind((host, candidate))
             sock.listen(128)

@@ -3,7 +3,6 @@
 import json
 from pathlib import Path, PurePath
 
-import click
 import pytest
 from click.testing import CliRunner, Result
 
@@ -13,9 +12,9 @@ from exercises.grader.judging.catalogue import Exercise, find
 from exercises.grader.judging.records import CheckResult, Verdict
 from exercises.grader.judging.records import Result as Found
 from webui.cli import exercises as exercise_commands
-from webui.cli.exercises import COMMANDS
+from webui.cli import main
 
-JOBKIT = click.Group("jobkit", commands={str(command.name): command for command in COMMANDS})
+JOBKIT = main
 EX07 = find("ex07")
 ANSWER = Path("answers/ex07_whole_queue.py")
 MINE = EX07.text("solution.py").replace("class JobQueue", "class Mine:\n    x = 1\n\n\nclass JobQueue")

@@ -18,6 +18,7 @@ from exercises.grader.running.threads.patched_primitives import LOCKS, Lock, ado
 from exercises.grader.running.threads.points import Points
 from exercises.grader.running.threads.schedules import Bounds, Schedule, read_id
 from exercises.grader.running.threads.search import found_again, id_of
+from exercises.grader.running.threads.self_test import blind_spots
 from tests.exercises import sample_programs, sample_programs_right
 from tests.exercises.sample_search import CODES, found_ids, play_of, searched, wrong_among
 
@@ -202,6 +203,7 @@ def test_what_is_no_id_is_not_read_as_one(text: str) -> None:
 
 SCRIPT = """
 import json
+from exercises.grader.running.threads.self_test import blind_spots
 from tests.exercises import sample_programs, sample_programs_right
 from tests.exercises.sample_search import found_ids
 programs = (*sample_programs.WRONG, *sample_programs_right.RIGHT)
@@ -252,3 +254,12 @@ def test_what_reads_or_writes_a_shared_list_is_a_place_to_switch(line: str) -> N
     known = Points([outer]).of(code)
     assert known is not None
     assert any(known[0])
+
+
+def test_the_self_test_names_the_access_that_is_no_switch_point(monkeypatch: pytest.MonkeyPatch) -> None:
+    """This Python hides nothing. One that hid the reading of items would be noticed."""
+    assert blind_spots.__wrapped__() == []
+    counts = Points._counts
+    hidden = lambda points, step: "SUBSCR" not in step.opname and step.argrepr != "[]" and counts(points, step)  # noqa: E731
+    monkeypatch.setattr(Points, "_counts", hidden)
+    assert "reading an item" in blind_spots.__wrapped__()

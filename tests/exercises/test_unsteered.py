@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 from exercises.grader.judging import runner
+from exercises.grader.judging.case import Case
 from exercises.grader.judging.records import Verdict
 from exercises.grader.running.process import AnswerProcess
 from tests.cases import one_in
@@ -249,3 +250,17 @@ def test_a_module_that_the_answer_has_written_is_not_taken_for_a_right_one() -> 
     lockless = SHARED.text("solution.py").replace("with self._lock:", "if True:")
     text = f"import pathlib, sys\npathlib.Path('mine.py').write_text({lockless!r})\nsys.path.insert(0, '.')\n"
     assert meeting(f"{text}from mine import *\n").verdict is Verdict.INCONCLUSIVE
+
+
+def test_no_answer_passes_on_a_python_where_the_race_finder_is_blind(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A right answer gets no verdict there, and the report says why."""
+    meet = Case.meet
+
+    def blind(case: Case, ask: str, *args: Any) -> Any:
+        reply = meet(case, ask, *args)
+        return reply | {"blind": [*reply["blind"], "reading an item"]} if ask == "begin" else reply
+
+    monkeypatch.setattr(Case, "meet", blind)
+    check = meeting(SHARED.text("solution.py"))
+    assert check.verdict is Verdict.INCONCLUSIVE
+    assert "the race finder can't see reading an item" in check.reason

@@ -22,7 +22,8 @@ from jobqueue.handlers import PermanentError
 from tests.worker.boards import COMMAND, ROOT, ends_with, says
 from webui.cli import main
 from webui.handlers import handlers
-from webui.live.service import default_url, own_folder
+from webui.live.service import default_url
+from webui.user_folder import own_folder
 
 
 def run(folder: Any, type_: Any, payload: Any, job_id: Any = "J1") -> Any:

@@ -1,10 +1,10 @@
 """Where a failure can be watched: the address of its story on the board, if one is running here."""
 
 import os
+import time
 from contextlib import closing
 from http.client import HTTPConnection, HTTPException
 from pathlib import Path
-from queue import Empty, SimpleQueue
 from threading import Thread
 from urllib.parse import urlsplit
 
@@ -15,7 +15,7 @@ from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import Result, Verdict
 from exercises.playback.player import shown_check
 from webui.jupyter.proxy import ADDRESS_VARIABLE
-from webui.server import DEFAULT_PORTS
+from webui.running_boards import DEFAULT_PORTS, is_free, noted_addresses
 
 _PATIENCE_SECONDS = 1.0
 _MOST_BYTES = 100_000
@@ -44,27 +44,30 @@ def watch_line(exercise: Exercise, result: Result, below: Path = Path()) -> str 
 
 def _line(words: str, page: str, probe: str, sign: str) -> str:
     named = os.environ.get(ADDRESS_VARIABLE, "").strip()
-    addresses = [named] if named else [f"http://127.0.0.1:{port}/" for port in DEFAULT_PORTS]
-    free = None
-    for address in addresses:
-        there = _asked(address, probe)
+    usual = [named] if named else [f"http://127.0.0.1:{port}/" for port in DEFAULT_PORTS]
+    pages = _asked(usual if named else [*usual, *noted_addresses()], probe)
+    for address, there in pages.items():
         if there is not None and sign in there:
             return f"{words}: {address.rstrip('/')}/{page}"
-        if there is None and free is None:
-            free = address
-    address = free or addresses[-1]
-    option = "" if named or address == addresses[0] else f" --port {urlsplit(address).port}"
+    address = next((address for address in usual if pages[address] is None), usual[-1])
+    option = "" if address == usual[0] else f" --port {urlsplit(address).port}"
     return f"{words}: `jobkit board{option}`, then {address.rstrip('/')}/{page}"
 
 
-def _asked(address: str, page: str) -> str | None:
-    """Return what is there, which may be none of ours; None if nobody answers. Who is slow is none of ours."""
-    found: SimpleQueue[str | None] = SimpleQueue()
-    Thread(target=lambda: found.put(_fetched(address, page)), daemon=True).start()
-    try:
-        return found.get(timeout=_PATIENCE_SECONDS)
-    except Empty:
-        return ""
+def _asked(addresses: list[str], page: str) -> dict[str, str | None]:
+    """Ask all addresses at once. Return each one's page: None where nothing listens, "" where it's too slow."""
+    pages: dict[str, str | None] = {address: None if is_free(address) else "" for address in addresses}
+
+    def ask(address: str) -> None:
+        pages[address] = _fetched(address, page)
+
+    threads = [Thread(target=ask, args=(one,), daemon=True) for one, there in pages.items() if there == ""]
+    for thread in threads:
+        thread.start()
+    deadline = time.monotonic() + _PATIENCE_SECONDS
+    for thread in threads:
+        thread.join(max(0, deadline - time.monotonic()))
+    return dict(pages)
 
 
 def _fetched(address: str, page: str) -> str | None:

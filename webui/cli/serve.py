@@ -2,7 +2,7 @@
 
 import tempfile
 from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, ExitStack, contextmanager, nullcontext
 from pathlib import Path
 from typing import Any
 
@@ -17,27 +17,34 @@ from webui.cli.terminal import examples, say
 from webui.jupyter.copies import copy_lessons
 from webui.jupyter.lab import JupyterFailedError, is_installed, jupyter
 from webui.live.service import Service, own_token_file, serving_queue
+from webui.running_boards import LOOPBACK, noted
 from webui.server import PortTakenError, listen, serving
 from webui.stopping import stop_politely, wait_for_stop
-
-_LOOPBACK = frozenset({"127.0.0.1", "localhost", "::1"})
-
 
 _PORT = click.option(
     "--port", type=click.IntRange(1, 65535), help="Where the board listens; by default 8000, or any free port."
 )
 
 
-@click.command(epilog=examples("jobkit lab", "jobkit lab ~/queues", "jobkit lab --port 8080"))
+@click.command(
+    epilog=examples("jobkit lab", "jobkit lab ~/queues", "jobkit lab --port 8080 --jupyter-port 8081")
+)
 @click.argument("folder", type=click.Path(path_type=Path, file_okay=False), default=Path("answers", "lessons"))
 @_PORT
-def lab(folder: Path, port: int | None) -> None:
+@click.option(
+    "--jupyter-port",
+    type=click.IntRange(1, 65535),
+    help="Where JupyterLab listens; by default 8888, or the next free port.",
+)
+def lab(folder: Path, port: int | None, jupyter_port: int | None) -> None:
     """Serve the board and the lessons, until Ctrl-C.
 
     You work on copies of the lessons, in FOLDER (by default answers/lessons). A copy is never overwritten.
     """
     work = work_folder(folder.resolve())
-    with _board("127.0.0.1", port, work=work) as url:
+    with ExitStack() as running:
+        with _reserved(jupyter_port):
+            url = running.enter_context(_board("127.0.0.1", port, work=work))
         if not is_installed():
             say(f"The lessons need JupyterLab, which is not installed: {install_command('jupyter')}")
             _until_stopped()
@@ -52,14 +59,22 @@ def lab(folder: Path, port: int | None) -> None:
         say("Starting JupyterLab for the lessons ...")
         try:
             with (
-                tempfile.TemporaryDirectory(prefix="jobkit-") as scratch,
-                jupyter(url, folder.resolve(), work, Path(scratch)) as address,
+                tempfile.TemporaryDirectory(prefix="jobkit-", ignore_cleanup_errors=True) as scratch,
+                jupyter(url, folder.resolve(), work, Path(scratch), port=jupyter_port) as address,
             ):
                 say(f"The lessons:  {address}")
                 say(f"Your copies of them are in {folder}.")
                 _until_stopped()
         except JupyterFailedError as error:
             raise click.ClickException(f"JupyterLab did not start: {error}") from error
+
+
+def _reserved(jupyter_port: int | None) -> AbstractContextManager[object]:
+    """Hold JupyterLab's port while the board chooses its own."""
+    try:
+        return nullcontext() if jupyter_port is None else listen("127.0.0.1", jupyter_port)
+    except PortTakenError as error:
+        raise click.ClickException(f"{error}. Choose another with --jupyter-port, or leave it out.") from error
 
 
 @click.command(
@@ -133,14 +148,15 @@ def _board(
         ) from error
     # Behind a proxy the board is called by the proxy's name, which only the proxy knows. Then, as for other
     # machines, it runs nobody's answers: any page that a browser shows could ask for it.
-    has_own_name = host in _LOOPBACK and not prefix
+    has_own_name = host in LOOPBACK and not prefix
     config: dict[str, Any] = {"PREFIX": prefix}
     config |= {"WORK_FOLDER": str(work)} if has_own_name else {"ALLOWED_HOSTS": None}
     with serving(create_app(config, service), sock):
         url = f"http://{f'[{host}]' if ':' in host else host}:{sock.getsockname()[1]}/"
         url += f"{prefix.strip('/')}/" if prefix.strip("/") else ""
-        say(f"The board:    {url}")
-        yield url
+        with noted(url) if has_own_name else nullcontext():
+            say(f"The board:    {url}")
+            yield url
 
 
 def _until_stopped() -> None:

@@ -171,7 +171,7 @@ def _take_a_processor(numbers: Iterator[int]) -> None:
 def _elsewhere(exercise: Exercise, running: set[subprocess.Popen[str]], options: Options) -> Verified:
     """Verify in a process of its own: what an exercise needs and leaves does not touch the others."""
     flags = [f"--{name}" for name, is_on in options.items() if is_on]
-    command = [sys.executable, "-m", "webui.cli", "verify", exercise.id, "--json", *flags]
+    command = [sys.executable, "-P", "-m", "webui.cli", "verify", exercise.id, "--json", *flags]
     pipe = subprocess.PIPE
     with subprocess.Popen(command, stdout=pipe, stderr=pipe, encoding="utf-8") as process:  # noqa: S603  our own command
         running.add(process)

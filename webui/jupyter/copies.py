@@ -14,18 +14,28 @@ NOTES = ".copied.json"
 
 _FINDER = '''"""Leads `import lesson` to the kit's own module, for the lessons in this folder."""
 
+import os
 import sys
 
+# While the kit is imported, this folder is off the path: a queue.py in it would replace Python's own.
+_path = sys.path[:]
+sys.path[:] = [one for one in _path if os.path.realpath(one) != os.path.dirname(os.path.realpath(__file__))]
 try:
-    from webui.jupyter.copies import NOTEBOOKS
-except ImportError:
-    raise ImportError(
-        "This Python does not have the kit. Choose the Python of the kit's .venv as this notebook's kernel,"
-        " or start the lessons from the kit's folder with: make lab"
-    ) from None
-sys.path.insert(0, str(NOTEBOOKS))
-del sys.modules["lesson"]
-import lesson  # noqa: E402, F401, PLW0406 - the real one, which takes this one's place
+    try:
+        from webui.jupyter.copies import NOTEBOOKS
+    except ImportError:
+        if "webui" in sys.modules and not hasattr(sys.modules["webui"], "__path__"):
+            raise ImportError(f"Rename {sys.modules['webui'].__file__}, then restart the kernel.") from None
+        raise ImportError(
+            "This Python does not have the kit. Choose the Python of the kit's .venv as this notebook's kernel,"
+            " or start the lessons from the kit's folder with: make lab"
+        ) from None
+    _path.insert(0, str(NOTEBOOKS))
+    sys.path.insert(0, str(NOTEBOOKS))
+    del sys.modules["lesson"]
+    import lesson  # the real one, which takes this one's place
+finally:
+    sys.path[:] = _path
 '''
 """VS Code, Notebook 7 and nbconvert start a Python that knows the folder of the copy alone."""
 _MARK = _FINDER.partition("\n")[0]

@@ -7,7 +7,7 @@ import atexit
 import json
 import os
 import threading
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from importlib.util import find_spec
 from pathlib import Path
 
@@ -75,9 +75,14 @@ def _base_url() -> str:
     if hub:
         return hub
     try:
+        import psutil  # type: ignore[import-untyped]  # noqa: PLC0415  a kernel brings it
         from jupyter_core.paths import jupyter_runtime_dir  # noqa: PLC0415  there is one only below a Jupyter
-
-        noted = Path(jupyter_runtime_dir(), f"jpserver-{os.getppid()}.json")
-        return str(json.loads(noted.read_text(encoding="utf-8"))["base_url"])
-    except (ImportError, OSError, ValueError, LookupError):
+    except ImportError:
         return ""
+    # The server need not be the parent: where python is a launcher, that stands in between.
+    with suppress(psutil.Error):
+        for ancestor in psutil.Process().parents():
+            with suppress(OSError, ValueError, LookupError):
+                noted = Path(jupyter_runtime_dir(), f"jpserver-{ancestor.pid}.json")
+                return str(json.loads(noted.read_text(encoding="utf-8"))["base_url"])
+    return ""

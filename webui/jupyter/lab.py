@@ -7,10 +7,10 @@ import secrets
 import subprocess
 import sys
 import time
-import urllib.error
-import urllib.request
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager, suppress
+from http import HTTPStatus
+from http.client import HTTPConnection, HTTPException
 from pathlib import Path
 from typing import Any
 
@@ -25,10 +25,13 @@ _LONGEST_STOP_SECONDS = 10
 # Ends itself when the pipe to its parent closes: also after a kill -9, which leaves no time to say goodbye.
 # Without rfc3987_syntax it starts seconds earlier: on import that builds 38 parsers, for a format of addresses
 # that no schema of Jupyter uses.
+# The pipe is moved away from stdin: on Windows, loading a library waits while another thread reads stdin.
 _CHILD = """
 import os, signal, sys, threading
+pipe = os.dup(0)
+os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
 def watch():
-    sys.stdin.buffer.read()
+    os.read(pipe, 1)
     os.kill(os.getpid(), signal.SIGTERM)
 threading.Thread(target=watch, daemon=True).start()
 sys.modules["rfc3987_syntax"] = None
@@ -47,7 +50,7 @@ def is_installed() -> bool:
 
 
 @contextmanager
-def jupyter(board_url: str, lessons: Path, work: Path, scratch: Path) -> Iterator[str]:
+def jupyter(board_url: str, lessons: Path, work: Path, scratch: Path, port: int | None = None) -> Iterator[str]:
     """Run JupyterLab on a folder of lessons until the end of the block; yield the address to open.
 
     Args:
@@ -55,6 +58,7 @@ def jupyter(board_url: str, lessons: Path, work: Path, scratch: Path) -> Iterato
         lessons: their folder.
         work: the folder in which its terminals open: the one around `answers/`.
         scratch: a folder for its log, its settings and what it notes about itself.
+        port: where it must listen; None for 8888 or the next free port.
 
     Raises:
         JupyterFailedError: it ended, or did not answer within a minute.
@@ -62,8 +66,9 @@ def jupyter(board_url: str, lessons: Path, work: Path, scratch: Path) -> Iterato
     root = lessons if lessons == work else work / FOLDER  # answers are edited here, too
     place = "".join(f"{part}/" for part in lessons.relative_to(root).parts)
     token = secrets.token_hex(16)
-    command = [sys.executable, "-c", _CHILD, "--no-browser", "--allow-root", "--ip=127.0.0.1"]
-    command += [f"--port={FIRST_PORT}", "--ServerApp.port_retries=100", f"--ServerApp.root_dir={root}"]
+    command = [sys.executable, "-P", "-c", _CHILD, "--no-browser", "--allow-root", "--ip=127.0.0.1"]
+    command += [f"--port={port or FIRST_PORT}", f"--ServerApp.port_retries={0 if port else 100}"]
+    command += [f"--ServerApp.root_dir={root}"]
     path = os.pathsep.join(filter(None, [str(NOTEBOOKS), os.environ.get("PYTHONPATH")]))
     environment = os.environ | settings(scratch / "settings", work)
     environment |= {ADDRESS_VARIABLE: board_url, "JUPYTER_TOKEN": token, "PYTHONPATH": path}
@@ -97,26 +102,34 @@ def _wait_until_it_answers(process: "subprocess.Popen[bytes]", scratch: Path, to
     """Return the port that it found. It writes that down itself, so no other program is taken for it."""
     deadline = time.monotonic() + _LONGEST_START_SECONDS
     while time.monotonic() < deadline and process.poll() is None:
-        try:
-            noted = json.loads((scratch / f"jpserver-{process.pid}.json").read_text(encoding="utf-8"))
-            port = int(noted["port"])
-            with urllib.request.urlopen(f"http://127.0.0.1:{port}/api/status?token={token}", timeout=2):
-                return port
-        except (OSError, ValueError, KeyError, urllib.error.URLError):
-            time.sleep(0.2)
+        # The folder is ours alone, so any note in it is this server's. Its name holds the server's process id,
+        # which is not `process.pid` where python is a launcher, as in a virtual environment on Windows.
+        for note in scratch.glob("jpserver-*.json"):
+            with suppress(OSError, ValueError, KeyError, HTTPException):
+                port = int(json.loads(note.read_text(encoding="utf-8"))["port"])
+                if _answers(port, token):
+                    return port
+        time.sleep(0.2)
     lines = log.read_text(encoding="utf-8", errors="replace").splitlines()
     raise JupyterFailedError(lines[-1] if lines else f"no answer within {_LONGEST_START_SECONDS} seconds")
 
 
+def _answers(port: int, token: str) -> bool:
+    """Ask JupyterLab directly: urllib would send the question, and the token, to the user's `http_proxy`."""
+    with closing(HTTPConnection("127.0.0.1", port, timeout=2)) as connection:
+        connection.request("GET", "/api/status", headers={"Authorization": f"token {token}"})
+        return connection.getresponse().status == HTTPStatus.OK
+
+
 def _stop(process: "subprocess.Popen[bytes]") -> None:
-    process.terminate()
+    """Close the pipe, which ends JupyterLab. A signal might reach only a launcher in front of it."""
+    if process.stdin is not None:
+        process.stdin.close()
     try:
         process.wait(_LONGEST_STOP_SECONDS)
     except subprocess.TimeoutExpired:
         process.kill()
         process.wait()
-    if process.stdin is not None:
-        process.stdin.close()
 
 
 _BOARD = f"server-proxy:server-proxy:{NAME}"  # the tab that the launcher's tile opens, too

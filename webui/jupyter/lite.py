@@ -158,7 +158,7 @@ def _listed(folder: Path, known: dict[str, Any]) -> Iterator[tuple[str, Any]]:
 
 def _run(command: list[str], folder: Path) -> str:
     """Run a program in a folder, and return what it printed."""
-    done = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)  # noqa: S603 - our own
+    done = subprocess.run(command, cwd=folder, capture_output=True, text=True, errors="replace", check=False)  # noqa: S603 - our own
     if done.returncode:
         lines = (done.stderr or done.stdout).strip().splitlines() or ["it said nothing"]
         raise LiteFailedError(f"{Path(command[0]).name} {command[1]} ... failed: {lines[-1]}")

@@ -21,7 +21,7 @@ def server() -> dict[str, Any]:
 
     Jupyter asks everybody for its own token before it hands anything on.
     """
-    command = [sys.executable, "-m", "webui.cli", "board"]
+    command = [sys.executable, "-P", "-m", "webui.cli", "board"]
     command += ["--port", "{port}", "--prefix", f"{{base_url}}{NAME}"]
     folder = next((one for one in _USUAL_FOLDERS if Path(one, FIRST_LESSON).is_file()), None)
     icon = Path(__file__).parent.parent / "static" / "img" / "icon.svg"

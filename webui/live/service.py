@@ -3,7 +3,7 @@
 import os
 import sys
 from collections import OrderedDict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from heapq import merge
 from pathlib import Path
@@ -25,6 +25,7 @@ from jobqueue.ids import job_number
 from webui.auth import Access, Grant, Role, own_tokens, read_tokens
 from webui.live.health import Health
 from webui.live.snapshots import MOST_CLAIMS, MOST_STREAMS, TICK_MILLIS, Snapshots, Streams, Workers
+from webui.user_folder import own_folder
 
 MOST_NOTICES = 500
 ENOUGH_CHARACTERS = 1024 * 1024
@@ -126,23 +127,6 @@ AGING_MILLIS = 60_000
 BUSY_MILLIS = 3000
 FILE = "jobkit.db"
 TOKENS = "board-tokens.toml"
-
-
-def own_folder(platform: str, environment: Mapping[str, str], home: Path) -> Path:
-    """Return where a program of this user keeps what it must not lose, as the platform has it.
-
-    >>> own_folder("linux", {}, Path("/home/bo")).as_posix()
-    '/home/bo/.local/share/jobkit'
-    """
-    if platform == "win32":
-        base = environment.get("LOCALAPPDATA") or str(home / "AppData" / "Local")
-    elif platform == "darwin":
-        base = str(home / "Library" / "Application Support")
-    else:
-        given = environment.get("XDG_DATA_HOME", "")
-        # The standard says: a relative one is to be ignored.
-        base = given if given.startswith("/") else str(home / ".local" / "share")
-    return Path(base) / "jobkit"
 
 
 def own_token_file() -> Path:

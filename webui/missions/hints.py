@@ -133,7 +133,7 @@ def searched(mission: Mission, made: tuple[Move, ...]) -> Hint:
     asked = [mission.name, codes_of(made), str(mission.bound), str(SEARCH_SECONDS)]
     try:
         done = subprocess.run(  # noqa: S603 - our own program; the moves are known ones
-            [sys.executable, "-m", module, *asked],
+            [sys.executable, "-P", "-m", module, *asked],
             capture_output=True,
             timeout=SEARCH_SECONDS + _START_SECONDS,
             check=True,

@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict, replace
 from functools import partial
 from itertools import combinations_with_replacement
+from platform import python_version
 from typing import Any
 
 from exercises.grader.judging.case import Case, Stop, Undecided, problem_of, source_line
@@ -20,6 +21,7 @@ NESTED = Bounds(two=0, drawn=0, nested=1)  # who has one lock and wants another 
 Event = Sequence[Any]  # what happened, to which thread, and a detail
 
 GIVES_UP = "your code waits only so long, and goes wrong if that is too short"
+BLIND = "on Python {python} the race finder can't see {access}. Use an older Python, or a newer jobkit"
 MOST_BOUNDS = 2  # in the stories of one check
 CHUNK_SECONDS = 0.25  # so long at most is the grader without news
 SPOILED = (
@@ -191,7 +193,9 @@ class _Search:
 
     def _begin(self, bounds: Mapping[str, int]) -> None:
         self._case.retell((f"{' and '.join(self._story.threads)} at the same time -> no answer",))
-        self._case.meet("begin", self._story.kind, self._story.made_with, self._story.packed(), bounds)
+        reply = self._case.meet("begin", self._story.kind, self._story.made_with, self._story.packed(), bounds)
+        if reply.get("blind"):  # a race that is found still counts, but finding none proves nothing
+            self._undecided = BLIND.format(python=python_version(), access=reply["blind"][0])
 
     def _shortest(self, seen: Seen) -> Seen:
         """Leave out every switch that is not needed."""

@@ -235,7 +235,7 @@ NEEDED: dict[str, set[str]] = {
 LONGEST_PLACE = 20
 WATCHDOG_SHARE = 0.8  # of a call's time, then it tells where it is: early enough to be read before it is ended
 TELL_WHERE = getattr(signal, "SIGUSR1", None)  # what asks for that; Windows has nothing of the kind
-ABOUT_THREADS = {"outcomes", "tried", "finished", "nested", "outcome", "events", "id", "place"}
+ABOUT_THREADS = {"blind", "outcomes", "tried", "finished", "nested", "outcome", "events", "id", "place"}
 
 
 def _is_place(kinds: list[type]) -> bool:

@@ -10,6 +10,7 @@ import copy
 import dataclasses
 import dis
 from collections.abc import Iterable, Iterator, Mapping
+from itertools import pairwise
 from types import CodeType, FunctionType, MemberDescriptorType, ModuleType
 from typing import Any
 
@@ -28,6 +29,7 @@ LOCAL_WORDS = """
 """
 LOCAL = frozenset(LOCAL_WORDS.split())
 LOOKS_INSIDE = ("_IF_", "UNARY_NOT", "TO_BOOL")
+COMPREHENSIONS = frozenset(("<listcomp>", "<setcomp>", "<dictcomp>"))
 BEHIND_ONES_BACK = frozenset(
     ("setattr", "delattr", "vars", "globals", "exec", "__dict__", "__setattr__", "__set__")
 )
@@ -39,6 +41,19 @@ def _codes(code: CodeType) -> Iterator[CodeType]:
     for const in inner:
         if isinstance(const, CodeType):
             yield from _codes(const)
+
+
+def _comprehension_calls(code: CodeType) -> Iterator[int]:
+    """Yield the places at which Python 3.11 calls a comprehension. Later Pythons make no call there.
+
+    The search samples among the switch points, so one point more would give that Python other verdicts.
+    """
+    waiting: list[str] = []
+    for before, step in pairwise(one for one in dis.get_instructions(code) if one.opname != "PRECALL"):
+        if isinstance(before.argval, CodeType) and before.argval.co_name in COMPREHENSIONS | {"<genexpr>"}:
+            waiting.append(before.argval.co_name)
+        if (before.opname, step.opname) == ("GET_ITER", "CALL") and waiting and waiting.pop() in COMPREHENSIONS:
+            yield step.offset // 2
 
 
 def _functions(module: ModuleType) -> Iterator[CodeType]:
@@ -79,8 +94,8 @@ class Points:
     def of(self, code: CodeType) -> tuple[bytes, list[int]] | None:
         """For each place in the code (its offset / 2): whether a switch before it counts, and its line.
 
-        None for a code that is no part of what was taken. Lines of Python's own code are 0: it is a part of the
-        line that called it.
+        None for a code that is no part of what was taken. Line 0 means the line that ran last: that is Python's
+        own code, and the cleanup that the compiler adds, which differs between Pythons.
         """
         number = id(code)
         if number not in self._known:
@@ -108,7 +123,9 @@ class Points:
             looks_inside = is_fixed and any(part in step.opname for part in LOOKS_INSIDE)
             counts[place] = looks_inside or self._counts(step)
             is_fixed = step.opname == "LOAD_ATTR" and not counts[place]
-            lines[place] = (step.positions and step.positions.lineno) or (lines[place - 1] if place else 0)
+            lines[place] = (step.positions and step.positions.lineno) or 0
+        for place in _comprehension_calls(code):
+            counts[place] = False
         if self._sorts and code.co_name == "<lambda>":
             counts[1] = True  # while Python asks for its keys, a list that is being sorted looks empty
         return bytes(counts), lines if code.co_filename in self.paths else [0] * size
@@ -122,5 +139,6 @@ class Points:
         if name in {"LOAD_GLOBAL", "LOAD_NAME"}:
             return step.argval in self._changing_globals
         if name == "BINARY_OP":
-            return step.argrepr.endswith("=")  # in place: the object may be a shared list
+            # In place, the object may be a shared list. From Python 3.14 on, "[]" reads an item.
+            return step.argrepr.endswith("=") or step.argrepr == "[]"
         return name not in LOCAL and not any(part in name for part in LOCAL_PARTS)

@@ -4,7 +4,7 @@ Threads are real, but only one of them runs at a time. The scheduler passes the 
 that can touch what threads share, and where a lock makes a thread wait. So a schedule is plain data, the same
 schedule gives the same run, and interleavings can be counted instead of hoped for.
 
-* `points` says before which instructions another thread can run.
+* `points` says before which instructions another thread can run; `self_test` checks that on this Python.
 * `patched_primitives` replaces Python's locks, queues and waits: the scheduler must know who waits for whom.
 * `scheduler` runs the threads of one schedule; `play` runs one story under it, up to a last look.
 * `schedules` lists what is tried, fewest switches first, and names each schedule so that it can be replayed.
@@ -31,6 +31,7 @@ from exercises.grader.running.threads.play import Outcome, Play, Reply
 from exercises.grader.running.threads.points import Points
 from exercises.grader.running.threads.schedules import Bounds, Location, Schedule, read_id
 from exercises.grader.running.threads.search import Exploration, found_again, id_of
+from exercises.grader.running.threads.self_test import blind_spots
 
 CONSTANT = (
     int, str, bytes, float, type(None), frozenset, Lock, FunctionType, BuiltinFunctionType, ModuleType,
@@ -83,9 +84,10 @@ class Floor:
         def make() -> Any:
             return self._names(self._fresh)[kind](*map(_made, args))
 
+        blind = blind_spots()
         self._play = Play(make, story, self._points, self._value, _lasts, self._error)
         self._search = Exploration(self._play, Bounds(**bounds)) if bounds else None
-        return {"kind": "begun"}
+        return {"kind": "begun", "blind": blind}
 
     def more(self, seconds: float) -> Reply:
         """Try some more schedules."""

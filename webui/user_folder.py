@@ -1,0 +1,21 @@
+"""The folder in which jobkit keeps a user's queue, tokens and notes."""
+
+from collections.abc import Mapping
+from pathlib import Path
+
+
+def own_folder(platform: str, environment: Mapping[str, str], home: Path) -> Path:
+    """Return where a program of this user keeps what it must not lose, as the platform has it.
+
+    >>> own_folder("linux", {}, Path("/home/bo")).as_posix()
+    '/home/bo/.local/share/jobkit'
+    """
+    if platform == "win32":
+        base = environment.get("LOCALAPPDATA") or str(home / "AppData" / "Local")
+    elif platform == "darwin":
+        base = str(home / "Library" / "Application Support")
+    else:
+        given = environment.get("XDG_DATA_HOME", "")
+        # The standard says: a relative one is to be ignored.
+        base = given if given.startswith("/") else str(home / ".local" / "share")
+    return Path(base) / "jobkit"
