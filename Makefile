@@ -15,7 +15,7 @@ unexport PYTHONDONTWRITEBYTECODE
 
 .DEFAULT_GOAL := help
 SAID := plan-fast plan-test plan-check plan-check-long
-.PHONY: $(SAID) help lab fast test check check-long format lint types notebooks-clean verify verify-quick readme bench constraints clean
+.PHONY: $(SAID) help lab fast test check check-long format lint types notebooks-clean verify readme bench constraints clean
 
 help: ## list what make can do
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/  make \1|\2/' | awk -F'|' '{printf "%-22s %s\n", $$1, $$2}'
@@ -31,11 +31,11 @@ test: | plan-test $(READY) ## the quicker tests, in about 4 minutes (browser tes
 	@$(PYTEST) $(ALL_PLUGINS) $(SIDE_BY_SIDE) -m "not long and not slow"
 
 check: | plan-check $(READY) ## what continuous integration runs: all but the heavy runs
-	@$(MAKE) --no-print-directory -j2 lint types notebooks-clean verify-quick
+	@$(MAKE) --no-print-directory -j2 lint types notebooks-clean
+	@$(BIN)/jobkit verify
 	@$(PYTEST) $(ALL_PLUGINS) $(SIDE_BY_SIDE)
 
-check-long: | plan-check-long $(READY) ## the heavy runs: every mistake against every check, soaks, long walks, many seeds
-	@$(BIN)/jobkit verify
+check-long: | plan-check-long $(READY) ## the heavy runs: soaks, long walks, many seeds
 	@$(PYTEST) $(ALL_PLUGINS) -n auto -vv -m long --timeout=0 --durations=0 --durations-min=1
 
 # Said first of all, before .venv is set up: nobody should wait without knowing for what.
@@ -44,9 +44,9 @@ plan-fast:
 plan-test:
 	@echo "The tests: about 4 minutes on two processors. They are collected first, then each is a dot."
 plan-check:
-	@echo "Form, lint, types, notebooks, exercises, then all tests but the heavy runs: about 11 minutes on two processors."
+	@echo "Form, lint, types, notebooks, exercises, then all tests but the heavy runs: about 20 minutes on two processors."
 plan-check-long:
-	@echo "The heavy runs: about 50 minutes on two processors. Each is named with its rule; write the result into CONTRIBUTING.md."
+	@echo "The heavy runs: about 45 minutes on two processors. Each is named with its rule."
 
 format: $(READY) ## put the code in its usual form
 	@$(BIN)/ruff format .
@@ -63,11 +63,8 @@ types: $(READY)
 notebooks-clean: $(READY)
 	@$(BIN)/nbstripout --keep-id --verify notebooks/*.ipynb || { echo "Notebooks are kept without outputs: run 'nbstripout --keep-id notebooks/*.ipynb'."; exit 1; }
 
-verify: $(READY) ## prove that each exercise tells right answers from wrong ones
-	@$(BIN)/jobkit verify
-
-verify-quick: $(READY)
-	@$(BIN)/jobkit verify --quick
+verify: $(READY) ## prove that each exercise tells right answers from wrong ones; or some: EXERCISES=ex06
+	@$(BIN)/jobkit verify $(EXERCISES)
 
 readme: $(READY) ## write the made parts of the README anew
 	@$(BIN)/python -m tests.project.readme_blocks
@@ -92,7 +89,7 @@ clean: ## remove the virtual environment and what tools left behind
 $(READY): pyproject.toml constraints.txt
 	@rm -f $(READY)
 	@python=""; \
-	for p in $(PYTHON) python3.13 python3.12 python3.11 python3 python; do \
+	for p in $(PYTHON) python3.13 python3.12 python3.11 python3 python3.14 python3.15 python; do \
 	  if "$$p" -c 'import sys; sys.exit(sys.version_info < (3, 11))' >/dev/null 2>&1; then python="$$p"; break; fi; \
 	done; \
 	if [ -z "$$python" ]; then echo "jobkit needs Python 3.11 or newer, and found none. Install it, or say where it is: make lab PYTHON=/path/to/python3"; exit 1; fi; \

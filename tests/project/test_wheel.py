@@ -49,6 +49,8 @@ def test_the_wheel_holds_what_runs_and_nothing_else(wheel: Any) -> None:
         "jupyter",
         "watch",
         "demo",
+        "dev",
+        "browser",
     }
     assert reported.get_payload().startswith("# jobkit")  # type: ignore[union-attr]
     assert re.findall(r"\]\((?!https?:)", reported.get_payload()) == []  # type: ignore[arg-type]

@@ -1,0 +1,51 @@
+# The README's lines without make, on each system. It needs no secret, so it runs in a fork as it is.
+name: tests
+
+on: [push, pull_request, workflow_dispatch]
+
+permissions:
+  contents: read
+
+jobs:
+  systems:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-latest, macos-latest, windows-latest]
+        python: ["3.11", "3.14"]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
+        with:
+          python-version: ${{ matrix.python }}
+      # In a virtual environment, as learners have it: on Windows its python.exe is only a launcher.
+      - name: Make the environment
+        run: |
+          python -m venv .venv
+          if [ "$RUNNER_OS" = Windows ]; then folder=Scripts; else folder=bin; fi
+          echo "$GITHUB_WORKSPACE/.venv/$folder" >> "$GITHUB_PATH"
+      - name: Install
+        run: |
+          python -m pip install --upgrade pip
+          python -m pip install -e ".[postgres,jupyter,watch,demo]" --group dev -c constraints.txt
+      # With CI set, a missing browser or database server fails its tests. Here they are skipped, as for a learner.
+      - name: Test
+        run: env -u CI python -m pytest -n auto --dist loadfile -m "not long and not slow"
+      - name: Start JupyterLab and the board
+        run: python -m pytest tests/project/test_other_machines.py
+      - name: Verify the exercise with threads
+        run: jobkit verify ex06
+
+  everything:
+    runs-on: ubuntu-latest
+    container: python:3.13-bookworm # Debian, whose packages .ci/run installs
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: bash .ci/run
