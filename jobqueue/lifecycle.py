@@ -97,8 +97,13 @@ class Lifecycle:
 
     def completed(self, job: Job, now: int, result: str | None = None) -> Changes:
         """End the running attempt and the job successfully."""
-        ended: Changes = {"status": _follow("complete", job), "ended_at": now, "outcome": Outcome.SUCCEEDED}
-        return {**ended, "finished_at": now, "result": result}
+        return {
+            "status": _follow("complete", job),
+            "ended_at": now,
+            "outcome": Outcome.SUCCEEDED,
+            "finished_at": now,
+            "result": result,
+        }
 
     def failed(
         self, job: Job, at: int, error: str, outcome: Outcome = Outcome.FAILED, *, permanent: bool = False
@@ -224,12 +229,12 @@ class Lifecycle:
 
 def _follow(arrow: str, job: Job) -> JobStatus:
     """Return the state to which an arrow leads, or refuse one that does not begin at the job's state."""
-    source, target = TRANSITIONS[arrow].source, TRANSITIONS[arrow].target
-    if job.status is not source:
+    transition = TRANSITIONS[arrow]
+    if job.status is not transition.source:
         raise IllegalStateError(
-            f"cannot {arrow} {job.id}: it is {job.status}, and only a {source} job allows that",
+            f"cannot {arrow} {job.id}: it is {job.status}, and only a {transition.source} job allows that",
             job_id=job.id,
             operation=arrow,
             status=job.status,
         )
-    return target
+    return transition.target

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from jobqueue.locks import FORKED
 from jobqueue.scheduling.strict import PlainSchedule
 from jobqueue.store import Access
-from jobqueue.stores.session import Session
-from jobqueue.stores.table import DurableStore
+from jobqueue.stores.durable_store import DurableStore
+from jobqueue.stores.transaction import Session
 
 
 @dataclass(slots=True, eq=False)

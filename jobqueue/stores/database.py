@@ -1,29 +1,34 @@
-"""What a store needs of a database, and in what words the databases differ.
+"""The two interfaces that an engine implements: `Database`, one connection, and `Dialect`, its own SQL.
 
-One text of SQL serves both; where they differ, it has a name in braces, and a `Dialect` says what stands for
-it. Parameters are written `:name`. No database driver is imported here.
+Most statements serve every engine. Where engines differ, a statement has a name in braces, and the `Dialect`
+has the SQL for that name. Parameters are written `:name`.
 """
 
-from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass
+from abc import ABC, abstractmethod
+from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple, Protocol
 
 from jobqueue.errors import StoreError
-from jobqueue.store import Access
-from jobqueue.stores import floors
 
 Row = tuple[Any, ...]
+Columns = tuple[str, ...]
+Values = dict[str, Any]
+
+Poll = tuple[int, str | None, int]
+"""How many jobs a poll asks for, of which types as a JSON array, and the most attempts that a job gets."""
+Held = tuple[int, int, str | None]
+"""A completion: the job's number, the generation in the token, and the result."""
 
 CHANGED_MEANWHILE = "the job was changed by somebody else meanwhile"
 
 
 class Write(NamedTuple):
-    """What writes a job.
+    """The statements that write a job.
 
     Attributes:
-        one: the statement.
-        many: one that does so for many: for each of the JSON array `:rows`.
-        also: a second one, where the first can't write two tables.
+        one: writes one job.
+        many: writes each job of the JSON array `:rows`; empty if the engine has no such statement.
+        also: follows `one`, if the engine can't write two tables in one statement.
     """
 
     one: str
@@ -31,92 +36,97 @@ class Write(NamedTuple):
     also: str = ""
 
 
-@dataclass(slots=True)
-class Transaction:
-    """A transaction as a `with` block: what begins it, and what ends it, given the block's error."""
+class OnlyIf(NamedTuple):
+    """A statement of a migration that only some stores need: those in which `query` finds a row."""
 
-    begin: Callable[[Access], None]
-    end: Callable[[BaseException | None], None]
-    access: Access
-
-    def __enter__(self) -> None:
-        self.begin(self.access)
-
-    def __exit__(self, kind: object, fault: BaseException | None, trace: object) -> None:
-        self.end(fault)
+    query: str
+    statement: str
 
 
-def locks_of(access: Access, *, limits_submits: bool, in_lanes: bool) -> Iterator[str]:
-    """Yield what a transaction must not do at the same time as another one, always in this order."""
-    yield from sorted({f"key:{one.tenant}:{one.request_key}" for one in access.requests if one.request_key})
-    if access.submits and limits_submits:
-        yield "submits"
-    if access.polls and in_lanes:
-        yield "polls"  # counted and handed out in one step: else two would each take the last free place
+Migration = Sequence[str | OnlyIf]
 
 
 class DeadlockError(StoreError):
-    """Transactions waited for each other in a circle, and the database has undone this one."""
+    """Transactions waited for each other in a circle, and the database rolled this one back."""
 
 
-@dataclass(frozen=True, slots=True, eq=False)  # there is one of each, and it is looked up by at each statement
-class Dialect:
-    """The words in which one database differs from another.
+class Dialect(ABC):
+    """The SQL in which one engine differs from another. Each engine has one instance."""
 
-    Attributes:
-        name: of the database, for messages.
-        lock: keeps the rows that a statement reads for this transaction.
-        skip: does so too, but leaves out rows that another transaction has.
-        materialized: lets a part of a statement come first, as a whole; SQLite needs no such word.
-        wanted_or_null: the rows of `wanted`. If there are none, one of NULLs, where that saves a round trip.
-        clock: the database's own time in milliseconds; NULL where the queue's clock is asked.
-        now: the queue's instant: `:now`, or the database's time if that is asked for and later.
-        greatest: the function that returns the greatest of its arguments.
-        position: the function that returns where a text has another one, 0 for nowhere.
-        lock_all: the statements that keep everybody else from writing jobs until this transaction ends.
-        names: the rows of a JSON array of names.
-        numbers: the rows of a JSON array of integers.
-        is_listed: whether a job is in the JSON array `:numbers`; never a join, which could read all jobs.
-        line_floor: a condition that all ready jobs meet, and that says where in their index to start.
-        due_floor: the same for the jobs that have a `due_at`.
-        next_ending: the number of the next job to finish.
-        has_index: whether there is an index `:name`.
-        last_number: the number that was given last, also if its job was dropped.
-        oldest_transaction: for how many milliseconds another one is open already; NULL if there is none.
-        job_of_head: the job of each row of `head`, looked up by its number.
-        jobs_of_heads: all of these jobs, as the beginning of a condition.
-        joins_writes: whether one statement can write two tables.
-        compares_rows: whether an index leads to a place that several columns name in one comparison.
-    """
+    name: str  # of the engine
 
-    name: str
-    lock: str
-    skip: str
-    materialized: str
-    wanted_or_null: str
-    clock: str
-    now: str
-    greatest: str
-    position: str
-    lock_all: tuple[str, ...]
-    names: str
-    numbers: str
-    is_listed: str
-    line_floor: str
-    due_floor: str
-    next_ending: str
-    has_index: str
-    last_number: str
-    oldest_transaction: str
-    job_of_head: str
-    jobs_of_heads: str
-    joins_writes: bool
-    compares_rows: bool
+    # Words for `{name}` in shared statements.
+    lock: str  # locks the rows that a statement reads; empty if a transaction locks everything anyway
+    skip: str  # locks them too, but leaves out rows that another transaction has locked
+    materialized: str  # makes a part of a statement run first, as a whole
+    wanted_or_null: str  # the rows of `wanted`; if there are none, one of NULLs, where that saves a round trip
+    clock: str  # the database's own time in milliseconds; NULL if it has none that all its clients share
+    now: str  # the queue's instant: `:now`, or the database's time if that is asked for and later
+    greatest: str  # the function that returns the greatest of its arguments
+    position: str  # the function that returns where a text contains another one; 0 for nowhere
+    names: str  # the rows of a JSON array of names
+    numbers: str  # the rows of a JSON array of integers
+    is_listed: str  # whether a job is in the JSON array `:numbers`; never a join, which could read all jobs
+    line_floor: str  # a condition that all ready jobs meet, and that says where in their index to start
+    due_floor: str  # the same for the jobs that have a `due_at`
+    next_ending: str  # the `finish_order` of the next job to finish
+    has_index: str  # whether there is an index `:name`
+    last_number: str  # the number that was given last, even if its job was dropped
+    oldest_transaction: str  # the age in milliseconds of the oldest other transaction; NULL if there is none
+    job_of_head: str  # the job of each row of `head`, looked up by its number
+    jobs_of_heads: str  # all of these jobs, as the beginning of a condition
+
+    # Words for `{name}` in the schema.
+    number_key: str  # the type of a job's number, which is its primary key
+    by_bytes: str  # follows TEXT, so that names are ordered by code point
+    keyed: str  # follows a table that is only read by its primary key
+    columns_of_jobs: str  # the query for the `name` of each column of `jobs`
+
+    # Whole statements.
+    prefetch_of_types: str  # the prefetch of a poll for `:types`
+    prefetch_to_add: str  # the prefetch of `:jobs` submits that nothing can refuse
+    prefetch_of_requests: str  # the prefetch of `:requests` with keys or deadlines
+    draw_numbers: str  # returns numbers for `:jobs` new jobs; empty if a job is numbered as it's inserted
+    lock_all: Sequence[str]  # keep all other transactions from writing jobs until this one ends
+    start_counting: Sequence[str]  # make the store count its jobs from now on: see `job_counts`
+    migrations: Mapping[int, Migration]  # by version; they run before that version's shared statements
+
+    compares_rows: bool  # whether an index can serve a comparison of several columns at once
 
     def sql(self, text: str, **parts: str) -> str:
-        """Return a statement in the database's own words; `{names:types}` stands for the rows of `:types`."""
+        """Return a statement in this engine's words; `{names:types}` stands for the rows of `:types`."""
         lists = {"names": _Listed(self.names), "numbers": _Listed(self.numbers)}
-        return text.format_map({name: getattr(self, name) for name in self.__slots__} | lists | parts)
+        words = {name: getattr(self, name) for name in Dialect.__annotations__}
+        return text.format_map(words | lists | parts)
+
+    @abstractmethod
+    def insert(self, columns: Columns) -> Write:
+        """Return the statements that add a job, given the columns that aren't NULL."""
+
+    @abstractmethod
+    def update(self, changed: Columns, *, finishes: bool, keeps_past: bool) -> Write:
+        """Return the statements that change these columns of a job, if it's still as it was read.
+
+        Args:
+            changed: the columns.
+            finishes: also give the job its `finish_order`.
+            keeps_past: also add its previous attempt to `past_attempts`.
+        """
+
+    # The fast path. Each method writes the `columns` and `values` of a decision. Its rows begin with the
+    # instant; it returns none if an assumption was wrong.
+
+    @abstractmethod
+    def submit(self, database: "Database", columns: Columns, values: Values, payloads: list[str]) -> list[Row]:
+        """Add a job for each payload; return the instant and the number of each."""
+
+    @abstractmethod
+    def claim(self, database: "Database", columns: Columns, values: Values, poll: Poll) -> list[Row]:
+        """Lease the next jobs; return the instant and `fast_path.LEASED` of each, or NULL for no job."""
+
+    @abstractmethod
+    def complete(self, database: "Database", columns: Columns, values: Values, held: list[Held]) -> list[Row]:
+        """Complete jobs; return one row with the instant and a list: for each job None, or its refusal."""
 
 
 class _Listed(str):
@@ -128,93 +138,20 @@ class _Listed(str):
         return self.replace("{0}", parameter)
 
 
-SQLITE = Dialect(
-    name="SQLite",
-    # BEGIN IMMEDIATE has locked the whole file.
-    lock="",
-    skip="",
-    materialized="",
-    wanted_or_null="wanted",  # for a join it would copy them into a table first
-    clock="NULL",
-    now=":now",
-    greatest="max",
-    position="instr",
-    lock_all=(),
-    names="SELECT value FROM json_each(:{0})",
-    numbers="SELECT value FROM json_each(:{0})",
-    is_listed="number IN (SELECT value FROM json_each(:numbers))",
-    line_floor="",
-    due_floor="",
-    next_ending="(SELECT coalesce(max(finish_order), 0) + 1 FROM jobs WHERE finish_order IS NOT NULL)",
-    has_index="EXISTS (SELECT 1 FROM sqlite_master WHERE name = :name)",
-    last_number="coalesce((SELECT seq FROM sqlite_sequence WHERE name = 'jobs'), 0)",
-    oldest_transaction="NULL",
-    job_of_head="jobs",
-    jobs_of_heads="jobs WHERE jobs.number IN (SELECT number FROM head)",
-    joins_writes=False,
-    compares_rows=False,  # it looks up the first column, and walks on from there
-)
-
-# OFFSET 0: else a planner that takes the table for small reads all of it, instead of looking up a few.
-_JOB_OF_HEAD = "LATERAL (SELECT * FROM jobs AS one WHERE one.number = head.number OFFSET 0) AS jobs"
-
-# Not now(): that is when the transaction began, and it may have waited for a lock since.
-_CLOCK = "CAST(floor(extract(epoch FROM clock_timestamp()) * 1000) AS bigint)"
-
-POSTGRES = Dialect(
-    name="PostgreSQL",
-    lock="FOR UPDATE",
-    skip="FOR UPDATE SKIP LOCKED",
-    materialized="MATERIALIZED",
-    wanted_or_null="(SELECT 1) AS once LEFT JOIN wanted ON true",
-    clock=_CLOCK,
-    now=f"greatest(:now, CASE WHEN :asks_server = 1 THEN {_CLOCK} END)",
-    greatest="greatest",
-    position="strpos",
-    # Who comes after one who waits for this lock waits, too. So it waits only as long as most transactions
-    # take, and until an autovacuum gives way.
-    lock_all=(
-        """SELECT set_config('lock_timeout', CAST(CAST(setting AS integer) + 200 AS text), true)
-        FROM pg_settings WHERE name = 'deadlock_timeout'""",
-        "LOCK TABLE jobs IN SHARE ROW EXCLUSIVE MODE",
-    ),
-    names="SELECT jsonb_array_elements_text(CAST(:{0} AS jsonb))",
-    numbers="SELECT CAST(jsonb_array_elements_text(CAST(:{0} AS jsonb)) AS bigint)",
-    is_listed="number = ANY (ARRAY(SELECT CAST(json_array_elements_text(:numbers) AS bigint)))",
-    line_floor=floors.LINE_FLOOR,
-    due_floor=floors.DUE_FLOOR,
-    next_ending="nextval('endings')",
-    # Not to_regclass: it can answer from a cache that is older than the lock that we've just waited for.
-    has_index="""EXISTS (
-        SELECT 1 FROM pg_class
-        WHERE relname = :name AND relnamespace = to_regnamespace(quote_ident(current_schema())))""",
-    # Beside what a crash left out, where the number of the newest job that is still there would miss much more.
-    last_number="coalesce(pg_sequence_last_value('jobs_number_seq'), 0)",
-    # PostgreSQL keeps for it all that was deleted and changed since, and each poll has to read past that.
-    oldest_transaction="""(
-        SELECT CAST(extract(epoch FROM clock_timestamp() - min(xact_start)) * 1000 AS bigint)
-        FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid())""",
-    job_of_head=_JOB_OF_HEAD,
-    jobs_of_heads=f"head CROSS JOIN {_JOB_OF_HEAD} WHERE true",
-    joins_writes=True,
-    compares_rows=True,
-)
-
-
 class Database(Protocol):
     """One connection, used by one thread at a time. Whatever fails in it is a `StoreError`."""
 
     @property
     def dialect(self) -> Dialect:
-        """The words of this database."""
+        """The SQL of this engine."""
         ...
 
     def open(self) -> None:
-        """Connect, and make or migrate the tables if need be."""
+        """Connect, and create or migrate the tables if necessary."""
         ...
 
     def begin(self) -> None:
-        """Begin a transaction that may write; wait for others that write, but not forever."""
+        """Begin a transaction that can write; wait for other writers until the busy timeout."""
         ...
 
     def begin_briefly(self) -> None:
@@ -222,7 +159,7 @@ class Database(Protocol):
         ...
 
     def begin_reading(self) -> None:
-        """Begin a transaction that only reads: it neither waits for those that write nor holds them up."""
+        """Begin a transaction that only reads: it neither waits for writers nor holds them up."""
         ...
 
     def let_others_in(self) -> None:
@@ -230,19 +167,19 @@ class Database(Protocol):
         ...
 
     def check_files(self) -> None:
-        """Refuse to answer from files that are gone: a refusal, too, is only as true as they are."""
+        """Raise if the database's files were deleted or replaced: even a refusal from them could be wrong."""
         ...
 
     def commit(self) -> None:
-        """Make all that was written since `begin` durable and visible to others, at once."""
+        """Commit: all writes since `begin` become durable and visible to others at once."""
         ...
 
     def rollback(self) -> None:
-        """Let all that was written since `begin` not have been; it never fails."""
+        """Roll back. It never fails."""
         ...
 
     def read(self, sql: str, values: Mapping[str, Any]) -> list[Row]:
-        """Return the rows of a statement, all of them."""
+        """Run a statement and return all its rows."""
         ...
 
     def read_last(self, sql: str, values: Mapping[str, Any]) -> list[Row]:
@@ -254,7 +191,7 @@ class Database(Protocol):
         ...
 
     def write(self, sql: str, values: Mapping[str, Any]) -> int:
-        """Return how many rows a statement has changed."""
+        """Run a statement and return how many rows it changed."""
         ...
 
     def lock(self, name: str) -> None:
@@ -262,21 +199,21 @@ class Database(Protocol):
         ...
 
     def again(self) -> "Database":
-        """Return another connection to the same place; it is opened on use."""
+        """Return another connection to the same store; it is opened on use."""
         ...
 
     def notify_at_commit(self) -> None:
-        """Let this transaction, if it is kept, end the waits for a change."""
+        """Wake the callers of `wait_for_change` if this transaction commits."""
         ...
 
     def wait_for_change(self, millis: int) -> bool:
-        """Return whether others have changed something since the last call; wait so long for it."""
+        """Wait up to `millis` for a commit by another connection; return whether there was one."""
         ...
 
     def before_fork(self) -> None:
-        """Let go of what parent and child must not both have; no transaction is open."""
+        """Close what parent and child must not share after a fork; no transaction is open."""
         ...
 
     def close(self) -> None:
-        """Let go of the connection."""
+        """Close the connection."""
         ...

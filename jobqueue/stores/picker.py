@@ -2,21 +2,26 @@
 
 For each pick a fixed number of statements finds the first job of each lane that is open, and what runs. The
 schedule itself then picks among them as it does in memory.
+
+Each picker follows its queries. A query is a walk along an index, from the first entry of one group to the
+first of the next; the entries in between are not read. The walk is recursive, and `CROSS JOIN` keeps its order.
 """
 
 import json
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Protocol
 
 from jobqueue.arguments import LONGEST_NAME
-from jobqueue.model import Job, Outcome
+from jobqueue.model import BANDS, Job, Outcome
 from jobqueue.scheduling.lanes import Asked, GroupKey, Ticket
 from jobqueue.scheduling.limits import Running
 from jobqueue.scheduling.schedule import LaneSchedule
 from jobqueue.scheduling.strict import MOST_COUNTED, PlainSchedule, Spent, place_in_line
-from jobqueue.stores import selection, statements
+from jobqueue.stores import statements
 from jobqueue.stores.database import Row
 from jobqueue.stores.rows import Position, ready_position
-from jobqueue.stores.session import Session
+from jobqueue.stores.statements import LANE, ORDER, columns_of
+from jobqueue.stores.transaction import Session
 
 BEYOND_EVERY_NAME = "\U0010ffff" * (LONGEST_NAME + 1)
 
@@ -53,6 +58,61 @@ class Picker(Protocol):
         ...
 
 
+# -- strict priority ---------------------------------------------------------------------------------------
+
+_READY_TYPES = """
+    SELECT (SELECT type FROM jobs WHERE is_ready = 1 ORDER BY type LIMIT 1)
+    UNION ALL
+    SELECT (SELECT type FROM jobs WHERE is_ready = 1 AND type > kind.type ORDER BY type LIMIT 1)
+    FROM kind WHERE kind.type IS NOT NULL
+"""
+
+# The best of each type, and the best of those. taken: jobs that other transactions turned out to have.
+# Two bounds rather than `=`, and the type in the order: else a planner may walk along all ready jobs instead,
+# in the hope of meeting one of this type soon.
+_BEST_OF_TYPES = f"""
+    WITH RECURSIVE kind(type) AS ({{kinds}})
+    SELECT number FROM jobs WHERE number IN (
+        SELECT (
+            SELECT number FROM jobs
+            WHERE is_ready = 1 AND jobs.type >= kind.type AND jobs.type <= kind.type
+              AND number NOT IN ({{{{numbers:taken}}}})
+            ORDER BY jobs.type, {ORDER} LIMIT 1)
+        FROM kind WHERE kind.type IS NOT NULL AND kind.type NOT IN (SELECT type FROM paused))
+    ORDER BY {ORDER} LIMIT 1
+"""
+BEST_OF_ALL_TYPES = _BEST_OF_TYPES.format(kinds=_READY_TYPES)
+BEST_OF_SOME_TYPES = _BEST_OF_TYPES.format(kinds="{names:types}")
+
+NEXT_IN_LINE = f"""
+    SELECT number FROM jobs
+    WHERE is_ready = 1 AND type NOT IN (SELECT type FROM paused) AND attempts < :most_attempts
+    ORDER BY {ORDER} LIMIT :most
+"""
+
+
+def _earlier() -> Iterator[str]:
+    """Yield the conditions for a job to come before the one asked about: one walk along an index for each."""
+    columns = ORDER.split(", ")
+    for place, name in enumerate(columns):
+        yield " AND ".join((*(f"jobs.{same} = :{same}" for same in columns[:place]), f"jobs.{name} < :{name}"))
+
+
+# For each type one walk for each condition: a comparison of whole rows would go on through all that come after.
+_EARLIER_OF_TYPE = " + ".join(
+    f"""(SELECT count(*) FROM (
+        SELECT 1 FROM jobs
+        WHERE is_ready = 1 AND jobs.type = kind.type AND {earlier} AND attempts < :most_attempts
+        LIMIT :most) AS earlier)"""
+    for earlier in _earlier()
+)
+COUNT_BEFORE = f"""
+    WITH RECURSIVE kind(type) AS ({_READY_TYPES})
+    SELECT :type IN (SELECT type FROM paused), coalesce(sum({_EARLIER_OF_TYPE}), 0)
+    FROM kind WHERE kind.type IS NOT NULL AND kind.type NOT IN (SELECT type FROM paused)
+"""
+
+
 class PlainPicker:
     """The first of all ready jobs, or of those of some types and tenants."""
 
@@ -64,8 +124,8 @@ class PlainPicker:
         """Return the best ready job of these types that are not paused, and of these tenants."""
         session = self._session
         if tenants is None:
-            if not session.has_looked or (not session.found.candidates and session.found.may_be_more):
-                session.look()
+            if not session.has_prefetched or (not session.found.candidates and session.found.may_be_more):
+                session.prefetch()
             if session.found.candidates:
                 stored = session.stored(session.found.candidates.pop())
                 assert stored is not None, "it was read together with its place in line"  # noqa: S101
@@ -75,12 +135,12 @@ class PlainPicker:
         return self._best_of(types, tenants)
 
     def _best_of(self, types: Asked, tenants: Asked) -> Job | None:
-        """Choose, then lock; what another transaction has meanwhile is passed over."""
-        text = selection.BEST_OF_ALL_TYPES if types is None else selection.BEST_OF_SOME_TYPES
+        """Choose a job, then lock it; a job that another transaction has locked meanwhile is passed over."""
+        text = BEST_OF_ALL_TYPES if types is None else BEST_OF_SOME_TYPES
         asked = asked_values(types, tenants)
         taken: list[int] = []
         while found := self._session.read(
-            text if tenants is None else selection.BEST_OF_TENANTS, **asked, taken=json.dumps(taken)
+            text if tenants is None else BEST_OF_TENANTS, **asked, taken=json.dumps(taken)
         ):
             if locked := self._session.job(statements.LOCK_READY, found[0][0]):
                 return locked
@@ -89,7 +149,7 @@ class PlainPicker:
 
     def next_up(self, most: int, most_attempts: int) -> list[int]:
         """Return the best jobs in order."""
-        rows = self._session.read(selection.NEXT_IN_LINE, most=most, most_attempts=most_attempts)
+        rows = self._session.read(NEXT_IN_LINE, most=most, most_attempts=most_attempts)
         return [row[0] for row in rows]
 
     def why_not(self, job: Job, now: int, most_attempts: int) -> str | None:  # noqa: ARG002 - others age
@@ -97,7 +157,7 @@ class PlainPicker:
         stored = self._session.stored(job.number)
         assert stored is not None, "the job was read in this turn"  # noqa: S101 - for the type checker
         ((is_paused, before),) = self._session.read(
-            selection.COUNT_BEFORE,
+            COUNT_BEFORE,
             **stored.position.rank(job.number),
             type=job.type,
             most=MOST_COUNTED + 1,
@@ -118,6 +178,157 @@ class PlainPicker:
 
     def left(self, tenant: str, place: Position) -> None:
         """Deficits are not kept: strict priority has none."""
+
+
+# -- lanes -------------------------------------------------------------------------------------------------
+
+TICKET = "number, band, type, is_retry, tenant, cost, rank0, rank1, rank2"
+
+RUNNING = "SELECT number, generation, tenant, band, type, is_retry FROM jobs WHERE status = 'RUNNING'"
+HAS_READY = "SELECT 1 FROM jobs WHERE is_ready = 1 AND band = :band AND tenant = :tenant LIMIT 1"
+
+# What `ActiveLimits.closed` names: full bands, tenants and types, paused types, types at their retry budget.
+_IS_OPEN = """
+    jobs.band NOT IN ({names:full_bands})
+    AND jobs.tenant NOT IN ({names:full_tenants})
+    AND jobs.type NOT IN ({names:closed_types})
+    AND (jobs.is_retry = 0 OR jobs.type NOT IN ({names:held_types}))
+    AND (:any_type = 1 OR jobs.type IN ({names:types}))
+"""
+
+
+def _first_head(where: str) -> str:
+    """Return the query for the first job of the first lane in a part of all lanes."""
+    return f"SELECT number FROM jobs WHERE is_ready = 1 AND {where} ORDER BY {LANE}, {ORDER} LIMIT 1"
+
+
+def _next_head(same: int = 0, unless: str = "false", but: str = "") -> str:
+    """Return the query that leads from the first job of a lane to that of the next lane.
+
+    All lanes of a tenant that is at its limit are one step, for `beyond` comes after every type.
+
+    Args:
+        same: how many columns of the lane, from the first on, the walk must not leave.
+        unless: ends the walk at a lane.
+        but: leaves out jobs.
+    """
+    fixed, columns = LANE.split(", ")[:same], LANE.split(", ")[same:]
+    here = {name: f"jobs.{name}" for name in columns}
+    if "tenant" in columns:
+        here["type"] = "CASE WHEN jobs.tenant IN ({names:full_tenants}) THEN :beyond ELSE jobs.type END"
+    return f"""
+        SELECT CASE WHEN {unless} THEN NULL ELSE {_next_along(fixed, here, but)} END
+        FROM head CROSS JOIN {{job_of_head}} WHERE jobs.number = head.number
+    """
+
+
+def _next_along(fixed: Sequence[str], here: Mapping[str, str], but: str = "") -> str:
+    """Return the query for the first job whose columns come after `here`, where some others are as in `jobs`.
+
+    One search for each column that may be another one, the last column first. A comparison of whole rows would
+    be one search only to read: not every engine looks up more than its first column.
+    """
+    same = "".join(f"AND later.{name} = jobs.{name} " for name in fixed)
+    columns, searches = list(here), []
+    for place in reversed(range(len(columns))):
+        within = "".join(f"AND later.{name} = {here[name]} " for name in columns[:place])
+        searches.append(f"""(
+            SELECT later.number FROM jobs AS later
+            WHERE later.is_ready = 1 {same} {within} AND later.{columns[place]} > {here[columns[place]]} {but}
+            ORDER BY {columns_of("later", LANE)}, {columns_of("later", ORDER)} LIMIT 1)""")
+    return f"coalesce({', '.join(searches)})"
+
+
+_OPEN_HEADS = f"FROM {{jobs_of_heads}} AND {_IS_OPEN}"
+
+
+def _next_open_tenant(band: str, after: str) -> str:
+    """Return the query for the next tenant by name that has an open lane in a band: the walk ends at it."""
+    first = _first_head(f"band = '{band}' AND tenant > {after}")
+    following = _next_head(1, unless=_IS_OPEN)
+    return f"""
+        WITH RECURSIVE head(number) AS (SELECT ({first}) UNION ALL {following})
+        SELECT jobs.tenant {_OPEN_HEADS}
+    """
+
+
+def _turn(band: str) -> str:
+    """Return the query for the tenant whose turn it is in a band, after the one served last, wrapping."""
+    following, first = _next_open_tenant(band, f":after_{band.lower()}"), _next_open_tenant(band, "''")
+    return f"SELECT '{band}', coalesce(({following}), ({first}))"
+
+
+# The first job of each lane that is open.
+LANE_HEADS = f"""
+    WITH RECURSIVE head(number) AS (SELECT ({_first_head("true")}) UNION ALL {_next_head()})
+    SELECT {columns_of("jobs", TICKET)} {_OPEN_HEADS}
+"""
+
+# The same, but only of the tenants whose turn it is, one in each band.
+NEXT_HEADS = f"""
+    WITH RECURSIVE turn(band, tenant) AS ({" UNION ALL ".join(map(_turn, BANDS))}),
+    head(number) AS (
+        SELECT ({_first_head("jobs.band = turn.band AND jobs.tenant = turn.tenant")}) FROM turn
+        UNION ALL {_next_head(2)})
+    SELECT {columns_of("jobs", TICKET)} {_OPEN_HEADS}
+"""
+
+# taken: jobs that other transactions turned out to have; the next one of their lane stands for them.
+_NOT_TAKEN = "AND {table}.number NOT IN ({{numbers:taken}})"
+
+
+def _heads_of_tenants(which: str, but: str = "") -> str:
+    """Return the walk over the lanes of the tenants asked for, in each band from its first job on."""
+    first = f"jobs.band = place.band AND jobs.tenant = place.tenant {but.format(table='jobs')}"
+    return f"""
+        WITH RECURSIVE asked(tenant) AS ({{names:tenants}}),
+        place(band, tenant) AS (
+            SELECT 'H', tenant FROM asked {which} UNION ALL SELECT 'N', tenant FROM asked {which}
+            UNION ALL SELECT 'L', tenant FROM asked {which}),
+        head(number) AS (
+            SELECT ({_first_head(first)}) FROM place
+            UNION ALL {_next_head(2, but=but.format(table="later"))})
+    """
+
+
+# The first job of each open lane of the tenants that are asked for.
+HEADS_OF_TENANTS = f"""
+    {_heads_of_tenants("WHERE tenant NOT IN ({names:full_tenants})")}
+    SELECT {columns_of("jobs", TICKET)} {_OPEN_HEADS}
+"""
+
+# Strict priority for some tenants: the best of the first jobs of their lanes.
+BEST_OF_TENANTS = f"""
+    {_heads_of_tenants("", but=_NOT_TAKEN)}
+    SELECT jobs.number FROM {{jobs_of_heads}}
+      AND (:any_type = 1 OR type IN ({{names:types}})) AND type NOT IN (SELECT type FROM paused)
+    ORDER BY {columns_of("jobs", ORDER)} LIMIT 1
+"""
+
+
+def _first_of_each(lanes: str, within: str = "true") -> str:
+    """Return the query for the first `:most` jobs of each of some lanes, given the walk over those lanes."""
+    deeper = _next_along(LANE.split(", "), {name: f"jobs.{name}" for name in ORDER.split(", ")})
+    return f"""
+        WITH RECURSIVE head(number) AS ({lanes}),
+        deep(number, place) AS (
+            SELECT jobs.number, 1 {_OPEN_HEADS}
+            UNION ALL
+            SELECT CASE WHEN {within} THEN {deeper} END, deep.place + 1 FROM deep CROSS JOIN jobs
+            WHERE jobs.number = deep.number AND deep.place < :most)
+        SELECT {columns_of("jobs", TICKET)} FROM jobs WHERE number IN (SELECT number FROM deep) AND {within}
+    """
+
+
+# The first jobs of each open lane: no lane can give more than so many to so many polls.
+FIRST_TICKETS = _first_of_each(f"SELECT ({_first_head('true')}) UNION ALL {_next_head()}")
+
+# Those that come before the one asked about, of its own tenant in its own band, or of all lanes.
+_BEFORE = f"({columns_of('jobs', ORDER)}) < (:rank0, :rank1, :rank2, :number)"
+OWN_BEFORE = _first_of_each(
+    f"SELECT ({_first_head('band = :band AND tenant = :tenant')}) UNION ALL {_next_head(2)}", _BEFORE
+)
+ALL_BEFORE = _first_of_each(f"SELECT ({_first_head('true')}) UNION ALL {_next_head()}", _BEFORE)
 
 
 class LanePicker:
@@ -161,7 +372,7 @@ class LanePicker:
         while True:
             self._count_running()
             # A retry that its budget holds may be next once a first attempt has been handed out.
-            tickets = self._read_open(selection.FIRST_TICKETS, most=deep, held_types="[]")
+            tickets = self._read_open(FIRST_TICKETS, most=deep, held_types="[]")
             self._schedule.reload(tickets)
             found = self._schedule.next_up(most, spent)
             # Jobs that have had all their attempts are passed over, and others of their lanes come after them.
@@ -176,7 +387,7 @@ class LanePicker:
             return None
         self._count_running()
         place = ready_position(job, now, self._schedule.aging_millis)
-        text = selection.ALL_BEFORE if self._schedule.is_strict else selection.OWN_BEFORE
+        text = ALL_BEFORE if self._schedule.is_strict else OWN_BEFORE
         before = self._read_open(
             text, **place.rank(job.number), band=place.band, tenant=job.tenant, most=MOST_COUNTED + 1
         )
@@ -209,14 +420,12 @@ class LanePicker:
     def left(self, tenant: str, place: Position) -> None:
         """Reset a tenant's deficit once it has no ready job in a band: idle tenants save nothing up."""
         band = place.band
-        if self._schedule.keeps_credit and not self._session.read(
-            selection.HAS_READY, band=band, tenant=tenant
-        ):
+        if self._schedule.keeps_credit and not self._session.read(HAS_READY, band=band, tenant=tenant):
             self._schedule.emptied(str(band), tenant)
 
     def _count_running(self) -> None:
-        """Count what runs, in all processes; see what is paused."""
-        active, rows = self._schedule.active, self._session.read(selection.RUNNING)
+        """Read the running jobs of all processes, and the paused types."""
+        active, rows = self._schedule.active, self._session.read(RUNNING)
         known = {row[0]: self._order_of[row[0]] for row in rows if row[0] in self._order_of}
         # What another process has ended is nothing to learn from, and must not pile up here.
         self._order_of = {row[0]: known[row[0]] for row in rows if known.get(row[0], (None,))[0] == row[1]}
@@ -229,18 +438,18 @@ class LanePicker:
             }
         )
         active.paused.clear()
-        active.paused.update(row[0] for row in self._session.read(selection.PAUSED))
+        active.paused.update(row[0] for row in self._session.read(statements.PAUSED))
 
     def _heads(self, types: Asked, tenants: Asked) -> list[Ticket]:
         """Return the first job of each open lane that could be next."""
         lasts = self._schedule.last_served()
-        text = selection.LANE_HEADS if lasts is None else selection.NEXT_HEADS
+        text = LANE_HEADS if lasts is None else NEXT_HEADS
         after = {f"after_{band.lower()}": last or "" for band, last in (lasts or {}).items()}
-        text = text if tenants is None else selection.HEADS_OF_TENANTS
+        text = text if tenants is None else HEADS_OF_TENANTS
         return self._read_open(text, **asked_values(types, tenants), **after)
 
     def _read_open(self, text: str, **values: object) -> list[Ticket]:
-        """Return what a statement finds in the lanes that are open."""
+        """Return the tickets that a statement finds in the open lanes."""
         closed = self._schedule.active.closed()
         if closed.everyone:
             return []

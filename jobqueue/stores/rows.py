@@ -1,7 +1,8 @@
-"""A job as a row: its fields by name, and the place where it waits.
+"""A job as a row: the columns, their types, and which of them each operation reads.
 
-The place is what an index can find: whether the job is ready, in which lane and where in it, and the next
-instant at which time alone moves it. It follows from the job and the instant, by the same rules as in memory.
+A row has the fields of a `Job` and of its `Position`. The position is what an index can find: whether the job
+is ready, in which lane and where in it, and the next instant at which time alone moves it. It follows from the
+job and the instant, by the same rules as in memory.
 """
 
 from collections.abc import Iterable, Iterator
@@ -11,7 +12,7 @@ from typing import Any, NamedTuple, get_args, get_type_hints
 
 from jobqueue.ids import number_of
 from jobqueue.lifecycle import Lifecycle
-from jobqueue.model import Attempt, Job, JobStatus, Outcome, Redrive, band_of
+from jobqueue.model import Attempt, Job, JobStatus, JobView, Lease, Outcome, Redrive, band_of
 from jobqueue.scheduling.bands import next_age_at
 from jobqueue.scheduling.schedule import ticket_for
 from jobqueue.stores.database import Row
@@ -29,7 +30,7 @@ class Position(NamedTuple):
     due_at: int | None = None
 
     def rank(self, number: int) -> dict[str, int]:
-        """Return by column what its place among the jobs of its lane is."""
+        """Return the columns that order a job in its lane, with their values."""
         return {"rank0": self.rank0, "rank1": self.rank1, "rank2": self.rank2, "number": number}
 
 
@@ -54,9 +55,24 @@ COLUMN_TYPES = {
 }
 """The type of each column, taken from the field that it stores."""
 
+_COLUMN_OF = {"attempt": "attempts", "next_run_at": "run_at", "redrive_generation": "redrive_count"}
+"""The fields that callers see under another name than that of their column."""
+
+
+def _columns_behind(record: type[Lease | JobView]) -> list[str]:
+    """Return the columns that a record's fields are copied from."""
+    columns = (_COLUMN_OF.get(name, name) for name in record.__dataclass_fields__)
+    return [name for name in columns if name in FIELDS]
+
+
+LEASE_COLUMNS = [
+    name for name in _columns_behind(Lease) if name not in {"lease_until", "generation", "worker_id"}
+]
+"""What a lease shows of its job, apart from who holds it and until when."""
+
 _HOLDER = "generation worker_id lease_until outcome ended_at"  # to check a token, and to say why it's stale
 _ATTEMPT = "attempts generation worker_id started_at ended_at outcome last_error redrive_count"
-_LEASE = "type payload attempts tenant checkpoint"
+_LEASE = " ".join(LEASE_COLUMNS)
 _RANK = "is_ready rank0 rank1 rank2"
 _BACK_IN_LINE = f"type priority tenant cost attempts deadline band is_retry {_RANK}"
 _USED = {
@@ -68,8 +84,7 @@ _USED = {
     "release": f"{_HOLDER} {_BACK_IN_LINE} run_at pending_since",
     "cancel": "generation tenant is_ready",
     "redrive": f"{_ATTEMPT} {_BACK_IN_LINE} dead_reason",
-    "view": "type priority attempts run_at last_error tenant cost deadline request_key submitted_at generation"
-    " worker_id lease_until finished_at failed_at dead_reason redrive_count result",
+    "view": " ".join(_columns_behind(JobView)),
     "why_not": f"type run_at attempts worker_id lease_until finished_at failed_at dead_reason {_RANK}",
     "redrivable": "dead_reason deadline",
     "prune": "request_key submitted_at failed_at redrive_count",
@@ -127,21 +142,21 @@ def attempt_values(number: int, attempt: Attempt) -> dict[str, Any]:
 
 
 def attempt_from(row: Row) -> Attempt:
-    """Return the attempt that a row without its number is of."""
+    """Return the attempt in a row of `past_attempts` without the number."""
     values = dict(zip(ATTEMPT_COLUMNS[1:], row, strict=True))
     values["outcome"] = None if values["outcome"] is None else Outcome(values["outcome"])
     return Attempt(**values)
 
 
 def redrive_from(job_id: str, row: Row) -> Redrive:
-    """Return the record of a redrive that a row is of."""
+    """Return the redrive in a row of `redrives`."""
     redrive_count, at, run_at, actor, note, has_new_payload, deadline, batch = row
     return Redrive(job_id, redrive_count, at, run_at, actor, note, bool(has_new_payload), deadline, batch)
 
 
 @dataclass(slots=True)
 class StoredJob:
-    """A job and its place, as they are in the database."""
+    """A job and its position, as they are in the database."""
 
     job: Job
     position: Position
@@ -163,10 +178,10 @@ def stored_job_from(row: Row, columns: tuple[str, ...] = COLUMNS) -> StoredJob:
 
 
 def numbers_of(job_ids: Iterable[str]) -> Iterator[int]:
-    """Yield the numbers of these ids, leaving out what could be no id."""
+    """Yield the numbers of these ids, leaving out malformed ones."""
     return (number for job_id in job_ids if (number := number_of(job_id)) is not None)
 
 
 def identity_of(job: Job) -> dict[str, object]:
-    """Return what a row must still be when it is written."""
+    """Return the number, generation and status that a job's row must still have when it's written."""
     return {"was_number": job.number, "was_generation": job.generation, "was_status": job.status}

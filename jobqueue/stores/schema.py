@@ -3,23 +3,15 @@
 Ready jobs, jobs that wait for an instant, and finished ones each have an index of their own that leaves the
 others out: what is ready is found as fast beside a million finished jobs as beside none. A new store has no
 other indexes than these; `secondary_indexes` has the rest.
+
+Never change a migration that a release has run: add the next one to `MIGRATIONS`. What only one engine needs is
+in its own `migrations.py`.
 """
 
-from collections.abc import Callable, Mapping, Sequence
-from functools import partial
-from typing import NamedTuple
+from collections.abc import Callable, Sequence
 
 from jobqueue.errors import StoreError
-from jobqueue.stores import floors, job_counts
-from jobqueue.stores.database import Database
-
-
-class OnlyIf(NamedTuple):
-    """A statement of a migration that only some stores need: those in which `query` finds a row."""
-
-    query: str
-    statement: str
-
+from jobqueue.stores.database import Database, Migration, OnlyIf
 
 VERSION_1 = (
     """
@@ -112,40 +104,33 @@ VERSION_1 = (
     )
     """,
     "INSERT INTO totals VALUES (0, 0, 0, 0, 0, 0, NULL)",
-    "{endings}",
 )
 
 _OLD_INDEXES = (
     *("jobs_by_status", "jobs_by_tenant", "jobs_by_kind", "jobs_by_type", "jobs_in_lanes"),
     *("jobs_free", "jobs_bound", "jobs_by_age", "jobs_in_vain", "attempts_in_vain"),
 )
-"""What older versions had from the start; some of these were others then."""
+"""Older versions made these at once, some with other columns. Now `secondary_indexes` makes them on use."""
 
-VERSION_5 = {
-    name: (
-        *(f"DROP INDEX IF EXISTS {index}" for index in _OLD_INDEXES),
-        *tables,
-        # Versions 1 to 3 could leave a redriven job its last worker. Its row would then stand for that attempt.
-        """
-        UPDATE jobs SET worker_id = NULL WHERE EXISTS (
-            SELECT 1 FROM attempts
-            WHERE attempts.number = jobs.number AND attempts.generation = jobs.generation
-              AND attempts.era < jobs.era)
-        """,
-        # An attempt has a row of its own only when its job no longer tells of it: when the next one begins.
-        """
-        DELETE FROM attempts WHERE EXISTS (
-            SELECT 1 FROM jobs
-            WHERE jobs.number = attempts.number AND jobs.generation = attempts.generation
-              AND jobs.worker_id IS NOT NULL)
-        """,
-        # A program of an older version that still runs can't report, and says so, instead of doing it twice.
-        "ALTER TABLE attempts RENAME TO past_attempts",
-    )
-    for name, tables in job_counts.TABLES.items()
-}
-
-VERSION_6 = {"SQLite": (), "PostgreSQL": floors.SCHEMA}
+VERSION_5 = (
+    *(f"DROP INDEX IF EXISTS {index}" for index in _OLD_INDEXES),
+    # Versions 1 to 3 could leave a redriven job its last worker. Its row would then stand for that attempt.
+    """
+    UPDATE jobs SET worker_id = NULL WHERE EXISTS (
+        SELECT 1 FROM attempts
+        WHERE attempts.number = jobs.number AND attempts.generation = jobs.generation
+          AND attempts.era < jobs.era)
+    """,
+    # An attempt has a row of its own only when its job no longer tells of it: when the next one begins.
+    """
+    DELETE FROM attempts WHERE EXISTS (
+        SELECT 1 FROM jobs
+        WHERE jobs.number = attempts.number AND jobs.generation = attempts.generation
+          AND jobs.worker_id IS NOT NULL)
+    """,
+    # A program of an older version that still runs can't report, and says so, instead of doing it twice.
+    "ALTER TABLE attempts RENAME TO past_attempts",
+)
 
 # Older programs upgraded to versions 4 to 6 without that UPDATE. They misfiled the last attempt before a
 # redrive as attempt 0 of the next era, or as attempt 1 if it was released. It began before the redrive, which
@@ -155,7 +140,12 @@ _MISFILED_IN_JOB = f"""
     number IN (SELECT number FROM redrives) AND worker_id IS NOT NULL AND attempts = 0
     AND (outcome <> 'released' OR started_at < {_REDRIVEN_AT.format("jobs", "redrive_count")})
 """
-_REFILE = (
+VERSION_7 = (
+    # Stores of versions 5 and 6 exist with either name.
+    OnlyIf(
+        "SELECT 1 FROM ({columns_of_jobs}) AS columns WHERE name = 'era'",
+        "ALTER TABLE jobs RENAME COLUMN era TO redrive_count",
+    ),
     # First each misfiled attempt becomes a row of `past_attempts` with the number 0.
     f"""
     INSERT INTO past_attempts (
@@ -185,54 +175,21 @@ _REFILE = (
     """,
 )
 
-# Stores of versions 5 and 6 exist with either name.
-_RENAME_ERA = OnlyIf(
-    "SELECT 1 FROM ({columns_of_jobs}) AS columns WHERE name = 'era'",
-    "ALTER TABLE jobs RENAME COLUMN era TO redrive_count",
-)
-# Version 3 counted with these. Left in place, the table grows with each change, and blocks today's triggers.
-_DROP_MOVES = OnlyIf(
-    "SELECT 1 WHERE to_regclass('moves') IS NOT NULL", "DROP FUNCTION note_move CASCADE; DROP TABLE moves"
-)
-VERSION_7 = {"SQLite": (_RENAME_ERA, *_REFILE), "PostgreSQL": (_DROP_MOVES, _RENAME_ERA, *_REFILE)}
-
-Migration = Sequence[str | OnlyIf] | Mapping[str, Sequence[str | OnlyIf]]
-MIGRATIONS: Sequence[Migration] = (VERSION_1, (), (), (), VERSION_5, VERSION_6, VERSION_7)
-"""What leads from each version to the next, from an empty store on; 2 to 4 had other indexes and counts."""
-
-WORDS = {
-    "SQLite": {
-        # AUTOINCREMENT: the number of a job that was dropped is not given again. A rollback gives it back.
-        "number_key": "INTEGER PRIMARY KEY AUTOINCREMENT",
-        "by_bytes": "",
-        "keyed": " WITHOUT ROWID",
-        "endings": "",
-        "greatest": "max",
-        "columns_of_jobs": "SELECT name FROM pragma_table_info('jobs')",
-    },
-    "PostgreSQL": {
-        "number_key": "BIGINT GENERATED BY DEFAULT AS IDENTITY PRIMARY KEY",
-        # Names are in the order of their code points, as everywhere, not in that of some language.
-        "by_bytes": ' COLLATE "C"',
-        "keyed": "",
-        "endings": "CREATE SEQUENCE endings",
-        "greatest": "greatest",
-        "columns_of_jobs": "SELECT attname AS name FROM pg_attribute WHERE attrelid = to_regclass('jobs')",
-    },
-}
+MIGRATIONS: Sequence[Migration] = (VERSION_1, (), (), (), VERSION_5, (), VERSION_7)
+"""The statements that lead to each version, from an empty store on; 2 to 4 had other indexes and counts."""
 
 
 def migrate(database: Database, where: str, version: int, write_version: Callable[[int], None]) -> None:
     """Bring a store to the newest version; the caller has begun a transaction, and ends it.
 
     Args:
-        database: where to.
-        where: how messages call it.
-        version: the version that it has; 0 if it is empty.
-        write_version: writes the version down.
+        database: the connection.
+        where: the store's name in messages.
+        version: the store's version; 0 if it is empty.
+        write_version: stores the new version.
 
     Raises:
-        StoreError: it is of a newer version than this program knows.
+        StoreError: the store has a newer version than this program knows.
     """
     newest = len(MIGRATIONS)
     if version > newest:
@@ -240,66 +197,11 @@ def migrate(database: Database, where: str, version: int, write_version: Callabl
             f"cannot open {where}: its schema has version {version}, and this program knows {newest}; "
             "open it with the program that wrote it, or a newer one"
         )
-    name = database.dialect.name
-    for step in MIGRATIONS[version:]:
-        for statement in step[name] if isinstance(step, Mapping) else step:
-            query, text = statement if isinstance(statement, OnlyIf) else ("", statement)
-            text = text.format(**WORDS[name]).strip()
-            if text and (not query or database.read(query.format(**WORDS[name]), {})):
-                database.write(text, {})
+    dialect = database.dialect
+    for target, shared in enumerate(MIGRATIONS[version:], version + 1):
+        for step in (*dialect.migrations.get(target, ()), *shared):
+            query, statement = step if isinstance(step, OnlyIf) else ("", step)
+            if not query or database.read(dialect.sql(query), {}):
+                database.write(dialect.sql(statement).strip(), {})
     if version < newest:
         write_version(newest)
-
-
-def open_schema(database: Database, schema: str, quoted: str) -> None:
-    """Make the tables, or bring those of an older version up to date: all of it or nothing.
-
-    Args:
-        database: where.
-        schema: the name of the schema, which is made if it is not there.
-        quoted: the same as SQL has it.
-    """
-    if ":" in schema or schema == "$user":  # they would be read as a parameter, or as the user's name
-        raise ValueError(f"schema: {schema!r} can't be used; choose a name without ':' that isn't '$user'")
-    database.begin()
-    try:
-        database.lock("schema")
-        _check_encoding(database)
-        # Not IF NOT EXISTS: that needs the right to create schemas even if it's there.
-        if not database.read(
-            "SELECT 1 FROM pg_namespace WHERE nspname = CAST(:name AS name)", {"name": schema}
-        ):
-            database.write(f"CREATE SCHEMA {quoted}", {})
-        migrate(database, f"schema {schema}", _version(database, schema), partial(_set_version, database))
-        database.commit()
-    except BaseException:
-        database.rollback()
-        database.close()
-        raise
-
-
-def _check_encoding(database: Database) -> None:
-    ((encoding,),) = database.read("SHOW server_encoding", {})
-    if encoding != "UTF8":
-        raise StoreError(f"cannot open the database: its encoding is {encoding}, and text needs UTF8")
-
-
-def _version(database: Database, schema: str) -> int:
-    """Return the version of the tables; 0 where there are none; refuse those of somebody else."""
-    found = database.read("SELECT tablename FROM pg_tables WHERE schemaname = :schema", {"schema": schema})
-    tables = [row[0] for row in found]
-    if not tables:
-        return 0
-    if "jobkit_version" not in tables:
-        raise StoreError(
-            f"cannot open schema {schema}: its tables aren't those of a job queue; name another one"
-        )
-    return int(database.read("SELECT version FROM jobkit_version", {})[0][0])
-
-
-def _set_version(database: Database, version: int) -> None:
-    # Not IF NOT EXISTS: a role that can only change rows must get through a migration that only changes rows.
-    if database.read("SELECT to_regclass('jobkit_version')", {}) == [(None,)]:
-        database.write("CREATE TABLE jobkit_version (version INTEGER NOT NULL)", {})
-    database.write("DELETE FROM jobkit_version", {})
-    database.write("INSERT INTO jobkit_version VALUES (:version)", {"version": version})

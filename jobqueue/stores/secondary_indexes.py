@@ -1,7 +1,7 @@
 """Indexes that a store gets once somebody needs them.
 
-An index answers one question quickly, and makes every write slower: with all of these, an operation on SQLite
-writes 11 pages to the log instead of 3. Most queues only submit, poll and report. So a new store has just the
+An index answers one question quickly, and makes every write slower: with all of these, an operation on a
+file writes 11 pages instead of 3. Most queues only submit, poll and report. So a new store has just the
 indexes for that. The others are made by the first transaction that says it needs them, such as that for a page
 of the board. For a million jobs this takes some seconds, in which nobody writes.
 """
@@ -11,9 +11,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from jobqueue.clock import MonotonicClock
 from jobqueue.errors import StoreError
-from jobqueue.stores import job_counts
 from jobqueue.stores.database import Database
-from jobqueue.stores.schema import WORDS
 
 _logger = logging.getLogger(__name__)
 
@@ -25,7 +23,7 @@ _MILLIS_BETWEEN_TRIES = 10_000
 _BY_STATUS = "CREATE INDEX IF NOT EXISTS jobs_by_status ON jobs (status, number)"
 
 # For each need the name of the index that is made last, and all statements.
-NEEDS: Mapping[str, tuple[str, Statements | Mapping[str, Statements]]] = {
+NEEDS: Mapping[str, tuple[str, Statements]] = {
     # A poll for some types reads their first entries.
     "types": (
         "jobs_by_type",
@@ -67,10 +65,8 @@ NEEDS: Mapping[str, tuple[str, Statements | Mapping[str, Statements]]] = {
             """,
         ],
     ),
-    "figures": (
-        "jobs_by_age",
-        {name: (_BY_STATUS, *texts) for name, texts in job_counts.FIGURES.items()},
-    ),
+    # The dialect's `start_counting` follows.
+    "figures": ("jobs_by_age", [_BY_STATUS]),
 }
 
 
@@ -131,10 +127,9 @@ class SecondaryIndexes:
                 database.begin_briefly()
                 database.lock("schema")
             if not database.read(*is_there)[0][0]:
-                for text in dialect.lock_all:
-                    database.write(text, {})
-                for text in texts[dialect.name] if isinstance(texts, Mapping) else texts:
-                    database.write(text.format(**WORDS[dialect.name]), {})
+                counting = dialect.start_counting if need == "figures" else ()
+                for text in (*dialect.lock_all, *texts, *counting):
+                    database.write(dialect.sql(text), {})
             database.commit()
         except BaseException:
             database.rollback()

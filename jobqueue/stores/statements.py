@@ -1,4 +1,4 @@
-"""The statements over the jobs, by name, with what each clause prevents; a transaction's first is in `looks`.
+"""The shared statements over jobs, with what each clause prevents; a transaction's first is in `prefetch`.
 
 The texts are the same for all databases but for the words of a `Dialect`. Nothing is decided here.
 """
@@ -7,8 +7,8 @@ from collections.abc import Iterable, Mapping
 from functools import lru_cache
 
 from jobqueue.model import JobStatus
-from jobqueue.stores.database import Dialect, Write
-from jobqueue.stores.rows import ATTEMPT_COLUMNS, COLUMN_TYPES, COLUMNS
+from jobqueue.stores.database import Columns, Dialect
+from jobqueue.stores.rows import ATTEMPT_COLUMNS, COLUMNS
 
 ORDER = "rank0, rank1, rank2, number"
 LANE = "band, tenant, type, is_retry"
@@ -16,10 +16,18 @@ LANE = "band, tenant, type, is_retry"
 SWEPT_AT_ONCE = 500
 """How many jobs one transaction sweeps: more would keep others waiting, and a crash would undo more."""
 
+ROWS_AT_ONCE = 100
+"""How many jobs one statement writes at most: the database can compare each of them with each other one."""
+
 
 def columns(prefix: str = "") -> str:
     """Return the columns that a job is read from."""
     return ", ".join(prefix + name for name in COLUMNS)
+
+
+def columns_of(table: str, names: str) -> str:
+    """Return a list of columns, each with the name of its table."""
+    return ", ".join(f"{table}.{name}" for name in names.split(", "))
 
 
 # -- reading jobs ------------------------------------------------------------------------------------------
@@ -72,21 +80,9 @@ SURPLUS = f"""
 # -- writing jobs ------------------------------------------------------------------------------------------
 
 
-def _given(names: Iterable[str], *more: str) -> str:
-    """Return the rows of `:rows` as a table."""
-    kinds = {name: COLUMN_TYPES[name.removeprefix("was_").removeprefix("past_")] for name in names}
-    columns = ", ".join(f"{name} {kind}" for name, kind in kinds.items())
-    # MATERIALIZED: in their order, and each once.
-    return f"""WITH given AS MATERIALIZED (
-        SELECT {", ".join(["*", *more])} FROM json_to_recordset(CAST(:rows AS json)) AS row({columns}))"""
-
-
-@lru_cache(maxsize=512)
-def insert(dialect: Dialect, names: tuple[str, ...]) -> Write:
-    """Return the statement that adds a job, given the columns that are not empty."""
-    into = f"INSERT INTO jobs ({', '.join(names)})"
-    one = f"{into} VALUES ({', '.join(f':{name}' for name in names)})"
-    return Write(one, f"{_given(names)} {into} SELECT * FROM given" if dialect.joins_writes else "")
+def insert_job(names: Columns) -> str:
+    """Return the statement that adds a job, given the columns that aren't NULL."""
+    return f"INSERT INTO jobs ({', '.join(names)}) VALUES ({', '.join(f':{name}' for name in names)})"
 
 
 INSERT_ATTEMPT = (
@@ -101,41 +97,23 @@ def in_words_of(dialect: Dialect, text: str, used: tuple[str, ...] = ()) -> str:
     return dialect.sql(text.replace(columns(), ", ".join(used)) if used else text)
 
 
-@lru_cache(maxsize=512)
-def update(dialect: Dialect, changed: tuple[str, ...], *, finishes: bool, keeps_past: bool) -> Write:
-    """Return the statement that changes these columns of a job.
+WAS = ("was_number", "was_generation", "was_status")
+
+
+def update_job(changed: Iterable[str], value: str, ending: str, source: str = "") -> str:
+    """Return the statement that changes columns of a job, if the job is still as `WAS` says.
 
     Generation and status are those that the decision was made for. Without them in the condition, a report that
     comes late would be written over what became of the job since: over another worker's lease, or a success.
+
+    Args:
+        changed: the columns.
+        value: comes before each name: ":" for parameters, or a table's name and a dot.
+        ending: the job's `finish_order`; empty unless it finishes.
+        source: the FROM clause of that table.
     """
-    one = _update(changed, ":", dialect.next_ending if finishes else "")
-    if not dialect.joins_writes:
-        return Write(one, also=INSERT_ATTEMPT if keeps_past else "")
-    # The job and the record of its attempt are one statement. It fails where no row has changed, because nobody
-    # looks at its answer before the commit.
-    past = f"past AS ({INSERT_ATTEMPT}), " if keeps_past else ""
-    one = f"WITH {past} changed AS ({one} RETURNING 1) SELECT 1 / count(*) FROM changed"
-    past_names = [f"past_{name}" for name in ATTEMPT_COLUMNS] if keeps_past else []
-    given = _given([*changed, *_WAS, *past_names], *([f"{dialect.next_ending} AS ending"] if finishes else []))
-    many = _update(changed, "given.", "given.ending" if finishes else "", "FROM given")
-    # The join alone lets a planner that takes the table for small read all of it.
-    many += " AND jobs.number = ANY (ARRAY(SELECT was_number FROM given))"
-    into = f"INSERT INTO past_attempts ({', '.join(ATTEMPT_COLUMNS)}) SELECT {', '.join(past_names)} FROM given"
-    return Write(
-        one,
-        f"""{given}, {f"past AS ({into})," if keeps_past else ""}
-        changed AS ({many} RETURNING 1)
-        SELECT 1 / CAST(count(*) = (SELECT count(*) FROM given) AS integer) FROM changed""",
-    )
-
-
-_WAS = ("was_number", "was_generation", "was_status")
-
-
-def _update(changed: Iterable[str], value: str, ending: str, source: str = "") -> str:
-    """Return an UPDATE whose values are parameters, or columns of a table."""
     values = [f"{name} = {value}{name}" for name in changed] + ([f"finish_order = {ending}"] if ending else [])
-    number, *state = (f"jobs.{name.removeprefix('was_')} = {value}{name}" for name in _WAS)
+    number, *state = (f"jobs.{name.removeprefix('was_')} = {value}{name}" for name in WAS)
     # IS TRUE: else a planner that takes the table for small can join along the whole index of states.
     return f"UPDATE jobs SET {', '.join(values)} {source} WHERE {number} AND ({' AND '.join(state)}) IS TRUE"
 
@@ -152,6 +130,12 @@ REMEMBER_ATTEMPTS = (
         for name in ("succeeded", "failed", "expired", "released")
     )
 )
+
+# -- pauses ------------------------------------------------------------------------------------------------
+
+PAUSED = "SELECT type FROM paused ORDER BY type"
+PAUSE = "INSERT INTO paused (type) VALUES (:type) ON CONFLICT DO NOTHING RETURNING type"
+RESUME = "DELETE FROM paused WHERE type = :type RETURNING type"
 
 # -- histories ---------------------------------------------------------------------------------------------
 
@@ -181,6 +165,14 @@ NEWEST = """
         coalesce(failed_at, submitted_at)))
     FROM jobs
 """
+# When delayed jobs become ready. The other entries of the same index are leases and deadlines.
+WAITING = """
+    SELECT due_at FROM (
+        SELECT due_at, status, is_ready FROM jobs WHERE due_at > :now
+        ORDER BY due_at, number LIMIT 2000) AS soon
+    WHERE status = 'PENDING' AND is_ready = 0 ORDER BY due_at LIMIT :most
+"""
+
 AGING = "SELECT aging_millis FROM totals"
 REMEMBER_AGING = "UPDATE totals SET aging_millis = :aging_millis"
 # Each ready job is looked at again, from the instant at which it became ready.
@@ -211,7 +203,7 @@ def search(dialect: Dialect, values: Mapping[str, str]) -> str:
 
 def _walk(dialect: Dialect, fields: Mapping[str, str]) -> str:
     """Return the query for the newest jobs before `:before` with these values."""
-    # PostgreSQL may take `status = :status` for a reason to walk along all jobs by number: one that fits has to
+    # A planner may take `status = :status` for a reason to walk along all jobs by number: one that fits has to
     # come soon. There may be none. Whole places in an index leave it no choice.
     uses_places = dialect.compares_rows and "status" in fields and "number" not in fields
     is_at_rest = fields.get("status") != f"'{JobStatus.RUNNING}'"

@@ -48,8 +48,8 @@ def open_queue(url: str, time: TimeSource, policy: RetryPolicy, **options: Any) 
 
 
 def _open_sqlite(path: str, time: TimeSource, policy: RetryPolicy, options: dict[str, Any]) -> JobQueue:
-    from jobqueue.stores.fast_path import FastQueue  # noqa: PLC0415 - on use
-    from jobqueue.stores.sqlite import SYNCHRONOUS, SqliteDatabase  # noqa: PLC0415 - on use
+    from jobqueue.stores.durable_queue import DurableQueue  # noqa: PLC0415 - on use
+    from jobqueue.stores.sqlite.connection import SYNCHRONOUS, SqliteDatabase  # noqa: PLC0415 - on use
 
     synchronous = options.pop("synchronous", "full")
     if synchronous not in SYNCHRONOUS:
@@ -57,20 +57,20 @@ def _open_sqlite(path: str, time: TimeSource, policy: RetryPolicy, options: dict
             f"synchronous: {synchronous!a:.40} is unknown, expected one of {', '.join(SYNCHRONOUS)}"
         )
     busy = _busy_timeout_millis(options)
-    return FastQueue(
+    return DurableQueue(
         SqliteDatabase(path, synchronous=synchronous, busy_timeout_millis=busy), time, policy, **options
     )
 
 
 def _open_postgres(url: str, time: TimeSource, policy: RetryPolicy, options: dict[str, Any]) -> JobQueue:
-    from jobqueue.stores.fast_path import FastQueue  # noqa: PLC0415 - on use
-    from jobqueue.stores.postgres import PostgresDatabase  # noqa: PLC0415 - on use
+    from jobqueue.stores.durable_queue import DurableQueue  # noqa: PLC0415 - on use
+    from jobqueue.stores.postgres.connection import PostgresDatabase  # noqa: PLC0415 - on use
 
     schema = options.pop("schema", "jobkit")
     busy = _busy_timeout_millis(options)
     options.setdefault("connections", _MOST_CONNECTIONS)
     database = PostgresDatabase(url, schema=schema, busy_timeout_millis=busy)
-    return FastQueue(database, time, policy, **options)
+    return DurableQueue(database, time, policy, **options)
 
 
 def _busy_timeout_millis(options: dict[str, Any]) -> int:

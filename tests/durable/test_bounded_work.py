@@ -92,7 +92,7 @@ def every_call(queue: Any, sent: list[str], key: str) -> dict[str, list[str]]:
 @pytest.mark.parametrize("is_idle", [False, True], ids=["busy", "idle"])
 def test_a_call_takes_at_most_two_round_trips(postgres: Place, monkeypatch: Any, is_idle: bool) -> None:
     """Also a batch, a refusal, or the first call after a rest; a busy worker's usual calls take one."""
-    monkeypatch.setattr("jobqueue.stores.postgres.FRESH_MILLIS", 0 if is_idle else FAR)
+    monkeypatch.setattr("jobqueue.stores.postgres.connection.FRESH_MILLIS", 0 if is_idle else FAR)
     clock = SystemClock() if is_idle else ManualClock()
     queue: Any = postgres.open(clock, RetryPolicy(3, FAR, FAR), busy_timeout_millis=5000)
     queue._connections.first.users += 1  # as if another thread used it: with the server's clock, there are more

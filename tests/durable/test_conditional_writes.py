@@ -75,7 +75,7 @@ def test_a_statement_names_what_it_was_decided_for(place: Any, clock: Any, by: A
     queue.submit("mail")
     polled(queue)
     wrong = {"was_generation": 0} if by == "generation" else {"was_status": "PENDING"}
-    text = statements.update(queue._database.dialect, ("cost",), finishes=False, keeps_past=False)
+    text = queue._database.dialect.update(("cost",), finishes=False, keeps_past=False)
     values = {"was_number": 1, "was_generation": 1, "was_status": "RUNNING", "cost": 5}
     with pytest.raises(StoreError, match="changed by somebody else"), queue._session(CHANGING):
         queue._database.write_last(text, {**values, **wrong})
@@ -88,7 +88,7 @@ def test_of_many_writes_at_once_all_or_none_are_made(postgres: Any, clock: Any) 
     """PostgreSQL is sent one statement for them; one row that has changed meanwhile undoes it whole."""
     queue = postgres.open(clock, POLICY)
     queue.submit_many(["mail"] * 3)
-    write = statements.update(queue._database.dialect, ("cost",), finishes=False, keeps_past=False)
+    write = queue._database.dialect.update(("cost",), finishes=False, keeps_past=False)
 
     def write_all(*rows: Any) -> None:
         with queue._session(CHANGING):

@@ -135,7 +135,7 @@ def test_the_general_path_reads_only_fields_that_it_uses(sqlite: Any, clock: Any
 
 def warm(place: Any, monkeypatch: pytest.MonkeyPatch) -> Any:
     """Return a queue whose next submit is one message; it has J1."""
-    monkeypatch.setattr("jobqueue.stores.postgres.FRESH_MILLIS", 10**9)
+    monkeypatch.setattr("jobqueue.stores.postgres.connection.FRESH_MILLIS", 10**9)
     queue = place.open(ManualClock(), POLICY)
     queue.submit("mail")
     return queue

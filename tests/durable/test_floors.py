@@ -9,7 +9,7 @@ import pytest
 
 from jobqueue import ManualClock, RetryPolicy, open_queue
 from jobqueue.store import CHANGING
-from jobqueue.stores.floors import UPKEEP
+from jobqueue.stores.postgres.floors import UPKEEP
 from tests.contract.observations import polled
 from tests.durable.stranger import stranger
 from tests.durable.test_fast_path import rows_read

@@ -85,7 +85,7 @@ def test_a_report_that_waited_past_the_end_of_its_lease_is_refused(postgres: Any
 
     def hold() -> None:
         with other._session(Access("J1")):
-            other._session.look()
+            other._session.prefetch()
             locked.set()
             other._database.read("SELECT pg_sleep(1)", {})
 
@@ -104,7 +104,7 @@ def test_claims_do_not_wait_for_each_other(postgres: Any, clock: Any) -> None:
     one.submit("mail")
     one.submit("mail")
     with one._session(Access(polls=True)):
-        one._session.look()
+        one._session.prefetch()
         begun = time.monotonic()
         assert polled(two).job_id == "J2"
         assert time.monotonic() - begun < 5

@@ -12,9 +12,9 @@ import pytest
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy, StoreError, open_queue
 from jobqueue.stores import schema
-from jobqueue.stores.postgres import PostgresDatabase
+from jobqueue.stores.postgres.connection import PostgresDatabase
 from jobqueue.stores.rows import ATTEMPT_COLUMNS, COLUMN_TYPES, COLUMNS
-from jobqueue.stores.sqlite import SqliteDatabase
+from jobqueue.stores.sqlite.connection import SqliteDatabase
 from tests.contract.observations import outcome
 from tests.contract.together import run_together
 from tests.databases import Place, postgres_url

@@ -12,7 +12,7 @@ import psycopg
 import pytest
 
 from jobqueue import EventLog, RetryPolicy, StaleTokenError, StoreError, SystemClock, WeightedBands, Worker
-from jobqueue.stores.postgres import PostgresDatabase
+from jobqueue.stores.postgres.connection import PostgresDatabase
 from tests.contract.observations import outcome, polled
 from tests.contract.together import run_together
 from tests.databases import Place, postgres_url, restart_server

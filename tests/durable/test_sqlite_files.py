@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import ManualClock, StoreError, open_queue
-from jobqueue.stores.sqlite import SqliteDatabase
+from jobqueue.stores.sqlite.connection import SqliteDatabase
 from tests.durable.conftest import POLICY
 
 if TYPE_CHECKING:

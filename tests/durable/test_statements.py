@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from itertools import groupby
+from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
 import pytest
@@ -19,9 +20,10 @@ from jobqueue import (
     WeightedBands,
 )
 from jobqueue.arguments import LARGEST_INTEGER
-from jobqueue.stores import job_counts, looks, secondary_indexes, selection, statements
-from jobqueue.stores.database import POSTGRES, SQLITE
-from jobqueue.stores.messages import calling, preparing
+from jobqueue.stores import job_counts, picker, prefetch, secondary_indexes, statements
+from jobqueue.stores.postgres.messages import calling, preparing
+from jobqueue.stores.postgres.sql import POSTGRES
+from jobqueue.stores.sqlite.sql import SQLITE
 from tests.durable.conftest import POLICY
 
 if TYPE_CHECKING:
@@ -120,53 +122,57 @@ REQUESTS = {"requests": '[{"tenant": "a", "key": "k", "until": 9}]', "draws": 1,
 
 # Each statement of a turn, with its parameters and the indexes by which it must find the jobs.
 PLANS = {
-    "look": (looks.AT_NOTHING, {}, {"jobs_due"}),
-    "look at a job": (looks.AT_JOB, {"number": 7}, {"jobs_due", "pkey"}),
-    "look at the next": (looks.AT_NEXT, {"most": 3}, {"jobs_due", "jobs_in_line"}),
-    "look at several jobs": (looks.AT_JOBS, {"numbers": "[1, 2]", "most": 2}, {"jobs_due", "pkey"}),
-    "look to add": (looks.TO_ADD, {"jobs": 2, "now": 0, "asks_server": 0}, {"jobs_due"}),
+    "look": (prefetch.AT_NOTHING, {}, {"jobs_due"}),
+    "look at a job": (prefetch.AT_JOB, {"number": 7}, {"jobs_due", "pkey"}),
+    "look at the next": (prefetch.AT_NEXT, {"most": 3}, {"jobs_due", "jobs_in_line"}),
+    "look at several jobs": (prefetch.AT_JOBS, {"numbers": "[1, 2]", "most": 2}, {"jobs_due", "pkey"}),
+    "look to add": (attrgetter("prefetch_to_add"), {"jobs": 2, "now": 0, "asks_server": 0}, {"jobs_due"}),
     "job": (statements.JOB, {"number": 7}, {"pkey"}),
     "due": (statements.DUE, {"now": 5}, {"jobs_due"}),
     "lock jobs": (statements.LOCK_JOBS, {"numbers": "[1, 2]"}, {"pkey"}),
     "lock what is due": (statements.LOCK_DUE, {"numbers": "[1, 2]", "now": 5}, {"pkey"}),
     "listed": (statements.LISTED, {"numbers": "[1, 2]"}, {"pkey"}),
-    "look at some types": (looks.AT_NEXT_OF_TYPES, {"most": 3, "types": '["a"]'}, {"jobs_by_type", "pkey"}),
-    "look at requests": (looks.AT_REQUESTS, REQUESTS, {"jobs_due", "jobs_by_key"}),
-    "look to redrive": (looks.TO_REDRIVE, {"numbers": "[1, 2]"}, {"jobs_due", "pkey"}),
+    "look at some types": (
+        attrgetter("prefetch_of_types"),
+        {"most": 3, "types": '["a"]'},
+        {"jobs_by_type", "pkey"},
+    ),
+    "look at requests": (attrgetter("prefetch_of_requests"), REQUESTS, {"jobs_due", "jobs_by_key"}),
+    "look to redrive": (prefetch.TO_REDRIVE, {"numbers": "[1, 2]"}, {"jobs_due", "pkey"}),
     "surplus": (
         statements.SURPLUS,
         {"keep": 5, "newer": 4, "old_enough": 0, "most": 9},
         {"jobs_finished", "jobs_free", "jobs_bound"},
     ),
     "attempts": (statements.ATTEMPTS, {"number": 7}, {"attempts_pkey"}),
-    "running": (selection.RUNNING, {}, {"jobs_by_status"}),
-    "best of some types": (selection.BEST_OF_SOME_TYPES, {"types": '["a"]', "taken": "[]"}, {"jobs_by_type"}),
-    "best of all types": (selection.BEST_OF_ALL_TYPES, {"taken": "[]"}, {"jobs_by_type"}),
-    "lane heads": (selection.LANE_HEADS, LANES, {"jobs_in_lanes", "pkey"}),
-    "next heads": (selection.NEXT_HEADS, {**LANES, **AFTER}, {"jobs_in_lanes", "pkey"}),
+    "running": (picker.RUNNING, {}, {"jobs_by_status"}),
+    "best of some types": (picker.BEST_OF_SOME_TYPES, {"types": '["a"]', "taken": "[]"}, {"jobs_by_type"}),
+    "best of all types": (picker.BEST_OF_ALL_TYPES, {"taken": "[]"}, {"jobs_by_type"}),
+    "lane heads": (picker.LANE_HEADS, LANES, {"jobs_in_lanes", "pkey"}),
+    "next heads": (picker.NEXT_HEADS, {**LANES, **AFTER}, {"jobs_in_lanes", "pkey"}),
     "heads of tenants": (
-        selection.HEADS_OF_TENANTS,
+        picker.HEADS_OF_TENANTS,
         {**LANES, "tenants": '["a", "b"]'},
         {"jobs_in_lanes", "pkey"},
     ),
     "best of tenants": (
-        selection.BEST_OF_TENANTS,
+        picker.BEST_OF_TENANTS,
         {**LANES, "tenants": '["a", "b"]'},
         {"jobs_in_lanes", "pkey"},
     ),
-    "first tickets": (selection.FIRST_TICKETS, {**LANES, "most": 20}, {"jobs_in_lanes", "pkey"}),
+    "first tickets": (picker.FIRST_TICKETS, {**LANES, "most": 20}, {"jobs_in_lanes", "pkey"}),
     "own before": (
-        selection.OWN_BEFORE,
+        picker.OWN_BEFORE,
         {**LANES, **RANK, "most": 20, "band": "N", "tenant": "a"},
         {"jobs_in_lanes", "pkey"},
     ),
-    "all before": (selection.ALL_BEFORE, {**LANES, **RANK, "most": 20}, {"jobs_in_lanes", "pkey"}),
+    "all before": (picker.ALL_BEFORE, {**LANES, **RANK, "most": 20}, {"jobs_in_lanes", "pkey"}),
     "count before": (
-        selection.COUNT_BEFORE,
+        picker.COUNT_BEFORE,
         {**RANK, "most": 20, "most_attempts": 3, "type": "a"},
         {"jobs_by_type"},
     ),
-    "has ready": (selection.HAS_READY, {"band": "N", "tenant": "a"}, {"jobs_in_lanes"}),
+    "has ready": (picker.HAS_READY, {"band": "N", "tenant": "a"}, {"jobs_in_lanes"}),
 }
 
 # Where rows are sorted all the same, there are only a few: the best of each type, the rows that were asked for.
@@ -220,7 +226,7 @@ def filled(place: Any, clock: Any) -> Any:
 
 def in_words_of(dialect: Any, text: Any) -> Any:
     """Return a statement for one database; some have a text for each."""
-    return dialect.sql(text if isinstance(text, str) else text[dialect])
+    return dialect.sql(text if isinstance(text, str) else text(dialect))
 
 
 def plan_of(database: Any, text: Any, values: Any, explain: str = "EXPLAIN") -> Any:

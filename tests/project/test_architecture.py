@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import re
 import subprocess
 import sys
 from functools import cache
@@ -154,17 +155,33 @@ def test_the_library_needs_nothing_but_python() -> None:
         for name in _imports(path)
         if name.split(".")[0] not in own
     }
-    assert foreign == {("jobqueue.stores.postgres", "psycopg")}
+    assert foreign == {("jobqueue.stores.postgres.connection", "psycopg")}
 
 
 @pytest.mark.parametrize("driver", ["sqlite3", "psycopg"])
 def test_a_database_driver_is_known_to_one_module(driver: Any) -> None:
     """The library loads it only on use. Lesson 09 and `jobkit bench` have SQL of their own."""
-    users = {path.name for path in _sources(*PACKAGES) if driver in {n.split(".")[0] for n in _imports(path)}}
-    psycopg = {"postgres.py", "postgres_server.py", "lesson_sessions.py"}
-    assert users == {"sqlite3": {"sqlite.py"}, "psycopg": psycopg}[driver]
+    users = {
+        _module(path) for path in _sources(*PACKAGES) if driver in {n.split(".")[0] for n in _imports(path)}
+    }
+    engine = {"sqlite3": "sqlite", "psycopg": "postgres"}[driver]
+    others = (
+        {"exercises.grader.running.postgres_server", "notebooks.lesson_sessions"}
+        if driver == "psycopg"
+        else set()
+    )
+    assert users == {f"jobqueue.stores.{engine}.connection", f"webui.bench.{engine}", *others}
     code = f"import sys, jobqueue; sys.exit({driver!r} in sys.modules)"
     assert subprocess.run([sys.executable, "-c", code], cwd=ROOT, check=False).returncode == 0
+
+
+def test_shared_code_of_the_stores_names_no_engine() -> None:
+    """What differs is asked of the `Dialect`. Only the map and `open_queue` know which engines there are."""
+    shared = (ROOT / "jobqueue/stores").glob("*.py")
+    naming = {
+        path.name for path in shared if re.search("(?i)sqlite|postgres", path.read_text(encoding="utf-8"))
+    }
+    assert naming == {"__init__.py", "urls.py"}
 
 
 def test_only_the_clock_asks_the_computer_for_the_time() -> None:

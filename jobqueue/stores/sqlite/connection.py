@@ -1,4 +1,4 @@
-"""SQLite: one file, nothing to install. Writers take turns; a commit is on disk before it is acknowledged.
+"""A connection to an SQLite file. Writers take turns; a commit is on disk before it is acknowledged.
 
 What runs with default options while nothing is due (the first statement also checks that):
 
@@ -23,9 +23,10 @@ from typing import Any
 
 from jobqueue.errors import NOT_DONE, PERHAPS_DONE, StoreError
 from jobqueue.locks import FORKED
-from jobqueue.stores.database import CHANGED_MEANWHILE, SQLITE, Dialect, Row, Write
+from jobqueue.stores.database import CHANGED_MEANWHILE, Dialect, Row, Write
 from jobqueue.stores.schema import migrate
-from jobqueue.stores.sqlite_files import SqliteFiles
+from jobqueue.stores.sqlite.files import SqliteFiles
+from jobqueue.stores.sqlite.sql import SQLITE
 
 _logger = logging.getLogger(__name__)
 
@@ -47,7 +48,7 @@ _WAIT_MILLIS = 5
 
 _PAUSE_MILLIS = 3 * _WAIT_MILLIS
 _GLANCE_MILLIS = 5
-"""So often who waits for a change looks for one: it takes some microseconds, and locks nothing."""
+"""How often `wait_for_change` checks for a change: a check takes some microseconds, and locks nothing."""
 
 _INHERITED: list[sqlite3.Connection] = []
 """Connections of a parent process. A child neither uses nor closes them: both would harm the parent's."""
@@ -131,7 +132,7 @@ class SqliteDatabase:
                 return
 
     def let_others_in(self) -> None:
-        """Wait for longer than those who want to write wait between two tries."""
+        """Pause for longer than a waiting writer does between two tries."""
         threading.Event().wait(_PAUSE_MILLIS / 1000)
 
     def commit(self) -> None:
@@ -144,7 +145,7 @@ class SqliteDatabase:
             raise self._failure("commit", error) from error
 
     def rollback(self) -> None:
-        """Undo what was written; a connection for which that fails is given up, which undoes it too."""
+        """Roll back; if that fails, close the connection, which rolls back too."""
         connection = self._connection
         if connection is None:
             return
@@ -291,7 +292,7 @@ class SqliteDatabase:
                 return
 
     def _check_it_is_ours(self, connection: sqlite3.Connection) -> None:
-        """Refuse a file of somebody else, before anything in it is changed."""
+        """Refuse another program's file, before anything in it is changed."""
         # In this order: a program that makes the tables just now marks the file in the same transaction.
         (tables,) = connection.execute("SELECT count(*) FROM sqlite_master").fetchone()
         (application,) = connection.execute("PRAGMA application_id").fetchone()

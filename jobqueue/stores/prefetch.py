@@ -1,4 +1,4 @@
-"""The first statement of a transaction: it reads the clock, what is due, and the jobs that it's about.
+"""The prefetch, a transaction's first statement: it reads the clock, what is due, and the jobs it's about.
 
 Each row is: what is due next, the clock, an extra value that depends on the statement, and a job or NULLs.
 The clock is read after the job's lock was obtained. With nothing due, most changes need no other read.
@@ -12,108 +12,65 @@ from typing import Any
 from jobqueue.arguments import LARGEST_INTEGER
 from jobqueue.ids import number_of
 from jobqueue.store import Access
-from jobqueue.stores import selection
-from jobqueue.stores.database import POSTGRES, SQLITE, Dialect, Row
+from jobqueue.stores.database import Dialect, Row
 from jobqueue.stores.rows import StoredJob, numbers_of, stored_job_from
 from jobqueue.stores.statements import JOB, LAST_BATCH, LOCK_FREE, LOCK_JOBS, ORDER, columns
 from jobqueue.submission import JobRequest
 
 # When is something due next? That's the first entry of the index `jobs_due`.
-_NEXT_DUE = "(SELECT due_at FROM jobs WHERE due_at IS NOT NULL {due_floor} ORDER BY due_at, number LIMIT 1)"
+NEXT_DUE = "(SELECT due_at FROM jobs WHERE due_at IS NOT NULL {due_floor} ORDER BY due_at, number LIMIT 1)"
 _IS_PAUSED = "EXISTS (SELECT 1 FROM paused)"
 
 
-def _look(wanted: str, also: str, first: str = "") -> str:
+def prefetch_of(wanted: str, also: str, first: str = "") -> str:
+    """Return the prefetch of the jobs in `wanted`, with the extra value `also`; `first` can name a table."""
     return f"""
         WITH {first} wanted AS {{materialized}} ({wanted})
-        SELECT {_NEXT_DUE}, {{clock}}, {also}, wanted.* FROM {{wanted_or_null}}
+        SELECT {NEXT_DUE}, {{clock}}, {also}, wanted.* FROM {{wanted_or_null}}
     """
 
 
 # -- at no job ---------------------------------------------------------------------------------------------
 
-AT_NOTHING = f"SELECT {_NEXT_DUE}, {{clock}}, NULL"
+AT_NOTHING = f"SELECT {NEXT_DUE}, {{clock}}, NULL"
 
-# In SQLite a look that finds no job has no row, and one of these follows.
-AFTER_NO_NEXT = f"SELECT {_NEXT_DUE}, {{clock}}, {_IS_PAUSED}"
-AFTER_NO_JOB = f"SELECT {_NEXT_DUE}, {{clock}}, {{last_number}}"
+# Without `wanted_or_null`, a prefetch that finds no job has no row, and one of these follows.
+AFTER_NO_NEXT = f"SELECT {NEXT_DUE}, {{clock}}, {_IS_PAUSED}"
+AFTER_NO_JOB = f"SELECT {NEXT_DUE}, {{clock}}, {{last_number}}"
 
 # -- at jobs by their ids; the extra value is the last number, for the error about an unknown id -----------
 
 _IF_MISSING = "CASE WHEN wanted.number IS NULL THEN {last_number} END"
-AT_JOB_TO_READ = _look(JOB, _IF_MISSING)
+AT_JOB_TO_READ = prefetch_of(JOB, _IF_MISSING)
 # The lock keeps the row as it is until the transaction has changed it: else two could report the same attempt.
-AT_JOB = _look(f"{JOB} {{lock}}", _IF_MISSING)
-AT_JOBS = _look(LOCK_JOBS, "CASE WHEN (SELECT count(*) FROM wanted) < :most THEN {last_number} END")
+AT_JOB = prefetch_of(f"{JOB} {{lock}}", _IF_MISSING)
+AT_JOBS = prefetch_of(LOCK_JOBS, "CASE WHEN (SELECT count(*) FROM wanted) < :most THEN {last_number} END")
 
 # Here the extra value is the number of the last batch of redrives, which it locks; NULL if it has skipped a
 # job that somebody else has locked. It waits for no job, so it can't deadlock.
 _HAS_ALL = "(SELECT count(*) FROM wanted) = (SELECT count(*) FROM jobs WHERE {is_listed})"
-TO_REDRIVE = _look(LOCK_FREE, f"CASE WHEN {_HAS_ALL} THEN ({LAST_BATCH}) END")
+TO_REDRIVE = prefetch_of(LOCK_FREE, f"CASE WHEN {_HAS_ALL} THEN ({LAST_BATCH}) END")
 
 # -- at the next jobs; the extra value says that others may be next, which takes a search ------------------
 
 # is_ready: running and delayed jobs aren't read, however many there are.
 # While a type is paused, the first in line can be the wrong job, so this locks none.
 # {skip}: of two workers that poll at once, the second takes the next job instead of waiting.
-AT_NEXT = _look(
+AT_NEXT = prefetch_of(
     f"""SELECT {columns()} FROM jobs WHERE is_ready = 1 {{line_floor}} AND NOT {_IS_PAUSED}
         ORDER BY {ORDER} LIMIT :most {{skip}}""",
     _IS_PAUSED,
 )
-AT_NEXT_OF_TYPES = {
-    SQLITE: _look(f"SELECT {columns()} FROM jobs WHERE number IN ({selection.HEAD_IN_SQLITE})", "0"),
-    POSTGRES: _look(
-        selection.free_of_head(columns()), selection.HEAD_IS_FULL, f"head AS MATERIALIZED ({selection.HEAD}),"
-    ),
-}
-
-# -- to add jobs; the extra value is a number for one of them ----------------------------------------------
-
-# A refused submit must not use up a number. And none is drawn while something is due: during the sweep a
-# deadline can pass, and other submits get in.
-_CLOCK = f"WITH clock AS MATERIALIZED (SELECT {_NEXT_DUE} AS next_due, {{now}} AS now)"
-_NUMBER = "nextval('jobs_number_seq')"
-
-# For jobs that nothing can refuse. SQLite numbers a job as it adds it.
-TO_ADD = {
-    SQLITE: AT_NOTHING,
-    POSTGRES: f"""{_CLOCK}
-        SELECT next_due, now, CASE WHEN (next_due > now) IS NOT FALSE THEN {_NUMBER} END
-        FROM clock, generate_series(1, :jobs)
-    """,
-}
-NUMBERS = f"SELECT {_NUMBER} FROM generate_series(1, :jobs)"
-
-# For any jobs: each request's row has the job of its key, or else a number if its deadline is ahead.
-# OFFSET 0: it looks each key up, whatever the planner expects.
-AT_REQUESTS = {
-    SQLITE: f"""
-        SELECT {_NEXT_DUE}, NULL, NULL, wanted.* FROM json_each(:requests) AS asked
-        LEFT JOIN (SELECT {columns()} FROM jobs) AS wanted
-            ON tenant = json_extract(asked.value, '$.tenant')
-            AND request_key = json_extract(asked.value, '$.key')
-    """,
-    POSTGRES: f"""{_CLOCK}
-        SELECT next_due, now, CASE
-            WHEN :draws = 1 AND wanted.number IS NULL AND least(until, next_due) > now
-            THEN {_NUMBER} END, wanted.*
-        FROM clock, json_to_recordset(:requests) AS asked(tenant text, key text, until bigint)
-        LEFT JOIN LATERAL (
-            SELECT {columns()} FROM jobs WHERE tenant = asked.tenant AND request_key = asked.key OFFSET 0
-        ) AS wanted ON true
-    """,
-}
 
 
-def look_for(access: Access, dialect: Dialect, *, writes: bool, draws: bool) -> tuple[str, dict[str, Any]]:
+def statement_for(access: Access, dialect: Dialect, *, writes: bool, draws: bool) -> tuple[str, dict[str, Any]]:
     """Return the statement that finds what a transaction is about, and its parameters.
 
     Args:
         access: what the transaction will touch.
         dialect: of the database.
         writes: lock the jobs.
-        draws: get numbers for the jobs that will be added.
+        draws: get numbers for the jobs that will be added; each is the extra value of a row.
     """
     if access.job_id is not None:
         return AT_JOB if writes else AT_JOB_TO_READ, {"number": number_of(access.job_id) or 0}
@@ -121,24 +78,24 @@ def look_for(access: Access, dialect: Dialect, *, writes: bool, draws: bool) -> 
         asked = {"numbers": json.dumps(sorted(numbers_of(access.job_ids))), "most": len(access.job_ids)}
         return TO_REDRIVE if access.redrives else AT_JOBS, asked
     if access.requests:
-        return AT_REQUESTS[dialect], {"requests": _once_each(access.requests), "draws": int(draws)}
+        return dialect.prefetch_of_requests, {"requests": _once_each(access.requests), "draws": int(draws)}
     if access.adds and draws:
-        return TO_ADD[dialect], {"jobs": access.adds}
+        return dialect.prefetch_to_add, {"jobs": access.adds}
     if access.polls and access.tenants is None:
         asked = {"most": access.most, "types": json.dumps([*(access.types or ())])}
-        return AT_NEXT if access.types is None else AT_NEXT_OF_TYPES[dialect], asked
+        return AT_NEXT if access.types is None else dialect.prefetch_of_types, asked
     return AT_NOTHING, {}
 
 
 @dataclass(slots=True)
 class Found:
-    """What a look has found.
+    """What a prefetch has found.
 
     Attributes:
         next_due: when time changes something next; None if never.
-        jobs: those that the transaction is about.
+        jobs: the jobs that the transaction is about.
         candidates: the numbers of the next jobs in line, last first.
-        may_be_more: more jobs can be ready, because the look stopped at its limit.
+        may_be_more: more jobs can be ready, because the prefetch stopped at its limit.
         must_search: other jobs can be next, because a type is paused or others have locked the first ones.
         numbers: for the jobs that will be added, last first.
         keys: the id of the job of each request key that has one, by tenant and key.
@@ -161,7 +118,7 @@ NOTHING = Found()
 
 
 def found_in(rows: list[Row], used: tuple[str, ...], access: Access) -> Found:
-    """Return what the rows of a look say; `used` are the columns that it has read of a job."""
+    """Return what the rows of a prefetch say; `used` are the columns that it has read of a job."""
     jobs = [stored_job_from(row[3:], used) for row in rows if row[3:] and row[3] is not None]
     next_due, _, also, *_ = rows[0]
     # Waiting for a lock may have shown a newer version of a job than of the others.

@@ -1,4 +1,4 @@
-"""PostgreSQL: a server that many machines share. A transaction locks the rows that it changes, and no others.
+"""A connection to PostgreSQL: its transactions, its prepared statements and its errors.
 
 Round trips cost most. With default options and nothing due, a call or a batch takes one or two messages:
 
@@ -24,9 +24,18 @@ from jobqueue.arguments import check_name
 from jobqueue.clock import MonotonicClock
 from jobqueue.errors import NOT_DONE, PERHAPS_DONE, StoreError
 from jobqueue.locks import FORKED
-from jobqueue.stores.database import CHANGED_MEANWHILE, POSTGRES, DeadlockError, Dialect, Row, Write
-from jobqueue.stores.messages import BEGIN, Envelope, calling, can_be_prepared, preparing, together, with_named
-from jobqueue.stores.schema import open_schema
+from jobqueue.stores.database import CHANGED_MEANWHILE, DeadlockError, Dialect, Row, Write
+from jobqueue.stores.postgres.messages import (
+    BEGIN,
+    Envelope,
+    calling,
+    can_be_prepared,
+    preparing,
+    together,
+    with_named,
+)
+from jobqueue.stores.postgres.migrations import open_schema
+from jobqueue.stores.postgres.sql import POSTGRES
 
 FRESH_MILLIS = 1000
 """A connection that was idle for longer can have been dropped by a firewall, without a word."""
@@ -101,7 +110,7 @@ class PostgresDatabase:
         self._only_reads = True
 
     def lock(self, name: str) -> None:
-        """Begin with the lock of this name in this schema; the end of the transaction lets it go."""
+        """Begin with the lock of this name in this schema; the end of the transaction releases it."""
         self._locks.append(self._envelope.locking(name))
 
     def _begin_now(self) -> None:
@@ -119,7 +128,7 @@ class PostgresDatabase:
                 self._begin()
 
     def _begin(self) -> None:
-        """Send the beginning alone; see whether what was prepared is there."""
+        """Send BEGIN by itself, and check that the session still has our prepared statements."""
         self._trace(BEGIN, *self._locks)
         if self._connected() and self._prefix:
             with suppress(psycopg.errors.InvalidSqlStatementName):  # it is another session, or was made empty
@@ -130,10 +139,10 @@ class PostgresDatabase:
         self._send(BEGIN, self._envelope.settings, *self._locks)
 
     def let_others_in(self) -> None:
-        """Nothing to do: who waits for a lock stands in line, and has it before anybody who asks later."""
+        """Nothing to do: the server grants a lock in the order in which transactions asked for it."""
 
     def check_files(self) -> None:
-        """Nothing to do: the server has them."""
+        """Nothing to do: the server has the files."""
 
     def commit(self) -> None:
         """Commit; writes that are still waiting go in the same message."""
@@ -150,7 +159,7 @@ class PostgresDatabase:
         return [*also, *self._envelope.upkeep(), "COMMIT"]
 
     def rollback(self) -> None:
-        """Undo what was written; if that fails the connection is given up, and the server does it."""
+        """Roll back; if that fails, close the connection, and the server rolls back."""
         self._begins = False
         self._later.clear()
         connection = self._connection
@@ -340,7 +349,7 @@ class PostgresDatabase:
         except psycopg.Error as error:
             kind = DeadlockError if isinstance(error, psycopg.errors.DeadlockDetected) else StoreError
             found = " ".join(str(error).split())
-            if isinstance(error, psycopg.errors.DivisionByZero):  # see `statements.update`
+            if isinstance(error, psycopg.errors.DivisionByZero):  # see `PostgresDialect.update`
                 found = CHANGED_MEANWHILE
             if isinstance(error, psycopg.errors.LockNotAvailable):
                 found += f"; others kept it locked for {self._busy_timeout_millis} ms"

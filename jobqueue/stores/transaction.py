@@ -1,11 +1,11 @@
-"""The transactions of a durable queue, one after the other: begin, look, read and write, commit.
+"""The transactions of a durable queue, one after the other: begin, prefetch, read and write, commit.
 
-Events wait in the dispatcher until what they record is committed; what the schedule has done is undone if it is
-not.
+Events wait in the dispatcher until what they record is committed; a rollback also restores the
+schedule's turns.
 """
 
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from jobqueue.arguments import LARGEST_INTEGER, check_integer
@@ -18,22 +18,46 @@ from jobqueue.options import QueueOptions
 from jobqueue.scheduling.schedule import LaneSchedule
 from jobqueue.scheduling.strict import PlainSchedule
 from jobqueue.store import READING, Access
-from jobqueue.stores import looks, statements
-from jobqueue.stores.database import SQLITE, Database, DeadlockError, Row, Transaction, Write, locks_of
+from jobqueue.stores import prefetch, statements
+from jobqueue.stores.database import Database, DeadlockError, Row, Write
 from jobqueue.stores.job_counts import COUNTING
 from jobqueue.stores.notifications import DatabaseNotifier, WaitingDispatcher
 from jobqueue.stores.rows import COLUMNS, COLUMNS_OF, WIDE_COLUMNS_OF, StoredJob, stored_job_from
 from jobqueue.stores.secondary_indexes import SecondaryIndexes
 
 TRIES_AGAINST_DEADLOCK = 4
-"""After the first."""
+"""How often a read is repeated after a deadlock."""
 
 LONGEST_WAIT_FOR_A_FORK = 10.0
-"""Seconds."""
+"""How many seconds a fork waits for a transaction of another thread."""
+
+
+class Transaction:
+    """One transaction of a session, as a `with` block."""
+
+    __slots__ = ("_access", "_session")
+
+    def __init__(self, session: "Session", access: Access) -> None:
+        self._session, self._access = session, access
+
+    def __enter__(self) -> None:
+        self._session.enter(self._access)
+
+    def __exit__(self, kind: object, fault: BaseException | None, trace: object) -> None:
+        self._session.leave(fault)
+
+
+def locks_of(access: Access, *, limits_submits: bool, in_lanes: bool) -> Iterator[str]:
+    """Yield the names of the locks that a transaction takes first, always in this order, against deadlocks."""
+    yield from sorted({f"key:{one.tenant}:{one.request_key}" for one in access.requests if one.request_key})
+    if access.submits and limits_submits:
+        yield "submits"
+    if access.polls and in_lanes:
+        yield "polls"  # counted and handed out in one step: else two would each take the last free place
 
 
 class Session:
-    """The one connection of a queue object, and what its present transaction has found.
+    """One connection, and the rows that its present transaction has read.
 
     One lock lets the threads of a process take turns: where a scheduler stands, and the order of events,
     belong to the queue object. Processes, and queue objects, work side by side.
@@ -50,10 +74,10 @@ class Session:
         self.database = database
         self.schedule = schedule
         self.newest: int | None = None
-        self.found = looks.NOTHING
+        self.found = prefetch.NOTHING
         self.is_paused = False  # some type was, at the last poll for any type
         self.numbers: list[int] = []  # for jobs that this transaction adds, last first
-        self.has_looked = False
+        self.has_prefetched = False
         self.dispatcher = dispatcher
         self.notifier = DatabaseNotifier(database)
         self.record_refusal: Callable[[Exception], None] = lambda _: None
@@ -70,18 +94,14 @@ class Session:
         self.begin_in_child()
         FORKED.add(self)
 
-    def on_refusal(self, record: Callable[[Exception], None]) -> None:
-        """Call `record` with each refusal, before its transaction ends."""
-        self.record_refusal = record
-
     def stop_to_fork(self) -> None:
-        """Let no transaction, and no connection that a child would spoil by having it, be there twice."""
+        """Before a fork, take the lock and close what the child must not share."""
         self._is_forking = not is_held(self.lock) and self.lock.acquire(timeout=LONGEST_WAIT_FOR_A_FORK)
         if self._is_forking:
             self.database.before_fork()
 
     def go_on_after_fork(self) -> None:
-        """Go on in the parent."""
+        """After a fork, release the lock in the parent."""
         if self._is_forking:
             self._is_forking = False
             self.lock.release()
@@ -92,15 +112,15 @@ class Session:
         self.is_open = self._is_forking = False
 
     def __call__(self, access: Access) -> Transaction:
-        """Return a block in which all is one step: all of it is kept, or nothing."""
-        return Transaction(self.enter, self.leave, access)
+        """Return a transaction: the end of its block commits, and an error rolls back."""
+        return Transaction(self, access)
 
     def enter(self, access: Access) -> None:
         """Begin a transaction, when those of other threads are over."""
         try:
             self.lock.acquire()
             if self.is_open:  # Ctrl-C has kept this thread from ending it
-                self._give_up()
+                self._roll_back()
             self._access, self._reads_clock = access, True
             self.numbers.clear()
             if access.needs:
@@ -114,7 +134,7 @@ class Session:
             raise
 
     def leave(self, fault: BaseException | None) -> None:
-        """Keep what the transaction did, or undo it; then deliver its events."""
+        """Commit, or roll back after an error; then deliver the events."""
         try:
             if fault is None:
                 self._commit()
@@ -127,10 +147,10 @@ class Session:
                     self.record_refusal(fault)
                     is_recorded = True
             finally:
-                self._give_up(is_recorded=is_recorded)
+                self._roll_back(is_recorded=is_recorded)
         finally:
             if self.is_open:
-                self._give_up()
+                self._roll_back()
             release_all(self.lock)
             self.dispatcher.deliver()
 
@@ -158,9 +178,9 @@ class Session:
         self.newest = now if self.newest is None else max(self.newest, now)
 
     def unlock(self) -> None:
-        """Let go of the row that this transaction has locked, if it has; nothing has been written yet.
+        """Release the rows that this transaction has locked, if any; it has written nothing yet.
 
-        Before the transaction waits for what is due: somebody who has that may wait for this row.
+        Call it before waiting for due jobs: the transaction that has locked those may be waiting for ours.
         """
         if (self._stored or self._access.redrives) and self.database.dialect.lock:
             self.renew(reads_clock=self._reads_clock)
@@ -186,7 +206,7 @@ class Session:
                     self.database.lock(name)
                     self._waits = True
         except BaseException:
-            self._give_up()
+            self._roll_back()
             raise
 
     def _commit(self) -> None:
@@ -199,14 +219,14 @@ class Session:
                 self.database.notify_at_commit()
             self.database.commit()
         except BaseException:
-            self._give_up()
+            self._roll_back()
             raise
         self.is_open = False
         self._forget()
         self.dispatcher.release(happened=True)
 
-    def _give_up(self, *, is_recorded: bool = False) -> None:
-        """Undo the transaction, and with it its events; that it was refused is one that stays."""
+    def _roll_back(self, *, is_recorded: bool = False) -> None:
+        """Roll back and drop the events; the event of a recorded refusal stays."""
         if self.is_open:
             self.database.rollback()
             self.schedule.load(self._position)
@@ -215,9 +235,9 @@ class Session:
         self.dispatcher.release(happened=is_recorded)
 
     def _forget(self) -> None:
-        """What was read is true only inside its transaction."""
+        """Forget the rows that were read: they are true only inside their transaction."""
         self._stored.clear()
-        self.found, self.has_looked = looks.NOTHING, False
+        self.found, self.has_prefetched = prefetch.NOTHING, False
 
     # -- statements --------------------------------------------------------------------------------------
 
@@ -225,7 +245,7 @@ class Session:
         """Return the rows of a statement."""
         return self.database.read(statements.in_words_of(self.database.dialect, text), values)
 
-    def figures(self, text: str, /, **values: Any) -> list[Row]:
+    def read_counts(self, text: str, /, **values: Any) -> list[Row]:
         """Return the rows of a statement over `counts`; while the store keeps none, it counts first."""
         has_counts = "figures" in self.indexes.has
         return self.read(text if has_counts else f"{COUNTING} {text}", **values)
@@ -265,7 +285,7 @@ class Session:
             try:
                 return self._read_used(text, columns, **values)
             except DeadlockError:
-                self._give_up()
+                self._roll_back()
                 self._begin()
         return self._read_used(text, columns, **values)
 
@@ -278,21 +298,21 @@ class Session:
         """Return a row that was read in this transaction."""
         return self._stored.get(number)
 
-    def has_looked_for(self, job_id: str) -> bool:
-        """Return whether this transaction's look has read this job, if there is one."""
-        return self.has_looked and (job_id == self._access.job_id or job_id in self._access.job_ids)
+    def has_prefetched_job(self, job_id: str) -> bool:
+        """Return whether this transaction's prefetch has read this job, if it exists."""
+        return self.has_prefetched and (job_id == self._access.job_id or job_id in self._access.job_ids)
 
     def drop(self, number: int) -> None:
-        """Forget a row that is no more."""
+        """Forget a row that was deleted."""
         self._stored.pop(number, None)
 
-    # -- looking -----------------------------------------------------------------------------------------
+    # -- the prefetch ---------------------------------------------------------------------------------------
 
     def can_answer(self, now: int) -> bool:
-        """Return whether the answer is the same whatever else is due, which may be very much.
+        """Return whether the call can go on without sweeping all that is due, which can be a lot.
 
-        So it is where it's about jobs that aren't due themselves, or adds some that nothing can refuse.
-        Not so where events have to be in order, or where the order in which jobs move decides who is next.
+        It can if it's about jobs that aren't due themselves, or adds jobs that nothing can refuse. It can't if
+        events have to be in order, or if the order in which jobs move decides who is next.
         """
         if self.dispatcher.listening or self.schedule.depends_on_order:
             return False
@@ -302,7 +322,7 @@ class Session:
         instants = [stored.position.due_at for stored in self._stored.values()]
         return all(due_at is None or due_at > now for due_at in instants)
 
-    def look(self, now: int = -LARGEST_INTEGER) -> None:
+    def prefetch(self, now: int = -LARGEST_INTEGER) -> None:
         """Read what is due next, the database's time, and what the transaction is about, in one statement.
 
         `now` is the queue's instant so far, against which the deadlines of new jobs are checked.
@@ -311,15 +331,15 @@ class Session:
         if access.polls and isinstance(self.schedule, LaneSchedule):
             access = READING  # the schedule says who is next
         draws = not self._limits_submits and not self.numbers
-        text, values = looks.look_for(access, self.database.dialect, writes=self._writes, draws=draws)
+        text, values = prefetch.statement_for(access, self.database.dialect, writes=self._writes, draws=draws)
         values |= {"now": max(now, self.newest or now), "asks_server": int(self._clock is None)}
         rows = self._read_locked(text, columns, **values)
-        rows = rows or self.read(looks.AFTER_NO_NEXT if access.polls else looks.AFTER_NO_JOB)
+        rows = rows or self.read(prefetch.AFTER_NO_NEXT if access.polls else prefetch.AFTER_NO_JOB)
         if self._reads_clock and self._clock is None:
             self._saw(rows[-1][1])  # of several rows the last one was read when all were locked
         elif self._reads_clock and self._waits:
             self._read_clock()
-        self.found, self.has_looked = looks.found_in(rows, columns, access), True
+        self.found, self.has_prefetched = prefetch.found_in(rows, columns, access), True
         for stored in self.found.jobs:
             self.keep(stored)
         self.numbers = self.numbers or self.found.numbers
@@ -330,9 +350,10 @@ class Session:
 
     def next_number(self) -> int:
         """Return the number for the next job; 0 if it gets one as it's written."""
-        jobs = 0 if self._limits_submits or self.database.dialect is SQLITE else self._access.adds
-        if jobs and not self.numbers:  # something was still due at the look
-            self.numbers = sorted((row[0] for row in self.read(looks.NUMBERS, jobs=jobs)), reverse=True)
+        draw = self.database.dialect.draw_numbers
+        jobs = self._access.adds if draw and not self._limits_submits else 0
+        if jobs and not self.numbers:  # something was still due at the prefetch
+            self.numbers = sorted((row[0] for row in self.read(draw, jobs=jobs)), reverse=True)
         return self.numbers[-1] if self.numbers else 0
 
     def _read_used(self, text: str, columns: tuple[str, ...] = (), /, **values: Any) -> list[Row]:

@@ -9,7 +9,7 @@ lands below it, because it's urgent or was released, puts it back to the bottom 
 Only a connection of the tables' owner can switch that trigger on.
 """
 
-from jobqueue.stores.job_counts import TRIGGER_BEGINS
+from jobqueue.stores.postgres.counts import TRIGGER_BEGINS
 
 _LINE = "rank0, rank1, rank2, number"
 NEWEST_FLOOR = "FROM floors ORDER BY id DESC LIMIT 1"
@@ -21,7 +21,7 @@ _BOTTOM = "BIGINT NOT NULL DEFAULT -9223372036854775807"
 _IS_GUARDED = """(
     SELECT tgenabled <> 'D' FROM pg_trigger WHERE tgrelid = to_regclass('jobs') AND tgname = 'guards_floor')"""
 
-SCHEMA = (
+FLOOR_TABLES = (
     f"""
     CREATE TABLE floors (
         id BIGINT GENERATED ALWAYS AS IDENTITY PRIMARY KEY, at TIMESTAMPTZ NOT NULL DEFAULT now(),

@@ -1,64 +1,65 @@
-"""The jobs of a durable queue: found, changed and expired by SQL, one transaction for each call.
+"""The `Store` over a database: it finds, changes and expires jobs by SQL, one transaction for each call.
 
-It decides nothing: what may happen to a job, and where it waits, is said by the same rules as in memory.
+It decides nothing: the same rules as in memory say what can happen to a job, and where it waits.
 """
 
 import json
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import AbstractContextManager
+from functools import lru_cache
 from heapq import heappop, heappush
+from typing import Any
 
 from jobqueue import store
 from jobqueue.arguments import LARGEST_INTEGER
+from jobqueue.events import EventDispatcher
 from jobqueue.ids import number_of
 from jobqueue.lifecycle import PERMANENT, Lifecycle
-from jobqueue.model import DEAD, FINISHED, RUNNING, Attempt, Job, latest_attempt
+from jobqueue.model import DEAD, FINISHED, RUNNING, Attempt, Job, Redrive, latest_attempt
+from jobqueue.notifier import Notifier
 from jobqueue.options import Retention
+from jobqueue.scheduling.lanes import Asked
 from jobqueue.statistics import Stats
-from jobqueue.store import Search
-from jobqueue.stores import figures, job_counts, selection, statements
-from jobqueue.stores.figures import Histories
+from jobqueue.store import Access, Search, Transactions, lowered
+from jobqueue.stores import job_counts, statements
+from jobqueue.stores.database import Columns, Dialect, Values, Write
 from jobqueue.stores.picker import Picker
 from jobqueue.stores.rows import (
     Position,
     StoredJob,
+    attempt_from,
     attempt_values,
     identity_of,
     numbers_of,
     position_of,
+    redrive_from,
     values_of,
 )
-from jobqueue.stores.session import Session
+from jobqueue.stores.transaction import Session
 from jobqueue.transitions import Changes
-
-Values = dict[str, object]
 
 
 class DurableStore:
-    """The jobs in a database, as the transaction that goes on sees and changes them.
+    """The jobs in a database, as the present transaction sees and changes them.
 
-    Off the `fast_path`, with nothing due, a call takes two statements beside BEGIN and COMMIT: one of `looks`,
-    and one that writes the job or reads the answer. SQLite has one more for each other table that it writes: a
-    retry's past attempt, a redrive's record. What an option adds, whatever is in the store:
+    Off the `fast_path`, with nothing due, a call takes two statements beside BEGIN and COMMIT: the
+    `prefetch`, and one that writes the job or reads the answer. An engine can need one more for each other
+    table that it writes: a past attempt, a redrive's record. What an option adds, whatever is in the store:
 
     - `tenants` of a poll, or a poll for any type during a pause: two to each pick, to find the best and lock it
     - bands, tenants, limits on what runs, a retry budget or a dispatch limit: four to each pick (what runs,
-      what is paused, the first job of each open lane, the lock), and one lock for each poll in PostgreSQL;
+      what is paused, the first job of each open lane, the lock), and a named lock for each poll;
       with `DeficitRoundRobin` one more to each change of a ready job (was it its tenant's last?)
     - a retry budget: two to a view, which says whether the job is held
-    - `max_queued`, `max_queued_per_tenant`: one each to a submit, and one lock and a trigger in PostgreSQL
+    - `max_queued`, `max_queued_per_tenant`: one each to a submit, a named lock and a trigger
     - `keep_finished`, `prune`: one to find what can go, and two for each job that is dropped
-    - a request key: one lock in PostgreSQL, in the message of the look
+    - a request key: a named lock, sent together with the prefetch
     """
 
-    def __init__(self, session: Session, picker: Picker, lifecycle: Lifecycle, key_life_millis: int) -> None:
-        self.dispatcher, self.on_refusal = session.dispatcher, session.on_refusal
-        self.notifier = session.notifier
-        self.transaction: store.Transactions = session.__call__
-        self.close = session.database.close  # the queue can still be used: it connects again
-        histories = Histories(session)
-        self.attempts, self.attempt = histories.attempts, histories.attempt
-        self.record, self.redrives = histories.record, histories.redrives
-        self.pick, self.why_not = picker.pick, picker.why_not
+    def __init__(
+        self, session: Session, picker: Picker, lifecycle: Lifecycle, key_life_millis: int, begin: Transactions
+    ) -> None:
+        self._begin = begin  # chooses the connection, which can be another one than this store's
         self._session = session
         self._picker = picker
         self._lifecycle = lifecycle
@@ -66,6 +67,28 @@ class DurableStore:
         self._key_life_millis = key_life_millis
         self._instant: int | None = None  # at which jobs move by themselves just now
         self._left: list[tuple[str, Position]] = []
+
+    def transaction(self, access: Access) -> AbstractContextManager[object]:
+        """Begin a transaction over one of the queue's connections."""
+        return self._begin(access)
+
+    def on_refusal(self, record: Callable[[Exception], None]) -> None:
+        """Call `record` with each refusal, before its transaction ends."""
+        self._session.record_refusal = record
+
+    def close(self) -> None:
+        """Close the connection; the next transaction connects again."""
+        self._session.database.close()
+
+    @property
+    def dispatcher(self) -> EventDispatcher:
+        """Where the events go, once they are committed."""
+        return self._session.dispatcher
+
+    @property
+    def notifier(self) -> Notifier:
+        """What wakes threads that wait for work."""
+        return self._session.notifier
 
     @property
     def newest(self) -> int | None:
@@ -104,12 +127,12 @@ class DurableStore:
         stored = self._session.stored(number)
         if stored is not None:
             return stored.job
-        return None if self._session.has_looked_for(job_id) else self._session.job(statements.JOB, number)
+        return None if self._session.has_prefetched_job(job_id) else self._session.job(statements.JOB, number)
 
     def find(self, job_ids: Iterable[str]) -> list[Job]:
         """Return those of these jobs that exist, in submission order, without their payloads."""
         session, numbers = self._session, sorted(numbers_of(job_ids))
-        if session.found.last_batch is not None:  # the look has skipped none
+        if session.found.last_batch is not None:  # the prefetch has skipped none
             return [stored.job for stored in map(session.stored, numbers) if stored]
         return session.jobs(statements.LISTED, numbers=json.dumps(numbers))
 
@@ -119,11 +142,36 @@ class DurableStore:
 
     def queued(self, tenant: str | None = None) -> int:
         """Return how many jobs are PENDING, in all or of one tenant."""
-        return int(self._session.figures(job_counts.QUEUED, tenant=tenant or "")[0][0])
+        return int(self._session.read_counts(job_counts.QUEUED, tenant=tenant or "")[0][0])
 
     def dead(self) -> list[Job]:
         """Return the DEAD jobs in submission order."""
         return self._session.jobs(statements.DEAD)
+
+    # -- histories ---------------------------------------------------------------------------------------
+
+    def attempts(self, job: Job) -> list[Attempt]:
+        """Return one record for each time the job was handed out, oldest first."""
+        past = [attempt_from(row) for row in self._session.read(statements.ATTEMPTS, number=job.number)]
+        return past + ([] if job.worker_id is None else [latest_attempt(job)])
+
+    def attempt(self, job: Job, generation: int) -> Attempt:
+        """Return the record of one hand-out."""
+        found = self._session.read(statements.ATTEMPT, number=job.number, generation=generation)
+        return attempt_from(found[0]) if found else latest_attempt(job)
+
+    def record(self, redrive: Redrive) -> None:
+        """Store the record of a redrive."""
+        values = {name: getattr(redrive, name) for name in Redrive.__dataclass_fields__}
+        values |= {"number": number_of(redrive.job_id), "has_new_payload": int(redrive.has_new_payload)}
+        self._session.write_one(statements.INSERT_REDRIVE, **values)
+        if redrive.batch is not None:
+            self._session.write_one(statements.REMEMBER_BATCH, batch=redrive.batch)
+
+    def redrives(self, job: Job) -> list[Redrive]:
+        """Return the redrives of a job, oldest first."""
+        rows = self._session.read(statements.REDRIVES, number=job.number)
+        return [redrive_from(job.id, row) for row in rows]
 
     # -- changing ----------------------------------------------------------------------------------------
 
@@ -131,7 +179,7 @@ class DurableStore:
         """Write a new job, which the database numbers, and return its id."""
         position = position_of(self._lifecycle, job, now, self._session.schedule.aging_millis)
         values = values_of(job, position)
-        write = statements.insert(self._session.database.dialect, tuple(values))
+        write = _insert(self._session.database.dialect, tuple(values))
         if job.number:
             self._session.numbers.pop()
             self._session.database.write_last(write, values)
@@ -167,7 +215,7 @@ class DurableStore:
     def _write(
         self, stored: StoredJob, position: Position, values: Values, was: Values, past: Attempt | None = None
     ) -> None:
-        """Write the columns that have changed of a job, and the attempt of which its row will know no more."""
+        """Write the columns that have changed of a job, and the `past` attempt that its row no longer holds."""
         session, dialect = self._session, self._session.database.dialect
         job, before = stored.job, stored.position
         for name, old, new in zip(Position._fields, before, position, strict=True):
@@ -176,7 +224,7 @@ class DurableStore:
         if not values and past is None:
             return
         finishes = "status" in values and job.status in FINISHED
-        write = statements.update(dialect, tuple(values), finishes=finishes, keeps_past=past is not None)
+        write = _update(dialect, tuple(values), finishes=finishes, keeps_past=past is not None)
         values |= was
         if past is not None:
             values |= attempt_values(job.number, past)
@@ -189,7 +237,7 @@ class DurableStore:
                 self._left.append((job.tenant, before))
 
     def _tell_who_left(self) -> None:
-        """Say which lanes jobs have left."""
+        """Tell the picker which lanes jobs have left."""
         for tenant, position in self._left:
             self._picker.left(tenant, position)
         self._left.clear()
@@ -197,12 +245,12 @@ class DurableStore:
     def due(self, now: int) -> Iterable[tuple[Job, int]]:
         """Yield each job that time has ended, and when, by instant, then submission order.
 
-        In transactions of 500 jobs at most, between which others get in. The turn goes on in one in which
-        nothing is due, or after the first one, if what is due yet is nothing to it.
+        It works in transactions of at most 500 jobs, and lets others in between. The call then continues in a
+        transaction in which nothing is due, or only jobs that can't change its answer.
         """
         session = self._session
-        if not session.has_looked:
-            session.look(now)
+        if not session.has_prefetched:
+            session.prefetch(now)
         if session.found.next_due is None or session.found.next_due > max(now, session.newest or now):
             return ()  # as nearly always
         return self._due(now)
@@ -210,8 +258,8 @@ class DurableStore:
     def _due(self, now: int) -> Iterator[tuple[Job, int]]:
         session, has_swept, caught_up = self._session, False, 0
         while True:
-            if not session.has_looked:
-                session.look(now)
+            if not session.has_prefetched:
+                session.prefetch(now)
             now = max(now, session.newest or now)
             if session.found.next_due is None or session.found.next_due > now:
                 return
@@ -262,12 +310,12 @@ class DurableStore:
             self._write(stored, after, {}, identity_of(job))
 
     def _join(self, line: list[tuple[int, int]], number: int, now: int) -> None:
-        """Let a job stand in the line of what is due, if it is."""
+        """Push a job onto the heap of due jobs, if it is due."""
         stored = self._session.stored(number)
         if stored is not None and stored.position.due_at is not None and stored.position.due_at <= now:
             heappush(line, (stored.position.due_at, number))
 
-    # -- forgetting ------------------------------------------------------------------------------------------
+    # -- deleting --------------------------------------------------------------------------------------------
 
     def surplus(self, keep: int, now: int) -> Iterator[Job]:
         """Yield the oldest finished jobs beyond the newest `keep`, 500 at most; the caller drops each."""
@@ -297,12 +345,20 @@ class DurableStore:
         return [job for job in older if self._retention.may_forget(job, now)]
 
     def drop(self, job: Job) -> None:
-        """Forget a job that has ended, with its history and its key; its attempts still count."""
+        """Delete a job that has ended, with its history and its key; its attempts still count."""
         self._session.write_one(statements.REMEMBER_ATTEMPTS, number=job.number)
         self._session.write_one(statements.DELETE, number=job.number)
         self._session.drop(job.number)
 
     # -- who is next, and looking ------------------------------------------------------------------------
+
+    def pick(self, types: Asked, tenants: Asked, most_attempts: int | None = None) -> Job | None:
+        """Return the next job to hand out, locked, and take its turn."""
+        return self._picker.pick(types, tenants, most_attempts)
+
+    def why_not(self, job: Job, now: int, most_attempts: int) -> str | None:
+        """Return what holds a ready job back; None if it's next."""
+        return self._picker.why_not(job, now, most_attempts)
 
     def next_up(self, most: int, most_attempts: int) -> list[int]:
         """Return the numbers of what that many picks would hand out."""
@@ -310,7 +366,7 @@ class DurableStore:
 
     def waiting_until(self, most: int, now: int) -> list[int]:
         """Return the instants at which the next jobs become ready, as far as they are among the next 2000."""
-        return [row[0] for row in self._session.read(selection.WAITING, most=most, now=now)]
+        return [row[0] for row in self._session.read(statements.WAITING, most=most, now=now)]
 
     def blocked_by(self, job: Job, now: int) -> str | None:
         """Return what keeps a ready job back for a reason of its own: its type's retry budget."""
@@ -318,28 +374,52 @@ class DurableStore:
 
     def paused(self) -> list[str]:
         """Return the paused types by name."""
-        return [row[0] for row in self._session.read(selection.PAUSED)]
+        return [row[0] for row in self._session.read(statements.PAUSED)]
 
     def set_paused(self, type_: str, *, paused: bool) -> bool:
         """Pause or resume a type, for all who use the store; return whether that changed anything."""
         self._session.database.notify_at_commit()
         return bool(
-            self._session.database.read_last(selection.PAUSE if paused else selection.RESUME, {"type": type_})
+            self._session.database.read_last(statements.PAUSE if paused else statements.RESUME, {"type": type_})
         )
 
     def stats(self, counts: Mapping[str, int], now: int) -> Stats:
-        """Return the figures of this instant."""
-        rows = self._session.figures(job_counts.STATS)
-        return figures.stats_from(rows, self._session.schedule, counts.get("refused_tokens", 0), now)
+        """Return the statistics of this instant."""
+        rows = self._session.read_counts(job_counts.STATS)
+        return job_counts.stats_from(rows, self._session.schedule, counts.get("refused_tokens", 0), now)
 
     def search(self, search: Search) -> list[Job]:
         """Return the jobs that fit, newest first, without their payloads."""
-        values = figures.search_values(search)
+        values = search_values(search)
         most = store.SEARCHED_JOBS if "text" in values else search.limit
         before = LARGEST_INTEGER if search.before is None else search.before
         text = statements.search(self._session.database.dialect, values)
         return self._session.jobs(text, **values, before=before, most=search.limit, looked_at=most)
 
 
+@lru_cache(maxsize=512)
+def _insert(dialect: Dialect, columns: Columns) -> Write:
+    return dialect.insert(columns)
+
+
+@lru_cache(maxsize=512)
+def _update(dialect: Dialect, changed: Columns, *, finishes: bool, keeps_past: bool) -> Write:
+    return dialect.update(changed, finishes=finishes, keeps_past=keeps_past)
+
+
+def search_values(search: Search) -> dict[str, Any]:
+    """Return the values of a search, each by the name of its column, or `text`."""
+    number = None if search.text is None else number_of(search.text)
+    values = {
+        "status": None if search.status is None else search.status.value,
+        "type": search.type,
+        "tenant": search.tenant,
+        "number": number,
+        "text": None if search.text is None or number is not None else lowered(search.text),
+    }
+    return {name: value for name, value in values.items() if value is not None}
+
+
 def _death(job: Job) -> tuple[int, int]:
+    """Return the sort key of dead letters: by when they died, then submission order."""
     return job.failed_at or 0, job.number

@@ -13,9 +13,10 @@ from operator import itemgetter
 from random import randrange
 from typing import Any
 
-from jobqueue.stores import floors
 from jobqueue.stores.database import Write
-from jobqueue.stores.job_counts import ADD_UP
+from jobqueue.stores.postgres.counts import ADD_UP
+from jobqueue.stores.postgres.floors import UPKEEP
+from jobqueue.stores.statements import ROWS_AT_ONCE
 
 # Read committed: each statement sees what was committed before it began, and what it waited for.
 BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED"
@@ -40,11 +41,8 @@ NOTIFY = f"""
         ELSE pg_notify('{CHANNEL}', {{schema}}) IS NULL END
 """
 
-ROWS_AT_ONCE = 100
-"""How many jobs one statement writes at most: the server can compare each of them with each other one."""
-
 UPKEEP_AFTER = 1000
-"""After so many messages and jobs, a commit does the upkeep."""
+"""After this many messages and jobs, a commit does the upkeep."""
 
 _PREPARABLE = {"SELECT", "WITH", "INSERT", "UPDATE", "DELETE"}
 _PARAMETER = re.compile(r":([a-z_0-9]+)")
@@ -86,7 +84,7 @@ class Envelope:
         if self.sent < UPKEEP_AFTER:
             return []
         self.sent = 0
-        return [self.add_up, floors.UPKEEP]
+        return [self.add_up, UPKEEP]
 
 
 @lru_cache(maxsize=1024)
@@ -156,7 +154,7 @@ def together(
 
 
 def _written(value: int | str | None) -> str:
-    """Return a value as SQL has it, whatever the session says of backslashes."""
+    """Return a value as an SQL literal, whatever the session's `standard_conforming_strings` is."""
     if value is None:
         return "NULL"
     if isinstance(value, int):

@@ -1,0 +1,44 @@
+"""The durable queues: the operations and rules of `JobQueue`, over SQLite or PostgreSQL. This page is the map.
+
+A call takes one of two paths. Both write the same rows, and a test holds them together.
+
+The general path reads, asks a rule, and writes:
+
+    JobQueue          the operation, as in memory
+    durable_store     finds and changes jobs; for a poll, `picker` chooses which job is next
+    transaction       begins, prefetches, keeps the rows that it has read, commits
+    Database          one connection of one engine
+
+The fast path, for most submits, polls and completions, asks the rule first and writes in one step:
+
+    durable_queue     checks that the call is a usual one, and else takes the general path
+    fast_path         asks the rules in advance
+    Dialect           `submit`, `claim` or `complete`: the engine's own SQL
+
+**How does a database claim a job?** `claim` in `postgres/sql.py` or `sqlite/sql.py`; on the general path,
+`AT_NEXT` in `prefetch.py`.
+
+Shared code never names an engine: it asks the `Database` or its `Dialect`.
+
+    urls.py               `open_queue`; the only shared file that names the engines
+    database.py           the two interfaces, `Database` and `Dialect`
+    rows.py               the columns and their types, taken from the records in `jobqueue/model.py`
+    schema.py             the tables, and the migrations that both engines share
+    statements.py         the shared SQL over jobs, with what each clause prevents
+    prefetch.py           a transaction's first statement
+    job_counts.py         counts for statistics and limits
+    secondary_indexes.py  indexes that are made at their first use
+    connections.py        the pool of one queue object
+    notifications.py      events after the commit, and waking idle workers
+    sqlite/, postgres/    each engine's connection, SQL, counts and migrations
+
+Words:
+
+    claim       the write that leases the next jobs to a worker
+    prefetch    a transaction's first statement: it reads the clock, what is due, and the jobs it's about
+    due         time alone changes the job: its lease or deadline expires, it becomes ready, or it ages
+    position    the columns that say where a job waits, so that an index can find it
+    lane        the ready jobs of one band, tenant and type, first attempts or retries; the head is its first
+    calm        nothing is due, which the fast path assumes
+    floor       where PostgreSQL starts to read an index while an old snapshot keeps dead rows in it
+"""

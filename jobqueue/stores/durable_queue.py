@@ -1,0 +1,336 @@
+"""The durable queue: `JobQueue` over tables in a database, with a fast path for the usual calls."""
+
+import json
+from collections.abc import Callable, Iterable
+from contextlib import AbstractContextManager
+from typing import Any, TypeVar
+
+from jobqueue.arguments import LARGEST_INTEGER, check_integer, check_name, check_string, check_text
+from jobqueue.batches import Refusal, Report
+from jobqueue.clock import ManualClock, SystemClock, TimeSource
+from jobqueue.errors import StaleTokenError, StoreError
+from jobqueue.events import EventLog, Subscriber
+from jobqueue.ids import id_of
+from jobqueue.locks import release_all
+from jobqueue.model import Lease, band_of
+from jobqueue.queue import JobQueue
+from jobqueue.retry import RetryPolicy
+from jobqueue.scheduling.schedule import LaneSchedule
+from jobqueue.scheduling.strict import PlainSchedule
+from jobqueue.store import CHANGING, READING, SUBMITTING, Access, Store, access_of_poll, access_of_submits
+from jobqueue.stores import fast_path, statements
+from jobqueue.stores.connections import Connection, Connections
+from jobqueue.stores.database import Columns, Database, DeadlockError, Row, Values
+from jobqueue.stores.durable_store import DurableStore
+from jobqueue.stores.fast_path import Decision
+from jobqueue.stores.notifications import WaitingDispatcher
+from jobqueue.stores.picker import LanePicker, Picker, PlainPicker
+from jobqueue.stores.statements import ROWS_AT_ONCE
+from jobqueue.stores.transaction import Session
+from jobqueue.submission import JobRequest, Submission, job_request
+
+T = TypeVar("T")
+Writer = Callable[[Database, Columns, Values, T], list[Row]]
+"""A dialect's `submit`, `claim` or `complete`."""
+
+_COMPLETING = Access(polls=True)  # like a poll, it can use any connection and locks its rows itself
+_FAR = LARGEST_INTEGER // 2
+"""Below this, an instant plus a duration can't reach the end of time, where the rules would cut it."""
+
+
+class StoreClock:
+    """The database's clock, which is the same for all that use the database."""
+
+    def __init__(self, queue: "DurableQueue") -> None:
+        self._queue = queue
+
+    def now(self) -> int:
+        """Return the database's time in milliseconds since the epoch, as of a transaction's prefetch."""
+        connection = self._queue._connections.current  # noqa: SLF001 - it is a part of it
+        session = connection.session
+        if not session.is_open:
+            with session(READING):
+                session.prefetch()
+        elif not session.has_prefetched:
+            session.prefetch(connection.now)
+        if session.newest is None:
+            raise StoreError("the database gave no time")
+        return session.newest
+
+
+class DurableQueue(JobQueue):
+    """A queue whose jobs outlive the process: same operations, same answers; `open_queue` makes one.
+
+    Jobs, attempts, audit and pauses are in the database. Events are not: a log knows what this object did
+    since it was opened. The scheduler's place in its cycle, turns, credits, and what a dispatch limit has
+    learnt belong to this object and start again with it: with several processes, shares hold for what each of
+    them hands out. Limits and budgets count what runs in the database, and hold for all together, if all are
+    opened with the same options.
+
+    Many threads can use an object, and so can a child after a fork, which connects again. With several
+    `connections` to a server, threads work side by side: see `Connections`.
+    """
+
+    def __init__(
+        self, database: Database, time: TimeSource, policy: RetryPolicy, *, connections: int = 1, **options: Any
+    ) -> None:
+        self._database = database
+        self._asks_database = database.dialect.clock != "NULL" and isinstance(time, SystemClock)
+        # Only the database's clock is read after each lock. With another, a waiter could act in the past.
+        self._most = check_integer("connections", connections, low=1) if self._asks_database else 1
+        try:
+            super().__init__(StoreClock(self) if self._asks_database else time, policy, **options)
+            self._begin_where_the_store_is()
+        except BaseException:
+            database.close()
+            raise
+        # The fast path is off if an option needs to see each job.
+        schedule = self._session.schedule
+        is_plain = self._session.is_plain and self._keep_finished is None and self._admits is None
+        self._plain = schedule if is_plain and isinstance(schedule, PlainSchedule) else None
+
+    def _open_store(self, log: EventLog | None) -> Store:
+        """Open the database, and return the store of its first connection."""
+        self._database.open()  # here, when all arguments have been checked
+        schedule = self._options.schedule()
+        first = self._connection(self._database, WaitingDispatcher(log), schedule)
+        self._session = first.session
+        self._connections = Connections(first, self._another, self._most)
+        return first.store
+
+    def _transaction(self, access: Access) -> AbstractContextManager[object]:
+        """Begin a transaction; with one connection there is none to choose."""
+        return self._session(access) if self._most == 1 else self._connections.transaction(access)
+
+    def _connection(
+        self, database: Database, dispatcher: WaitingDispatcher, schedule: PlainSchedule | LaneSchedule
+    ) -> Connection:
+        options = self._options
+        session = Session(database, dispatcher, schedule, options, None if self._asks_database else self._time)
+        needs = {
+            "lanes": isinstance(schedule, LaneSchedule),
+            "figures": options.limits.limits_submits,
+            "finished": options.keep_finished is not None,
+        }
+        for need in (name for name, is_needed in needs.items() if is_needed):
+            session.indexes.ask_for(need)
+        picker: Picker = (
+            LanePicker(session, schedule)
+            if isinstance(schedule, LaneSchedule)
+            else PlainPicker(session, schedule)
+        )
+        store = DurableStore(session, picker, self._lifecycle, options.key_life_millis, self._transaction)
+        return Connection(session, store)
+
+    def _another(self) -> Connection:
+        """Return one more connection; polls in turns, and events, are for the first alone."""
+        schedule = self._session.schedule
+        if isinstance(schedule, LaneSchedule):
+            schedule = self._options.schedule()
+        made = self._connection(self._database.again(), WaitingDispatcher(None), schedule)
+        made.session.record_refusal = self._session.record_refusal
+        return made
+
+    # Each connection has its own store and newest instant; a thread sees those of the connection that it uses.
+
+    @property
+    def _store(self) -> Store:
+        return self._connections.current.store
+
+    @_store.setter
+    def _store(self, store: Store) -> None:
+        """Ignore it: `_open_store` has kept the store, in the first connection."""
+
+    @property
+    def _now(self) -> int:
+        return self._connections.current.now
+
+    @_now.setter
+    def _now(self, now: int) -> None:
+        self._connections.current.now = now
+
+    def subscribe(self, subscriber: Subscriber) -> Callable[[], None]:
+        """Hand every later event to `subscriber`; while there is one, threads take turns."""
+        # Between transactions: one that began without a listener hasn't read all that events need.
+        with self._connections.alone(), self._session.lock:
+            return super().subscribe(subscriber)
+
+    def oldest_transaction_millis(self) -> int | None:
+        """Return for how long the oldest other transaction of the database is open; None if there is none.
+
+        A long one, such as a backup, can make polls on a server slower and slower until it ends.
+        """
+        with self._session(READING):
+            ((millis,),) = self._session.read(f"SELECT {self._database.dialect.oldest_transaction}")
+        return None if millis is None else int(millis)
+
+    def close(self) -> None:
+        """Close the connections; the queue can still be used, and connects again."""
+        self._session.notifier.close()
+        for connection in self._connections.all:
+            connection.session.database.close()
+
+    def _begin_where_the_store_is(self) -> None:
+        """Take over the newest instant in the store, and place ready jobs again if aging has changed."""
+        aging_millis = self._session.schedule.aging_millis
+        with self._session(READING):  # it reads every job, and holds nobody up
+            (newest,) = self._session.read(statements.NEWEST)[0]
+            ((known_aging,),) = self._session.read(statements.AGING)
+        if newest is not None:
+            self._now = max(self._now, newest)
+        self._had_jobs = newest is not None
+        if known_aging != aging_millis:
+            with self._session(CHANGING):
+                self._session.write(statements.PLACE_ANEW)
+                # Last: others need the row.
+                self._session.write(statements.REMEMBER_AGING, aging_millis=aging_millis)
+
+    def _fresh(self, clock: ManualClock) -> JobQueue:
+        if self._had_jobs:
+            raise ValueError("replay: the store had jobs before this log began, so the log cannot rebuild them")
+        return super()._fresh(clock)
+
+    # -- the fast path: each of these takes the general path unless the call is a usual one --------------
+
+    def submit(  # noqa: D102 - `JobQueue` has the docstrings
+        self,
+        type: str,
+        payload: str | None = "",
+        priority: int = 0,
+        run_at_millis: int | None = None,
+        *,
+        tenant: str = "default",
+        deadline_millis: int | None = None,
+        cost: int = 1,
+    ) -> str:
+        request = job_request(type, payload, priority, run_at_millis, tenant, deadline_millis, cost)
+        is_usual = self._plain is not None and not _has_conditions(request)
+        if is_usual and (rows := self._submit_fast(fast_path.kind_of(request), [request.payload])):
+            return id_of(rows[0][1])
+        with self._store.transaction(access_of_submits(request)):
+            self._expire_due()
+            return self._accept(request, self._now)
+
+    def poll(  # noqa: D102
+        self,
+        worker_id: str,
+        lease_millis: int,
+        *,
+        types: Iterable[str] | None = None,
+        tenants: Iterable[str] | None = None,
+    ) -> Lease | None:
+        leases = self.poll_many(worker_id, lease_millis, 1, types=types, tenants=tenants)
+        return leases[0] if leases else None
+
+    def poll_many(  # noqa: D102
+        self,
+        worker_id: str,
+        lease_millis: int,
+        limit: int,
+        *,
+        types: Iterable[str] | None = None,
+        tenants: Iterable[str] | None = None,
+        enough_characters: int | None = None,
+    ) -> list[Lease]:
+        worker_id = check_name("worker_id", worker_id)
+        lease_millis = check_integer("lease_millis", lease_millis, low=1)
+        limit = check_integer("limit", limit, low=1)
+        access = access_of_poll(types, tenants)
+        # The statement doesn't count characters. That's fine for one job: the first is always handed out.
+        is_small = limit <= ROWS_AT_ONCE if enough_characters is None else limit == 1 and enough_characters > 0
+        is_paused = types is None and self._session.is_paused
+        is_usual = is_small and tenants is None and lease_millis < _FAR and not is_paused
+        if self._plain is not None and is_usual:
+            decision = fast_path.leased(self._lifecycle, worker_id, lease_millis)
+            names = None if access.types is None else json.dumps([*access.types])
+            poll = limit, names, self._lifecycle.retry.policy.max_attempts
+            if rows := self._apply(access, decision, self._database.dialect.claim, poll):
+                # If no job is ready, there is one row with only the instant.
+                leases = []
+                for row in rows if rows[0][1] is not None else ():
+                    self._plain.handed_out[band_of(priority=row[-1])] += 1
+                    leases.append(fast_path.lease_from(row, decision.values))
+                return leases
+        asked: Values = {"types": access.types, "tenants": access.tenants}
+        return super().poll_many(worker_id, lease_millis, limit, **asked, enough_characters=enough_characters)
+
+    def complete(self, job_id: str, token: str, result: str | None = None) -> None:  # noqa: D102
+        text = None if result is None else check_text("result", result)
+        job_id, token = check_string("job_id", job_id), check_string("token", token)
+        outcomes = self._complete_fast([Report(job_id, token, text)])
+        if not outcomes:
+            super().complete(job_id, token, result)
+        elif outcomes[0] is not None:
+            raise outcomes[0]
+
+    def _submit_each(self, requests: list[JobRequest | ValueError]) -> list[str | Submission | Refusal]:
+        usual = [asked for asked in requests if isinstance(asked, JobRequest) and not _has_conditions(asked)]
+        kinds = {fast_path.kind_of(asked) for asked in usual}
+        is_usual = self._plain is not None and len(kinds) == 1 and len(usual) == len(requests) <= ROWS_AT_ONCE
+        if is_usual and (rows := self._submit_fast(kinds.pop(), [asked.payload for asked in usual])):
+            return [id_of(number) for _, number in sorted(rows)]
+        return super()._submit_each(requests)
+
+    def _complete_each(self, reports: list[Report | ValueError]) -> list[Refusal | None]:
+        return self._complete_fast(reports) or super()._complete_each(reports)
+
+    def _submit_fast(self, kind: tuple[Any, ...], payloads: list[str]) -> list[Row]:
+        """Return the instant and number of each new job; no rows if the general path has to submit them."""
+        decision = fast_path.submitted(self._lifecycle, kind)
+        return self._apply(SUBMITTING, decision, self._database.dialect.submit, payloads)
+
+    def _complete_fast(self, reports: list[Report | ValueError]) -> list[Refusal | None]:
+        """Return for each report None or its refusal; an empty list if the general path has to do them."""
+        held = fast_path.completions_of(reports)
+        if self._plain is None or not 0 < len(held) <= ROWS_AT_ONCE:
+            return []
+        decision = fast_path.completed(self._lifecycle)
+        rows = self._apply(_COMPLETING, decision, self._database.dialect.complete, held)
+        outcomes: list[Refusal | None] = rows[0][1] if rows else []
+        for outcome in outcomes:
+            if isinstance(outcome, StaleTokenError):
+                self._recorder.counts["refused_tokens"] += 1
+        return outcomes
+
+    def _apply(self, access: Access, decision: Decision, write: Writer[T], asked: T) -> list[Row]:
+        """Write a decision in a transaction; return its rows, which begin with the instant, or none."""
+        if self._dispatcher.listening:
+            return []
+        if self._most == 1:
+            return self._apply_over(self._connections.first, access, decision, write, asked)
+        with self._connections.chosen(access) as connection:
+            return self._apply_over(connection, access, decision, write, asked)
+
+    def _apply_over(
+        self, connection: Connection, access: Access, decision: Decision, write: Writer[T], asked: T
+    ) -> list[Row]:
+        """Write a decision with only the session's lock: it keeps no rows, takes no turns and has no events."""
+        session, database = connection.session, connection.session.database
+        session.lock.acquire()
+        try:
+            if session.is_open or self._dispatcher.listening:  # open: the general path cleans up after Ctrl-C
+                return []
+            if access.needs:
+                session.indexes.provide(access.needs)
+            database.begin()
+            now = connection.now
+            if not self._asks_database:
+                connection.now = now = max(now, check_integer("time.now()", self._time.now()))
+            values = {**decision.values, "now": now, "asks_server": int(self._asks_database)}
+            if now < _FAR and (rows := write(database, decision.columns, values, asked)):
+                database.commit()
+                connection.now = rows[0][0]
+                return rows
+        except DeadlockError:
+            pass  # the general path tries again
+        finally:
+            try:
+                database.rollback()  # whatever isn't committed
+            finally:
+                release_all(session.lock)
+        return []
+
+
+def _has_conditions(asked: JobRequest) -> bool:
+    """Return whether a request's fate depends on the instant, or on other jobs."""
+    return asked.run_at_millis is not None or asked.deadline_millis is not None or asked.request_key is not None

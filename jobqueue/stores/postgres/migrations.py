@@ -1,0 +1,84 @@
+"""Opens a schema of PostgreSQL, and says what each version adds for PostgreSQL alone.
+
+`schema` has the tables, and the shared migrations.
+"""
+
+from functools import partial
+
+from jobqueue.errors import StoreError
+from jobqueue.stores.database import Database, Migration, OnlyIf
+from jobqueue.stores.postgres.counts import COUNT_TABLES
+from jobqueue.stores.postgres.floors import FLOOR_TABLES
+from jobqueue.stores.schema import migrate
+
+MIGRATIONS: dict[int, Migration] = {
+    1: ("CREATE SEQUENCE endings",),
+    # Older versions counted jobs from the start, and in other ways.
+    5: (
+        "DROP TABLE IF EXISTS queued, queued_changes, counted, steps CASCADE",
+        "DROP FUNCTION IF EXISTS note_queued, note_steps CASCADE",
+        *COUNT_TABLES,
+    ),
+    6: FLOOR_TABLES,
+    # Version 3 counted with these. Left in place, the table grows with each change, and blocks the counting.
+    7: (
+        OnlyIf(
+            "SELECT 1 WHERE to_regclass('moves') IS NOT NULL",
+            "DROP FUNCTION note_move CASCADE; DROP TABLE moves",
+        ),
+    ),
+}
+
+
+def open_schema(database: Database, schema: str, quoted: str) -> None:
+    """Make the tables, or bring those of an older version up to date: all of it or nothing.
+
+    Args:
+        database: the connection.
+        schema: the name of the schema, which is made if it is not there.
+        quoted: that name, quoted for SQL.
+    """
+    if ":" in schema or schema == "$user":  # they would be read as a parameter, or as the user's name
+        raise ValueError(f"schema: {schema!r} can't be used; choose a name without ':' that isn't '$user'")
+    database.begin()
+    try:
+        database.lock("schema")
+        _check_encoding(database)
+        # Not IF NOT EXISTS: that needs the right to create schemas even if it's there.
+        if not database.read(
+            "SELECT 1 FROM pg_namespace WHERE nspname = CAST(:name AS name)", {"name": schema}
+        ):
+            database.write(f"CREATE SCHEMA {quoted}", {})
+        migrate(database, f"schema {schema}", _version(database, schema), partial(_set_version, database))
+        database.commit()
+    except BaseException:
+        database.rollback()
+        database.close()
+        raise
+
+
+def _check_encoding(database: Database) -> None:
+    ((encoding,),) = database.read("SHOW server_encoding", {})
+    if encoding != "UTF8":
+        raise StoreError(f"cannot open the database: its encoding is {encoding}, and text needs UTF8")
+
+
+def _version(database: Database, schema: str) -> int:
+    """Return the version of the tables; 0 where there are none; refuse another program's tables."""
+    found = database.read("SELECT tablename FROM pg_tables WHERE schemaname = :schema", {"schema": schema})
+    tables = [row[0] for row in found]
+    if not tables:
+        return 0
+    if "jobkit_version" not in tables:
+        raise StoreError(
+            f"cannot open schema {schema}: its tables aren't those of a job queue; name another one"
+        )
+    return int(database.read("SELECT version FROM jobkit_version", {})[0][0])
+
+
+def _set_version(database: Database, version: int) -> None:
+    # Not IF NOT EXISTS: a role that can only change rows must get through a migration that only changes rows.
+    if database.read("SELECT to_regclass('jobkit_version')", {}) == [(None,)]:
+        database.write("CREATE TABLE jobkit_version (version INTEGER NOT NULL)", {})
+    database.write("DELETE FROM jobkit_version", {})
+    database.write("INSERT INTO jobkit_version VALUES (:version)", {"version": version})

@@ -1,0 +1,289 @@
+"""PostgreSQL's own SQL: the statements of the fast path, and its words for the shared statements.
+
+Round trips cost most here, so a claim, a completion and a submit are one statement each. Start at `claim`.
+"""
+
+import json
+from collections.abc import Iterable
+from functools import cache
+
+from jobqueue.errors import JobQueueError, UnknownJobError
+from jobqueue.ids import id_of, token_of
+from jobqueue.stores import statements
+from jobqueue.stores.database import Columns, Database, Dialect, Held, Poll, Row, Values, Write
+from jobqueue.stores.fast_path import (
+    KEEP_ATTEMPT,
+    LEASED,
+    NOTHING_PAUSED,
+    assignments,
+    insert_from,
+    nothing_due,
+    payload_values,
+)
+from jobqueue.stores.postgres.counts import START_COUNTING
+from jobqueue.stores.postgres.floors import DUE_FLOOR, LINE_FLOOR, NEWEST_FLOOR
+from jobqueue.stores.postgres.migrations import MIGRATIONS
+from jobqueue.stores.prefetch import NEXT_DUE, prefetch_of
+from jobqueue.stores.rows import ATTEMPT_COLUMNS, COLUMN_TYPES, COLUMNS_OF, stored_job_from
+from jobqueue.stores.statements import INSERT_ATTEMPT, ORDER, WAS, columns_of, insert_job, update_job
+from jobqueue.tokens import stale_token
+
+# -- the fast path -----------------------------------------------------------------------------------------
+
+# One row with the present instant, or none if something is due. `:now` is the newest instant that the queue
+# has seen: its time never goes back.
+_CALM = f"""
+    WITH clock AS MATERIALIZED (SELECT {{now}} AS now),
+    calm AS MATERIALIZED (SELECT now FROM clock WHERE {nothing_due("now")})
+"""
+
+
+@cache
+def claim(columns: Columns, *, has_types: bool) -> str:
+    """Return the statement that leases the next jobs; it returns no row if an assumption is wrong.
+
+    `next` locks the first ready jobs. With SKIP LOCKED, the second of two workers that poll at once takes the
+    jobs behind the first one's instead of waiting. `usual` checks the assumptions, `past` keeps each job's
+    previous attempt, and `leased` writes the `columns` that `Lifecycle.leased` has decided.
+    """
+    read = f"{LEASED}, rank0, rank1, rank2, worker_id, started_at, ended_at, outcome, last_error, redrive_count"
+    head, is_all = "", NOTHING_PAUSED
+    locked = f"""
+        SELECT {read} FROM jobs
+        WHERE is_ready = 1 {LINE_FLOOR} AND EXISTS (TABLE calm) AND {NOTHING_PAUSED}
+        ORDER BY {ORDER} LIMIT :most FOR UPDATE SKIP LOCKED"""
+    if has_types:  # the same, but among the first jobs of each of these types
+        head = f"head AS MATERIALIZED (SELECT * FROM ({_HEAD}) AS head WHERE EXISTS (TABLE calm)),"
+        locked = _free_of_head(read)
+        is_all = f"(SELECT count(*) FROM next) = :most OR NOT {_HEAD_IS_FULL}"
+    # ended_at: between our look at the clock and our lock, somebody can have leased and released the job.
+    return POSTGRES.sql(f"""{_CALM},
+        {head} next AS MATERIALIZED ({locked}),
+        usual AS MATERIALIZED (
+            SELECT now FROM calm WHERE ({is_all})
+            AND NOT EXISTS (SELECT 1 FROM next WHERE attempts >= :most_attempts OR ended_at > now)),
+        past AS ({KEEP_ATTEMPT} FROM next, usual WHERE worker_id IS NOT NULL),
+        leased AS (
+            UPDATE jobs SET {assignments(columns, "now")} FROM usual
+            WHERE number = ANY (ARRAY(SELECT number FROM next)))
+        SELECT now, {LEASED} FROM usual LEFT JOIN next ON true ORDER BY {ORDER}
+    """)
+
+
+# The head of the line of some types: the first jobs of each type that isn't paused, merged. It's longer than
+# asked for, because other workers can have locked some. Two bounds on the type rather than `=`: else the
+# planner may walk along all ready jobs.
+_HEAD_LENGTH = ":most + 16"
+_HEAD = f"""
+    SELECT number FROM (
+        SELECT first.* FROM ({{names:types}}) AS kind(type), (SELECT * {NEWEST_FLOOR}) AS floor, LATERAL (
+            SELECT {ORDER} FROM jobs
+            WHERE is_ready = 1
+              AND (type, {ORDER}) >= (kind.type, {columns_of("floor", ORDER)}) AND type <= kind.type
+            ORDER BY type, {ORDER} LIMIT {_HEAD_LENGTH}) AS first
+        WHERE kind.type NOT IN (SELECT type FROM paused)) AS firsts
+    ORDER BY {ORDER} LIMIT {_HEAD_LENGTH}
+"""
+_HEAD_IS_FULL = f"(SELECT count(*) FROM head) = {_HEAD_LENGTH}"
+
+
+def _free_of_head(columns: str) -> str:
+    """Return the query that locks the first jobs of `head` that are free, one after the other."""
+    return f"""
+        SELECT job.* FROM head,
+        LATERAL (SELECT {columns} FROM jobs
+            WHERE number = head.number AND is_ready + 0 = 1 FOR UPDATE SKIP LOCKED) AS job
+        LIMIT :most"""
+
+
+@cache
+def complete(columns: Columns) -> str:
+    """Return the statement that completes those of `:numbers` that are running under their `:generations`.
+
+    Its rows have the instant, the last number if a job is missing, whether the job was completed, and the job
+    as a refusal needs it. There are none if something is due.
+    """
+    place = "array_position(CAST(:numbers AS bigint[]), number)"
+    # The clock is read after the count, so when all rows are locked. Waiting can show a newer `due_at`.
+    return POSTGRES.sql(f"""
+        WITH locked AS MATERIALIZED (
+            SELECT status = 'RUNNING' AND generation = (CAST(:generations AS bigint[]))[{place}] AS is_held,
+                {", ".join(COLUMNS_OF["complete"])}
+            FROM jobs WHERE number = ANY (CAST(:numbers AS bigint[])) ORDER BY number FOR UPDATE),
+        clock AS MATERIALIZED (SELECT {{now}} AS now, count(*) AS found, min(due_at) AS first_due FROM locked),
+        calm AS MATERIALIZED (
+            SELECT now, found FROM clock WHERE (first_due > now) IS NOT FALSE AND {nothing_due("now")}),
+        completed AS (
+            UPDATE jobs SET {assignments(columns, "now")}, result = CAST(:results AS jsonb) ->> ({place} - 1),
+                finish_order = (ARRAY(SELECT {{next_ending}} FROM generate_series(1, :most)))[{place}]
+            FROM calm WHERE number = ANY (ARRAY(SELECT number FROM locked WHERE is_held)))
+        SELECT now, CASE WHEN found < :most THEN {{last_number}} END, locked.*
+        FROM calm LEFT JOIN locked ON true
+    """)
+
+
+@cache
+def submit(columns: Columns, *, is_batch: bool) -> str:
+    """Return the statement that adds a job, or one for each of `:payloads`; it returns instants and numbers."""
+    source = "calm, json_array_elements_text(:payloads)" if is_batch else "calm"
+    insert = insert_from(columns, "now", is_batch=is_batch)
+    return POSTGRES.sql(f"{_CALM} {insert} FROM {source} RETURNING submitted_at, number")
+
+
+# -- the dialect -------------------------------------------------------------------------------------------
+
+# OFFSET 0: else a planner that takes the table for small reads all of it, instead of looking up a few.
+_JOB_OF_HEAD = "LATERAL (SELECT * FROM jobs AS one WHERE one.number = head.number OFFSET 0) AS jobs"
+
+# Not now(): that is when the transaction began, and it may have waited for a lock since.
+_CLOCK = "CAST(floor(extract(epoch FROM clock_timestamp()) * 1000) AS bigint)"
+
+# A refused submit must not use up a number. And none is drawn while something is due: during the sweep a
+# deadline can pass, and other submits get in.
+_NEXT_DUE_AND_NOW = f"WITH clock AS MATERIALIZED (SELECT {NEXT_DUE} AS next_due, {{now}} AS now)"
+_NUMBER = "nextval('jobs_number_seq')"
+
+
+class PostgresDialect(Dialect):
+    """The SQL in which PostgreSQL differs; `Dialect` says what each member is for."""
+
+    def claim(self, database: Database, columns: Columns, values: Values, poll: Poll) -> list[Row]:
+        """Lease the next jobs in one round trip."""
+        values["most"], values["types"], values["most_attempts"] = poll
+        return database.read_last(claim(columns, has_types=values["types"] is not None), values)
+
+    def complete(self, database: Database, columns: Columns, values: Values, held: list[Held]) -> list[Row]:
+        """Complete jobs in one round trip, which also brings all that a refusal has to say."""
+        numbers, generations, results = zip(*held, strict=True)
+        values["numbers"], values["generations"] = _array(numbers), _array(generations)
+        values["results"], values["most"] = json.dumps(results, ensure_ascii=False), len(held)
+        rows = database.read_last(complete(columns), values)
+        if not rows:
+            return []
+        (now, last_number, *_), found = rows[0], {row[3]: row[2:] for row in rows}
+        outcomes: list[JobQueueError | None] = []
+        for number, generation, _ in held:
+            if number not in found:
+                outcomes.append(UnknownJobError.of(id_of(number), last_number))
+            elif found[number][0]:
+                outcomes.append(None)
+            else:
+                job = stored_job_from(found[number][1:], COLUMNS_OF["complete"]).job
+                outcomes.append(stale_token(job, token_of(job.id, generation), "complete"))
+        return [(now, outcomes)]
+
+    def submit(self, database: Database, columns: Columns, values: Values, payloads: list[str]) -> list[Row]:
+        """Add the jobs and wake idle workers in one round trip."""
+        values |= payload_values(payloads)
+        database.notify_at_commit()
+        return database.read_last(submit(columns, is_batch=len(payloads) > 1), values)
+
+    def insert(self, columns: Columns) -> Write:
+        """Return the statement that adds one job, and one for many."""
+        return Write(
+            insert_job(columns),
+            f"{_given(columns)} INSERT INTO jobs ({', '.join(columns)}) SELECT * FROM given",
+        )
+
+    def update(self, changed: Columns, *, finishes: bool, keeps_past: bool) -> Write:
+        """Return the statement that changes one job, and one for many.
+
+        The job and its past attempt are one statement. It divides by zero if no row has changed, because
+        nobody looks at its answer before the commit.
+        """
+        one = update_job(changed, ":", self.next_ending if finishes else "")
+        past = f"past AS ({INSERT_ATTEMPT}), " if keeps_past else ""
+        one = f"WITH {past} changed AS ({one} RETURNING 1) SELECT 1 / count(*) FROM changed"
+        past_names = [f"past_{name}" for name in ATTEMPT_COLUMNS] if keeps_past else []
+        given = _given([*changed, *WAS, *past_names], *([f"{self.next_ending} AS ending"] if finishes else []))
+        many = update_job(changed, "given.", "given.ending" if finishes else "", "FROM given")
+        # The join alone lets a planner that takes the table for small read all of it.
+        many += " AND jobs.number = ANY (ARRAY(SELECT was_number FROM given))"
+        into = f"INSERT INTO past_attempts ({', '.join(ATTEMPT_COLUMNS)})"
+        into += f" SELECT {', '.join(past_names)} FROM given"
+        return Write(
+            one,
+            f"""{given}, {f"past AS ({into})," if keeps_past else ""}
+            changed AS ({many} RETURNING 1)
+            SELECT 1 / CAST(count(*) = (SELECT count(*) FROM given) AS integer) FROM changed""",
+        )
+
+    name = "PostgreSQL"
+    lock = "FOR UPDATE"
+    skip = "FOR UPDATE SKIP LOCKED"
+    materialized = "MATERIALIZED"
+    wanted_or_null = "(SELECT 1) AS once LEFT JOIN wanted ON true"
+    clock = _CLOCK
+    now = f"greatest(:now, CASE WHEN :asks_server = 1 THEN {_CLOCK} END)"
+    greatest = "greatest"
+    position = "strpos"
+    # Every writer queues behind a transaction that waits for this lock. So it waits only as long as most
+    # transactions take, and until an autovacuum gives way.
+    lock_all = (
+        """SELECT set_config('lock_timeout', CAST(CAST(setting AS integer) + 200 AS text), true)
+        FROM pg_settings WHERE name = 'deadlock_timeout'""",
+        "LOCK TABLE jobs IN SHARE ROW EXCLUSIVE MODE",
+    )
+    names = "SELECT jsonb_array_elements_text(CAST(:{0} AS jsonb))"
+    numbers = "SELECT CAST(jsonb_array_elements_text(CAST(:{0} AS jsonb)) AS bigint)"
+    is_listed = "number = ANY (ARRAY(SELECT CAST(json_array_elements_text(:numbers) AS bigint)))"
+    line_floor = LINE_FLOOR
+    due_floor = DUE_FLOOR
+    next_ending = "nextval('endings')"
+    # Not to_regclass: it can answer from a cache that is older than the lock that we've just waited for.
+    has_index = """EXISTS (
+        SELECT 1 FROM pg_class
+        WHERE relname = :name AND relnamespace = to_regnamespace(quote_ident(current_schema())))"""
+    # The sequence also counts numbers that a crash left unused, but max(number) would miss dropped jobs.
+    last_number = "coalesce(pg_sequence_last_value('jobs_number_seq'), 0)"
+    # The server keeps every newer row version for that transaction, and each poll has to read past them.
+    oldest_transaction = """(
+        SELECT CAST(extract(epoch FROM clock_timestamp() - min(xact_start)) * 1000 AS bigint)
+        FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid())"""
+    job_of_head = _JOB_OF_HEAD
+    jobs_of_heads = f"head CROSS JOIN {_JOB_OF_HEAD} WHERE true"
+    compares_rows = True
+
+    number_key = "BIGINT GENERATED BY DEFAULT AS IDENTITY PRIMARY KEY"
+    by_bytes = ' COLLATE "C"'  # not the order of some language
+    keyed = ""
+    columns_of_jobs = "SELECT attname AS name FROM pg_attribute WHERE attrelid = to_regclass('jobs')"
+
+    prefetch_of_types = prefetch_of(
+        _free_of_head(statements.columns()), _HEAD_IS_FULL, f"head AS MATERIALIZED ({_HEAD}),"
+    )
+    prefetch_to_add = f"""{_NEXT_DUE_AND_NOW}
+        SELECT next_due, now, CASE WHEN (next_due > now) IS NOT FALSE THEN {_NUMBER} END
+        FROM clock, generate_series(1, :jobs)
+    """
+    # Each request's row has the job of its key, or else a number if its deadline is ahead.
+    # OFFSET 0: it looks each key up, whatever the planner expects.
+    prefetch_of_requests = f"""{_NEXT_DUE_AND_NOW}
+        SELECT next_due, now, CASE
+            WHEN :draws = 1 AND wanted.number IS NULL AND least(until, next_due) > now
+            THEN {_NUMBER} END, wanted.*
+        FROM clock, json_to_recordset(:requests) AS asked(tenant text, key text, until bigint)
+        LEFT JOIN LATERAL (
+            SELECT {statements.columns()} FROM jobs
+            WHERE tenant = asked.tenant AND request_key = asked.key OFFSET 0
+        ) AS wanted ON true
+    """
+    draw_numbers = f"SELECT {_NUMBER} FROM generate_series(1, :jobs)"
+    start_counting = START_COUNTING
+    migrations = MIGRATIONS
+
+
+POSTGRES = PostgresDialect()
+
+
+def _given(names: Iterable[str], *more: str) -> str:
+    """Return the rows of `:rows` as a table."""
+    kinds = {name: COLUMN_TYPES[name.removeprefix("was_").removeprefix("past_")] for name in names}
+    columns = ", ".join(f"{name} {kind}" for name, kind in kinds.items())
+    # MATERIALIZED: in their order, and each once.
+    return f"""WITH given AS MATERIALIZED (
+        SELECT {", ".join(["*", *more])} FROM json_to_recordset(CAST(:rows AS json)) AS row({columns}))"""
+
+
+def _array(numbers: Iterable[int]) -> str:
+    return "{" + ",".join(map(str, numbers)) + "}"

@@ -1,0 +1,8 @@
+"""SQLite: one file, nothing to install. Writers take turns.
+
+connection.py   opening the file, transactions, errors
+sql.py          the dialect, and the fast path's statements: start at `claim`
+migrations.py   what each version of the schema adds for SQLite alone
+counts.py       the triggers that count jobs
+files.py        notices files that were deleted or replaced while open
+"""

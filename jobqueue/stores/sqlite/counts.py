@@ -1,0 +1,30 @@
+"""The triggers that keep `job_counts` in SQLite. Writers take turns, so a trigger changes a count in place."""
+
+from jobqueue.stores.job_counts import BAND, COUNT_COLUMNS, COUNT_INDEXES, COUNTED, GROUP, HAS_MOVED
+
+
+def _count(row: str, step: str) -> str:
+    """Return the statements of a trigger that count a job in its group and, if it is live, by its names."""
+    group, band = GROUP.format(f"{row}.status"), BAND.format(f"{row}.")
+    change = f"ON CONFLICT DO UPDATE SET jobs = jobs {step} 1;"
+    counted = f"""
+        INSERT INTO counts VALUES ({group}, '', '', '', 1) {change}
+        INSERT INTO counts SELECT 'LIVE', {row}.tenant, {row}.type, {band}, 1 WHERE {group} = 'LIVE' {change}
+    """
+    if step == "+":
+        return counted
+    here = f"('LIVE', {row}.tenant, {row}.type, {band})"
+    return f"{counted} DELETE FROM counts WHERE (status, tenant, type, band) = {here} AND jobs = 0;"
+
+
+START_COUNTING = (
+    f"CREATE TABLE counts ({COUNT_COLUMNS}) WITHOUT ROWID",
+    f"INSERT INTO counts {COUNTED}",
+    f"CREATE TRIGGER jobs_added AFTER INSERT ON jobs BEGIN {_count('NEW', '+')} END",
+    f"""
+    CREATE TRIGGER jobs_changed AFTER UPDATE OF status ON jobs WHEN {HAS_MOVED}
+    BEGIN {_count("OLD", "-")} {_count("NEW", "+")} END
+    """,
+    f"CREATE TRIGGER jobs_dropped AFTER DELETE ON jobs BEGIN {_count('OLD', '-')} END",
+    *COUNT_INDEXES,
+)

@@ -1,0 +1,167 @@
+"""SQLite's own SQL: the statements of the fast path, and its words for the shared statements.
+
+`BEGIN IMMEDIATE` has locked the whole file, so no statement locks rows. There are no round trips either, and
+two plain statements are faster than one clever one.
+"""
+
+import json
+from functools import cache
+
+from jobqueue.stores import statements
+from jobqueue.stores.database import Columns, Database, Dialect, Held, Poll, Row, Values, Write
+from jobqueue.stores.fast_path import (
+    KEEP_ATTEMPT,
+    LEASED,
+    NOTHING_PAUSED,
+    assignments,
+    insert_from,
+    nothing_due,
+    payload_values,
+)
+from jobqueue.stores.prefetch import AT_NOTHING, NEXT_DUE, prefetch_of
+from jobqueue.stores.sqlite.counts import START_COUNTING
+from jobqueue.stores.sqlite.migrations import MIGRATIONS
+from jobqueue.stores.statements import INSERT_ATTEMPT, ORDER, insert_job, update_job
+
+# The head of the line of some types: the first jobs of each type that isn't paused, merged.
+_HEAD = f"""
+    SELECT number FROM json_each(:types) AS kind CROSS JOIN jobs
+    WHERE kind.value NOT IN (SELECT type FROM paused) AND number IN (
+        SELECT number FROM jobs WHERE is_ready = 1 AND type = kind.value ORDER BY {ORDER} LIMIT :most)
+    ORDER BY {ORDER} LIMIT :most
+"""
+
+
+class SqliteDialect(Dialect):
+    """The SQL in which SQLite differs; `Dialect` says what each member is for."""
+
+    def claim(self, database: Database, columns: Columns, values: Values, poll: Poll) -> list[Row]:
+        """Read the next jobs, then lease them. No other writer can come in between."""
+        values["most"], values["types"], most_attempts = poll
+        next_jobs, is_calm = _next_jobs(has_types=values["types"] is not None)
+        rows = database.read(next_jobs, values)
+        if not rows:
+            return database.read(is_calm, values)
+        numbers, has_past = [], False
+        for _, number, _, attempts, generation, *_ in rows:
+            if attempts >= most_attempts:
+                return []
+            numbers.append(number)
+            has_past = has_past or generation > 0
+        values["number"], values["numbers"] = numbers[0], str(numbers)
+        if has_past:
+            database.write(_KEEP_ATTEMPTS, values)
+        database.write(_lease(columns, is_batch=len(rows) > 1), values)
+        return rows
+
+    def complete(self, database: Database, columns: Columns, values: Values, held: list[Held]) -> list[Row]:
+        """Complete all jobs, or leave the whole call to the general path, which says what is refused."""
+        if is_batch := len(held) > 1:
+            values["reports"] = json.dumps(held, ensure_ascii=False)
+        else:
+            values["number"], values["generation"], values["result"] = held[0]
+        completed = database.write(_complete(columns, is_batch=is_batch), values)
+        return [(values["now"], [None] * completed)] if completed == len(held) else []
+
+    def submit(self, database: Database, columns: Columns, values: Values, payloads: list[str]) -> list[Row]:
+        """Add the jobs in one statement."""
+        values |= payload_values(payloads)
+        return database.read_last(_submit(columns, is_batch=len(payloads) > 1), values)
+
+    def insert(self, columns: Columns) -> Write:
+        """Return the statement that adds one job."""
+        return Write(insert_job(columns))
+
+    def update(self, changed: Columns, *, finishes: bool, keeps_past: bool) -> Write:
+        """Return the statement that changes one job, and a second one for its past attempt."""
+        one = update_job(changed, ":", self.next_ending if finishes else "")
+        return Write(one, also=INSERT_ATTEMPT if keeps_past else "")
+
+    name = "SQLite"
+    # BEGIN IMMEDIATE has locked the whole file.
+    lock = ""
+    skip = ""
+    materialized = ""
+    wanted_or_null = "wanted"  # for a join it would copy them into a table first
+    clock = "NULL"
+    now = ":now"
+    greatest = "max"
+    position = "instr"
+    lock_all = ()
+    names = "SELECT value FROM json_each(:{0})"
+    numbers = "SELECT value FROM json_each(:{0})"
+    is_listed = "number IN (SELECT value FROM json_each(:numbers))"
+    line_floor = ""
+    due_floor = ""
+    next_ending = "(SELECT coalesce(max(finish_order), 0) + 1 FROM jobs WHERE finish_order IS NOT NULL)"
+    has_index = "EXISTS (SELECT 1 FROM sqlite_master WHERE name = :name)"
+    last_number = "coalesce((SELECT seq FROM sqlite_sequence WHERE name = 'jobs'), 0)"
+    oldest_transaction = "NULL"
+    job_of_head = "jobs"
+    jobs_of_heads = "jobs WHERE jobs.number IN (SELECT number FROM head)"
+    compares_rows = False  # it looks up the first column, and walks on from there
+
+    # AUTOINCREMENT: the number of a job that was dropped is not given again. A rollback gives it back.
+    number_key = "INTEGER PRIMARY KEY AUTOINCREMENT"
+    by_bytes = ""
+    keyed = " WITHOUT ROWID"
+    columns_of_jobs = "SELECT name FROM pragma_table_info('jobs')"
+
+    prefetch_of_types = prefetch_of(f"SELECT {statements.columns()} FROM jobs WHERE number IN ({_HEAD})", "0")
+    prefetch_to_add = AT_NOTHING
+    prefetch_of_requests = f"""
+        SELECT {NEXT_DUE}, NULL, NULL, wanted.* FROM json_each(:requests) AS asked
+        LEFT JOIN (SELECT {statements.columns()} FROM jobs) AS wanted
+            ON tenant = json_extract(asked.value, '$.tenant')
+            AND request_key = json_extract(asked.value, '$.key')
+    """
+    draw_numbers = ""
+    start_counting = START_COUNTING
+    migrations = MIGRATIONS
+
+
+SQLITE = SqliteDialect()
+
+# -- the fast path's statements ----------------------------------------------------------------------------
+
+_KEEP_ATTEMPTS = f"{KEEP_ATTEMPT} FROM jobs WHERE {SQLITE.is_listed} AND worker_id IS NOT NULL"
+
+
+@cache
+def _next_jobs(*, has_types: bool) -> tuple[str, str]:
+    """Return the statement that reads the next jobs if the assumptions hold, and one that says if they do."""
+    jobs = f"number IN ({_HEAD})" if has_types else "is_ready = 1"
+    calm = f"SELECT :now, NULL WHERE {nothing_due(':now')} {'' if has_types else f'AND {NOTHING_PAUSED}'}"
+    # LIMIT 0 ends it at once: as a condition, the assumptions could be checked for each ready job.
+    line = f"SELECT :now, {LEASED} FROM jobs WHERE {jobs} ORDER BY {ORDER} LIMIT :most * EXISTS ({calm})"
+    return SQLITE.sql(line), SQLITE.sql(calm)
+
+
+@cache
+def _lease(columns: Columns, *, is_batch: bool) -> str:
+    """Return the statement that leases the job `:number`, or all of `:numbers`, which it has just read."""
+    which = SQLITE.is_listed if is_batch else "number = :number"
+    return f"UPDATE jobs SET {assignments(columns, ':now')} WHERE {which}"
+
+
+@cache
+def _complete(columns: Columns, *, is_batch: bool) -> str:
+    """Return the statement that completes a job, or each of `:reports`, if it runs under its generation."""
+    number, generation, result = (
+        f"json_extract(value, '$[{place}]')" if is_batch else f":{name}"
+        for place, name in enumerate(("number", "generation", "result"))
+    )
+    # +status: it looks each job up by its number, and never walks along all running jobs.
+    return SQLITE.sql(f"""
+        UPDATE jobs SET {assignments(columns, ":now")}, result = {result},
+            finish_order = {{next_ending}} {"+ key FROM json_each(:reports)" if is_batch else ""}
+        WHERE number = {number} AND generation = {generation} AND +status = 'RUNNING' AND {nothing_due(":now")}
+    """)
+
+
+@cache
+def _submit(columns: Columns, *, is_batch: bool) -> str:
+    """Return the statement that adds a job, or one for each of `:payloads`; it returns instants and numbers."""
+    source = "FROM json_each(:payloads)" if is_batch else ""
+    insert = insert_from(columns, ":now", is_batch=is_batch)
+    return SQLITE.sql(f"{insert} {source} WHERE {nothing_due(':now')} RETURNING submitted_at, number")
