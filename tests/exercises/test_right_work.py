@@ -69,6 +69,16 @@ def test_code_around_a_right_class_costs_nothing_and_is_noted(below):
     assert made.note.startswith("Graded without its prints and the code around the answer. As handed in: ")
 
 
+def test_no_break_spaces_cost_nothing():
+    made = grade(EX01, PATH, RIGHT.replace("    ", "\u00a0" * 4).encode(), 0)
+    assert (made.points, made.note.startswith("Graded with plain spaces.")) == (27, True)
+
+
+def test_prints_that_use_up_the_time_cost_nothing():
+    noisy = RIGHT.replace("take(self, now):\n", "take(self, now):\n        print('x' * 20_000_000)\n")
+    assert grade(EX01, PATH, noisy.encode(), 0).points == 27
+
+
 def test_trimming_neither_mends_a_mistake_nor_moves_its_line():
     plain, trimmed = (grade(EX01, PATH, f"{top}\n{WRONG}".encode(), 0) for top in ("", "input()"))
     assert 0 < trimmed.points < 27

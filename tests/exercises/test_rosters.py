@@ -49,6 +49,8 @@ ROSTERS = {
     "Blackboard": '"Last Name"\t"First Name"\t"Username"\nQuill\tAda\taq\nMarrón\tZoë\tzm\nTern\tBo\tbt'.encode(
         "utf-16"
     ),
+    "Moodle": "Full name,Identifier\nAda Quill,Participant 1\nZoë Marrón,Participant 2\n"
+    "Bo Tern,Participant 3\n,Total",
     "xlsx": workbook(),
 }
 
@@ -259,6 +261,13 @@ def test_who_cannot_be_placed_gets_no_points_and_is_named(tmp_path):
     assert (said.exit_code, lines[1:]) == (1, ["Ada Quill,1,A,", "Ada Quill,2,A,"])
     assert "Ada Quill: In export.csv this learner fits Ada Quill (1) or Ada Quill (2)." in said.output
     assert "Bo Tern: Not found in export.csv." in said.output
+
+
+def test_a_maximum_that_is_no_number_is_named(tmp_path):
+    said, _ = filled(
+        tmp_path, [[*CANVAS, "HW (7)"], ["Points Possible", "", "", "#REF!"], ["Ada Quill", 1, "A", ""]]
+    )
+    assert (said.exit_code, "is '#REF!', not a number." in said.output) == (2, True)
 
 
 def test_one_learners_extra_exercise_lowers_nobodys_grade(tmp_path):

@@ -47,6 +47,7 @@ def at(*parts):
             {"latekim_11_901_ex01-1.py": ("latekim", "11"), "de_vries_an_12_9_ex1.py": ("de_vries_an", "12")},
         ),
         ("Canvas", {"anon_aB3_901_ex01.py": ("anon_aB3",) * 2, "LATE_anon_Ab3_902_ex01.py": ("anon_Ab3",) * 2}),
+        ("Canvas", {"शर्मा_11_901_ex01.py": ("शर्मा", "11"), "王伟_12_902_ex01.py": ("王伟", "12")}),
         ("Canvas", {"11_901_ex01.py": ("11", "11"), "LATE_12_902_ex01.py": ("12", "12")}),
         (
             "Moodle",
@@ -101,6 +102,7 @@ def test_a_course_systems_learners_are_its_ids(tmp_path, layout, people, wrapper
         {"all/Monday/ada/ex01.py": "ada", "all/Monday/bo/ex01.py": "bo", "all/Friday/cy/ex01.py": "cy"},
         {"Section A/ada/ex01.py": "ada", "Section B/bo/ex01.py": "bo", "Secil/heap/ex01.py": "Secil"},
         {"Monday/ex01_ada.py": "ada", "Monday/ex01_bo.py": "bo", "Friday/ex01_cy.py": "cy"},
+        {"V00123/ex01.py": "V00123", "V00124/ex01.py": "V00124"},
         {"hw1-ada/ex01.py": "ada", "hw1-bo/ex01.py": "bo"},
     ],
     ids=" ".join,
@@ -272,12 +274,12 @@ def test_lateness_needs_evidence(tmp_path, files, late, undated, is_unpacked):
 
 
 @pytest.mark.parametrize("is_unpacked", [False, True])
-def test_of_a_clone_of_the_kit_only_the_answers_are_the_learners(tmp_path, is_unpacked):
+def test_of_a_clone_of_the_kit_the_kits_own_folders_are_passed_over(tmp_path, is_unpacked):
     names = ("answers/ex01.py", "exercises/ex04_backoff/solution.py", "jobqueue/queue.py", "webui/a.py", "x.py")
     (tmp_path / "class.zip").write_bytes(packed({f"ada/jobkit/{name}": RIGHT for name in names}))
     zipfile.ZipFile(tmp_path / "class.zip").extractall(tmp_path / "class")
     listing = files_below(tmp_path / ("class" if is_unpacked else "class.zip"))
-    assert [*map(str, listing.files)] == ["ada/jobkit/answers/ex01.py"]
+    assert sorted(map(str, listing.files)) == ["ada/jobkit/answers/ex01.py", "ada/jobkit/x.py"]
 
 
 def test_links_and_unreadable_folders_are_named(tmp_path, monkeypatch):

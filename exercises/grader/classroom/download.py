@@ -28,8 +28,10 @@ LARGEST_ZIP_BYTES = 200_000_000
 GRADESCOPE_METADATA = "submission_metadata.yml"
 
 LEFT_BY_TOOLS = {"__pycache__", "__macosx", "node_modules", "site-packages", "venv", "thumbs.db", "desktop.ini"}
-# A learner who hands in a whole clone of the kit hands in its solutions too. Only `answers` is theirs.
+# A learner who hands in a whole clone of the kit hands in its solutions too. These folders give it away.
 KIT_FOLDERS = {"jobqueue", "exercises", "webui"}
+OF_THE_KIT = {*KIT_FOLDERS, "notebooks", "tests", "docs"}
+OF_AN_ENVIRONMENT = {"bin", "Scripts", "lib", "lib64", "Lib", "include", "Include", "share"}
 UTF8_FLAG = 0x800
 DAMAGED = (zipfile.BadZipFile, zlib.error, lzma.LZMAError, RuntimeError, OSError, EOFError, ValueError)
 
@@ -109,11 +111,12 @@ class _Reader:
             here = Path(place)
             if ".git" in (*folders, *names) or here.parent in clones:
                 clones.add(here)
-            if here != root and {"grades.json", "pyvenv.cfg"} & {*names}:  # our own results, or an environment
-                folders[:], names[:] = [], []
-            elif {*folders} >= KIT_FOLDERS:
-                folders[:], names[:] = [one for one in folders if one == "answers"], []
-            folders[:] = sorted(one for one in folders if not _is_passed_over([one]))
+            if here != root and "grades.json" in names and "learners" in folders:  # an earlier run's results
+                folders.clear()
+                continue
+            foreign = OF_THE_KIT if {*folders} >= KIT_FOLDERS else set()
+            foreign = foreign | OF_AN_ENVIRONMENT if "pyvenv.cfg" in names else foreign
+            folders[:] = sorted(one for one in {*folders} - foreign if not _is_passed_over([one]))
             paths = [here / name for name in sorted(names) if not _is_passed_over([name])]
             self._demand_room(len(paths), 0)
             for path in (*paths, *(here / one for one in folders)):
@@ -148,7 +151,7 @@ class _Reader:
                 if parts
                 and not one.filename.endswith(("/", "\\"))
                 and not _is_passed_over(parts)
-                and not any(parts[:end] in kits and parts[end] != "answers" for end in range(len(parts)))
+                and not any(parts[:end] in kits and parts[end] in OF_THE_KIT for end in range(len(parts)))
             ]
             # The directory has the sizes, and zipfile reads no more than it says: a bomb is refused unopened.
             sizes = (one.file_size for parts, one in members if one.file_size <= largest(parts[-1]))

@@ -11,8 +11,8 @@ ENDINGS = re.compile(r"(?i)(\.(py|ipynb|txt|json|zip|pdf|docx?|html?|md|png|jpe?
 EXERCISE = re.compile(rf"(?:(?<![^\W\d_])|(?<=[a-z])(?=Ex))(?i:exercise|ex){GAP}?(\d{{1,2}})(?!\d)")
 # These are cut off a name. None is a surname, so cutting them can't make one person of two.
 _EXTRA = (
-    rf"final|draft|fixed|updated|backup|solutions?|answers?|submissions|test|(?:v|version|attempt){GAP}?\d+"
-    rf"|(?:hw|homework|assignment|week|lab|pset|sheet){GAP}?\d*"
+    rf"final|draft|fixed|updated|backup|solutions?|answers?|submissions|test|(?:v|version|attempt){GAP}?\d\d?"
+    rf"|(?:hw|homework|assignment|week|lab|pset|sheet){GAP}?\d?\d?"
 )
 EXTRA = re.compile(rf"(?i)^(?:{_EXTRA})(?:{GAP}+|$)|{GAP}+(?:{_EXTRA})$")
 SECOND_FILE = re.compile(rf"(?i) ?\(\d+\)$|(?:^|{GAP}+)(?:copy|[ck]opi[ae]) ?\d*$|^copy of ")

@@ -65,9 +65,14 @@ class Gradebook:
         self.roster, self._points = roster, points
         self._rows = [list(row) for row in roster.table.rows]
         self._headings = [spaced(cell) for cell in self._rows[0]]
-        self._possible = next((row for row in self._rows if row and letters(row[0]) == "pointspossible"), None)
+        self._possible = next((row for row in self._rows if "pointspossible" in map(letters, row)), None)
         self.system = self._system()
         self.columns = self._chosen(list(self._assignments()), column)
+        for one in self.columns:
+            if one.most and not NUMBER.fullmatch(one.most):
+                raise ExerciseError(
+                    f'The maximum of "{one.title}" in {roster.path} is {one.most!r}, not a number.'
+                )
 
     def _system(self) -> str:
         known = {*map(letters, self._headings)}
@@ -162,6 +167,7 @@ class Gradebook:
                 if column.maximum not in {0, total}
                 else ""
             )
+            scaled = scaled if column.most else ", not scaled: the file gives no maximum"
             yield f'{" + ".join(one[:4] for one in column.exercises)} into "{column.title}"{scaled}'
         placed = {exercise for column in self.columns for exercise in column.exercises}
         yield from (f"{exercise[:4]} has no column" for exercise in self._points if exercise not in placed)

@@ -77,6 +77,7 @@ def isolated(command: Sequence[str], scratch: Path, *readable: Path) -> list[str
     for path in dict.fromkeys(map(str, (*SYSTEM, *SYSTEM_FILES, *_python(), *readable))):
         line += ["--ro-bind-try", path, path]
     environment = {"PATH": "/usr/bin:/bin", "HOME": "/tmp", "PYTHONPATH": str(PACKAGE_ROOT), "PYTHONUTF8": "1"}  # noqa: S108
+    environment["PYTHONUSERBASE"] = site.getuserbase()  # where `pip install --user` puts packages
     line += [word for name, value in environment.items() for word in ("--setenv", name, value)]
     return [*line, "--remount-ro", "/", "--chdir", "/tmp", "--", *command]  # noqa: S108
 
@@ -88,5 +89,5 @@ def _python() -> Iterator[Path]:
     if interpreter.is_symlink():  # uv links to a folder that is a link itself
         homes.append((interpreter.parent / interpreter.readlink()).parent.parent)
     yield from (home / part for home in homes for part in OF_A_PYTHON)
-    yield from map(Path, site.getsitepackages())
+    yield from map(Path, (*site.getsitepackages(), site.getusersitepackages()))
     yield from (PACKAGE_ROOT / package for package in ("exercises", "jobqueue"))

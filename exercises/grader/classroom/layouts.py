@@ -72,7 +72,7 @@ def _matching(listing: Listing, pattern: re.Pattern[str]) -> Iterator[Part]:
 
 
 CANVAS = re.compile(
-    r"(?i)(?:(?!late_|anon_)(?P<name>[^\W\d][\w'-]*?)_)??(?P<late>late_)?(?P<id>anon_[^\W_]+|[1-9]\d*)"
+    r"(?i)(?:(?!late_|anon_)(?P<name>[^\W\d][^\s.]*?)_)??(?P<late>late_)?(?P<id>anon_[^\W_]+|[1-9]\d*)"
     r"_(?:(?P<number>[1-9]\d*)_(?P<file>.+)|(?:text|link)\.html)"
 )
 

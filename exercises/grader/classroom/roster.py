@@ -109,6 +109,9 @@ def _with_headings(path: Path, table: Table) -> Roster:
     headings, columns = table.rows[0], _columns(table.rows[0])
     is_canvas = {"id", "section"} <= {*map(letters, headings)} and "sisloginid" in map(letters, headings)
     system = "Canvas" if is_canvas or [*map(letters, headings[:2])] == ["student", "id"] else ""
+    columns = dict(
+        sorted(columns.items(), key=lambda one: letters(headings[one[0]]) != "id")
+    )  # Canvas's own first
     entries: dict[object, Entry] = {}
     for place, whole in enumerate(table.rows[1:], 1):
         row = [_cleaned(cell) for cell in ([", ".join(whole)] if len(headings) == 1 else whole)]
@@ -119,15 +122,16 @@ def _with_headings(path: Path, table: Table) -> Roster:
         parts = [*(cells["first"] or cells["name"])[:1], *(cells["last"] or cells["name"])[:1]]
         name = " ".join(parts) if cells["first"] or cells["last"] else "".join(parts[:1])
         ids, logins = cells["id"], cells["login"]
-        if row and (participant := PARTICIPANT.fullmatch(row[0])):
-            system, ids = "Moodle", [participant[1], *(one for one in ids if one != row[0])]
-            name = name or row[0]
-        if whole == headings or NO_LEARNER.fullmatch(name) or any(map(STAFF.search, cells["role"])):
+        if participant := next(filter(None, map(PARTICIPANT.fullmatch, ids)), None):
+            system, ids = "Moodle", [participant[1], *(one for one in ids if one != participant[0])]
+            name = name or participant[0]
+        shown = name or next(iter((*logins, *ids)), "")
+        if whole == headings or NO_LEARNER.fullmatch(shown) or any(map(STAFF.search, cells["role"])):
             continue
         is_footnote = len(columns) > 1 and not ids and not logins and TITLE.search(name)
-        if (name or ids or logins) and not is_footnote:
+        if letters(shown) and not is_footnote:
             is_late = system == "Moodle" and any(re.search(r" - .*\d.* late\b", cell) for cell in row)
-            entry = Entry(place, name or (*logins, *ids)[0], tuple(ids), tuple(logins), is_late)
+            entry = Entry(place, shown, tuple(ids), tuple(logins), is_late)
             entries.setdefault((name, entry.id or place), entry)  # somebody in two sections has two rows
     return Roster(path, table, tuple(entries.values()), system)
 

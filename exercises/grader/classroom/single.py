@@ -78,13 +78,14 @@ def _with_second_try(
         other = trimmed(exercise, "\n".join([*FUTURE.findall(whole), FUTURE.sub("", whole)]))
         if (again := run(other)).points > result.points:
             result, note = again, "Graded with what it needs from the notebook's other cells, and nothing else."
-    elif (_load_failure(result) or is_cut_short) and (other := trimmed(exercise, source)) != source:  # noqa: SIM102
-        if (again := run(other)).points > result.points:
-            why = _load_failure(result) or "It ran out of time."
-            result, note = (
-                again,
-                f"Graded without its prints and the code around the answer. As handed in: {why}",
+    elif is_cut_short or _load_failure(result):
+        spaced = source.replace("\u00a0", " ")  # pasted from a page or a chat; Python accepts none
+        other = trimmed(exercise, spaced)
+        if other != source and (again := run(other)).points > result.points:
+            how = (
+                "without its prints and the code around the answer" if spaced == source else "with plain spaces"
             )
+            result, note = again, f"Graded {how}. As handed in: {_load_failure(result) or 'It was stopped.'}"
     if notebook and (why := _needs_other_cells(result, notebook)):
         return ungraded(
             exercise, result.path, f"Its answer cell doesn't run by itself; try it in Jupyter. {why}"
