@@ -15,7 +15,7 @@ from typing import Any
 
 from lesson_shown import Shown, card
 
-from exercises.grader.running.postgres_server import NoServerError, schema, url
+from exercises.postgres_server import NoServerError, schema, url
 from jobqueue.installation import install_command
 from jobqueue.simulation.svg import tag
 

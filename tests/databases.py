@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from exercises.grader.running.postgres_server import QUICK, NoServerError, Server, new_server
+from exercises.postgres_server import QUICK, NoServerError, Server, new_server
 from jobqueue import JobQueue, open_queue
 
 if TYPE_CHECKING:

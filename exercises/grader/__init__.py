@@ -28,8 +28,6 @@ rights of its user, so check only code that you would also run yourself.
 
 # Nothing is imported here: the process of every answer starts with this file.
 
-OWN_EXERCISES = "JOBKIT_EXERCISES"  # names a folder with a teacher's own exercises
-
 
 class ExerciseError(Exception):
     """Something about an exercise that one line can say."""

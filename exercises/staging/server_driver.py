@@ -7,8 +7,8 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
+from exercises import postgres_server
 from exercises.grader.judging.case import Broken, Case
-from exercises.grader.running import postgres_server
 from exercises.staging.database_driver import LOCKED, LOST, DatabaseDriver
 from exercises.staging.database_steps import Action
 from exercises.staging.driver import AnswerClass, seconds

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 from click.testing import CliRunner
 
-from exercises.grader.running import postgres_server
+from exercises import postgres_server
 from jobqueue import ManualClock, StoreError, open_queue
 from tests.cases import one_in
 from tests.databases import need_postgres

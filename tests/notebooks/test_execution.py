@@ -12,7 +12,7 @@ import pytest
 from nbclient import NotebookClient
 from nbformat.v4 import new_code_cell
 
-from exercises.grader.running.postgres_server import NoServerError
+from exercises.postgres_server import NoServerError
 from jobqueue import EventLog
 from tests.cases import one_in
 from tests.databases import postgres_url

@@ -69,7 +69,8 @@ LAYERS = (
 
 
 def _sources(*folders: Any) -> Any:
-    return [path for folder in folders for path in sorted((ROOT / folder).rglob("*.py"))]
+    found = [path for folder in folders for path in sorted((ROOT / folder).rglob("*.py"))]
+    return found + (sorted(ROOT.glob("exercises/*.py")) if "exercises/grader" in folders else [])
 
 
 def _module(path: Any) -> Any:
@@ -165,11 +166,7 @@ def test_a_database_driver_is_known_to_one_module(driver: Any) -> None:
         _module(path) for path in _sources(*PACKAGES) if driver in {n.split(".")[0] for n in _imports(path)}
     }
     engine = {"sqlite3": "sqlite", "psycopg": "postgres"}[driver]
-    others = (
-        {"exercises.grader.running.postgres_server", "notebooks.lesson_sessions"}
-        if driver == "psycopg"
-        else set()
-    )
+    others = {"exercises.postgres_server", "notebooks.lesson_sessions"} if driver == "psycopg" else set()
     assert users == {f"jobqueue.stores.{engine}.connection", f"webui.bench.{engine}", *others}
     code = f"import sys, jobqueue; sys.exit({driver!r} in sys.modules)"
     assert subprocess.run([sys.executable, "-c", code], cwd=ROOT, check=False).returncode == 0
@@ -182,6 +179,12 @@ def test_shared_code_of_the_stores_names_no_engine() -> None:
         path.name for path in shared if re.search("(?i)sqlite|postgres", path.read_text(encoding="utf-8"))
     }
     assert naming == {"__init__.py", "urls.py"}
+
+
+def test_a_worker_loads_nothing_of_the_grader() -> None:
+    """It runs in production, where nobody grades."""
+    code = "import sys, webui.cli.queue; sys.exit('exercises.grader' in sys.modules)"
+    assert subprocess.run([sys.executable, "-c", code], cwd=ROOT, check=False).returncode == 0
 
 
 def test_only_the_clock_asks_the_computer_for_the_time() -> None:

@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 from click.testing import CliRunner
 
-from exercises.grader.explaining.page import plain_text
+from exercises.escaping import plain_text
 from jobqueue import JobQueue, ManualClock, RetryPolicy
 from jobqueue.simulation import SCENARIOS, run
 from jobqueue.simulation.trace import trace

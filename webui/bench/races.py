@@ -11,7 +11,7 @@ from statistics import median
 from tempfile import mkdtemp
 from typing import Any
 
-from exercises.grader.running import postgres_server
+from exercises import postgres_server
 from webui.bench import memory, sqlite
 from webui.bench.race import NewPlace, Race, Result
 from webui.bench.simulation import JOBS_A_MILLI

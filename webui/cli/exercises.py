@@ -9,10 +9,10 @@ from typing import ParamSpec, TypeVar
 
 import click
 
+from exercises.escaping import plain_text
 from exercises.grader import ExerciseError
 from exercises.grader.explaining import challenge, portable, report
 from exercises.grader.explaining.hints import shown_hints
-from exercises.grader.explaining.page import plain_text
 from exercises.grader.explaining.progress import Progress, mark
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import AnswerFile

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import click
 
-from exercises.grader import OWN_EXERCISES
+from exercises import OWN_EXERCISES
 
 
 def _use(context: click.Context, _: click.Parameter, folder: Path | None) -> None:

@@ -8,7 +8,7 @@ import click
 from flask import Flask, redirect
 from flask.typing import ResponseReturnValue
 
-from exercises.grader.running import postgres_server
+from exercises import postgres_server
 from jobqueue.installation import install_command
 from webui.cli.terminal import examples, say
 from webui.jupyter.lite import FIRST_PAGE, LiteFailedError, build

@@ -9,11 +9,14 @@ import os
 import sys
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager, suppress
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import click
 
-from exercises.grader.explaining.page import Line, plain_text
+from exercises.escaping import plain_text
+
+if TYPE_CHECKING:
+    from exercises.grader.explaining.page import Line
 
 TONES: dict[str, dict[str, Any]] = {
     "good": {"fg": "green"},
@@ -34,7 +37,7 @@ def say_lines(text: str) -> None:
     _print(_plain_lines(text))
 
 
-def show(lines: Iterable[Line]) -> None:
+def show(lines: Iterable["Line"]) -> None:
     """Print lines, coloured only where somebody can see it."""
     for line in lines:
         _print(click.style(line.text, **TONES.get(line.tone, {})))

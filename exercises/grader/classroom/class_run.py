@@ -18,6 +18,7 @@ from dataclasses import dataclass, field
 from pathlib import Path, PurePosixPath
 from typing import Any
 
+from exercises.escaping import plain_text
 from exercises.grader.classroom import isolation
 from exercises.grader.classroom.download import is_notebook
 from exercises.grader.classroom.notebook import BadNotebookError, answer_in
@@ -26,7 +27,6 @@ from exercises.grader.classroom.results import Results
 from exercises.grader.classroom.similarity import Answer, similar
 from exercises.grader.classroom.single import READY
 from exercises.grader.classroom.submissions import Sorted, Submission, in_order
-from exercises.grader.explaining.page import plain_text
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import source_of
 from exercises.grader.judging.catalogue import Exercise

@@ -11,7 +11,8 @@ from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
-from exercises.grader import OWN_EXERCISES, BadExerciseError, UnknownExerciseError
+from exercises import OWN_EXERCISES
+from exercises.grader import BadExerciseError, UnknownExerciseError
 from exercises.grader.judging.check import Check
 from exercises.grader.judging.misconceptions import (
     SHARED,

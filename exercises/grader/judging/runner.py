@@ -13,6 +13,7 @@ from functools import partial
 from pathlib import PurePath
 from typing import Any
 
+from exercises import postgres_server
 from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, source_of
 from exercises.grader.judging.case import Broken, Case, Hole, Stop, Undecided, problem_of, source_line
@@ -22,7 +23,6 @@ from exercises.grader.judging.diagnosis import cause_of, diagnose, with_task_to_
 from exercises.grader.judging.provenance import objection
 from exercises.grader.judging.records import WITHOUT_END, CheckResult, Result, SourceLine, Verdict
 from exercises.grader.judging.syntax import lines_of
-from exercises.grader.running import postgres_server
 from exercises.grader.running.process import AnswerProcess, NoAnswer, Serve, Starved, Stopped
 from exercises.grader.running.stopwatch import NET
 from exercises.grader.running.workspace import Host, host

@@ -15,6 +15,7 @@ from dataclasses import replace
 from functools import partial
 from itertools import islice
 
+from exercises import postgres_server
 from exercises.grader import BadExerciseError
 from exercises.grader.explaining import report
 from exercises.grader.judging.catalogue import Exercise, check_files, folders, own_folder
@@ -26,7 +27,6 @@ from exercises.grader.judging.syntax import parse
 from exercises.grader.proving import verify_flaws
 from exercises.grader.proving.grading_pool import Text, graded, refuted
 from exercises.grader.proving.mechanical import mechanical_mutants
-from exercises.grader.running import postgres_server
 from jobqueue.simulation import SCENARIOS
 
 FILES = {"task.md", "starter.py", "checks.py", "solution.py", "exercise.toml", "mutants.toml", "alternatives"}

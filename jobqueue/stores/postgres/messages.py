@@ -1,7 +1,8 @@
 """What PostgreSQL is sent in one message: prepared statements by their names, with their values written out.
 
 A message can have several statements only if none of them has parameters beside it, and a prepared one need not
-be planned again.
+be planned again. The driver's own pipeline and prepared statements can send the same in one round trip, but
+took twice the client's processor time, and 1.4 times as long for a submit, a poll and a completion.
 """
 
 import json

@@ -1,7 +1,7 @@
-"""A PostgreSQL server for exercises that need one: started at the first use, stopped when the program ends.
+"""Starts and stops a PostgreSQL server: for exercises, lesson 09, `jobkit postgres`, benchmarks and tests.
 
-`JOBKIT_PG_DSN` names one that runs already. Else one is started with the programs that this machine has, from
-Debian, Homebrew or conda-forge; where there are none, the extra `postgres` brings some.
+`url` returns the server that `JOBKIT_PG_DSN` names, or starts one that stops when the program ends. It uses the
+server programs of this machine, from Debian, Homebrew or conda-forge, or else those of the extra `postgres`.
 """
 
 import atexit
@@ -20,7 +20,6 @@ from pathlib import Path
 from typing import Any, Protocol
 from urllib.parse import quote
 
-from exercises.grader.running.workspace import remove_tree
 from jobqueue.installation import install_command
 
 NAMED = "JOBKIT_PG_DSN"
@@ -142,7 +141,7 @@ class InstalledServer:
             with suppress(OSError):  # it was killed
                 self._run("pg_ctl", "stop", "--wait", "--mode=fast")
         if self._sockets != self._folder:
-            remove_tree(str(self._sockets))
+            shutil.rmtree(self._sockets, ignore_errors=True)
 
     def get_uri(self) -> str:
         """Return the URL for `open_queue`."""
@@ -257,7 +256,7 @@ def new_server() -> Server:
     try:
         server = server_in(Path(folder))
     except NoServerError:
-        remove_tree(folder)
+        shutil.rmtree(folder, ignore_errors=True)
         raise
     atexit.register(_let_end, _keeper(folder))
     try:
@@ -269,8 +268,8 @@ def new_server() -> Server:
 
 def _keeper(folder: str) -> subprocess.Popen[bytes]:
     """Start a process that ends the server when this one has ended, in whatever way: its pipe closes then."""
-    environment = {**os.environ, "PYTHONPATH": str(Path(__file__).resolve().parents[3])}
-    command = [sys.executable, "-P", "-m", "exercises.grader.running.postgres_server", folder]
+    environment = {**os.environ, "PYTHONPATH": str(Path(__file__).resolve().parents[1])}
+    command = [sys.executable, "-P", "-m", "exercises.postgres_server", folder]
     quiet: dict[str, Any] = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL, "env": environment}
     # In a session of its own Ctrl-C does not reach it.
     return subprocess.Popen(command, stdin=subprocess.PIPE, start_new_session=True, **quiet)  # noqa: S603
@@ -285,13 +284,14 @@ def _let_end(keeper: subprocess.Popen[bytes]) -> None:
 
 def keep(folder: str) -> None:
     """Wait until standard input ends, then stop the folder's server and remove the folder."""
+    # Not in a thread: on Windows an import can hang while another thread blocks on this pipe.
     sys.stdin.read()
     try:
         server = server_in(Path(folder))
         server.start()  # the handle of a server that runs already is one that can stop it
         server.stop()
     finally:
-        remove_tree(folder)
+        shutil.rmtree(folder, ignore_errors=True)
 
 
 def _drop_schemas(found: str) -> None:
