@@ -284,6 +284,16 @@ def test_an_isolated_answer_reaches_no_classmate_network_or_environment(folder, 
     assert "[False, False]" in Path("outside/learners/spy.json").read_text(encoding="utf-8")
 
 
+def test_a_python_behind_links_is_isolated_too(tmp_path, monkeypatch):
+    if obstacle := WorkerPool({}).obstacle:
+        pytest.skip(obstacle)
+    (tmp_path / "python3").symlink_to(sys.executable)
+    (tmp_path / "python").symlink_to("python3")
+    monkeypatch.setattr(sys, "executable", str(tmp_path / "python"))
+    monkeypatch.setattr(class_run, "COMMAND", (sys.executable, *class_run.COMMAND[1:]))
+    assert WorkerPool({}).obstacle == ""
+
+
 def test_without_bubblewrap_the_class_is_graded_and_the_summary_says_so(folder, monkeypatch):
     monkeypatch.setenv("PATH", "")
     (folder / "ada_ex01.py").write_text(RIGHT, encoding="utf-8")

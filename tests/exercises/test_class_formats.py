@@ -161,7 +161,9 @@ def test_the_class_page_says_what_is_common_and_who_needs_help() -> None:
     records = (Record("ada", (stuck,), late=("ex03 by 2 h",)), Record("Bob & Co", (stuck,)), RECORD)
     others = (Record("eve", ()), replace(OTHER, learner="zoe"))
     similar = {"ada": {GOOD.exercise: "Bob & Co"}}
-    text = class_page(Course((*records, *others), 4711, {"Bob & Co": "learners/B #1.html"}, similar))
+    text = class_page(
+        Course((*records, *others), 4711, {"Bob & Co": "learners/B #1.html"}, similar, doubts=(EVIL,))
+    )
     for words in (
         "<p>1 of 4 have passed it.</p>",
         "<strong>Nothing from:</strong> eve</p>",
@@ -173,6 +175,7 @@ def test_the_class_page_says_what_is_common_and_who_needs_help() -> None:
         '<td>The first comes first.</td><td class="number">4 of 4</td><td>1</td>',
         '<td>It ends.</td><td class="number">0 of 3</td>',
         "<td>ada</td><td>Bob &amp; Co</td></tr>",  # alike
+        "<td>unknown</td><td>&lt;/script&gt;",
         "jobkit grade FOLDER --seed 4711",
         "<td>Not graded: The grader failed",
     ):

@@ -255,7 +255,7 @@ def _summary(run: Run) -> Iterator[Line]:
     yield from _listed("Similar", alike, "plain")
     yield from _listed("No grade", [f"{one.file}: {one.problem}" for _, one in run.ungraded])
     yield from _listed("Undecided", [f"{one.file}: {one.undecided}" for one in run.undecided])
-    yield from _listed("Needs a look", run.found.doubts, whole=True)  # no row of the results has these
+    yield from _listed("Needs a look", run.found.doubts, whole=True)  # grades.csv has no row for these
     yield from _listed("Needs a look", flags)
 
 

@@ -138,7 +138,7 @@ def choose(candidates: Sequence[Candidate], names: NameReader) -> tuple[Candidat
     equals = [one for one in candidates if rank(one) == top]
     last_saved_at = max(one.saved_at or 0 for one in equals)
     newest = [one for one in equals if one.saved_at is None or last_saved_at - one.saved_at < SAME_TIME_SECONDS]
-    best = max(newest, key=version)
+    best = max(newest, key=lambda one: (version(one), -len(one.upload.own_path.name)))  # not "ex01 copy.py"
     return best, [
         one
         for one in equals

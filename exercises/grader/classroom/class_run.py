@@ -263,10 +263,14 @@ class Run:
             for learner, missing in waiting.items():
                 if missing and missing < len(self._of[learner]):
                     self.results.write_learner(self._record(learner))
-        assigned = tuple(self.found.assigned)
-        self.results.write_class(
-            Course(tuple(self.records), pool.seed, similar=self.similar, exercises=assigned)
+        course = Course(
+            tuple(self.records),
+            pool.seed,
+            similar=self.similar,
+            exercises=tuple(self.found.assigned),
+            doubts=tuple(self.found.doubts),
         )
+        self.results.write_class(course)
 
     def _compare(self) -> None:
         """Find similar answers. A group's members share one file, and aren't compared with each other."""

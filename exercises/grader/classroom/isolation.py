@@ -74,8 +74,13 @@ def isolated(command: Sequence[str], scratch: Path, *readable: Path) -> list[str
     if sys.platform == "linux" and os.getuid() == 0:  # root would keep its capabilities; PostgreSQL refuses it
         line += ["--unshare-user", "--uid", NOBODY, "--gid", NOBODY, "--cap-drop", "ALL"]
     line += ["--proc", "/proc", "--dev", "/dev", "--bind", str(scratch), "/tmp"]  # noqa: S108
-    for path in dict.fromkeys(map(str, (*SYSTEM, *SYSTEM_FILES, *_python(), *readable))):
-        line += ["--ro-bind-try", path, path]
+    mounts = dict.fromkeys(map(str, (*SYSTEM, *SYSTEM_FILES, *_python(), *readable)))
+    line += [word for path in mounts for word in ("--ro-bind-try", path, path)]
+    link = Path(sys.executable)
+    while link.is_symlink():  # the way to the interpreter can lead through any folder, such as ~/.local/bin
+        if not any(map(link.is_relative_to, mounts)):
+            line += ["--symlink", str(link.resolve()), str(link)]
+        link = Path(os.path.normpath(link.parent / link.readlink()))
     environment = {"PATH": "/usr/bin:/bin", "HOME": "/tmp", "PYTHONPATH": str(PACKAGE_ROOT), "PYTHONUTF8": "1"}  # noqa: S108
     environment["PYTHONUSERBASE"] = site.getuserbase()  # where `pip install --user` puts packages
     line += [word for name, value in environment.items() for word in ("--setenv", name, value)]
@@ -84,10 +89,7 @@ def isolated(command: Sequence[str], scratch: Path, *readable: Path) -> list[str
 
 def _python() -> Iterator[Path]:
     """Yield what this Python and the kit are made of."""
-    interpreter = Path(sys.executable)
-    homes = [Path(sys.prefix), Path(sys.base_prefix), interpreter.resolve().parents[1]]
-    if interpreter.is_symlink():  # uv links to a folder that is a link itself
-        homes.append((interpreter.parent / interpreter.readlink()).parent.parent)
+    homes = [Path(sys.prefix), Path(sys.base_prefix), Path(sys.executable).resolve().parents[1]]
     yield from (home / part for home in homes for part in OF_A_PYTHON)
     yield from map(Path, (*site.getsitepackages(), site.getusersitepackages()))
     yield from (PACKAGE_ROOT / package for package in ("exercises", "jobqueue"))

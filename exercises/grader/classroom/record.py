@@ -176,6 +176,7 @@ class Course:
     pages: Mapping[str, str] = field(default_factory=dict)
     similar: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
     exercises: tuple[str, ...] = ()  # the ids of those that were assigned
+    doubts: tuple[str, ...] = ()  # what the teacher has to decide that belongs to no learner
 
 
 def graded(result: Result, exercise: Exercise) -> Grade:

@@ -32,6 +32,7 @@ Texts = dict[str, str]
 def _as_json(course: Course) -> str:
     learners = [record.as_json() for record in course.records]
     results = {"version": VERSION, "seed": course.seed, "learners": learners, "similar": course.similar}
+    results["doubts"] = course.doubts
     return json.dumps(results, indent=2, ensure_ascii=False) + "\n"
 
 

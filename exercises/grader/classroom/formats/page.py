@@ -178,6 +178,7 @@ def _alike(course: Course, answers: Answers) -> Iterator[Sequence[str]]:
 
 def _to_decide(course: Course) -> Iterator[Sequence[str]]:
     """Whose points can't be taken as they are, and why."""
+    yield from (("unknown", escape(doubt)) for doubt in course.doubts)
     for record in course.records:
         grades = [
             f"{one.file}: {one.problem or one.undecided}" for one in (*record.problems, *record.undecided)
