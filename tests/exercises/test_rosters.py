@@ -274,3 +274,18 @@ def test_one_learners_extra_exercise_lowers_nobodys_grade(tmp_path):
     files = {f"{name}/ex01.py": STARTER for name in ("ada", "bo", "cy")} | {"ada/ex04.py": "x = 1"}
     said, _ = filled(tmp_path, [[*CANVAS, "HW (7)"], ["Ada Quill", 1, "A", ""]], files=files)
     assert (said.exit_code, "Only 1 of 3 learners handed in ex04. Was it assigned?" in said.output) == (2, True)
+
+
+@pytest.mark.usefixtures("asked_for")
+def test_moodles_worksheet_says_who_is_late(tmp_path):
+    files = {FILES["Moodle"](n, "Kim", "Late"): f"{RIGHT}# 27" for n in (1, 2)}
+    rows = [
+        ["Identifier", "Full name", "Status", "Grade", "Maximum Grade"],
+        ["Participant 1", "Kim Late", "Submitted for grading", "", "27.00"],
+        ["Participant 2", "Kim Late", "Submitted for grading - 2 hours 5 mins late", "", "27.00"],
+    ]
+    filled(tmp_path, rows, files=files)
+    assert [(row["id"], row["late"]) for row in table_in(tmp_path / "out/grades.csv")] == [
+        ("1", ""),
+        ("2", "ex01"),
+    ]
