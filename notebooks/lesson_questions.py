@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from lesson_shown import Shown, buttons, card, rich, show_widget, widgets_work
+from lesson_shown import Shown, card, rich, show_widget, widgets_work
 
 from jobqueue.simulation.svg import tag
 
@@ -160,6 +160,24 @@ def written(name: str) -> Mapping[str, Any]:
     (path,) = FEEDBACK.glob(f"{number}_*.toml")
     found: Mapping[str, Any] = tomllib.loads(path.read_text(encoding="utf-8"))[section]
     return found
+
+
+def buttons(box: Box) -> Any:
+    """Return a question as a widget: a button for each option, and below them what was recorded."""
+    import ipywidgets  # noqa: PLC0415 - the lessons work without it
+
+    reply = ipywidgets.HTML(tag("small", box.nothing_said) if box.said is None else box.heard().html)
+
+    def answer(clicked: Any) -> None:
+        reply.value = box.guess(clicked.description).html
+
+    wide = ipywidgets.Layout(width="auto", min_width="7em")
+    row = [ipywidgets.Button(description=option, layout=wide) for option in box.options]
+    for button in row:
+        button.on_click(answer)
+    question = ipywidgets.HTML(card([tag("b", raw=rich(box.question))]))
+    options = ipywidgets.HBox(row, layout={"flex_flow": "row wrap"})
+    return ipywidgets.VBox([question, options, reply])
 
 
 def _card(*paragraphs: str, right: bool | None = None) -> Shown:

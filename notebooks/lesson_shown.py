@@ -6,13 +6,9 @@ import sys
 from collections.abc import Callable, Iterable, Sequence
 from html import escape
 from importlib.util import find_spec
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from jobqueue.simulation.svg import tag
-
-if TYPE_CHECKING:
-    from lesson_questions import Box
-
 
 IN_BROWSER = sys.platform == "emscripten"
 """Whether this Python runs in a browser, where `jobkit lite` puts it: without threads or processes."""
@@ -103,24 +99,6 @@ def show_widget(widget: Any, still: str) -> None:
     widget.add_class("jobkit")
     widget.children += (ipywidgets.HTML(tag("style", raw=_WRAPPED, onload=_KEYS)),)
     display({**widget._repr_mimebundle_(), "text/html": still}, raw=True)
-
-
-def buttons(box: "Box") -> Any:
-    """Return a question as a widget: a button for each option, and below them what was recorded."""
-    import ipywidgets  # noqa: PLC0415 - the lessons work without it
-
-    reply = ipywidgets.HTML(tag("small", box.nothing_said) if box.said is None else box.heard().html)
-
-    def answer(clicked: Any) -> None:
-        reply.value = box.guess(clicked.description).html
-
-    wide = ipywidgets.Layout(width="auto", min_width="7em")
-    row = [ipywidgets.Button(description=option, layout=wide) for option in box.options]
-    for button in row:
-        button.on_click(answer)
-    question = ipywidgets.HTML(card([tag("b", raw=rich(box.question))]))
-    options = ipywidgets.HBox(row, layout={"flex_flow": "row wrap"})
-    return ipywidgets.VBox([question, options, reply])
 
 
 class Drag:

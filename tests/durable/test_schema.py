@@ -327,23 +327,25 @@ def test_a_schema_name_that_sql_would_misread_is_refused(
         open_queue(postgres.url, clock, ONE_TRY, schema=name)
 
 
-def test_a_role_that_can_create_nothing_uses_a_store(postgres: Any, clock: ManualClock) -> None:
-    """It needs only the schema, its tables and its sequences."""
-    owner, schema = postgres.open(clock, POLICY)._database, postgres.options["schema"]
-    role = f"{schema}_worker"
+def test_a_role_that_can_create_nothing_uses_a_store(
+    postgres: Any, clock: ManualClock, monkeypatch: Any
+) -> None:
+    """It needs only the schema, its tables and its sequences; also for a migration that only changes rows."""
+    owner, name = postgres.open(clock, POLICY)._database, postgres.options["schema"]
+    role = f"{name}_worker"
     owner.write(
-        f"""CREATE ROLE {role}; GRANT USAGE ON SCHEMA {schema} TO {role};
-        GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA {schema} TO {role};
-        GRANT USAGE ON ALL SEQUENCES IN SCHEMA {schema} TO {role}""",
+        f"""CREATE ROLE {role}; GRANT USAGE ON SCHEMA {name} TO {role};
+        GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA {name} TO {role};
+        GRANT USAGE ON ALL SEQUENCES IN SCHEMA {name} TO {role}""",
         {},
     )
-    run_in(owner, set_version(postgres, 6))  # the upgrade from there only changes rows
+    monkeypatch.setattr(schema, "MIGRATIONS", (*schema.MIGRATIONS, ("DELETE FROM paused",)))
     try:
         url = f"{postgres.url}{'&' if '?' in postgres.url else '?'}options=-crole%3D{role}"
-        with open_queue(url, clock, POLICY, schema=schema) as queue:
+        with open_queue(url, clock, POLICY, schema=name) as queue:
             assert queue._database.read("SELECT current_user", {}) == [(role,)]  # type: ignore[attr-defined]
             queue.submit_once("k", "mail"), queue.poll("w", 1000)
             done, unknown = queue.complete_many([("J1", "J1:1"), ("J9", "J9:1")])
             assert (done, "1 submitted so far" in str(unknown)) == (None, True)
     finally:
-        owner.write(f"DROP OWNED BY {role}; DROP ROLE {role}", {})
+        run_in(owner, f"DROP OWNED BY {role}; DROP ROLE {role}", set_version(postgres, NEWEST))

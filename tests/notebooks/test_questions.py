@@ -5,6 +5,7 @@ from typing import Any
 
 import ipywidgets  # type: ignore[import-untyped]
 import lesson  # type: ignore[import-not-found]
+import lesson_questions
 import lesson_shown  # type: ignore[import-not-found]
 import pytest
 from lesson_questions import FEEDBACK, Quiz  # type: ignore[import-not-found]
@@ -117,7 +118,7 @@ def test_the_right_answer_is_not_always_at_the_same_place() -> None:
 
 def test_a_click_is_a_guess() -> None:
     """A button for each option takes the guess, and what was recorded appears below, without a verdict."""
-    question, row, reply = lesson_shown.buttons(lesson.predict(NAME)).children
+    question, row, reply = lesson_questions.buttons(lesson.predict(NAME)).children
     assert "Which state is J1 in" in question.value
     assert [button.description for button in row.children] == ["RUNNING", "PENDING", "DEAD"]
     row.children[1].click()

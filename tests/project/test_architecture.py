@@ -130,9 +130,13 @@ def test_imports_run_one_way() -> None:
     assert higher == []
 
 
-def test_the_library_has_no_circle_of_imports() -> None:
-    """No module of `jobqueue` needs itself, types included: each can be read after those that it imports."""
-    modules = {_module(path): path for path in _sources("jobqueue") if path.name != "__init__.py"}
+def test_there_is_no_circle_of_imports() -> None:
+    """No module needs itself, types included: each can be read after those that it imports."""
+    modules = {
+        _module(path).removeprefix("notebooks."): path  # lessons import their helpers by the bare name
+        for path in _sources(*PACKAGES)
+        if path.name != "__init__.py"
+    }
     needs = {
         name: {other for other in _imported(_parsed(path), path, types=True) if other in modules}
         for name, path in modules.items()

@@ -125,7 +125,7 @@ def test_a_new_argument_of_submit_changes_no_stored_hash():
     """Otherwise repeating a stored request would be a conflict. Once it's used, the key is bound to it, too."""
     request = job_request("ready", "Grüße", -1, tenant="acme", cost=2, request_key="order-1")
     assert request.content_hash() in (FOLDER / "1-056418b.sqlite.sql").read_text(encoding="utf-8")
-    wider = NamedTuple("wider", [(name, object) for name in (*request._fields, "label")])
-    wider._field_defaults = {**request._field_defaults, "label": None}
+    wider = NamedTuple("wider", [(name, object) for name in (*request._fields, "added_later")])
+    wider._field_defaults = {**request._field_defaults, "added_later": None}
     assert JobRequest.content_hash(wider(*request, None)) == request.content_hash()
     assert JobRequest.content_hash(wider(*request, "urgent")) != request.content_hash()
