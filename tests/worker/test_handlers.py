@@ -19,6 +19,7 @@ from click.testing import CliRunner
 
 from jobqueue import JobQueue, Lease, ManualClock, RetryPolicy, SystemClock, open_queue
 from jobqueue.handlers import PermanentError
+from jobqueue.installation import install_command
 from tests.worker.boards import COMMAND, ROOT, ends_with, says
 from webui.cli import main
 from webui.handlers import handlers
@@ -82,7 +83,7 @@ def test_what_can_never_be_done_fails_for_good(tmp_path: Path, type_: Any, repor
 def test_without_pillow_only_pictures_fail(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """And the message says what to install."""
     monkeypatch.setitem(sys.modules, "PIL.Image", None)
-    with pytest.raises(PermanentError, match=r"pip install 'jobkit\[demo\]'"):
+    with pytest.raises(PermanentError, match=re.escape(install_command("demo"))):
         run(tmp_path, "resize", "{}")
     run(tmp_path, "mail", "")
 
