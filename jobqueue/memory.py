@@ -57,6 +57,7 @@ class MemoryStore:
         self._redrives: dict[str, list[Redrive]] = {}
         self._make_indexes()
         self._lock = threading.RLock()
+        self._callers = 0  # that hold the lock or wait for it; one too many after Ctrl-C only costs time
         self._is_open = False  # a transaction has begun, and hasn't ended in good order
         self._changing: tuple[Job, Changes] | None = None
         self._record_refusal: Callable[[Exception], None] = lambda _: None
@@ -66,10 +67,11 @@ class MemoryStore:
     def transaction(self, access: Access) -> Iterator[None]:  # noqa: ARG002 - one lock for all
         """Hold the queue's one lock, so nobody else can look between "is it free?" and "it's mine".
 
-        Subscribers get their events afterwards, outside the lock. The rest is for Ctrl-C: see `locks`.
+        Subscribers get their events afterwards, outside the lock. `locks` explains the rest.
         """
-        if self._is_open:
+        if self._callers:
             make_way(self._lock)
+        self._callers += 1
         try:
             with self._lock:
                 if self._is_open:
@@ -85,6 +87,7 @@ class MemoryStore:
             release_all(self._lock)
             raise
         finally:
+            self._callers -= 1
             if self.dispatcher.waiting:
                 self.dispatcher.deliver()
 
