@@ -163,13 +163,20 @@ function drawChip(frame, chip, place, isMover) {
     );
 }
 
+// Of a chip's outline, in pixels.
+const CORNER = 8; // the radius of the two on the right
+const LEFT_CORNER = 9; // the same on the left, for a normal job
+const POINT = 8; // the length of a high job's point
+
 /** Return a chip's outline: high jobs point forward, low ones are round at the end, so that no colour is needed. */
 function outlineOf(width, height, band) {
   const x = width / 2,
     y = height / 2;
-  if (band === "H") return `M${-x + 8} ${-y}H${x - 8}q8 0 8 8V${y - 8}q0 8 -8 8H${-x + 8}L${-x} 0z`;
-  const round = band === "L" ? y : 9;
-  return `M${-x + round} ${-y}H${x - 8}q8 0 8 8V${y - 8}q0 8 -8 8H${-x + round}a${round} ${round} 0 0 1 ${-round} ${-round}V${-y + round}a${round} ${round} 0 0 1 ${round} ${-round}z`;
+  const right = `H${x - CORNER}q${CORNER} 0 ${CORNER} ${CORNER}V${y - CORNER}q0 ${CORNER} ${-CORNER} ${CORNER}`;
+  if (band === "H") return `M${-x + POINT} ${-y}${right}H${-x + POINT}L${-x} 0z`;
+  const round = band === "L" ? y : LEFT_CORNER;
+  const bend = `a${round} ${round} 0 0 1`;
+  return `M${-x + round} ${-y}${right}H${-x + round}${bend} ${-round} ${-round}V${-y + round}${bend} ${round} ${-round}z`;
 }
 
 /** Attempts as dots: filled ones are used, hollow ones are left. */

@@ -80,7 +80,9 @@ export function arc(x, y, radius, part) {
   const shown = clamp(part, 0, 0.9995);
   if (shown < 0.001) return `M${x} ${y - radius}`;
   const angle = shown * 2 * Math.PI;
-  return `M${x} ${y - radius}A${radius} ${radius} 0 ${shown > 0.5 ? 1 : 0} 1 ${(x + radius * Math.sin(angle)).toFixed(2)} ${(y - radius * Math.cos(angle)).toFixed(2)}`;
+  const endX = (x + radius * Math.sin(angle)).toFixed(2);
+  const endY = (y - radius * Math.cos(angle)).toFixed(2);
+  return `M${x} ${y - radius}A${radius} ${radius} 0 ${shown > 0.5 ? 1 : 0} 1 ${endX} ${endY}`;
 }
 
 /** Return a colour of the style sheet, or one on the way from one to another. */
