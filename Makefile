@@ -10,6 +10,9 @@ ALL_PLUGINS := -p playwright -p hypothesispytest
 # in their own order: by the number of tests, those with few and long ones would come last, and one process alone be busy.
 SIDE_BY_SIDE := -n auto --dist loadfile --no-loadscope-reorder
 
+STYLE_SHEETS := $(wildcard webui/static/*.css) exercises/grader/classroom/formats/page.css
+CSS_BEAUTIFY := $(BIN)/css-beautify --indent-size 2 --end-with-newline
+
 # Lessons, boards and answers run in hundreds of Pythons: without this each would compile all of it again.
 unexport PYTHONDONTWRITEBYTECODE
 
@@ -51,10 +54,16 @@ plan-check-long:
 format: $(READY) ## put the code in its usual form
 	@$(BIN)/ruff format .
 	@$(BIN)/ruff check --fix --quiet .
+	@$(BIN)/djlint --reformat --quiet --warn webui/templates
+	@$(CSS_BEAUTIFY) --replace $(STYLE_SHEETS) >/dev/null
 
 lint: $(READY)
 	@$(BIN)/ruff format --check --quiet . || { echo "Not in its usual form: run 'make format'."; exit 1; }
 	@$(BIN)/ruff check --quiet .
+	@$(BIN)/djlint --check webui/templates || { echo "Not in its usual form: run 'make format'."; exit 1; }
+	@for file in $(STYLE_SHEETS); do \
+	  $(CSS_BEAUTIFY) $$file | cmp -s - $$file || { echo "$$file is not in its usual form: run 'make format'."; exit 1; }; \
+	done
 	@$(BIN)/codespell
 
 types: $(READY)

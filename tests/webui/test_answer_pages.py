@@ -13,7 +13,7 @@ from click.testing import CliRunner
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import Exercise, catalogue, find
 from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Verdict
-from tests.webui.pages import words
+from tests.webui.pages import Parsed, words
 from webui import cli, create_app
 from webui.answers.pages import MOST_RECORDINGS, Recordings
 from webui.cli import board_link
@@ -110,7 +110,8 @@ def test_a_failing_check_opens_at_its_last_step(learner: FlaskClient) -> None:
     """The link of the terminal leads to a button; the button to the step that fails."""
     page = learner.get("/answers/ex03?check=zombie_completes").text
     assert "A worker that lost its lease can't complete the job that another one now holds." in words(page)
-    assert 'name="check" value="zombie_completes"' in page
+    buttons = Parsed(page).all("button")
+    assert [button["value"] for button in buttons if button.get("name") == "check"] == ["zombie_completes"]
     url, story = played(learner, check="zombie_completes")
     assert int(url.rpartition("=")[2]) == len(story["steps"]) - 1
     assert "Expected: refused with StaleTokenError" in story["ending"]

@@ -35,7 +35,7 @@ PAGES = [
 def check_page(html: str) -> Parsed:
     """Check what holds of every page, and return it read."""
     page = Parsed(html)
-    assert html.startswith("<!doctype html>")
+    assert html.startswith("<!DOCTYPE html>")
     assert page.all("html") == [{"lang": "en"}]
     assert len(page.all("h1")) == 1
     assert len(page.all("main")) == 1
