@@ -110,7 +110,7 @@ class QueueClient:
         ]
 
     def cancel(self, job_id: str) -> None:
-        """Take back a PENDING job."""
+        """Cancel a PENDING job."""
         from_wire(JobView, self._post(path_of(job_id, "jobs", "cancel"))["job"])
 
     # -- workers -----------------------------------------------------------------------------------------
@@ -175,7 +175,7 @@ class QueueClient:
         return lease_of(answered)
 
     def release(self, job_id: str, token: str) -> None:
-        """Give back a job that was not started."""
+        """Release a job that wasn't started."""
         from_wire(JobView, self._report(job_id, token, "release")["job"])
 
     def _report(self, job_id: str, token: str, verb: str, **asked: Any) -> Any:
@@ -263,12 +263,12 @@ class QueueClient:
         deadline_millis: int | None = None,
         unchanged: bool = False,
     ) -> Redrive:
-        """Bring a dead letter back; who does it is who the token belongs to."""
+        """Redrive a dead letter; the audit records the token's name as the actor."""
         asked = {"note": note, "payload": payload, "deadline": deadline_millis, "unchanged": unchanged}
         return from_wire(Redrive, self._post(path_of(job_id, "dlq", "redrive"), **asked)["redrive"])
 
     def redrive_many(self, ids: Iterable[str], *, note: str, spread_millis: int = 0) -> list[RedriveRow]:
-        """Bring the given dead letters back, each once."""
+        """Redrive the given dead letters, each once."""
         answered = self._post("/dlq/redrive", ids=list(ids), note=note, spreadMillis=spread_millis)
         return [from_wire(RedriveRow, row) for row in answered.rows("rows")]
 
@@ -285,7 +285,7 @@ class QueueClient:
         return list(self._get("/stats").rows("paused", str))
 
     def stats(self) -> Stats:
-        """Return the figures, at most a second old."""
+        """Return statistics that are at most a second old."""
         return from_wire(Stats, self._get("/stats")["stats"])
 
     # -- asking ------------------------------------------------------------------------------------------

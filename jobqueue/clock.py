@@ -74,7 +74,7 @@ class MonotonicClock:
     """Milliseconds since some past instant, for measuring durations; nobody can set it back."""
 
     def now(self) -> int:
-        """Return the milliseconds passed."""
+        """Return the milliseconds since that instant."""
         return time.monotonic_ns() // _NANOS_PER_MILLI
 
     def __repr__(self) -> str:

@@ -32,27 +32,27 @@ class Context:
 
     @property
     def lease(self) -> Lease:
-        """The lease, as it was last confirmed."""
+        """The job's `Lease`, with its payload and checkpoint, as the queue last confirmed it."""
         return self._held.lease
 
     @property
     def cancelled(self) -> bool:
-        """Whether to stop: the lease may be lost, or the worker is stopping."""
+        """Whether to stop: the lease may be lost, or the worker is stopping and its grace period is over."""
         return self._is_stopped.is_set() or self._heart.is_lost(self._held)
 
     def checkpoint(self, text: str) -> bool:
-        """Store a text for later attempts to continue from; return False, and never raise, if that failed."""
+        """Store text that later attempts find in `lease.checkpoint`; return False if that failed."""
         return self._heart.keep(self._held, text)
 
     def wait(self, millis: int) -> bool:
-        """Let time pass, in bits, and return True as soon as the handler should stop."""
+        """Wait for `millis` and return False, or return True as soon as `cancelled` is true."""
         while millis > 0 and not self.cancelled:
             self._is_stopped.wait(min(_BIT_MILLIS, millis) / 1000)
             millis -= _BIT_MILLIS
         return self.cancelled
 
     def stop(self) -> None:
-        """Tell the handler to stop."""
+        """Set `cancelled`; the worker calls this when its grace period is over."""
         self._is_stopped.set()
 
 
@@ -63,7 +63,7 @@ H = TypeVar("H", bound=Handler)
 
 
 def handler(*types: str) -> Callable[[H], H]:
-    """Mark a function as the handler of these types of jobs, for `handlers_in` and `jobkit worker --handlers`.
+    """Mark a function as the handler of these types of jobs, for `jobkit worker --handlers`.
 
     >>> @handler("greet")
     ... def greet(context: Context) -> str:

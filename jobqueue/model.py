@@ -108,7 +108,11 @@ def band_of(priority: int) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Lease:
-    """One worker's hold on a job, valid while now < `lease_until`."""
+    """One worker's hold on a job, valid while now < `lease_until`.
+
+    Each report needs the `token`. `attempt` counts from 1 and starts again after a redrive; `generation` counts
+    hand-outs and never does. `checkpoint` is the last one stored for this job.
+    """
 
     job_id: str
     token: str
@@ -124,7 +128,10 @@ class Lease:
 
 @dataclass(frozen=True, slots=True)
 class Attempt:
-    """One hand-out of a job: who had it, from when to when, and how it ended (None while it runs)."""
+    """One hand-out of a job: who had it, from when to when, and how it ended (None while it runs).
+
+    `era` is the number of redrives before it.
+    """
 
     attempt: int
     generation: int
@@ -141,7 +148,8 @@ class JobView:
     """A job as everybody sees it, at one instant.
 
     `next_run_at` is the run_at of the last time the job was PENDING; `worker_id` and `lease_until` are there
-    only while it is RUNNING, `failed_at` and `dead_reason` only while it is DEAD.
+    only while it is RUNNING, `failed_at` and `dead_reason` only while it is DEAD. `dead_reason` is `permanent`,
+    `attempts_exhausted` or `deadline`. `hold` is `budget` while the retry budget holds the job back.
     """
 
     id: str

@@ -21,21 +21,7 @@ from jobqueue.scheduling.strict import PlainSchedule
 
 @dataclass(frozen=True, slots=True)
 class QueueOptions:
-    """The arguments of `JobQueue` apart from its clock and its log, in the words of its signature.
-
-    Args:
-        policy: how many times a job is attempted, and how long it backs off in between.
-        scheduler: who is next; by default the best ready job, by priority, run_at and submission order.
-        limits: how many jobs can wait and run; by default there's no limit.
-        jitter: what spreads the retries; by default nothing.
-        retry_budget: how many retries may run beside first attempts; by default all.
-        dispatch_limit: how many jobs of a type may run, found out by trying; by default all.
-        max_run_millis: how long one attempt may take, however often it is renewed; None for no bound.
-        keep_finished: how many SUCCEEDED and CANCELLED jobs to remember, the newest; None for all of them.
-        key_life_millis: for how long a request key keeps its job from being forgotten. After that the job
-            goes when any job next changes; a submit drops nothing.
-        lifecycle: the rules.
-    """
+    """The arguments of `JobQueue` apart from its clock and its log; its docstring explains each."""
 
     policy: RetryPolicy
     scheduler: Scheduler

@@ -95,10 +95,19 @@ class JobQueue:
     Args:
         time: where "now" comes from, in milliseconds; should it ever go back, the queue's time stands still.
         policy: how many times a job is attempted, and how long it backs off in between.
+        scheduler: which job is next: `StrictPriority()`, the default, or `WeightedBands(...)`.
+        limits: how many jobs can wait and run; by default there's no limit.
+        jitter: spreads the retries of jobs that failed together.
+        retry_budget: how many retries can run beside first attempts; by default all.
+        dispatch_limit: lowers how many jobs of a type run at once while they fail.
+        max_run_millis: how long one attempt can take, however often it is renewed; None for no limit.
+        keep_finished: how many SUCCEEDED and CANCELLED jobs to keep, the newest; None for all of them.
+        key_life_millis: how long after its submit a request key protects its job from deletion. After that
+            `keep_finished` deletes the job when any job next changes; a submit deletes nothing.
         log: an `EventLog` that keeps every event; without one, and without subscribers, no event is built.
         lifecycle: the rules; a subclass of `Lifecycle` makes a queue with one different rule.
 
-    `QueueOptions` explains the other options. An option that you leave out costs nothing.
+    An option that you leave out costs nothing.
     """
 
     def __init__(
@@ -159,7 +168,14 @@ class JobQueue:
     ) -> str:
         """Add a job and return its id: J1, J2, ... in submission order.
 
-        `JobRequest` explains each argument.
+        Args:
+            type: what kind of work it is; workers can poll for some types only.
+            payload: text for the worker; None is stored as "".
+            priority: higher goes first; it can be negative.
+            run_at_millis: the earliest instant at which it is handed out, on the queue's clock; None for now.
+            tenant: whose job it is.
+            deadline_millis: the instant at which it becomes a dead letter if it is PENDING; None for never.
+            cost: its weight for `DeficitRoundRobin`, 1 to 1,000,000, in a unit of your choice.
 
         Raises:
             ValueError: the deadline is not later than now and than run_at.
@@ -223,7 +239,7 @@ class JobQueue:
     def renew(self, job_id: str, token: str, lease_millis: int, checkpoint: str | None = None) -> Lease:
         """Extend the lease to `lease_millis` from now, if that is later than it ends anyway; same token.
 
-        A `checkpoint` is text that later attempts find in their lease, to go on from there.
+        A `checkpoint` is text that later attempts find in their lease, so they can resume from there.
         """
         lease_millis = check_integer("lease_millis", lease_millis, low=1)
         if checkpoint is not None:
@@ -360,7 +376,8 @@ class JobQueue:
     ) -> Submission:
         """Submit a job, or find the one that the same request already made.
 
-        The key belongs to the tenant and is bound to the content. It's kept as long as its job.
+        The key belongs to the tenant and is bound to the content. It's kept as long as its job. The other
+        arguments are those of `submit`.
 
         Raises:
             RequestKeyConflictError: the key was used with other content.

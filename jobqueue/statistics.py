@@ -12,7 +12,10 @@ from jobqueue.scheduling.schedule import Schedule
 
 @dataclass(frozen=True, slots=True)
 class Stats:
-    """One consistent snapshot. Counts are of jobs that are remembered; totals are of the queue object's life.
+    """One consistent snapshot of a queue.
+
+    Jobs count while they're kept. Attempts and redrives count for the life of the store; `refused_tokens` and
+    `actual_share` only for this queue object.
 
     Attributes:
         at: the instant.

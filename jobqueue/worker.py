@@ -51,23 +51,24 @@ def _undisturbed(tell: Tell) -> Tell:
 
 
 class Worker:
-    """Works off a queue until it is told to stop.
+    """Polls a queue and runs a handler for each job, until you call `stop`.
 
     Args:
-        queue: a queue, or a client of one.
-        handlers: what to do, by type of job: a function of a `Context` that returns the result as text or None.
-        worker_id: who it is, for people; it gives no rights.
-        lease_millis: how long a lease lasts; a handler may take as long as it likes, for leases are renewed.
+        queue: a `JobQueue` or a `QueueClient`.
+        handlers: for each type of job, a function that takes a `Context` and returns text or None.
+        worker_id: its name in histories and on pages; it gives no rights.
+        lease_millis: how long a lease lasts. A handler can take longer, because the worker renews the lease.
         threads: how many handlers run at once.
-        types: which types to ask for; by default those that there is a handler for.
-        batch: how many jobs to take at once, if that is more than threads are free; the others wait their turn.
-        margin_millis: how long before its end an unconfirmed lease is given up for lost.
-        grace_millis: how long running jobs may go on after the worker was told to stop.
-        idle_millis: the shortest and the longest rest of a worker that finds nothing to do.
-        seed: what draws the length of its rests, so that idle workers don't all ask at once.
-        time: the worker's clock.
-        wait: lets so many milliseconds pass, but returns as soon as the worker is told to stop.
-        tell: hears what happens, from several threads; what it raises is logged.
+        types: which types to poll for; by default all that have a handler.
+        batch: how many jobs to poll for at once, if that is more than the free threads; the rest wait.
+        margin_millis: how long before its end an unconfirmed lease counts as lost; by default a tenth of it.
+        grace_millis: how long running jobs can continue after `stop`.
+        idle_millis: the shortest and the longest wait between polls that find nothing.
+        seed: seeds the jitter of those waits, which keeps idle workers from all polling at once.
+        time: the worker's clock; by default a `MonotonicClock`.
+        wait: for tests: replaces the function that waits for a number of milliseconds.
+        tell: called as `tell(word, lease, detail)` for each step, such as "leased", "done" or "failed". Several
+            threads call it; what it raises is logged.
     """
 
     def __init__(
@@ -115,9 +116,9 @@ class Worker:
         self._heart = Heartbeat(queue, lease_millis, margin, self._time, self._tell)
 
     def stop(self) -> None:
-        """Tell the worker to end: it gives back what it has not started, and lets running jobs finish.
+        """Stop the worker: it releases the jobs that it hasn't started, and lets running jobs finish.
 
-        It can be called from a signal's handler: it takes no lock, which the interrupted code might have.
+        A signal handler can call it: it takes no lock, which the interrupted code might hold.
         """
         if self._grace_ends is None:
             self._grace_ends = self._time.now() + self._grace_millis
@@ -127,7 +128,7 @@ class Worker:
         return self._grace_ends is not None
 
     def beat(self) -> int:
-        """Renew what is due, and return after how many milliseconds to come again."""
+        """Renew the leases that are due, and return the milliseconds until the next; `run` does this itself."""
         return self._heart.beat()
 
     def run(self) -> None:
@@ -149,7 +150,7 @@ class Worker:
                         rest(self.rest_millis(idle))
 
     def run_once(self) -> int:
-        """Take some jobs, do them, and return how many there were."""
+        """Poll once, run the jobs to their end, and return how many there were."""
         with self._working() as threads:
             found = self._take(threads, self._count)
             while not (self._is_stopping or threads.wait_for_end(LOOK_MILLIS)):

@@ -14,7 +14,7 @@ LONGEST_CYCLE = 10_000
 
 @dataclass(frozen=True, slots=True)
 class WeightedBands:
-    """Which band is next: each hand-out takes one slot of a cycle.
+    """A scheduler that shares hand-outs between priority bands: each takes one slot of a cycle.
 
     A slot whose band has nothing eligible is skipped, so nothing is idle while anything could be done. What is
     *not* promised: a latency (jobs may be of any length), or a bound on waiting while more comes in than goes
@@ -23,7 +23,7 @@ class WeightedBands:
 
     Args:
         cycle: the slots in order, letters of H (priority > 0), N (0) and L (< 0).
-        tenants: which tenant of a band is next.
+        tenants: which tenant of a band is next: `RoundRobin()`, the default, or `DeficitRoundRobin(...)`.
         aging_millis: a job gains one band for each such time that it was ready; None for never.
     """
 

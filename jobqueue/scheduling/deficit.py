@@ -19,7 +19,7 @@ FEW_TENANTS = 32
 
 @dataclass(frozen=True, slots=True)
 class DeficitRoundRobin:
-    """As much cost each: a tenant's turn adds a quantum to its credit, and its jobs are paid from that.
+    """Gives tenants equal shares of cost: each turn adds a quantum to the credit that pays for their jobs.
 
     Source: M. Shreedhar and G. Varghese, "Efficient Fair Queuing using Deficit Round Robin", SIGCOMM 1995.
 

@@ -22,6 +22,7 @@ class Limits:
 
     Queued means PENDING, delayed jobs too; running means a valid lease, so a crashed worker's slot is free
     again when its lease expires. Only submits are refused, never retries, releases or redrives.
+    `max_running_per_band` maps band letters to limits, such as `{"L": 2}`.
     """
 
     max_queued: int | None = None

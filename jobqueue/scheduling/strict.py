@@ -29,7 +29,7 @@ def rank(priority: int, run_at: int, number: int) -> Rank:
 
 @dataclass(frozen=True, slots=True)
 class StrictPriority:
-    """The default scheduler."""
+    """The default scheduler: highest priority, then earliest run_at, then submission order."""
 
     aging_millis: None = None
 

@@ -13,16 +13,16 @@ _MOST_CONNECTIONS = 8
 
 
 def open_queue(url: str, time: TimeSource, policy: RetryPolicy, **options: Any) -> JobQueue:
-    """Return the queue at a place, with the jobs that are there.
+    """Open the queue at a URL; its tables are created or upgraded if necessary.
 
     Args:
         url: 'memory:', 'sqlite:///relative.db', 'sqlite:////absolute.db' or 'postgresql://user@host/name'. An
             SQLite file is made if it is not there, its folder is not. PostgreSQL needs the extra `postgres`.
         time: where "now" comes from. In PostgreSQL a `SystemClock` stands for the database's own clock.
-        policy: how many times a job is attempted, and how long it rests in between.
+        policy: how many times a job is attempted, and how long it backs off in between.
         options: those of `JobQueue`. All who open one store give the same; the store keeps jobs, not options.
-            SQLite and PostgreSQL take `busy_timeout_millis`: how long to wait for others that write. SQLite
-            takes `synchronous` ("full", "normal" or "off": what a power cut may take); PostgreSQL takes
+            SQLite and PostgreSQL take `busy_timeout_millis`: how long to wait for others that write, by default
+            30,000. SQLite takes `synchronous`: "full", the default, "normal" or "off". PostgreSQL takes
             `schema`, the schema in which the tables are, by default "jobkit", and `connections`, how many it
             opens at most for threads that work at the same time, by default 8.
 
@@ -31,7 +31,7 @@ def open_queue(url: str, time: TimeSource, policy: RetryPolicy, **options: Any) 
 
     Raises:
         ValueError: the URL has none of these forms.
-        StoreError: the store cannot be opened, is not of job queues, or of a newer version than this program.
+        StoreError: the store cannot be opened, isn't a jobkit store, or is newer than this program.
     """
     url = check_text("url", url)
     kind, _, place = url.partition(":")
