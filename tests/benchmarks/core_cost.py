@@ -1,15 +1,12 @@
 """What a job costs in memory: `python tests/benchmarks/core_cost.py`.
 
 A cycle is submit, poll and complete, with default options, while others are ready. It is compared with the same
-cycle at fewer ready jobs, and with the same steps on a bare heap: ratios mean something on a noisy machine.
-`jobkit bench` has the other queues.
+cycle at fewer ready jobs: ratios mean something on a noisy machine. `jobkit bench` has the other queues, and a
+bare heap.
 """
 
 import gc
-import heapq
-import itertools
 import sys
-import threading
 import time
 import tracemalloc
 from collections.abc import Callable
@@ -37,40 +34,6 @@ def kit(ready: int, **options: Any) -> Cycle:
         lease = queue.poll("worker", 30_000)
         assert lease is not None
         queue.complete(lease.job_id, lease.token)
-
-    return cycle
-
-
-def bare_heap(ready: int) -> Cycle:
-    """Return the same steps with nothing but a heap, two dicts and a lock."""
-    lock, numbers = threading.Lock(), itertools.count(1)
-    heap: list[tuple[int, int, int]] = []
-    jobs: dict[int, dict[str, Any]] = {}
-    leases: dict[int, str] = {}
-
-    def submit(type_: str, payload: str = "", priority: int = 0) -> None:
-        with lock:
-            number = next(numbers)
-            jobs[number] = {"type": type_, "payload": payload}
-            heapq.heappush(heap, (-priority, 0, number))
-
-    def poll(worker: str) -> int:
-        with lock:
-            _, _, number = heapq.heappop(heap)
-            leases[number] = worker
-            return number
-
-    def complete(number: int) -> None:
-        with lock:
-            del leases[number]
-            jobs[number]["result"] = None  # a finished job is kept, as in a queue with default options
-
-    for number in range(ready):
-        submit("mail", priority=number % 7)
-
-    def cycle() -> None:
-        submit("mail")
-        complete(poll("worker"))
 
     return cycle
 
@@ -117,14 +80,9 @@ def bytes_kept(cycles: int) -> int:
 def main() -> None:
     """Print the ratios, a line each."""
     print(f"Python {sys.version.split()[0]}; least of {ROUNDS} rounds of {CYCLES:,} cycles, turn by turn")
-    smallest = None
     for size in SIZES:
-        cost, bare = best(kit(size), bare_heap(size))
-        smallest = smallest or cost
-        print(
-            f"{size:>9,} ready jobs: {cost * 1e6:5.1f} µs a cycle, {cost / bare:4.1f} times a bare heap, "
-            f"{cost / smallest:4.2f} times the smallest"
-        )
+        cost, smallest = best(kit(size), kit(SIZES[0]))
+        print(f"{size:>9,} ready jobs: {cost * 1e6:5.1f} µs a cycle, {cost / smallest:4.2f} times the smallest")
     print(f"{THREADS:>9} threads: {with_threads(THREADS) / with_threads(1):4.2f} of the rate of one")
     grown = bytes_kept(20_000) / bytes_kept(2_000)
     print(f"   memory: {grown:4.2f} times as much after 20,000 cycles as after 2,000")
