@@ -18,7 +18,7 @@ unexport PYTHONDONTWRITEBYTECODE
 
 .DEFAULT_GOAL := help
 SAID := plan-fast plan-test plan-check plan-check-long
-.PHONY: $(SAID) help lab fast test check check-long format lint types notebooks-clean verify readme bench constraints clean
+.PHONY: $(SAID) help lab fast test check check-long format lint types notebooks-clean verify docs bench constraints clean
 
 help: ## list what make can do
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/  make \1|\2/' | awk -F'|' '{printf "%-22s %s\n", $$1, $$2}'
@@ -28,7 +28,7 @@ lab: $(READY) ## the board and the lessons, until Ctrl-C
 
 fast: | plan-fast $(READY) ## the core, the contract in memory and the rules of the project
 	@$(PYTEST) -n 2 --dist loadfile --no-loadscope-reorder -p no:unraisableexception -m "not long and not slow and not store" \
-	  --ignore tests/contract/test_schedules.py tests/project/test_architecture.py tests/project/test_texts.py tests/contract
+	  --ignore tests/contract/test_schedules.py tests/project/test_architecture.py tests/project/test_texts.py tests/project/test_manual.py tests/contract
 
 test: | plan-test $(READY) ## the quicker tests, in about 4 minutes (browser tests are skipped where there is no Chromium)
 	@$(PYTEST) $(ALL_PLUGINS) $(SIDE_BY_SIDE) -m "not long and not slow"
@@ -75,7 +75,7 @@ notebooks-clean: $(READY)
 verify: $(READY) ## prove that each exercise tells right answers from wrong ones; or some: EXERCISES=ex06
 	@$(BIN)/jobkit verify $(EXERCISES)
 
-readme: $(READY) ## write the made parts of the README anew
+docs: $(READY) ## write the generated parts of the manual
 	@$(BIN)/python -m tests.project.readme_blocks
 
 bench: $(READY) ## measure what is promised about cost, as ratios

@@ -1,15 +1,18 @@
-"""The parts of README and CONTRIBUTING that are made from the project itself: `make readme` writes them."""
+"""The parts of the manual that are made from the project itself: `make docs` writes them."""
 
 import json
 import re
+import sqlite3
 import sys
+from contextlib import closing
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from textwrap import wrap
 from types import FrameType
 
 import jobqueue
 from exercises.grader.judging.catalogue import catalogue
-from jobqueue import JobQueue, ManualClock, RetryPolicy
+from jobqueue import JobQueue, ManualClock, RetryPolicy, open_queue
 from jobqueue.model import FINISHED
 from jobqueue.simulation.recipe import Recipe
 from jobqueue.simulation.stage.beats import Beat
@@ -18,6 +21,7 @@ from jobqueue.simulation.stage.story import story_of
 from jobqueue.simulation.svg import tag
 from jobqueue.simulation.units import seconds
 from jobqueue.transitions import TRANSITIONS
+from tests.project import reference
 
 FILM = Path(__file__).parents[2] / "docs" / "zombie.svg"
 JOB = "J1"
@@ -212,7 +216,11 @@ def _label(token: str, look: str) -> str:
 
 
 ROOT = Path(__file__).parents[2]
-README, CONTRIBUTING = ROOT / "README.md", ROOT / "CONTRIBUTING.md"
+PAGES = [
+    *(ROOT / f"{name}.md" for name in ("README", "CONTRIBUTING", "CHANGELOG")),
+    *sorted(ROOT.glob("docs/*.md")),
+]
+"""The pages that people write; `reference` generates the others."""
 _BLOCK = re.compile(r"<!-- (\w+) -->\n.*?<!-- /\1 -->", re.DOTALL)
 
 
@@ -220,6 +228,7 @@ def blocks() -> dict[str, str]:
     """Return each block's text by its name."""
     return {
         "states": _states(),
+        "schema": _schema(),
         "calls": _calls_of_a_poll(),
         "lessons": "".join(f"- `notebooks/{path.name}`: {_title(path)}\n" for path in _notebooks()),
         "exercises": "".join(f"- `{e.short}` {e.title}\n" for e in catalogue()),
@@ -227,7 +236,7 @@ def blocks() -> dict[str, str]:
 
 
 def written(text: str) -> str:
-    """Return a text with its blocks made anew."""
+    """Return a text with its blocks made again."""
     made = blocks()
 
     def block(found: re.Match[str]) -> str:
@@ -242,6 +251,24 @@ def _states() -> str:
     arrows = [f"    {arrow.source or '[*]'} --> {arrow.target}: {verb}" for verb, arrow in TRANSITIONS.items()]
     ends = [f"    {status} --> [*]" for status in sorted(FINISHED)]
     return "\n".join(["```mermaid", "stateDiagram-v2", *arrows, *ends, "```"]) + "\n"
+
+
+def _schema() -> str:
+    """Return the tables and indexes of a new SQLite store."""
+    with TemporaryDirectory() as folder:
+        open_queue(f"sqlite:///{folder}/new.db", ManualClock(), RetryPolicy(3, 1000, 60_000)).close()
+        with closing(sqlite3.connect(f"{folder}/new.db")) as file:
+            found = file.execute(
+                "SELECT type, name, sql FROM sqlite_master WHERE name NOT LIKE 'sqlite%'"
+            ).fetchall()
+            columns = "SELECT '`' || name || '`' FROM pragma_table_info(?) ORDER BY cid"
+            tables = [
+                (f"`{name}`", ", ".join(column for (column,) in file.execute(columns, [name])))
+                for kind, name, _ in sorted(found)
+                if kind == "table"
+            ]
+    indexes = "\n".join(sorted(sql for kind, _, sql in found if kind == "index"))
+    return f"{reference.table(('Table', 'Columns'), tables)}\n\n{_indented(indexes)}"
 
 
 def _calls_of_a_poll() -> str:
@@ -284,6 +311,8 @@ def _title(notebook: Path) -> str:
 
 
 if __name__ == "__main__":
-    for path in (README, CONTRIBUTING):
+    for path, text in reference.pages().items():
+        path.write_text(text, encoding="utf-8")
+    for path in PAGES:
         path.write_text(written(path.read_text(encoding="utf-8")), encoding="utf-8")
     FILM.write_text(film(), encoding="utf-8")

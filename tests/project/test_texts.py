@@ -6,16 +6,16 @@ import importlib.util
 import os
 import re
 import subprocess
+from functools import cache
 from operator import methodcaller
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from tests.project.readme_blocks import CONTRIBUTING, FILM, README, ROOT, film, written
+from tests.project.readme_blocks import FILM, PAGES, ROOT, film, written
 from webui.cli import main
 
-PAGES = [README, CONTRIBUTING, *sorted((ROOT / "docs").glob("*.md"))]
 TEXT = "\n".join(path.read_text(encoding="utf-8") for path in PAGES)
 
 
@@ -26,7 +26,7 @@ def _named(pattern: Any) -> Any:
 
 
 def test_the_made_parts_are_as_made() -> None:
-    """Lists, maps and the moving picture are those of the project; `make readme` writes them anew."""
+    """Lists, maps and the moving picture are those of the project; `make docs` writes them again."""
     assert written(TEXT) == TEXT
     assert FILM.read_text(encoding="utf-8") == film()
 
@@ -61,10 +61,29 @@ def test_each_path_exists(path: Any) -> None:
     assert (ROOT / path).exists()
 
 
-def test_what_the_readme_links_to_is_there() -> None:
-    """Pictures and pages."""
-    for path in re.findall(r"\]\((\S+?)\)", README.read_text(encoding="utf-8")):
-        assert (ROOT / path).exists()
+def test_each_link_leads_to_a_page_and_its_heading() -> None:
+    """Pictures and pages, the reference too."""
+    broken = []
+    for page in [*PAGES, *ROOT.glob("docs/reference/*.md")]:
+        for path, anchor in re.findall(
+            r"\]\((?!https?:)([^\s#)]*)#?([^\s)]*)\)", page.read_text(encoding="utf-8")
+        ):
+            target = page.parent / path if path else page
+            if not target.exists() or (anchor and anchor not in _anchors(target)):
+                broken.append(f"{page.name}: {path}#{anchor}")
+    assert broken == []
+
+
+@cache
+def _anchors(page: Path) -> set[str]:
+    headings = re.findall(r"^#+ (.*)", page.read_text(encoding="utf-8"), re.MULTILINE)
+    return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
+
+
+def test_the_readme_lists_every_page() -> None:
+    readme = (ROOT / "README.md").read_text(encoding="utf-8")
+    pages = [page.relative_to(ROOT).as_posix() for page in ROOT.glob("docs/**/*.md")]
+    assert [page for page in pages if f"]({page})" not in readme] == []
 
 
 def test_each_file_of_the_kit_that_is_named_exists() -> None:
@@ -79,8 +98,6 @@ def test_each_file_of_the_kit_that_is_named_exists() -> None:
     ]
     assert missing == []
 
-
-ROOT = Path(__file__).parents[2]
 
 NEVER = {
     "whoever": "the caller, the worker, anyone who",

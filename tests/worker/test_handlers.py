@@ -143,19 +143,6 @@ def readme_blocks() -> list[str]:
     ]
 
 
-def test_the_keys_and_batches_of_the_docs_return_what_they_say() -> None:
-    """Each line's comment is its value."""
-    text = (ROOT / "docs" / "live-queue.md").read_text(encoding="utf-8")
-    lines = re.findall(
-        r"^    (.*?)(?:    # (.*))?$", text.split("## Request keys")[1].split("\n## ")[0], re.MULTILINE
-    )
-    names = {"queue": JobQueue(ManualClock(), RetryPolicy(5, 1000, 60_000))}
-    assert len(lines) == 5
-    for code, value in lines:
-        exec(f"shown = {code}", names)  # noqa: S102 - our own text
-        assert value in {"", repr(names["shown"])}
-
-
 def test_what_the_readme_shows_works(tmp_path: Path) -> None:
     """The two files as they are printed, and the two commands."""
     tasks, producer, commands = readme_blocks()

@@ -1,0 +1,141 @@
+"""The manual is true: its examples run, its reference is fresh, and its limits are the code's."""
+
+import doctest
+import re
+import shlex
+from pkgutil import resolve_name
+
+import pytest
+
+import jobqueue
+from jobqueue.simulation import SCENARIOS
+from tests.project import reference
+from tests.project.readme_blocks import PAGES
+from webui import create_app
+from webui.auth import own_tokens
+from webui.live import service
+
+
+def page(name):
+    return (reference.DOCS / name).read_text(encoding="utf-8")
+
+
+def run_examples(path):
+    """Run a page's `pycon` blocks as one session; return the results and the names that it defined."""
+    text = path.read_text(encoding="utf-8").replace("\n```\n", "\n\n")
+    session = doctest.DocTestParser().get_doctest(text, {}, path.name, str(path), 0)
+    return doctest.DocTestRunner(optionflags=doctest.ELLIPSIS).run(session, clear_globs=False), session.globs
+
+
+@pytest.mark.parametrize(
+    "path",
+    [path for path in PAGES if "```pycon" in path.read_text(encoding="utf-8")],
+    ids=lambda path: path.name,
+)
+def test_examples_print_what_they_show(path, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    results, _ = run_examples(path)
+    assert results.attempted
+    assert not results.failed
+
+
+def test_the_options_shown_are_those_of_the_commands(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    _, names = run_examples(reference.DOCS / "running.md")
+    assert names["queue"]._options == service.open_shared("memory:")._options
+
+
+def test_the_reference_is_fresh():
+    stale = [path.name for path, text in reference.pages().items() if path.read_text(encoding="utf-8") != text]
+    assert stale == [], "run `make docs`"
+
+
+def test_the_reference_has_every_exported_name():
+    assert set(jobqueue.__all__) <= set(re.findall(r"^### (\w+)$", page("reference/python.md"), re.MULTILINE))
+
+
+@pytest.fixture
+def board(tmp_path):
+    """Return a client of a new board, and its tokens by the first letter of their roles."""
+    access, tokens = own_tokens(tmp_path / "tokens.toml")
+    app = create_app(service=service.Service(service.open_shared("memory:"), access))
+    return app.test_client(), {role[0].upper(): token for role, token in tokens.items()}
+
+
+def test_the_curl_lines_work(board):
+    client, tokens = board
+    statuses = []
+    for line in re.findall(r"^    curl .*", page("running.md"), re.MULTILINE):
+        _, url, _, header, _, body = shlex.split(line)
+        headers = {"Authorization": f"Bearer {tokens[header[-1]]}"}
+        form = "application/x-www-form-urlencoded"  # what `curl -d` sends
+        statuses.append(
+            client.post(url.removeprefix("$U"), data=body, headers=headers, content_type=form).status_code
+        )
+    assert statuses == [201, 200, 200, 200]
+
+
+def test_the_metrics_to_alert_on_exist(board):
+    client, tokens = board
+    served = client.get("/metrics", headers={"Authorization": f"Bearer {tokens['O']}"}).text
+    named = re.findall(r"`(jobkit_\w+(?:\{.*?\})?)`", page("running.md"))
+    assert named
+    assert [name for name in named if name not in served] == []
+
+
+def test_the_plan_by_weeks_names_stories_that_exist():
+    stories = re.findall(r"^\| \d+ \|.*`(\w+)`", page("for-teachers.md"), re.MULTILINE)
+    assert stories
+    assert set(stories) <= set(SCENARIOS)
+
+
+LIMITS = {
+    "a name:": "jobqueue.arguments:LONGEST_NAME",
+    "an error's text": "jobqueue.arguments:LONGEST_ERROR",
+    "a job's cost": "jobqueue.arguments:HIGHEST_COST",
+    "a cycle of bands": "jobqueue.scheduling.bands:LONGEST_CYCLE",
+    "a text search": "jobqueue.store:SEARCHED_JOBS",
+    "PENDING jobs": "webui.live.service:MOST_QUEUED",
+    "nesting in JSON": "webui.api.bodies:DEEPEST",
+    "a `payloadRef`": "webui.api.table:LONGEST_REF",
+    "items in a batch": "webui.api.table:MOST_IN_BATCH",
+    "ids in a bulk redrive": "webui.api.table:MOST_REDRIVEN",
+    "jobs in a claim": "webui.api.table:MOST_CLAIMED",
+    "types in a claim": "webui.api.table:MOST_TYPES",
+    "a claim's `waitMillis`": "webui.api.table:LONGEST_WAIT",
+    "claims that wait": "webui.live.snapshots:MOST_CLAIMS",
+    "jobs on a page": "webui.api.table:LARGEST_PAGE",
+    "a search text": "webui.api.table:LONGEST_SEARCH",
+    "tenants of a token": "webui.auth:MOST_TENANTS",
+    "tenants in `/metrics`": "webui.api.operators:MOST_TENANTS",
+    "jobs on a board": "jobqueue.simulation.free_lab:MOST_JOBS",
+    "a payload on a board": "jobqueue.simulation.recipe:MOST_PAYLOAD",
+    "your interventions": "jobqueue.simulation.recipe:MOST_INTERVENTIONS",
+    "events of a story": "jobqueue.simulation.recipe:MOST_ENTRIES",
+    "branches": "jobqueue.simulation.link:MOST_RECIPES",
+    "the code in a board's address": "jobqueue.simulation.link:LONGEST_CODE",
+    "a board file": "jobqueue.simulation.link:LARGEST_FILE",
+    "an answer's file": "exercises.grader.judging.answers:LARGEST_ANSWER_BYTES",
+}
+FORMATS = {
+    "`progress.json`": "exercises.grader.explaining.progress:VERSION",
+    "board links": "jobqueue.simulation.link:VERSION",
+    "grade records": "exercises.grader.classroom.record:VERSION",
+}
+
+
+def numbers_beside(what, name):
+    """Return the numbers in the second cell of the row that starts with these words."""
+    (cell,) = re.findall(rf"^\| {re.escape(what)}[^|]*\|([^|]*)", page(name), re.MULTILINE)
+    return [int(number.replace(",", "")) for number in re.findall(r"\d[\d,]*", cell)]
+
+
+@pytest.mark.parametrize("what", LIMITS)
+def test_a_stated_limit_is_the_codes(what):
+    assert resolve_name(LIMITS[what]) in numbers_beside(what, "limits.md")
+
+
+def test_the_stated_format_versions_are_the_codes():
+    versions = {what: [resolve_name(name)] for what, name in FORMATS.items()}
+    versions["a store"] = [len(resolve_name("jobqueue.stores.schema:MIGRATIONS"))]
+    assert {what: numbers_beside(what, "compatibility.md") for what in versions} == versions
