@@ -68,8 +68,6 @@ def handler(*types: str) -> Callable[[H], H]:
     >>> @handler("greet")
     ... def greet(context: Context) -> str:
     ...     return f"Hello, {context.lease.payload}!"
-    >>> handlers_in({"greet": greet}) == {"greet": greet}
-    True
     """
     names = [check_name("type", type_) for type_ in types]
 
@@ -85,6 +83,9 @@ def handlers_in(names: Mapping[str, Any]) -> dict[str, Handler]:
 
     Args:
         names: what the module defines, as `vars(module)` has it.
+
+    >>> list(handlers_in({"greet": handler("hello")(lambda context: None)}))
+    ['hello']
     """
     found = dict(names.get("handlers") or {})
     functions = [value for value in names.values() if type(value) is FunctionType]

@@ -199,7 +199,7 @@ class Worker:
         return len(leases)
 
     def rest_millis(self, idle: int) -> int:
-        """Return how long to rest after so many polls that found nothing: doubling, bounded, spread."""
+        """Return how long to wait after `idle` empty polls in a row: doubling, capped, with jitter."""
         shortest, longest = self._idle_millis
         most = min(longest, shortest * 2 ** min(idle - 1, 30))
         return self._random.randint(most // 2, most)
