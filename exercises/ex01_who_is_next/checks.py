@@ -14,6 +14,7 @@ from exercises.staging.story_tables import checks
 
 ACTS = {"submit": 5, "best": 3, "take": 4, "give back": 2}
 STEPS = 60
+LARGEST_MADE_UP_INSTANT = 1_000_000
 INSTANTS = (0, 500, 999, 1_000, 1_001)
 
 # Python's own words, from 3.11 on. An error of another kind, or raised on purpose, means something else.
@@ -29,14 +30,17 @@ _NONE_HAS_NONE = r"(AttributeError|TypeError): ('NoneType' object |cannot unpack
 
 
 def _who(room: Driver, what: str, wanted: str | None, got: Any) -> None:
-    """Name two kinds of wrong id: any job where none is ready, and one that was never submitted."""
+    """Name three kinds of wrong id: a job where none is ready, a stranger, and one chosen on a real clock."""
     if isinstance(got, str) and (wanted is None or got not in room.jobs):
         how = "somebody" if got in room.jobs else "a stranger"
         room.case.broken(f"{what} {wanted!r}", f"{what} {got!r}", how)
+    if wanted is not None and got != wanted and room.jobs[wanted]["run_at"] > LARGEST_MADE_UP_INSTANT:
+        room.case.broken(f"{what} {wanted!r}", f"{what} {got!r}", "wrong on a real clock")
 
 
 ROOM = AnswerClass(
     "WaitingRoom",
+    shows_creation=True,
     methods=(
         Method("submit(priority=0, run_at=0)", "submit[, priority {priority}, run_at {run_at}]", NEW_ID),
         Method("best(now)", "best at {now}", "best job", judge=_who),

@@ -7,7 +7,7 @@ from exercises.grader.judging.case import Case
 from exercises.staging.driver import AnswerClass
 from exercises.staging.oracle import Followed, Oracle
 from exercises.staging.queue_driver import QueueDriver
-from exercises.staging.queue_stories import Kind, walk
+from exercises.staging.queue_stories import MANY, Kind, hard_walk, walk
 from exercises.staging.story_tables import checks
 
 QUEUE = AnswerClass(
@@ -31,13 +31,17 @@ LIMITS = {
 
 def any_story(case: Case) -> None:
     """Tell calls drawn at random, at and around the ends of leases."""
-    for (most, rest), widths in LIMITS.items():
-        new_oracle = partial(Oracle, most, rest, rest)
+    for settings, widths in LIMITS.items():
+        walk(case, _kind(*settings), partial(_followed, *settings), widths, calls=40)
+    hard_walk(case, _kind(MANY, 30), partial(_followed, MANY, 30))
 
-        def follow(case: Case, most: int = most, rest: int = rest) -> Followed:
-            return Followed(QueueDriver(QUEUE, case, most, rest), Oracle(most, rest, rest))
 
-        walk(case, Kind(new_oracle, ACTS, looks=0.4), follow, widths, calls=40)
+def _kind(most: int, rest: int) -> Kind:
+    return Kind(partial(Oracle, most, rest, rest), ACTS, looks=0.4)
+
+
+def _followed(most: int, rest: int, case: Case) -> Followed:
+    return Followed(QueueDriver(QUEUE, case, most, rest), Oracle(most, rest, rest))
 
 
 CHECKS = checks(Path(__file__).parent, partial(QueueDriver, QUEUE), any_story)

@@ -7,7 +7,7 @@ from exercises.grader.judging.case import Case
 from exercises.staging.driver import AnswerClass
 from exercises.staging.oracle import Followed, Oracle
 from exercises.staging.queue_driver import QueueDriver
-from exercises.staging.queue_stories import Kind, walk
+from exercises.staging.queue_stories import Kind, hard_walk, walk
 from exercises.staging.story_tables import checks
 
 QUEUE = AnswerClass(
@@ -26,6 +26,7 @@ KIND = Kind(new_oracle, {"poll": 5, "complete": 2, "fail": 3, "view": 3}, looks=
 def any_story(case: Case) -> None:
     """Tell calls drawn at random, at and around the ends of leases."""
     walk(case, KIND, _followed, WIDTHS, calls=40)
+    hard_walk(case, KIND, _followed)
 
 
 def _followed(case: Case) -> Followed:

@@ -10,6 +10,7 @@ from exercises.staging.drawn_stories import BY_PLACE, drawn, tell_drawn
 from exercises.staging.driver import AnswerClass, named_failures
 from exercises.staging.oracle import Followed, Oracle
 from exercises.staging.queue_driver import QueueDriver
+from exercises.staging.queue_stories import MANY, Kind, hard_walk
 from exercises.staging.story_tables import checks, steps_of, take
 
 QUEUE = AnswerClass(
@@ -59,6 +60,8 @@ Step = tuple[str, int, int]
 def any_story(case: Case) -> None:
     """Tell calls drawn at random."""
     tell_drawn(case, (4, 15), _draw, _tell, BY_PLACE)
+    oracle = partial(Oracle, MANY, 30, 30, leases=False)
+    hard_walk(case, Kind(oracle, ACTS, leases=()), lambda case: Followed(queue(case, MANY, 30), oracle()))
 
 
 def _draw(chance: random.Random) -> Iterator[Step]:

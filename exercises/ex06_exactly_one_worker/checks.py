@@ -7,7 +7,7 @@ from exercises.grader.judging.case import Case
 from exercises.grader.judging.check import check
 from exercises.grader.judging.together import all_hold, none_waits, pairs_of
 from exercises.grader.running.threads.story import Call
-from exercises.staging.queue_stories import walk
+from exercises.staging.queue_stories import hard_walk, walk
 from exercises.staging.shared_queue import DRAWN, KIND, FollowedAlone, SharedQueue
 from exercises.staging.story_tables import checks
 from exercises.staging.thread_stories import (
@@ -40,6 +40,7 @@ def two_queues(case: Case) -> None:
 def any_story(case: Case) -> None:
     """Tell calls drawn at random, of one thread."""
     walk(case, DRAWN, FollowedAlone, WIDTHS, calls=60)
+    hard_walk(case, DRAWN, FollowedAlone)
 
 
 CHECKS = checks(Path(__file__).parent, SharedQueue, two_queues, any_story)

@@ -8,7 +8,7 @@ from typing import Any
 
 from exercises.grader.judging.case import Case
 from exercises.staging.drawn_stories import drawn, tell_drawn
-from exercises.staging.driver import NEW_ID, AnswerClass, Driver, Method
+from exercises.staging.driver import NEW_ID, AnswerClass, Driver, Method, broken_as
 from exercises.staging.story_tables import checks
 
 BANDS = "HNL"
@@ -56,8 +56,17 @@ def poll(queue: Driver, *, gives: str) -> None:
             how = "nothing" if found == "-" else "a job" if band == "-" else f"{found} for {band}"
             queue.case.broken(wanted, _described(queue, got), how)
         if band != "-":
-            queue.case.same("job of that band", waiting(queue, band)[0], got)
+            with broken_as("the lowest priority" if _is_least_urgent(queue, band, got) else ""):
+                queue.case.same("job of that band", waiting(queue, band)[0], got)
             queue.taken.append(got)
+
+
+def _is_least_urgent(queue: Driver, band: str, got: str) -> bool:
+    """Whether a job has its band's lowest priority, and can't have been chosen as the oldest or the newest."""
+    jobs = waiting(queue, band)
+    in_order = [job_id for job_id in queue.jobs if job_id in jobs]
+    priorities = [queue.jobs[job_id]["priority"] for job_id in jobs]
+    return queue.jobs[got]["priority"] == priorities[-1] < priorities[0] and got in in_order[1:-1]
 
 
 def _band(queue: Driver, got: Any) -> str:
@@ -71,6 +80,7 @@ def _described(queue: Driver, got: Any) -> str:
 
 QUEUE = AnswerClass(
     "BandedQueue",
+    shows_creation=True,
     methods=(
         Method("submit(priority=0)", "submit[, priority {priority} (band {band})]", NEW_ID),
         Method("poll()", "poll"),

@@ -79,6 +79,7 @@ def _described_many(queue: Driver, got: Any) -> str:
 
 QUEUE = AnswerClass(
     "TenantQueue",
+    shows_creation=True,
     methods=(
         Method("submit(tenant, cost=1, band='N')", "submit for {tenant}[, cost {cost}, band {band}]", NEW_ID),
         Method("poll(band='N')", "poll[ {band}]"),

@@ -11,7 +11,7 @@ from exercises.staging.database_driver import sqlite_queue
 from exercises.staging.driver import HeldLease
 from exercises.staging.oracle import Job, Oracle
 from exercises.staging.queue_driver import TOKEN_AGAIN
-from exercises.staging.queue_stories import Kind, walk
+from exercises.staging.queue_stories import Kind, hard_walk, walk
 
 ACTS = {"poll": 7, "complete": 2, "fail": 3, "view": 3, "sweep": 2, "submit": 1, "restart": 1}
 new_oracle = partial(Oracle, base=1_000, cap=1_000)
@@ -134,3 +134,4 @@ def broken_and_closed(case: Case) -> None:
 def any_story(case: Case) -> None:
     """This story was drawn at random. Compare each of its steps with the rules of the task."""
     walk(case, DRAWN, Followed, WIDTHS, calls=40)
+    hard_walk(case, DRAWN, Followed)

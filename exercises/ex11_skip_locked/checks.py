@@ -150,12 +150,14 @@ def whole_lease(case: Case) -> None:
     def story(place: int) -> bool:
         queue = ServerDriver(case)
         queue.submit(gives="J1")
-        reached, others = queue.meets("A", place, lambda: queue.claim("A", gives="J1"), queue.lingering())
+        reached, others = queue.meets(
+            "A", place, lambda: queue.claim("A", 10_999, gives="J1"), queue.lingering()
+        )
         if reached and queue.writes_after():
             until = queue.row("J1", ("status",))["lease_until"]
-            if until is None or until < others[0] + 10_000:
-                short = "no end" if until is None else "less: it counts from before that moment"
-                case.broken("10 s from the moment that has passed", short, SHORT)
+            if until is None or until < others[0] + 10_999:
+                short = "no end" if until is None else "less: it is rounded, or counts from before"
+                case.broken("10.999 s from the moment that has passed", short, SHORT)
         return reached
 
     each_place(case, story)
@@ -168,7 +170,7 @@ def whole_lease(case: Case) -> None:
     needs=("handed_out",),
 )
 def cancelled(case: Case) -> None:
-    """J1 is A's; J2 and J3 are cancelled and never handed out."""
+    """J1 is A's; J2 and J3 are cancelled and never handed out. A list can be empty, or name a job twice."""
     queue = ServerDriver(case)
     for number in (1, 2, 3):
         queue.submit(gives=f"J{number}")
@@ -179,6 +181,10 @@ def cancelled(case: Case) -> None:
     queue.claim("A", gives=None, again=True)
     queue.view("J1", status="RUNNING")
     queue.view("J2", status="CANCELLED")
+    case.same("cancelled ids", [], queue.cancelled("B", []))
+    queue.submit(gives=tuple(f"J{number}" for number in range(4, 12)))
+    case.same("cancelled ids", ["J4", "J10", "J11"], queue.cancelled("B", ["J11", "J4", "J10", "J4", "J2"]))
+    queue.is_closed("B")
 
 
 @check(task=4, points=1, promise="All jobs are cancelled at the same time.", needs=(cancelled,))

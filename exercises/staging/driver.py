@@ -65,6 +65,7 @@ class AnswerClass:
     steps: tuple[Callable[..., Any], ...] = ()  # those that need code: functions of the driver
     clock: bool = False  # whether it's created with one
     settings: Mapping[str, int] = field(default_factory=dict)  # its other arguments; a story can give others
+    shows_creation: bool = False  # whether a story says when one is made with arguments, or after another
     error: str = ""  # what a refused report raises
     view: tuple[str, ...] = ()  # the fields of a view that drawn stories compare
     lease: tuple[str, ...] = ()  # and those of a lease
@@ -114,6 +115,8 @@ class Driver:
         if declared.clock:
             self._clock = case.make("ManualClock", *(begins,) if begins else (), library=True)
         self.object = self._create(args, called)
+        if declared.shows_creation and (args or case.trace):
+            case.retell((*case.trace, f"a new {declared.name}({', '.join(map(repr, args))})"))
         self._methods = {method.name: method for method in declared.methods}
         # Whatever is declared can be called by its name, in a table and in code.
         vars(self).update({name: partial(self.step, name) for name in self._methods})

@@ -27,6 +27,10 @@ PAYLOADS = (
     '"{}"',
 )  # what looks like something else is text, too
 ERRORS = ("error {}", "00{}", "it's {}", "None", "")
+HARD_TEXT = 'it\'s "50%" {x} ü; -- \\ ?'  # what SQL, a format string or a shell would take for its own
+REAL_INSTANT = 1_798_761_600_123  # as a real clock shows it: too large for 32 bits, and no whole second
+HARD_LEASE = 250
+MANY = 12  # jobs, and attempts of one job: "J1" with attempt 11 looks like "J11" with attempt 1
 OPEN = {"PENDING", "RUNNING"}
 REPORTS = {"complete", "fail", "renew"}
 
@@ -36,7 +40,8 @@ class Step:
     """One step of a story. It keeps its meaning when others are dropped; one that has none left is passed over.
 
     `number` names it. `job` is the number of the step that submitted the job, as ids change when steps go;
-    `shown` is the number of the poll whose token is shown, None a made-up token.
+    `shown` is the number of the poll whose token is shown, None a made-up token. `text` replaces the usual
+    type, payload or error.
     """
 
     number: int
@@ -46,6 +51,7 @@ class Step:
     worker: str = ""
     lease_millis: int = 0
     shown: int | None = None
+    text: str = ""
 
 
 TIMED: Timed[Step] = Timed(lambda step: step.at, lambda step, now: replace(step, at=now))
@@ -101,14 +107,48 @@ def walk(
             The seed is named in the trace, so that anybody can draw the same story again.
         calls: How many calls follow, not counting the looks between them.
     """
-
-    def tell(case: Case, story: Sequence[Step]) -> None:
-        telling = _Telling(follow(case))
-        for step in story:
-            telling.tell(step)
-
     for seed, width in widths.items():
-        tell_drawn(case, [seed], partial(draw, kind, width, calls), tell, TIMED)
+        tell_drawn(case, [seed], partial(draw, kind, width, calls), partial(_tell, follow), TIMED)
+
+
+def hard_walk(case: Case, kind: Kind, follow: Callable[[Case], Follows]) -> None:
+    """Tell the story with what real use brings and chance rarely does. The queue must allow 12 attempts.
+
+    It has a real clock's instants, leases under a second, one awkward text for everything, and two digits in
+    ids and attempts.
+    """
+    tell_drawn(case, [0], partial(_draw_hard, kind), partial(_tell, follow), TIMED)
+
+
+def _tell(follow: Callable[[Case], Follows], case: Case, story: Sequence[Step]) -> None:
+    telling = _Telling(follow(case))
+    for step in story:
+        telling.tell(step)
+
+
+def _draw_hard(kind: Kind, chance: random.Random) -> list[Step]:
+    drawing = _Drawing(kind, MANY, chance, kind.new_oracle(), now=REAL_INSTANT)
+    poll = partial(drawing.add, "poll", worker="O'Neil", lease_millis=HARD_LEASE if kind.leases else 0)
+    drawing.add("submit", text=HARD_TEXT)
+    first = drawing.submits[0]
+    for attempt in range(1, MANY):
+        poll()
+        if "fail" in kind.acts and (attempt % 2 or not kind.leases):
+            drawing.add("fail", job=first, shown=drawing.polls[1][-1], text=HARD_TEXT)
+        while timers := [at for at in drawing.model.timers(drawing.now) if at > drawing.now]:
+            drawing.now = min(timers)
+            drawing.model.expire_due(drawing.now)
+        drawing.add("view", job=first)
+    poll()
+    for _ in range(1, MANY):
+        drawing.add("submit", text=HARD_TEXT)
+        poll()
+    for number in (1, MANY - 1, MANY):
+        job = drawing.submits[number - 1]
+        for shown in (drawing.polls[1][0], drawing.polls[1][-2], drawing.polls[number][-1]):
+            drawing.add("complete", job=job, shown=shown)
+        drawing.add("view", job=job)
+    return drawing.story
 
 
 def draw(kind: Kind, width: int, calls: int, chance: random.Random) -> list[Step]:
@@ -223,8 +263,8 @@ class _Telling:
         match step.act:
             case "submit":
                 number = len(self._ids) + 1
-                payload = PAYLOADS[number % len(PAYLOADS)].format(number)
-                self._ids[step.number] = self._queue.submit(f"type-{number}", payload).number
+                payload = step.text or PAYLOADS[number % len(PAYLOADS)].format(number)
+                self._ids[step.number] = self._queue.submit(step.text or f"type-{number}", payload).number
             case "poll":
                 held = self._queue.poll(step.worker, step.lease_millis)
                 self._leases |= {} if held is None else {step.number: held}
@@ -232,7 +272,7 @@ class _Telling:
                 self._queue.view(number)
             case "complete" | "fail" | "renew":
                 held = None if step.shown is None else self._leases[step.shown]
-                error = ERRORS[step.number % len(ERRORS)].format(step.number)
+                error = step.text or ERRORS[step.number % len(ERRORS)].format(step.number)
                 more = {"fail": (error,), "renew": (step.lease_millis,)}.get(step.act, ())
                 self._queue.report(step.act, held, *more, number=number)
             case act:

@@ -74,6 +74,9 @@ class FollowedAlone(Followed):
         self._shared = SharedQueue(case)
         super().__init__(self._shared, new_oracle(), token_is_text=False)
 
+    def at(self, instant: int) -> None:
+        """Let no time pass: this queue has no clock."""
+
     def counts(self) -> None:
         """Look at the counts."""
         self._shared.counts(*counted(self.oracle))

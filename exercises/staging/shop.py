@@ -5,7 +5,7 @@ from functools import cached_property
 from typing import Any
 
 from exercises.grader.judging.case import Broken, Case
-from exercises.grader.judging.records import How
+from exercises.grader.judging.records import PAID_TWICE, How
 from exercises.staging.driver import AnswerClass, Driver, Method
 from exercises.staging.queue_words import several
 
@@ -125,7 +125,7 @@ class Shop:
         """Look at a balance after one payment of this amount, and say what went wrong if something did."""
         got = self._receiver.ask("balance", account, expected=f"balance {amount}")
         if got == 2 * amount:
-            self.case.broken(f"balance {amount}", f"balance {got}: paid twice", "paid twice")
+            self.case.broken(f"balance {amount}", f"balance {got}: paid twice", PAID_TWICE)
         if got == 0:
             self.case.broken(f"balance {amount}", "balance 0: never paid", "never paid")
         self.case.same("balance", amount, got)

@@ -187,10 +187,10 @@ class WholeQueue:
         with broken_as("as IllegalStateError"):
             self._refused(words, "complete", f"J{number}", MADE_UP, error=ILLEGAL)
 
-    def unknown(self, method: str, *args: Any) -> None:
+    def unknown(self, method: str, *args: Any, job: str = "J404") -> None:
         """Call with an id that no job has."""
         with broken_as("unknown id"):
-            self._refused(f"{method} J404", method, "J404", *args, error=UNKNOWN)
+            self._refused(f"{method} {job or 'with an empty id'}", method, job, *args, error=UNKNOWN)
 
     def _changes(self, method: str, number: int, *, accepted: bool) -> None:
         words, before = f"{method} J{number}", self.oracle.jobs[number].status

@@ -1,13 +1,16 @@
 """From failures to the idea behind them, also in real wrong answers; and the honesty to say nothing."""
 
+from pathlib import Path
+
 import pytest
 
-from exercises.grader.judging import catalogue
+from exercises.grader.judging import catalogue, runner
 from exercises.grader.judging.diagnosis import diagnose
 from exercises.grader.judging.misconceptions import Form, Misconception, Written
 from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.proving import grading_pool
 from tests.cases import one_in
+from tests.exercises.graded_answers import built
 from tests.exercises.newcomers import changed
 
 PASS, FAIL, HOLE = Verdict.PASS, Verdict.FAIL, Verdict.NOT_ATTEMPTED
@@ -246,3 +249,15 @@ def test_an_error_of_another_kind_in_an_empty_room_is_not_told_as_a_choice_from_
     result = graded("ex01", text)
     assert result.named(Verdict.FAIL)[0] == "nobody_there"
     assert result.diagnosis is None
+
+
+@pytest.mark.slow
+def test_a_double_payment_is_reported_before_an_earlier_tasks_mistake() -> None:
+    """It does harm, so it also costs more than a fifth of the points."""
+    shop = catalogue.find("ex12")
+    careless = built(shop, "effect_then_mark").replace("(tenant, request_key)", "(tenant, request_key.strip())")
+    result = runner.run(shop, careless.encode(), Path("ex12.py"), copies=False)
+    assert result.named(Verdict.FAIL)[0] == "keys_as_they_are"
+    assert result.reported_check is not None
+    assert result.reported_check.how == "paid twice"
+    assert result.points < 0.8 * result.possible

@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 
 from exercises.grader.judging.case import Broken
 from exercises.grader.judging.misconceptions import Form, Misconception
-from exercises.grader.judging.records import CheckResult, Diagnosis, How, Result, Verdict
+from exercises.grader.judging.records import PAID_TWICE, CheckResult, Diagnosis, How, Result, Verdict
 from exercises.grader.judging.syntax import FUNCTIONS, spans, statements
 
 LIKE_ENOUGH = 0.6
@@ -38,6 +38,7 @@ def diagnose(results: Sequence[CheckResult], known: Sequence[Misconception]) -> 
     failed = [(result.name, result.how) for result in results if result.verdict is Verdict.FAIL]
     if not failed:
         return None
+    failed.sort(key=lambda pair: pair[1] != PAID_TWICE)
     seen = {result.name for result in results if result.verdict in {Verdict.PASS, Verdict.FAIL}}
     found = choose(failed, [_suspect(wrong, form, seen) for wrong in known for form in wrong.forms])
     if not found:

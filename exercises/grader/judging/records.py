@@ -39,6 +39,7 @@ class How(StrEnum):
 
 WITHOUT_END = (How.WAITS, How.OWN_LOCK, How.DEADLOCK, How.LEFT_HELD, How.NEVER_WOKEN)
 
+PAID_TWICE = "paid twice"  # a way to fail that does harm: it is reported before any other
 REPORTED_FIRST = {
     Verdict.GRADER_FAULT: 0,
     Verdict.FAIL: 1,
@@ -137,13 +138,19 @@ class Result:
     def reported_check(self) -> CheckResult | None:
         """The check to report: the one of the diagnosis, else what failed or never ended, else the rest.
 
-        Of several, it's the one of the earliest task: that has to be written first.
+        Of several, it's the one of the earliest task: that has to be written first. Only a double payment
+        comes before that.
         """
         if self.diagnosis:
             return next(check for check in self.checks if check.name == self.diagnosis.check)
         return min(
             (check for check in self.checks if check.verdict in REPORTED_FIRST),
-            key=lambda c: (REPORTED_FIRST[c.verdict], c.task, c.verdict is Verdict.STOPPED),
+            key=lambda c: (
+                c.how != PAID_TWICE,
+                REPORTED_FIRST[c.verdict],
+                c.task,
+                c.verdict is Verdict.STOPPED,
+            ),
             default=None,
         )
 
