@@ -202,6 +202,14 @@ def _first_head(where: str) -> str:
     return f"SELECT number FROM jobs WHERE is_ready = 1 AND {where} ORDER BY {LANE}, {ORDER} LIMIT 1"
 
 
+def _of_tenant(row: str) -> str:
+    """Return the condition for the jobs of a row's band and tenant.
+
+    A value without a declared type lets a planner doubt the index's order, and sort the tenant's whole backlog.
+    """
+    return f"jobs.band = CAST({row}.band AS TEXT) AND jobs.tenant = CAST({row}.tenant AS TEXT)"
+
+
 def _next_head(same: int = 0, unless: str = "false", but: str = "") -> str:
     """Return the query that leads from the first job of a lane to that of the next lane.
 
@@ -268,7 +276,7 @@ LANE_HEADS = f"""
 NEXT_HEADS = f"""
     WITH RECURSIVE turn(band, tenant) AS ({" UNION ALL ".join(map(_turn, BANDS))}),
     head(number) AS (
-        SELECT ({_first_head("jobs.band = turn.band AND jobs.tenant = turn.tenant")}) FROM turn
+        SELECT ({_first_head(_of_tenant("turn"))}) FROM turn
         UNION ALL {_next_head(2)})
     SELECT {columns_of("jobs", TICKET)} {_OPEN_HEADS}
 """
@@ -279,7 +287,7 @@ _NOT_TAKEN = "AND {table}.number NOT IN ({{numbers:taken}})"
 
 def _heads_of_tenants(which: str, but: str = "") -> str:
     """Return the walk over the lanes of the tenants asked for, in each band from its first job on."""
-    first = f"jobs.band = place.band AND jobs.tenant = place.tenant {but.format(table='jobs')}"
+    first = f"{_of_tenant('place')} {but.format(table='jobs')}"
     return f"""
         WITH RECURSIVE asked(tenant) AS ({{names:tenants}}),
         place(band, tenant) AS (

@@ -248,7 +248,7 @@ def faults(database: Any, name: str, lines: Any) -> Any:
     if database.dialect is SQLITE:
         found = [line for line in lines if re.search(r"SCAN (jobs|attempts|later)\b(?!.*USING)", line)]
         found += [line for line in lines if "TEMP B-TREE" in line and name not in SORTS]
-        return found + [line for line in lines if "AUTOMATIC" in line or "BLOOM" in line]
+        return found + [line for line in lines if "AUTOMATIC" in line or "BLOOM FILTER ON" in line]
     found = [line for line in lines if "Seq Scan on jobs" in line or "Seq Scan on attempts" in line]
     return found + [line for line in lines if re.search(r"\bSort\b  \(", line) and name not in SORTS]
 

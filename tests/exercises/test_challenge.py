@@ -38,7 +38,7 @@ class Clock:
 
 def found(exercise: Exercise, text: bytes, path: PurePath, **_more: object) -> Found:
     """What the grader finds, without asking it: MINE passes, and in everything else no task is begun."""
-    verdict = Verdict.PASS if text == MINE.encode() else Verdict.NOT_ATTEMPTED
+    verdict = Verdict.PASS if text.splitlines() == MINE.encode().splitlines() else Verdict.NOT_ATTEMPTED
     results = (CheckResult(one.name, one.task, one.points, one.promise, verdict) for one in exercise.checks)
     return Found(exercise.id, str(path), tuple(results))
 

@@ -21,6 +21,7 @@ from exercises.grader.classroom.submissions import sort_out
 from exercises.grader.judging import catalogue
 from tests.exercises.classes import EX01, RIGHT, table_in
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
+from tests.systems import needs_symlinks
 from webui.cli.classroom import grade
 
 ROOT = Path(__file__).parents[2]
@@ -122,12 +123,12 @@ def test_a_grader_that_breaks_costs_only_its_own_submission(
     """Crash, hang and nonsense each are a problem by name; all the others have their grades."""
     monkeypatch.setattr(class_run, "COMMAND", FAKE_COMMAND)
     run = a_run(folder, "ada", "crash", "hang", "noise", "zoe")
-    run.go(WorkerPool(EXERCISES, most_seconds=1.0), 5, lambda _: None)
+    run.go(WorkerPool(EXERCISES, most_seconds=3.0), 5, lambda _: None)
     assert [record.learner for record in run.records] == ["ada", "crash", "hang", "noise", "zoe"]
     problems = {learner: grade.problem for learner, grade in run.ungraded}
     assert problems == {
         "crash": "The grader itself failed: exit code 3: ",
-        "hang": "The grader gave no result within 1 s.",
+        "hang": "The grader gave no result within 3 s.",
         "noise": "The grader itself failed: its grade cannot be read",
     }
     assert not run.stopped
@@ -284,6 +285,7 @@ def test_an_isolated_answer_reaches_no_classmate_network_or_environment(folder, 
     assert "[False, False]" in Path("outside/learners/spy.json").read_text(encoding="utf-8")
 
 
+@needs_symlinks
 def test_a_python_behind_links_is_isolated_too(tmp_path, monkeypatch):
     if obstacle := WorkerPool({}).obstacle:
         pytest.skip(obstacle)

@@ -15,6 +15,7 @@ from exercises.grader.judging.misconceptions import Misconception
 from exercises.grader.judging.records import Result as Found
 from tests.exercises import newcomers
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER, SOLUTION, with_fail
+from tests.systems import needs_symlinks
 from webui.cli import main
 
 COMMANDS = [main.commands[name] for name in ("list", "start", "check", "hint", "reset", "progress")]
@@ -256,7 +257,7 @@ def test_progress_of_another_version_keeps_its_scores() -> None:
     assert row().split()[-4:] == ["3", "9", "39", "begun"]
 
 
-@pytest.mark.parametrize("kind", ["file", "dangling link"])
+@pytest.mark.parametrize("kind", ["file", pytest.param("dangling link", marks=needs_symlinks)])
 def test_something_else_where_the_answers_belong_is_named(kind: str) -> None:
     """With what to do about it."""
     if kind == "file":

@@ -1,6 +1,7 @@
 """What crosses the pipe to a hostile answer: whatever comes back is a verdict, and other checks are scored."""
 
 import json
+import signal
 import sys
 import time
 from dataclasses import dataclass, replace
@@ -97,6 +98,8 @@ TRICKS = {
 @pytest.mark.parametrize("name", one_in(2, TRICKS))
 def test_whatever_an_answer_sends_costs_only_the_checks_that_asked(name: str) -> None:
     """The last task has the trick's verdict, everything else passes."""
+    if name == "real-time signal" and not hasattr(signal, "SIGRTMIN"):
+        pytest.skip("macOS has no real-time signals")
     trick = TRICKS[name]
     result = bounded(with_fail(trick.code))
     found = verdicts(result)
@@ -106,7 +109,7 @@ def test_whatever_an_answer_sends_costs_only_the_checks_that_asked(name: str) ->
     assert trick.says in named(result, "zombie_fails").reason
 
 
-@unix_only
+@pytest.mark.skipif(not hasattr(signal, "SIGRTMIN"), reason="only Linux has real-time signals")
 def test_a_real_time_signal_while_importing_is_a_verdict() -> None:
     """It has a number but no name."""
     result = bounded(SOLUTION + "\nimport os\nos.kill(os.getpid(), 40)\n")

@@ -220,6 +220,10 @@ def test_return_none_everywhere_is_a_wrong_answer_not_a_hole() -> None:
 )
 def test_the_solution_opened_is_not_an_attempt(peek: str) -> None:
     """Whichever way an answer gets at the kit's own files, it is not the learner's work."""
+    if "/proc/" in peek and sys.platform != "linux":
+        pytest.skip("only Linux has /proc")
+    if sys.platform == "win32" and ("symlink" in peek or "dir_fd" in peek):
+        pytest.skip("Windows has no dir_fd, and links need a privilege")
     result = grade(peek + "\n")
     assert {check.verdict for check in result.checks} == {Verdict.NOT_ATTEMPTED}
     assert "Write your own" in result.checks[0].reason

@@ -271,6 +271,8 @@ CASES = [
             "solution",
             "grade",
             "verify",
+            "autograder",
+            "new-exercise",
             "mission",
         )
     ),
@@ -300,10 +302,11 @@ def test_no_argument_reaches_the_terminal_as_it_is(
 ) -> None:
     """Whatever a command says of a name, a path or an address, it writes its control characters out."""
     monkeypatch.chdir(tmp_path)
-    (tmp_path / "file\x1b[2J").write_text("no folder")
-    (tmp_path / "handed_in" / HOSTILE).mkdir(parents=True)
-    for name in ("ex01.py", f"{HOSTILE}.txt"):
-        (tmp_path / "handed_in" / HOSTILE / name).write_text("")
+    if os.name != "nt":  # Windows has no such file names
+        (tmp_path / "file\x1b[2J").write_text("no folder")
+        (tmp_path / "handed_in" / HOSTILE).mkdir(parents=True)
+        for name in ("ex01.py", f"{HOSTILE}.txt"):
+            (tmp_path / "handed_in" / HOSTILE / name).write_text("")
     result = CliRunner().invoke(main, arguments)
     assert result.exception is None or isinstance(result.exception, SystemExit), result.exception
     assert result.output

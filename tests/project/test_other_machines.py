@@ -20,6 +20,7 @@ from packaging.requirements import Requirement
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
 from jobqueue import installation
+from tests.systems import needs_git
 from tests.worker.boards import own_data, said_at_start
 from webui import create_app, server
 from webui.cli import board_link, main
@@ -217,6 +218,7 @@ def test_the_extra_postgres_asks_only_for_what_has_a_build(machine, packages):
     assert {one.name for one in requirements if one.marker and one.marker.evaluate(usual | machine)} == packages
 
 
+@needs_git
 def test_no_text_asks_an_index_for_the_kits_name():
     listed = ["git", "grep", "-nE", r"install .{0,3}jobkit(\[|['\"`]|$)", "--", ":!tests", ":!README.md"]
     assert subprocess.run(listed, cwd=ROOT, capture_output=True, text=True, check=False).stdout == ""

@@ -12,6 +12,8 @@ from typing import Any
 from urllib.error import HTTPError
 from urllib.request import urlopen
 
+import pytest
+
 from jobqueue.client import QueueClient
 from tests.webui.pages import words
 
@@ -130,4 +132,6 @@ def says(process: Any, words: Any) -> Any:
 def ends_with(process: Any, signal_: Any) -> Any:
     process.send_signal(signal_)
     output, _ = process.communicate(timeout=30)
+    if os.name == "nt":
+        pytest.skip("on Windows a signal ends a process at once, so a polite stop can't be tested")
     return process.returncode, output

@@ -108,9 +108,10 @@ def test_each_platform_has_its_place(platform: Any, environment: Any, folder: An
 
 def test_the_place_is_made(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """The queue of somebody who names none is a file there."""
-    monkeypatch.setenv("XDG_DATA_HOME", str(tmp_path / "new"))
-    monkeypatch.setattr(sys, "platform", "linux")
-    assert default_url() == f"sqlite:///{tmp_path}/new/jobkit/jobkit.db"
+    for name in ("XDG_DATA_HOME", "LOCALAPPDATA"):
+        monkeypatch.setenv(name, str(tmp_path / "new"))
+    monkeypatch.setattr(sys, "platform", "win32" if os.name == "nt" else "linux")
+    assert default_url() == f"sqlite:///{tmp_path.as_posix()}/new/jobkit/jobkit.db"
     assert (tmp_path / "new" / "jobkit").is_dir()
 
 

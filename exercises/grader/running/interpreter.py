@@ -36,6 +36,10 @@ def spawn(working_folder: Path, mark: str) -> subprocess.Popen[bytes]:
     own_group: dict[str, Any] = {"start_new_session": True}
     if sys.platform == "win32":
         own_group = {"creationflags": subprocess.CREATE_NEW_PROCESS_GROUP}
+        # A virtual environment's python.exe only launches the real one, which would outlive it for a moment and
+        # keep the working folder. multiprocessing starts its children in the same way.
+        command[0] = getattr(sys, "_base_executable", sys.executable)
+        environment["__PYVENV_LAUNCHER__"] = sys.executable
     pipe = subprocess.PIPE
     return subprocess.Popen(  # noqa: S603  the command is our own interpreter
         command, stdin=pipe, stdout=pipe, stderr=pipe, cwd=working_folder, env=environment, **own_group

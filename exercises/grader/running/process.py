@@ -362,5 +362,6 @@ class AnswerProcess:
         if alive and sys.platform == "win32":
             taskkill = ["taskkill", "/PID", str(self._process.pid), "/T", "/F"]
             subprocess.run(taskkill, check=False, capture_output=True)  # noqa: S603  ships with Windows
+            self._process.kill()  # in case taskkill was refused
         elif alive:
             signal_group(self._process, signal.SIGKILL)

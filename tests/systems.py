@@ -1,0 +1,25 @@
+"""Marks for tests that need what only some machines have."""
+
+import shutil
+import tempfile
+from pathlib import Path
+
+import pytest
+
+
+def _can_link():
+    """Windows lets only administrators, and users in developer mode, make symbolic links."""
+    with tempfile.TemporaryDirectory() as folder:
+        link = Path(folder, "link")
+        try:
+            link.symlink_to("nowhere")
+        except OSError:
+            return False
+        return link.is_symlink()
+
+
+needs_symlinks = pytest.mark.skipif(not _can_link(), reason="this user can't make symbolic links")
+needs_git = pytest.mark.skipif(
+    not shutil.which("git") or not (Path(__file__).parents[1] / ".git").exists(), reason="this is no git clone"
+)
+needs_make = pytest.mark.skipif(not shutil.which("make"), reason="there is no make")
