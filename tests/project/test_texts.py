@@ -14,6 +14,7 @@ from typing import Any
 import pytest
 
 from tests.project.readme_blocks import FILM, PAGES, ROOT, film, written
+from tests.systems import needs_git, needs_make
 from webui.cli import main
 
 TEXT = "\n".join(path.read_text(encoding="utf-8") for path in PAGES)
@@ -32,6 +33,7 @@ def test_the_made_parts_are_as_made() -> None:
 
 
 @pytest.mark.parametrize("target", _named(r"make ([a-z][a-z-]+)"))
+@needs_make
 def test_each_make_target_exists(target: Any) -> None:
     """A target that the README names is one that make knows."""
     known = subprocess.run(["make", "--dry-run", target], cwd=ROOT, capture_output=True, check=False)
@@ -39,6 +41,7 @@ def test_each_make_target_exists(target: Any) -> None:
 
 
 @pytest.mark.parametrize("target", ["fast", "test", "check", "check-long"])
+@needs_make
 def test_a_target_that_takes_long_begins_with_how_long(target: str) -> None:
     """Nobody waits without knowing for what, not even while the tests are collected."""
     alone = {name: value for name, value in os.environ.items() if not name.startswith("MAKE")}  # make runs us
@@ -126,6 +129,7 @@ AREAS = (
 KINDS = {".py", ".md", ".toml", ".html", ".ipynb"}
 
 
+@needs_git
 def test_the_kit_never_says_these() -> None:
     """Docstrings, messages, pages, tasks and help: where a phrase is found, the list has a better one."""
     listed = subprocess.run(["git", "ls-files", *AREAS], cwd=ROOT, capture_output=True, check=True, text=True)
@@ -143,6 +147,7 @@ def test_the_kit_never_says_these() -> None:
     assert not found, "NEVER has a better word for each of these:\n" + "\n".join(found)
 
 
+@needs_git
 def test_examples_give_what_they_say() -> None:
     """Running a module's examples prints what the docstrings show."""
     listed = ["git", "grep", "-l", ">>> ", "--", "jobqueue/*.py", "webui/*.py", "exercises/*.py"]
