@@ -83,6 +83,7 @@ bench: $(READY) ## measure what is promised about cost, as ratios
 	@$(BIN)/python tests/benchmarks/selection_cost.py
 	@$(BIN)/python tests/benchmarks/store_cost.py
 	@$(BIN)/python tests/benchmarks/class_cost.py
+	@$(BIN)/python tests/benchmarks/crash_test_cost.py
 
 constraints: $(READY) ## choose new versions for constraints.txt
 	@$(BIN)/python -m pip install --quiet uv

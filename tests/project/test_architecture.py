@@ -62,6 +62,7 @@ LAYERS = (
         "jobqueue",
     ),
     ("jobqueue.simulation",),
+    ("jobqueue.testing",),
     ("exercises",),
     ("webui",),
     ("lesson", "notebooks"),
@@ -225,6 +226,7 @@ PRINTERS = {
     "exercises/grader/classroom/single.py": "a pipe to its parent, which reads JSON",
     "exercises/grader/classroom/notebook.py": "the output of a cell; its lines are plain already",
     "jobqueue/simulation/missions/hint.py": "a pipe to its parent, which reads JSON",
+    "jobqueue/testing/search.py": "one line in a test's output: its name and counts",
 }
 
 

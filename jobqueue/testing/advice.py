@@ -1,0 +1,110 @@
+"""Reads a failing story's shape, by comparing its effects with those of the story without a fault.
+
+An effect is a step that changed a fake, or a committed row. A story of no known shape gets no advice.
+"""
+
+from collections import Counter
+from collections.abc import Iterable
+
+from jobqueue.testing.story import CHECKPOINT, ERROR, LOST_REPLY, Line, Story
+
+
+def repeats(story: Story, plain: Story) -> dict[Line, Line]:
+    """Return each effect that happens again, with the line where it first happened."""
+    usual = Counter(map(_site, _effects(plain)))
+    usual_calls = Counter((_site(line), line.words) for line in _effects(plain))
+    earlier: dict[object, list[Line]] = {}
+    found = {}
+    for line in _effects(story):
+        # In a loop, other arguments are just the next item.
+        is_loop = usual[_site(line)] > 1
+        key = (_site(line), line.words) if is_loop else _site(line)
+        same = earlier.setdefault(key, [])
+        if len(same) >= max(1, usual_calls[_site(line), line.words]):
+            found[line] = same[0]
+        same.append(line)
+    return found
+
+
+def advice(story: Story, plain: Story) -> list[str]:
+    """Return a sentence or two for each shape that the story has."""
+    again = repeats(story, plain)
+    same = [line for line, first in again.items() if line.words == first.words]
+    other = [line for line in again if line not in same]
+    found = []
+    if checked := [line for line in same if _both_checked_first(story, again[line], line)]:
+        found.append(
+            f"Both workers checked before either called {_names(checked)}. A check can't stop a zombie. "
+            "Let the receiver decide: send it an idempotency key, or use a unique constraint."
+        )
+    elif same:
+        found.append(
+            f"{_names(same)} took effect again. A retry can't know how far the last attempt got. "
+            "Let the receiver spot the duplicate: send it an idempotency key, or use a unique constraint."
+        )
+    if other:
+        found.append(
+            f"{_names(other)} took effect again, with a different argument. "
+            "If that is an idempotency key, derive it from the job, so that each attempt sends the same one."
+        )
+    return found or _missing(story, plain) or _overtaken(story)
+
+
+def _both_checked_first(story: Story, first: Line, second: Line) -> bool:
+    """Return whether two overlapping attempts both read something before either had the effect."""
+    before = story.steps[: story.steps.index(first)]
+    readers = {line.attempt for line in before if line.job == first.job and not line.changed and not line.fault}
+    return first.attempt != second.attempt and {first.attempt, second.attempt} <= readers
+
+
+def _missing(story: Story, plain: Story) -> list[str]:
+    """Explain an effect that never happened, although the job completed."""
+    made = Counter(_site(line) for line in story.steps if line.fault != ERROR)
+    lacking = Counter(map(_site, _effects(plain))) - made
+    missing = [line for line in _effects(plain) if _site(line) in lacking]
+    if not missing:
+        return []
+    lines = [line for line in story.lines if line.job == missing[0].job]
+    if not any(line.words == "completes" for line in lines):
+        return []
+    last = max(line.attempt for line in lines)
+    if any(line.fault in {ERROR, LOST_REPLY} and line.attempt == last for line in lines):
+        return [f"The job caught the error and completed without {_names(missing)}. Raise it, to get a retry."]
+    marks = [line for line in lines if line.attempt < last and (line.changed or line.name == CHECKPOINT)]
+    if not marks:
+        return []
+    return [
+        (
+            f"The retry skipped {_names(missing)}, after {_names(marks[-1:])} had gone through. "
+            "Mark the work as done after it's done, or in the same transaction."
+        )
+    ]
+
+
+def _overtaken(story: Story) -> list[str]:
+    """Explain an older job's effect after a newer job's."""
+    newest: dict[str, int] = {}
+    for line in _effects(story):
+        if line.job < newest.setdefault(line.name, line.job):
+            return [
+                (
+                    f"An older job called {line.name} after a newer one. Retries and zombies arrive late. "
+                    "Send a version, and let the receiver refuse an older one in the same write."
+                )
+            ]
+        newest[line.name] = line.job
+    return []
+
+
+def _effects(story: Story) -> list[Line]:
+    return [line for line in story.lines if line.changed]
+
+
+def _site(line: Line) -> tuple[int, str, str]:
+    return line.job, line.name, line.where
+
+
+def _names(lines: Iterable[Line]) -> str:
+    return " and ".join(
+        dict.fromkeys(f"{line.name} ({line.where})" if line.where else line.name for line in lines)
+    )

@@ -1,0 +1,284 @@
+"""A worker's database connection: statements and commits are steps, and a dead worker commits nothing.
+
+A frozen worker can hold a lock. A statement that waited for it would stop the only thread that is running. So
+the database is told not to wait: the statement is undone, the other worker runs, and the statement is tried
+again. An `Engine` knows how to do that, without importing a driver.
+"""
+
+import re
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager, suppress
+from functools import partial
+from typing import Any, Self
+from weakref import WeakSet
+
+from jobqueue.testing.attempt import Attempt, current
+from jobqueue.testing.story import CrashTestError, Line
+from jobqueue.testing.watching import Proxy, Watcher, call_words
+
+_STATEMENTS = {"execute", "executemany", "executescript"}
+
+
+class Engine:
+    """One open connection of any DB-API driver. It can't tell when a statement waits for a lock."""
+
+    def __init__(self, connection: Any) -> None:
+        self.connection = connection
+        self.cursors: WeakSet[Any] = WeakSet()
+        self.uncommitted: list[Line] = []
+
+    def in_transaction(self) -> bool:
+        """Return whether a transaction is open."""
+        return not getattr(self.connection, "autocommit", False)
+
+    def prepare(self) -> None:
+        """Make statements fail instead of waiting for a lock."""
+
+    def undo_for(self, sql: str) -> Callable[[], object]:  # noqa: ARG002 - subclasses use it
+        """Return the function that undoes the statement that is about to run, if it finds a lock taken."""
+        return (lambda: None) if self.in_transaction() else self.connection.rollback
+
+    def is_lock_error(self, error: Exception) -> bool:  # noqa: ARG002 - subclasses use it
+        """Return whether the statement would have waited for a lock."""
+        return False
+
+    def rollback(self) -> None:
+        """Roll back."""
+        self.uncommitted.clear()
+        self.connection.rollback()
+
+    def close(self) -> None:
+        """Close without a commit. The locks are free when this returns."""
+        for end in (*(cursor.close for cursor in self.cursors), self.rollback, self._unlock):
+            with suppress(Exception):  # the job may have closed it already
+                end()
+        self.connection.close()
+
+    def _unlock(self) -> None:
+        """Release the locks that outlast a transaction."""
+
+
+class Sqlite(Engine):
+    """A connection of `sqlite3`."""
+
+    def in_transaction(self) -> bool:
+        """Return whether a transaction is open."""
+        return bool(self.connection.in_transaction)
+
+    def prepare(self) -> None:
+        """Turn the busy timeout off."""
+        self.connection.execute("PRAGMA busy_timeout = 0")
+
+    def is_lock_error(self, error: Exception) -> bool:
+        """Return whether the database or a table is locked."""
+        return getattr(error, "sqlite_errorname", "").startswith(("SQLITE_BUSY", "SQLITE_LOCKED"))
+
+
+class Postgres(Engine):
+    """A connection of psycopg."""
+
+    def in_transaction(self) -> bool:
+        """Return whether a transaction is open."""
+        return self.connection.info.transaction_status.name in {"INTRANS", "INERROR"}
+
+    def prepare(self) -> None:
+        """Set a short lock timeout; 0 would mean none."""
+        was_idle = not self.in_transaction()
+        self.connection.execute("SET lock_timeout = '5ms'")
+        if was_idle:
+            self.connection.commit()  # or the job's first rollback would undo the setting
+
+    def undo_for(self, sql: str) -> Callable[[], object]:
+        """Set a savepoint: a lock timeout would abort the whole transaction."""
+        # SET takes no lock, and SET TRANSACTION is refused after a savepoint.
+        if self.connection.info.transaction_status.name != "INTRANS" or _verb(sql) == "SET":
+            return super().undo_for(sql)
+        self.connection.execute("SAVEPOINT crash_test")
+        return partial(self.connection.execute, "ROLLBACK TO crash_test")
+
+    def is_lock_error(self, error: Exception) -> bool:
+        """Return whether the lock timeout struck. NOWAIT has the same code, but that error is the job's."""
+        source = getattr(getattr(error, "diag", None), "source_function", None)
+        return getattr(error, "sqlstate", None) == "55P03" and source == "ProcessInterrupts"
+
+    def _unlock(self) -> None:
+        # The server would release them a moment after the close, and the next worker would race with that.
+        self.connection.execute("SELECT pg_advisory_unlock_all()")
+
+
+def engine_of(connection: object) -> Engine:
+    """Return the engine for a connection, by its driver's name."""
+    drivers = {kind.__module__.partition(".")[0] for kind in type(connection).__mro__}
+    return (Sqlite if "sqlite3" in drivers else Postgres if "psycopg" in drivers else Engine)(connection)
+
+
+class Session:
+    """Runs the statements of one connection as steps of the attempt that opened it."""
+
+    def __init__(self, engine: Engine, name: str, watcher: Watcher) -> None:
+        self.engine, self.name, self.watcher = engine, name, watcher
+        self._owner = current.get()
+
+    def statement(self, target: Any, method: str, /, *args: Any, **kwargs: Any) -> Any:
+        """Run `execute` or one of its kin on a connection or cursor."""
+        if method == "executemany":  # an iterator would be used up when the statement is tried again
+            args = tuple(list(arg) if isinstance(arg, Iterator) else arg for arg in args)
+        run = partial(getattr(target, method), *args, **kwargs)
+        if (attempt := self._attempt()) is None:
+            return self.watched_cursor(run())
+        name, sql = f"{self.name}.{method}", str(args[0]) if args else ""
+        words = call_words(name, (" ".join(sql.split()), *args[1:]), kwargs)
+        with self.watcher.step(attempt, name, words) as line:
+            cursor = self._when_unlocked(attempt, run, partial(self.engine.undo_for, sql))
+            watched = self.watched_cursor(cursor)
+            if _verb(sql) == "ROLLBACK":
+                self.engine.uncommitted.clear()
+            elif _verb(sql) != "SELECT" and (rows := getattr(cursor or target, "rowcount", -1)) >= 0:
+                line.outcome = f"-> {rows} row{'s' * (rows != 1)}"
+                self.engine.uncommitted += [line] * bool(rows)
+            if not self.engine.in_transaction():
+                self._committed()
+        return watched
+
+    def commit(self) -> None:
+        """Commit, as a step."""
+        if (attempt := self._attempt()) is None:
+            self.engine.connection.commit()
+            return
+        with self.watcher.step(attempt, f"{self.name}.commit", f"{self.name}.commit()"):
+            if isinstance(self.engine, Sqlite):  # elsewhere a failed commit has rolled back
+                self._when_unlocked(attempt, self.engine.connection.commit, lambda: lambda: None)
+            else:
+                self.engine.connection.commit()
+            self._committed()
+
+    @contextmanager
+    def transaction(self, *args: object, **kwargs: object) -> Iterator[object]:
+        """Run psycopg's `transaction()` block; its end is a step."""
+        attempt, before = self._attempt(), len(self.engine.uncommitted)
+        with ExitStack() as block:
+            transaction = block.enter_context(self.engine.connection.transaction(*args, **kwargs))
+            try:
+                yield transaction
+                if attempt is not None:
+                    with self.watcher.step(attempt, f"{self.name}.commit", f"end of {self.name}.transaction()"):
+                        block.close()
+                        if not self.engine.in_transaction():
+                            self._committed()
+            except BaseException:
+                del self.engine.uncommitted[before:]
+                raise
+
+    def watched_cursor(self, cursor: object) -> Any:
+        """Return a cursor whose statements are steps too."""
+        if cursor is None:
+            return None
+        with suppress(TypeError):  # not every driver's cursor takes a weak reference
+            self.engine.cursors.add(cursor)
+        return Cursor(cursor, self)
+
+    def _attempt(self) -> Attempt | None:
+        """Return the attempt that is making a step, or None outside a job."""
+        attempt = current.get()
+        if attempt is not None and attempt is not self._owner:
+            why = "the job uses a connection that it didn't open. Workers share none: connect inside the job."
+            self.watcher.delivery.stop(attempt, CrashTestError(why))
+        return attempt
+
+    def _when_unlocked(
+        self, attempt: Attempt, run: Callable[[], Any], before: Callable[[], Callable[[], object]]
+    ) -> Any:
+        """Run a statement, and again after each wait for a lock. In a deadlock the job gets the error."""
+        while True:
+            undo = before()
+            try:
+                return run()
+            except Exception as error:
+                if not self.engine.is_lock_error(error):
+                    raise
+                undo()
+                if not self.watcher.delivery.wait_for_other(attempt):
+                    raise
+
+    def _committed(self) -> None:
+        while self.engine.uncommitted:
+            self.engine.uncommitted.pop().changed = True
+
+
+class _OfSession(Proxy):
+    """What connections and cursors share: `execute` and its kin are steps."""
+
+    _proxy_session: Session
+
+    def __init__(self, target: object, session: Session) -> None:
+        super().__init__(target, session.name, session.watcher)
+        vars(self)["_proxy_session"] = session
+
+    def __getattr__(self, name: str) -> Any:
+        value = super().__getattr__(name)
+        return (
+            partial(self._proxy_session.statement, self._proxy_target, name) if name in _STATEMENTS else value
+        )
+
+    def __enter__(self) -> Self:
+        self._proxy_target.__enter__()
+        return self
+
+
+class Cursor(_OfSession):
+    """A cursor. Fetching rows is no step."""
+
+    @property
+    def connection(self) -> "Connection":
+        """The watched connection, so that a commit through it is a step."""
+        return Connection(self._proxy_target.connection, self._proxy_session)
+
+    def __iter__(self) -> Any:
+        return iter(self._proxy_target)
+
+    def __next__(self) -> Any:
+        return next(self._proxy_target)
+
+    def __exit__(self, *details: object) -> Any:
+        return self._proxy_target.__exit__(*details)
+
+
+class Connection(_OfSession):
+    """A connection. Rolling back and closing are no steps: a crash does the same."""
+
+    def cursor(self, *args: object, **kwargs: object) -> Any:
+        """Return a watched cursor."""
+        return self._proxy_session.watched_cursor(self._proxy_target.cursor(*args, **kwargs))
+
+    def commit(self) -> None:
+        """Commit."""
+        self._proxy_session.commit()
+
+    def rollback(self) -> None:
+        """Roll back."""
+        self._proxy_session.engine.rollback()
+
+    def close(self) -> None:
+        """Close without a commit."""
+        self._proxy_session.engine.close()
+
+    def transaction(self, *args: object, **kwargs: object) -> Any:
+        """Return psycopg's transaction block."""
+        return self._proxy_session.transaction(*args, **kwargs)
+
+    def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        # Not the driver's own `__exit__`: it rolls back when the commit finds a lock taken.
+        engine = self._proxy_session.engine
+        try:
+            if kind is None:
+                self.commit()
+        finally:
+            if not isinstance(engine, Sqlite):  # only sqlite3 stays open after a `with`
+                engine.close()
+            elif engine.in_transaction():
+                engine.rollback()
+
+
+def _verb(sql: str) -> str:
+    """Return a statement's first word."""
+    return match[0].upper() if (match := re.search(r"\w+", sql)) else ""

@@ -1,0 +1,274 @@
+"""Delivers jobs through a real queue with a manual clock, and makes a plan's moves on the way.
+
+At most two attempts are alive: the lease holder and one zombie. The test's thread decides whose turn it is.
+The attempt's own thread calls `begin` and `end` around each step, so a step without a move costs no switch.
+"""
+
+from collections import Counter
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import partial
+from typing import NoReturn
+
+from jobqueue import JobQueue, JobStatus, ManualClock, PermanentError, RetryPolicy, StaleTokenError
+from jobqueue.arguments import error_text
+from jobqueue.heartbeat import Heartbeat, HeldLease
+from jobqueue.simulation.chronicle import Note
+from jobqueue.testing.attempt import Attempt
+from jobqueue.testing.story import (
+    CRASH,
+    ERROR,
+    FAULTS,
+    LOST_REPLY,
+    SWITCH,
+    ZOMBIE,
+    CrashTestError,
+    Line,
+    Story,
+)
+
+LEASE_MILLIS = 30_000
+MINUTE = 60_000
+POLICY = RetryPolicy(max_attempts=12, base_backoff_millis=MINUTE, max_backoff_millis=1440 * MINUTE)
+"""The backoffs add up to more than a day, so a fake lock with a timeout expires before the job is dead."""
+WAKES_AFTER = 3
+"""A zombie wakes up after this many failed attempts of other workers: they probably need its lock."""
+POLLS_BEFORE_YIELDING, MOST_POLLS, MOST_STEPS = 10, 100, 20_000
+
+
+class NeverCompletesError(BaseException):
+    """A job is a dead letter, or waits forever. It's no `Exception`, so that the test can't swallow it."""
+
+
+@dataclass(frozen=True, slots=True)
+class Job:
+    """What to submit, and the function that runs an attempt at it."""
+
+    type: str
+    payload: str
+    work: Callable[[HeldLease, Heartbeat], object]
+
+
+class Delivery:
+    """The queue and the workers of one story.
+
+    Args:
+        story: holds the plan, and records what happens.
+        usual: how often each call occurs without a fault; None while that isn't known yet.
+        hang_millis: how long a worker can run without a step.
+        explains: whether to keep the event log, and where each step is and whether it changes something.
+            Only a report needs that, and it plays its stories again.
+    """
+
+    def __init__(self, story: Story, usual: Counter[str] | None, hang_millis: int, *, explains: bool) -> None:
+        self.story, self.explains = story, explains
+        self._moves, self._usual, self._hang_millis = dict(story.plan), usual, hang_millis
+        self._clock = ManualClock()
+        self._queue = JobQueue(self._clock, POLICY, log=story.log if explains else None)
+        self._jobs: dict[str, tuple[int, Job]] = {}
+        self._holder: Attempt | None = None
+        self._zombie: Attempt | None = None
+        self._running: Attempt | None = None
+        self._stop: BaseException | None = None
+        self._lost_workers = self._unfinished = self._failures = self._progress = self._polled_millis = 0
+
+    def now(self) -> int:
+        """Return the story's time. Polling takes time too, but uses up no lease: a live worker renews it."""
+        return self._clock.now() + self._polled_millis
+
+    # -- in the test's thread ----------------------------------------------------------------------------
+
+    def run(self, jobs: list[Job]) -> None:
+        """Submit the jobs, and deliver them until each is finished and no worker is left."""
+        for job in jobs:
+            self._jobs[self._queue.submit(job.type, job.payload)] = len(self._jobs), job
+        self._unfinished = len(jobs)
+        attempt = self._next()
+        try:
+            while attempt is not None:
+                self._give_turn(attempt)
+                if attempt.has_ended:
+                    self._report(attempt)
+                    attempt = self._next()
+                elif attempt is self._holder:
+                    attempt = self._zombie
+                else:
+                    attempt = self._holder or self._lease_next() or self._zombie
+        finally:
+            for left in filter(None, (self._holder, self._zombie)):
+                is_running = left is self._running
+                left.kill(
+                    min(1000, self._hang_millis) if is_running else self._hang_millis, is_running=is_running
+                )
+
+    def _next(self) -> Attempt | None:
+        """Return who runs after an attempt has ended. A zombie stays frozen for as long as possible."""
+        if self._zombie and self._failures >= WAKES_AFTER:
+            return self._zombie
+        return self._holder or self._lease_next() or self._zombie
+
+    def _lease_next(self) -> Attempt | None:
+        """Lease the next job; if all that are left are backing off, move the clock to the first retry."""
+        if not self._unfinished:
+            return None
+        laps, letter = divmod(self._lost_workers, 26)
+        worker = chr(ord("A") + letter) * (laps + 1)
+        while (lease := self._queue.poll(worker, LEASE_MILLIS)) is None:
+            if not (due := self._queue.waiting_until(1)):
+                raise NeverCompletesError(f"its workers were lost in all {POLICY.max_attempts} attempts")
+            self._clock.advance_to(due[0])
+        number, job = self._jobs[lease.job_id]
+        heart = Heartbeat(self._queue, LEASE_MILLIS, 0, self._clock, lambda *_: None)
+        self._holder = Attempt(lease, number, partial(job.work, heart.add(lease, self._clock.now()), heart))
+        if len(self._jobs) > 1 or lease.attempt > 1:
+            self._say(self._holder, f"takes {lease.job_id}, attempt {lease.attempt}")
+        return self._holder
+
+    def _give_turn(self, attempt: Attempt) -> None:
+        """Let an attempt run until it pauses or ends."""
+        self._running, seen = attempt, self._progress
+        attempt.resume()
+        while not attempt.wait(self._hang_millis):
+            if seen == self._progress:
+                advice = (
+                    "If it waits for a lock that the frozen worker holds, watch it: trial.watch(lock)."
+                    if self._holder and self._zombie
+                    else "If it's only slow, raise hang_millis."
+                )
+                raise CrashTestError(
+                    f"the job hangs at {attempt.position()}: no step for {self._hang_millis / 1000} s. {advice}"
+                )
+            seen = self._progress
+        self._running = None
+        if self._stop is not None:
+            raise self._stop
+
+    def _report(self, attempt: Attempt) -> None:
+        """Tell the queue how an attempt ended, unless its worker has crashed."""
+        self._progress += 1
+        is_holder, lease, error = attempt is self._holder, attempt.lease, attempt.error
+        if is_holder and not attempt.is_dead and self._move("report", (CRASH,)) == CRASH:
+            attempt.is_dead = True
+            self._say(attempt, "crashes before it reports", CRASH)
+        if is_holder:
+            self._holder = None
+        else:
+            self._zombie = None
+        if attempt.is_dead:
+            self._note(attempt, "crashed")
+            if is_holder:
+                self._expire()
+            return
+        try:
+            if error is None:
+                self._queue.complete(lease.job_id, lease.token)
+            else:
+                self._queue.fail(lease.job_id, lease.token, error, permanent=isinstance(error, PermanentError))
+        except StaleTokenError:
+            self._say(attempt, "reports, and is refused")
+            return
+        self._say(attempt, "completes" if error is None else f"fails: {error_text(error)}")
+        if error is None or isinstance(error, PermanentError):
+            self._unfinished -= 1
+        else:
+            self._failures += 1
+            if self._queue.view(lease.job_id).status is JobStatus.DEAD:
+                words = f"after {lease.attempt} attempts it's a dead letter. Last error: {error_text(error)}"
+                raise NeverCompletesError(words) from error
+
+    # -- in an attempt's thread --------------------------------------------------------------------------
+
+    def begin(self, attempt: Attempt, line: Line, *, can_fail: bool = True) -> None:
+        """Make the plan's moves before a step. An error or a lost reply is left in `line.fault`."""
+        if attempt.is_dead:
+            attempt.die()
+        while True:
+            moves: tuple[str, ...] = FAULTS if self._zombie is None else (CRASH, ERROR, LOST_REPLY)
+            if not can_fail:
+                moves = tuple(move for move in moves if move in {CRASH, ZOMBIE})
+            # Switching back without a step in between would only repeat another story.
+            if self._other(attempt) and (attempt.repeats or attempt is self._holder):
+                moves += (SWITCH,)
+            move = self._move(line.name, moves)
+            if move == CRASH:
+                self._say(attempt, f"crashes before {line.name}", CRASH, line.where)
+                attempt.die()
+            if move == ZOMBIE:
+                self._freeze(attempt)
+            elif move == SWITCH:
+                attempt.pause()
+            else:
+                line.fault = move
+                return
+
+    def end(self, attempt: Attempt, line: Line) -> None:
+        """Record a step. A worker that keeps getting the same answer is polling: let time and others pass."""
+        self._record(attempt, line)
+        self._progress += 1
+        call = line.words, line.outcome
+        times = attempt.repeats[call] = attempt.repeats.get(call, 0) + 1
+        if self._progress > MOST_STEPS:
+            self.give_up(attempt, f"it's still running after {MOST_STEPS:,} steps, with {line.words}")
+        if times == 1 or self._usual is None:
+            return
+        polls = times - max(1, self._usual[line.name])
+        if polls > 0:
+            self._polled_millis += MINUTE
+        if polls > POLLS_BEFORE_YIELDING and self._other(attempt):
+            self.wait_for_other(attempt)
+        elif polls > MOST_POLLS:
+            self.give_up(attempt, f"it repeats {line.words} forever")
+
+    def wait_for_other(self, attempt: Attempt) -> bool:
+        """Let the other worker run, since it may hold a lock. Return False if it can't: that's a deadlock."""
+        if self._other(attempt) is None:
+            return False
+        attempt.blocked_at = self._progress
+        self._say(attempt, "waits for the other worker")
+        attempt.pause()
+        return True
+
+    def give_up(self, attempt: Attempt, why: str) -> NoReturn:
+        """End the story, because the attempt would never end."""
+        self.stop(attempt, NeverCompletesError(why))
+
+    def stop(self, attempt: Attempt, error: BaseException) -> NoReturn:
+        """End the story with an error, which the test's thread raises: the job can't catch it."""
+        self._stop = error
+        attempt.die()
+
+    def _freeze(self, attempt: Attempt) -> None:
+        self._say(attempt, "freezes; its lease expires", ZOMBIE)
+        self._note(attempt, "froze")
+        self._holder, self._zombie, self._failures = None, attempt, 0
+        self._expire()
+        attempt.pause()
+        self._note(attempt, "thawed")
+
+    # -- in either ---------------------------------------------------------------------------------------
+
+    def _other(self, attempt: Attempt) -> Attempt | None:
+        """Return the other live attempt, unless it waits for a lock and nothing has happened since."""
+        other = self._zombie if attempt is self._holder else self._holder
+        return other if other and other.blocked_at != self._progress else None
+
+    def _move(self, what: str, moves: tuple[str, ...]) -> str | None:
+        """Record a point, and return the plan's move for it."""
+        move = self._moves.get(len(self.story.points))
+        self.story.points.append((what, moves))
+        return move if move in moves else None  # the search notices a plan that doesn't fit
+
+    def _expire(self) -> None:
+        """Let the holder's lease run out. A new worker takes its place."""
+        self._lost_workers += 1
+        self._clock.advance(LEASE_MILLIS)
+
+    def _say(self, attempt: Attempt, words: str, fault: str | None = None, where: str = "") -> None:
+        self._record(attempt, Line(words, where=where, fault=fault))
+
+    def _record(self, attempt: Attempt, line: Line) -> None:
+        line.worker, line.job, line.attempt = attempt.lease.worker_id, attempt.job, attempt.lease.attempt
+        self.story.lines.append(line)
+
+    def _note(self, attempt: Attempt, kind: str) -> None:
+        self.story.notes.append(Note(self._clock.now(), kind, attempt.lease.worker_id, attempt.lease.job_id))

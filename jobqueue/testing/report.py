@@ -1,0 +1,206 @@
+"""What a crash test found, as text for a terminal and as a picture for a notebook."""
+
+import re
+import sys
+import textwrap
+import traceback
+from collections.abc import Container
+from dataclasses import dataclass
+from itertools import groupby
+
+from jobqueue.arguments import error_text
+from jobqueue.simulation.svg import tag
+from jobqueue.testing.advice import advice, repeats
+from jobqueue.testing.delivery import NeverCompletesError
+from jobqueue.testing.story import CRASH, ERROR, LOST_REPLY, ZOMBIE, Line, Plan, Story, faults_of, plan_text
+
+_WHEN = {
+    CRASH: "a worker crashes",
+    ERROR: "a call fails",
+    LOST_REPLY: "a reply is lost",
+    ZOMBIE: "a worker freezes",
+}
+_AGAIN = "<-- again"
+_WIDEST_LANE, _LONGEST_CALL, _MOST_LINES = 48, 200, 60
+
+
+@dataclass(frozen=True, slots=True)
+class Bounds:
+    """How far a search goes; `crash_test` explains each bound."""
+
+    faults: tuple[str, ...]
+    max_faults: int
+    max_switches: int
+    max_stories: int
+
+
+@dataclass(frozen=True, slots=True, repr=False)
+class Report:
+    """The result of a search.
+
+    Attributes:
+        stories: how many were tried.
+        plain: the story without a fault.
+        story: the shortest story that fails; None if none does.
+        unsafe_with: the faults of that story, and of the shortest failing story of each other kind.
+        stopped_at: if `max_stories` ended the search, how many moves the first untried story has.
+        replayed: the one plan that was asked for, if there was no search.
+    """
+
+    name: str
+    bounds: Bounds
+    stories: int
+    plain: Story
+    story: Story | None
+    unsafe_with: tuple[tuple[str, ...], ...]
+    stopped_at: int | None = None
+    replayed: Plan = ()
+
+    def __repr__(self) -> str:
+        if self.story is None:
+            return f"{self._headline()} {self._coverage()}"
+        lanes = story_text(self.story, repeats(self.story, self.plain))
+        notes = [textwrap.fill(note, 110, break_on_hyphens=False) for note in self._notes(self.story)]
+        return _printable("\n\n".join([self._headline(), lanes, _failure(self.story), "\n".join(notes)]))
+
+    def _repr_html_(self) -> str:
+        parts = [tag("b", self._headline())]
+        if self.story is not None:
+            parts.append(_story_html(self.story, repeats(self.story, self.plain)))
+            parts.append(tag("pre", _failure(self.story), style="white-space:pre-wrap;margin:8px 0"))
+        notes = [self._coverage()] if self.story is None else self._notes(self.story)
+        parts += [tag("div", note, style="margin:4px 0") for note in notes]
+        edge = "#c2412d" if self.story else "#a15c00" if self.stopped_at else "#1a7f4b"
+        frame = f"border:1px solid #a9a597;border-left:6px solid {edge};border-radius:8px;padding:8px 14px"
+        # The classes keep a notebook from reading a job's dollar signs as formulas.
+        style = f"{frame};margin:6px 0;max-width:800px;overflow-wrap:anywhere"
+        return tag("div", raw="".join(parts), cls="tex2jax_ignore mathjax_ignore", style=style)
+
+    def _headline(self) -> str:
+        if self.story is None:
+            return f"{self.name}: no failure in {_count(self.stories, 'story', 'stories')}."
+        when = " and then ".join(_WHEN[fault] for fault in faults_of(self.story.plan))
+        return f"{self.name}: unsafe when {when}."
+
+    def _coverage(self) -> str:
+        if self.replayed:
+            return f"Only {plan_text(self.replayed)} was replayed."
+        bounds = self.bounds
+        words = (
+            f"Tried {', '.join(bounds.faults)} on {_count(len(self.plain.steps), 'step', 'steps')}, "
+            f"with up to {_count(bounds.max_faults, 'fault', 'faults')}"
+        )
+        if ZOMBIE in bounds.faults:
+            words += f" and {_count(bounds.max_switches, 'switch', 'switches')}"
+        return f"{words} a story. {self._stop()}".strip()
+
+    def _stop(self) -> str:
+        if self.stopped_at is None:
+            return ""
+        covered = _count(self.stopped_at - 1, "fault or switch", "faults and switches")
+        return (
+            f"Stopped at max_stories={self.bounds.max_stories}: it covered every story with up to {covered}, "
+            f"but not all with {self.stopped_at}."
+        )
+
+    def _notes(self, story: Story) -> list[str]:
+        """Return the advice, the verdict on the other faults, and how to replay the story."""
+        notes = advice(story, self.plain)
+        if not self.replayed:
+            also = ", ".join(" + ".join(faults) for faults in self.unsafe_with[1:]) or "nothing else"
+            guilty = {fault for faults in self.unsafe_with for fault in faults}
+            others = ", ".join(fault for fault in self.bounds.faults if fault not in guilty)
+            verdict = f" {'No failure so far' if self.stopped_at else 'Safe'} with: {others}." if others else ""
+            notes.append(f"Also unsafe with: {also}.{verdict} {self._stop()}".strip())
+        return [*notes, f'Replay: @crash_test(story="{plan_text(story.plan)}")']
+
+
+class UnsafeJobError(AssertionError):
+    """A story breaks the test's assertion, or keeps a job from ever completing.
+
+    Attributes:
+        report: all that the search found.
+        story: the shortest story that fails.
+        faults: that story's faults, in order.
+    """
+
+    def __init__(self, report: Report) -> None:
+        super().__init__(repr(report))
+        self.report, self.story, self.faults = report, report.story, report.unsafe_with[0]
+
+    def _render_traceback_(self) -> list[str]:
+        """Spare a notebook the traceback: the picture is right above it."""
+        return [f"UnsafeJobError: {str(self).splitlines()[0]}"] if in_notebook() else str(self).splitlines()
+
+
+def in_notebook() -> bool:
+    """Return whether this is a notebook's kernel, without importing IPython."""
+    ipython = sys.modules.get("IPython")
+    return ipython is not None and hasattr(ipython.get_ipython(), "kernel")
+
+
+def story_text(story: Story, again: Container[Line] = ()) -> str:
+    """Return a story with a column for each worker."""
+    rows, workers = _rows(story, again), story.workers
+    width = min(_WIDEST_LANE, max((len(words) for _, words in rows), default=0)) + 2
+    text = ["".join(f"worker {worker}".ljust(width) for worker in workers)]
+    for line, words in rows:
+        indent = " " * width * workers.index(line.worker)
+        first, *more = textwrap.wrap(words, width - 2, subsequent_indent="    ", break_on_hyphens=False)
+        text += [(indent + first).ljust(width * len(workers)) + line.where, *(indent + part for part in more)]
+    return _printable("\n".join(f"    {row}".rstrip() for row in text))
+
+
+def _story_html(story: Story, again: Container[Line]) -> str:
+    """Return a story as a table. Its colours are translucent, so they fit a light and a dark page."""
+    cell = "text-align:left;vertical-align:top;padding:3px 8px;border-left:2px solid #8886"
+    rows = [tag("tr", raw="".join(tag("th", f"worker {name}", style=cell) for name in story.workers))]
+    for line, words in _rows(story, again):
+        tint = "#e5484d40" if line in again else "#f5a62340" if line.fault else "none"
+        said = tag("span", words, style="font-family:monospace" if line.name else "font-style:italic")
+        said += " " + tag("small", line.where, style="opacity:.75;display:inline-block")
+        own, empty = tag("td", raw=said, style=f"{cell};background:{tint}"), tag("td", style=cell)
+        cells = "".join(own if worker == line.worker else empty for worker in story.workers)
+        rows.append(tag("tr", raw=cells, style="background:none"))
+    style = "width:100%;table-layout:fixed;border-collapse:collapse;margin:8px 0;font-size:13px;color:inherit"
+    return tag("table", raw="".join(rows), style=style)
+
+
+def _rows(story: Story, again: Container[Line]) -> list[tuple[Line, str]]:
+    """Return each line with its words. A long story keeps only what is near a fault, a repeat or its end."""
+    lines = story.lines
+    marked = [at for at, line in enumerate(lines) if line.fault or line in again][:6]
+    near = {at + offset for at in (0, *marked, len(lines) - 1) for offset in range(-4, 5)}
+    rows: list[tuple[Line, str]] = []
+    for is_kept, group in groupby(enumerate(lines), lambda item: len(lines) <= _MOST_LINES or item[0] in near):
+        part = [line for _, line in group]
+        if is_kept:
+            for line in part:
+                words = [_cut(line.words), _cut(line.outcome), _AGAIN * (line in again)]
+                rows.append((line, " ".join(filter(None, words))))
+        else:
+            rows.append((Line("", worker=part[0].worker), f"... {_count(len(part), 'line', 'lines')} ..."))
+    return rows
+
+
+def _failure(story: Story) -> str:
+    """Return what went wrong. Without pytest a bare `assert` has no message, so its source stands in."""
+    failure = story.failure
+    if isinstance(failure, NeverCompletesError):
+        return f"The job never completes: {failure}"
+    if isinstance(failure, AssertionError):
+        return str(failure) or traceback.extract_tb(failure.__traceback__)[-1].line or "An assertion failed."
+    return error_text(failure)
+
+
+def _cut(words: str) -> str:
+    return words if len(words) <= _LONGEST_CALL else words[: _LONGEST_CALL - 3] + "..."
+
+
+def _count(number: int, one: str, many: str) -> str:
+    return f"{number:,} {one if number == 1 else many}"
+
+
+def _printable(text: str) -> str:
+    """Escape the control characters in a job's own words, which a terminal would obey."""
+    return re.sub(r"[\x00-\x09\x0b-\x1f\x7f-\x9f]", lambda match: repr(match[0])[1:-1], text)

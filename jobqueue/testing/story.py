@@ -1,0 +1,100 @@
+"""The faults, the plan that says where they strike, and the story that records what happened."""
+
+import re
+from dataclasses import dataclass, field
+
+from jobqueue import Event, EventLog
+from jobqueue.simulation.chronicle import Note
+from jobqueue.simulation.timeline import Timeline, timeline
+
+CRASH, ERROR, LOST_REPLY, ZOMBIE = FAULTS = ("crash", "error", "lost_reply", "zombie")
+SWITCH = "switch"
+"""The one move that isn't a fault: the zombie and the lease holder take turns."""
+
+CHECKPOINT = "context.checkpoint"
+"""The name of the step that stores a checkpoint."""
+
+Plan = tuple[tuple[int, str], ...]
+"""Which move to make at which point, in order. At every other point the running worker just goes on."""
+
+Point = tuple[str, tuple[str, ...]]
+"""Where a story can branch: the name of the next step, or "report", and the moves that are possible there."""
+
+
+class CrashTestError(ValueError):
+    """The crash test can't judge this job: it makes no step, hangs, always fails or isn't deterministic."""
+
+
+@dataclass(slots=True, eq=False)
+class Line:
+    """One line of a story: a step, or something that happens to a worker.
+
+    Attributes:
+        name: what the step calls, such as "bank.charge"; empty if the line isn't a step.
+        where: the file and line of the call.
+        outcome: what the call returned or raised, in words.
+        changed: whether the step changed the outside world. Only a report's stories have this and `where`.
+    """
+
+    words: str
+    name: str = ""
+    where: str = ""
+    worker: str = ""
+    job: int = 0
+    attempt: int = 0
+    outcome: str = ""
+    fault: str | None = None
+    changed: bool = False
+
+
+@dataclass(slots=True)
+class Story:
+    """One run of a test.
+
+    Attributes:
+        log: the queue's event log.
+        notes: the crashes and freezes, which no queue can see.
+        failure: what the test raised, if anything.
+    """
+
+    plan: Plan
+    lines: list[Line] = field(default_factory=list)
+    points: list[Point] = field(default_factory=list)
+    log: EventLog = field(default_factory=EventLog)
+    notes: list[Note] = field(default_factory=list)
+    failure: BaseException | None = None
+
+    @property
+    def steps(self) -> list[Line]:
+        """The lines that are calls."""
+        return [line for line in self.lines if line.name]
+
+    @property
+    def workers(self) -> list[str]:
+        """The workers' names, in order."""
+        return sorted({line.worker for line in self.lines})
+
+    def timeline(self) -> Timeline:
+        """Return who held which lease when."""
+        entries: list[Event | Note] = [*self.log, *self.notes]
+        entries.sort(key=lambda entry: entry.at)
+        return timeline(entries, self.workers, entries[-1].at)
+
+
+def faults_of(plan: Plan) -> tuple[str, ...]:
+    """Return a plan's faults, in order."""
+    return tuple(move for _, move in plan if move != SWITCH)
+
+
+def plan_text(plan: Plan) -> str:
+    """Return a plan as `crash_test(story=...)` takes it."""
+    return " ".join(f"{move}@{point + 1}" for point, move in plan)
+
+
+def read_plan(text: str) -> Plan:
+    """Return the plan that `plan_text` wrote."""
+    found = [re.fullmatch(rf"({'|'.join((*FAULTS, SWITCH))})@([1-9]\d*)", word) for word in text.split()]
+    plan = tuple((int(match[2]) - 1, match[1]) for match in found if match)
+    if not plan or len(dict(plan)) != len(found):
+        raise ValueError(f"story: {text!r} isn't a story. Copy one from a report, such as 'zombie@2 switch@4'.")
+    return tuple(sorted(plan))

@@ -1,0 +1,332 @@
+"""Turns a job's calls into steps: `Watched` stands in for an object, and `Watcher` makes each step."""
+
+import inspect
+import operator
+import threading
+from collections import deque
+from collections.abc import Awaitable, Callable, Iterator, Mapping
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass, is_dataclass
+from enum import Enum
+from functools import partial
+from types import BuiltinMethodType, CodeType, FunctionType, MethodType, ModuleType
+from typing import Any
+
+from jobqueue.arguments import error_text
+from jobqueue.testing.attempt import Attempt, current, place
+from jobqueue.testing.delivery import Delivery
+from jobqueue.testing.story import ERROR, LOST_REPLY, Line
+
+Raises = type[BaseException] | BaseException | None
+
+LOCKS = (type(threading.Lock()), type(threading.RLock()), threading.Semaphore)
+_ROUTINES = {FunctionType, MethodType, BuiltinMethodType}
+_LOST = "goes through; the reply is lost"
+_MODULES_OF_DATA = {"builtins", "collections", "datetime", "decimal", "fractions", "pathlib", "uuid"}
+
+
+@dataclass(frozen=True, slots=True)
+class Watcher:
+    """Makes the steps of one watched thing.
+
+    Args:
+        raises: what an error or a lost reply raises.
+        root: the thing whose state shows whether a step changed something.
+    """
+
+    delivery: Delivery
+    raises: Raises = None
+    root: object = None
+
+    @contextmanager
+    def step(self, attempt: Attempt, name: str, words: str) -> Iterator[Line]:
+        """Make the body of the `with` a step: skip it for an error, and raise after it for a lost reply."""
+        line = Line(words, name, place(inspect.currentframe()) if self.delivery.explains else "")
+        self.delivery.begin(attempt, line)
+        if line.fault == ERROR:
+            line.outcome = "raises; no effect"
+            self.delivery.end(attempt, line)
+            raise self._exception(line)
+        before = _state(self.root) if self.delivery.explains else None
+        outside = current.set(None)  # what the fake calls in turn belongs to this step
+        try:
+            yield line
+        except Exception as error:
+            if line.fault is None:
+                line.outcome = f"raises {error_text(error)}"
+                raise
+        finally:
+            current.reset(outside)
+            line.changed = line.changed or (self.delivery.explains and _state(self.root) != before)
+            if line.fault == LOST_REPLY:
+                line.outcome = _LOST
+            if not attempt.is_dead:
+                self.delivery.end(attempt, line)
+        if line.fault == LOST_REPLY:
+            raise self._exception(line)
+
+    def call(self, name: str, words: Callable[[], str], function: Callable[[], Any]) -> Any:
+        """Call a function: as a step in a job, and plainly anywhere else."""
+        if (attempt := current.get()) is None:
+            return function()
+        with self.step(attempt, name, words()) as line:
+            result = function()
+            if line.fault == LOST_REPLY and inspect.isawaitable(result):
+                # A plain function returned the real work. It has to happen before the reply gets lost.
+                line.fault, line.outcome = None, _LOST
+                return self._lose_reply(result, line)
+            line.outcome = returned(result)
+        return result
+
+    async def call_async(self, name: str, words: Callable[[], str], function: Callable[[], Any]) -> Any:
+        """Like `call`, for an `async` function: the step happens when the job awaits it."""
+        if (attempt := current.get()) is None:
+            return await function()
+        with self.step(attempt, name, words()) as line:
+            result = await function()
+            line.outcome = returned(result)
+        return result
+
+    async def _lose_reply(self, work: Awaitable[object], line: Line) -> None:
+        await work
+        line.fault = LOST_REPLY
+        raise self._exception(line)
+
+    def _exception(self, line: Line) -> BaseException:
+        if isinstance(self.raises, BaseException):
+            return self.raises.with_traceback(None)
+        kind = self.raises or (ConnectionError if line.fault == ERROR else TimeoutError)
+        try:
+            return kind(line.name)
+        except TypeError:  # many clients' exceptions want a request and a response
+            return kind.__new__(kind, line.name)
+
+
+class Proxy:
+    """Passes everything on to its target. Subclasses intercept some of it."""
+
+    # Long names: each of them hides an attribute of the target.
+    _proxy_target: Any
+    _proxy_name: str
+    _proxy_watcher: Watcher
+
+    def __init__(self, target: object, name: str, watcher: Watcher) -> None:
+        own = self.__dict__  # `__setattr__` would pass them on
+        own["_proxy_target"], own["_proxy_name"], own["_proxy_watcher"] = target, name, watcher
+
+    @property  # type: ignore[misc]
+    def __class__(self) -> type:
+        return type(self._proxy_target)  # for the job's `isinstance`
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_proxy_"):  # `copy` asks before there is a target
+            raise AttributeError(name)
+        return getattr(self._proxy_target, name)
+
+    def __setattr__(self, name: str, value: object) -> None:
+        setattr(self._proxy_target, name, value)
+
+    def __eq__(self, other: object) -> bool:
+        return bool(self._proxy_target == (other._proxy_target if isinstance(other, Proxy) else other))
+
+    def __hash__(self) -> int:
+        return hash(self._proxy_target)
+
+    def __bool__(self) -> bool:
+        return bool(self._proxy_target)
+
+    def __repr__(self) -> str:
+        return repr(self._proxy_target)
+
+    def __str__(self) -> str:
+        return str(self._proxy_target)
+
+
+def _as_step(function: Callable[..., Any], form: str) -> Callable[..., Any]:
+    """Return a method of `Watched` for an operator. `form` is how a story writes it."""
+
+    def method(self: Proxy, *args: object) -> Any:
+        name, target, watcher = self._proxy_name, self._proxy_target, self._proxy_watcher
+        short = form.format(name, "...", "...")
+        return watcher.call(
+            short, lambda: form.format(name, *map(shown, args)), partial(function, target, *args)
+        )
+
+    return method
+
+
+class Watched(Proxy):
+    """An object or function whose calls are steps, also those through its attributes: `client.orders.add()`."""
+
+    __getitem__ = _as_step(operator.getitem, "{}[{}]")
+    __setitem__ = _as_step(operator.setitem, "{}[{}] = {}")
+    __delitem__ = _as_step(operator.delitem, "del {}[{}]")
+    __contains__ = _as_step(operator.contains, "{1} in {0}")
+    __iter__ = _as_step(iter, "iter({})")
+    __len__ = _as_step(len, "len({})")
+
+    def __getattr__(self, name: str) -> Any:
+        value = super().__getattr__(name)
+        if name.startswith("__"):
+            return value
+        name = f"{self._proxy_name}.{name}"
+        if type(value) in _ROUTINES:  # nearly every step comes this way
+            return Watched(value, name, self._proxy_watcher)
+        if _is_data(value) or not (callable(value) or current.get()):
+            return value
+        return watched(value, name, self._proxy_watcher)
+
+    def __setattr__(self, name: str, value: object) -> None:
+        full, assign = f"{self._proxy_name}.{name}", partial(setattr, self._proxy_target, name, value)
+        self._proxy_watcher.call(full, lambda: f"{full} = {shown(value)}", assign)
+
+    def __call__(self, /, *args: object, **kwargs: object) -> Any:
+        """Call the target. A new instance or a context manager is a session, a lock or the like: watch it."""
+        name, target, watcher = self._proxy_name, self._proxy_target, self._proxy_watcher
+        words, function = partial(call_words, name, args, kwargs), partial(target, *args, **kwargs)
+        if _is_async(target):
+            return watcher.call_async(name, words, function)
+        result = watcher.call(name, words, function)
+        if result is None:
+            return None
+        is_session = isinstance(target, type) or hasattr(result, "__enter__") or hasattr(result, "__aenter__")
+        return (
+            watched(result, name, watcher) if is_session and current.get() and not _is_data(result) else result
+        )
+
+    def __get__(self, instance: object, _owner: object = None) -> Any:
+        # Patched into a class, a function is a method and needs its `self`.
+        is_method = instance is not None and type(self._proxy_target) is FunctionType
+        return MethodType(self, instance) if is_method else self
+
+    def __enter__(self) -> Any:
+        name = f"with {self._proxy_name}"
+        return _entered(self, self._proxy_watcher.call(name, lambda: name, self._proxy_target.__enter__))
+
+    def __exit__(self, *details: object) -> Any:
+        name, leave = f"end of with {self._proxy_name}", partial(self._proxy_target.__exit__, *details)
+        return self._proxy_watcher.call(name, lambda: name, leave)
+
+    async def __aenter__(self) -> Any:
+        name, enter = f"with {self._proxy_name}", self._proxy_target.__aenter__
+        return _entered(self, await self._proxy_watcher.call_async(name, lambda: name, enter))
+
+    async def __aexit__(self, *details: object) -> Any:
+        name, leave = f"end of with {self._proxy_name}", partial(self._proxy_target.__aexit__, *details)
+        return await self._proxy_watcher.call_async(name, lambda: name, leave)
+
+
+class WatchedLock(Proxy):
+    """A lock of `threading`. A worker that finds it taken lets the other one run; a crash releases it."""
+
+    def acquire(self, blocking: bool = True, timeout: float | None = -1) -> bool:  # noqa: FBT001, FBT002
+        """Take the lock, as a step that can't raise."""
+        lock, delivery, attempt = self._proxy_target, self._proxy_watcher.delivery, current.get()
+        if attempt is None:
+            return bool(lock.acquire(blocking) if timeout in {-1, None} else lock.acquire(blocking, timeout))
+        name = f"{self._proxy_name}.acquire"
+        line = Line(f"{name}()", name, place(inspect.currentframe()))
+        delivery.begin(attempt, line, can_fail=False)
+        while not (is_taken := lock.acquire(blocking=False)) and blocking and timeout in {-1, None}:
+            if not delivery.wait_for_other(attempt):
+                delivery.give_up(attempt, f"it waits forever for {self._proxy_name}, at {line.where}")
+        if is_taken:
+            attempt.locks.append(lock)
+        line.outcome = returned(is_taken)
+        delivery.end(attempt, line)
+        return bool(is_taken)
+
+    def release(self) -> None:
+        """Release the lock."""
+        if (attempt := current.get()) and self._proxy_target in attempt.locks:
+            attempt.locks.remove(self._proxy_target)
+        self._proxy_target.release()
+
+    def __enter__(self) -> bool:
+        return self.acquire()
+
+    def __exit__(self, *_: object) -> None:
+        self.release()
+
+
+def watched(thing: object, name: str, watcher: Watcher) -> Any:
+    """Return the proxy that fits a thing."""
+    if isinstance(thing, Proxy):
+        return thing
+    return (WatchedLock if isinstance(thing, LOCKS) else Watched)(thing, name, watcher)
+
+
+def _entered(proxy: Proxy, value: object) -> object:
+    """Return what `with ... as` binds, watched too."""
+    if _is_data(value) or current.get() is None:
+        return value
+    return watched(value, proxy._proxy_name, proxy._proxy_watcher)  # noqa: SLF001 - a helper of the class
+
+
+def _is_async(function: object) -> bool:
+    """Return whether a function or method is `async`, in a fraction of the time that `inspect` takes."""
+    code = getattr(function, "__code__", None)
+    return type(code) is CodeType and bool(code.co_flags & inspect.CO_COROUTINE)
+
+
+def _is_data(value: object) -> bool:
+    """Return whether a value is used rather than called: a number, a list, a record, an exception class."""
+    if isinstance(value, type):
+        return issubclass(value, BaseException | Enum)
+    if callable(value) or isinstance(value, ModuleType):
+        return False
+    if isinstance(value, str | bytes | int | float | tuple | Enum):
+        return True
+    if is_dataclass(value):  # with methods, it's a fake
+        return not any(callable(member) for name, member in vars(type(value)).items() if name[0] != "_")
+    return type(value).__module__.partition(".")[0] in _MODULES_OF_DATA
+
+
+def shown(value: object) -> str:
+    """Return a value for a story. An address would differ from run to run, so its type stands in."""
+    if type(value) is str:
+        return repr(value)
+    outside = current.set(None)  # a `__repr__` that uses a watched object makes no step
+    try:
+        text = repr(value)
+    except Exception:
+        text = "<"
+    finally:
+        current.reset(outside)
+    return f"<{type(value).__name__}>" if text.startswith("<") and not isinstance(value, Enum) else text
+
+
+def returned(value: object) -> str:
+    """Return the outcome of a call that returned a value."""
+    return "" if value is None else f"-> {shown(value)}"
+
+
+def call_words(name: str, args: tuple[object, ...], kwargs: Mapping[str, object]) -> str:
+    """Return a call as it would be written."""
+    words = list(map(shown, args))
+    for key, value in kwargs.items():
+        words.append(f"{key}={shown(value)}")
+    return f"{name}({', '.join(words)})"
+
+
+def _state(thing: object, depth: int = 5) -> object:
+    """Return a copy of the data that a fake holds, to compare before and after a step."""
+    if depth == 0 or isinstance(thing, Proxy | Delivery | ModuleType):
+        return None
+    if isinstance(thing, Mapping):
+        return [(shown(key), _state(value, depth - 1)) for key, value in list(thing.items())]
+    if isinstance(thing, list | tuple | set | deque):
+        return [_state(value, depth - 1) for value in list(thing)]
+    return [_state(part, depth - 1) for part in parts] if (parts := _parts(thing)) else shown(thing)
+
+
+def _parts(thing: object) -> list[object]:
+    """Return where an object keeps its data. For a function that's the variables that it uses."""
+    if isinstance(thing, FunctionType):
+        with suppress(ValueError):  # a variable isn't assigned yet
+            variables = inspect.getclosurevars(thing)
+            return [*variables.nonlocals.values(), *variables.globals.values()]
+    if isinstance(thing, MethodType | BuiltinMethodType):
+        return [thing.__self__]
+    slots = [getattr(thing, name, None) for name in getattr(type(thing), "__slots__", ())]
+    return [*getattr(thing, "__dict__", {}).values(), *slots]

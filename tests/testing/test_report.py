@@ -1,0 +1,99 @@
+"""What a report says, and that the manual's examples give what the manual shows."""
+
+import re
+import runpy
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from jobqueue.testing import crash_test
+from jobqueue.testing.advice import advice
+from tests.testing import jobs
+
+ROOT = Path(__file__).parents[2]
+BODIES = {body.__name__: body for body in jobs.JOBS}
+
+
+@pytest.mark.parametrize(
+    ("name", "expected"),
+    [
+        ("plain_charge", "^bank.charge .* took effect again. "),
+        ("flag_afterwards", "^bank.charge .* took effect again. "),
+        ("mail_through_a_mock", "^mailer.send .* took effect again. "),
+        ("checkpoint_afterwards", "^bank.charge .* took effect again. "),
+        ("plain_update", "^db.execute .* took effect again. "),
+        ("fresh_key", "with a different argument"),
+        ("ask_first", "^Both workers checked"),
+        ("lock_with_a_timeout", "^Both workers checked before either called bank.charge"),
+        ("select_first", "^Both workers checked"),
+        ("flag_before", "skipped bank.charge .* after cache.set"),
+        ("checkpoint_before", "skipped bank.charge .* after context.checkpoint"),
+        ("two_transactions", "skipped db.execute"),
+        ("swallow_errors", "caught the error"),
+        ("last_write_wins", "^An older job"),
+        ("compare_then_write", "^An older job"),
+        ("refund_on_failure", "^$"),
+        ("lock_without_a_timeout", "^$"),
+    ],
+)
+def test_the_advice_fits_the_shape_of_the_story(name, expected):
+    report = crash_test(BODIES[name]).report()
+    assert re.search(expected, " ".join(advice(report.story, report.plain))), report
+
+
+def test_only_a_call_that_changes_something_is_marked_again():
+    marked = [line for line in str(crash_test(jobs.ask_first).report()).splitlines() if "<-- again" in line]
+    assert len(marked) == 1
+    assert "bank.charge" in marked[0]
+
+
+def test_a_job_that_never_completes_after_a_fault_is_unsafe():
+    assert "never completes: after 12 attempts" in str(crash_test(jobs.lock_without_a_timeout).report())
+
+
+def test_a_long_story_is_cut_to_the_lines_that_matter():
+    def body(trial):
+        rows = trial.watch([], "rows")
+        trial.run(lambda: [rows.append(row) for row in range(100)])
+        assert rows.count(99) == 1
+
+    text = str(crash_test(body, faults=["crash"]).report())
+    assert "crashes before it reports" in text
+    assert len(text.splitlines()) < 60
+
+
+def test_a_jobs_text_stays_text():
+    def body(trial):
+        sent = trial.watch([], "<i>\x1b")
+        trial.run(lambda: sent.append("<script>"))
+        assert len(sent) == 1, "<img>\x1b[2J"
+
+    report = crash_test(body).report()
+    assert not re.search("<(i|script|img)>", report._repr_html_())
+    assert "&lt;script&gt;" in report._repr_html_()
+    assert "\x1b" not in str(report)
+
+
+@pytest.fixture
+def manual(tmp_path):
+    """Save the manual's examples under the names in their first lines, and return its text."""
+    text = (ROOT / "docs/crash-test.md").read_text(encoding="utf-8")
+    for code in re.findall(r"```python\n(.*?)```", text, re.DOTALL):
+        (tmp_path / code.split()[1]).write_text(code, encoding="utf-8")
+    return text
+
+
+def test_the_manuals_first_test_fails_as_shown(manual, tmp_path):
+    command = [sys.executable, "-m", "pytest", "--disable-plugin-autoload", "--tb=short", "test_shop.py"]
+    output = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False).stdout
+    shown = re.search(r"```text\n(.*?)```", manual, re.DOTALL)[1]
+    assert [line for line in shown.splitlines() if line.strip() not in output] == [], output
+
+
+@pytest.mark.parametrize("name", ["test_credit.py", "test_import.py"])
+def test_the_manuals_other_examples_pass(name, manual, tmp_path):
+    (test,) = [value for key, value in runpy.run_path(str(tmp_path / name)).items() if key.startswith("test_")]
+    assert name in manual
+    assert test.report().story is None
