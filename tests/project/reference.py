@@ -13,7 +13,6 @@ from textwrap import indent
 
 import click
 
-from jobqueue import Context
 from webui.api import document
 from webui.cli import main
 
@@ -31,6 +30,10 @@ GROUPS = {
     "Errors": (
         "JobQueueError UnknownJobError IllegalStateError StaleTokenError RequestKeyConflictError "
         "AdmissionError StoreError"
+    ),
+    "The crash test": " ".join(
+        f"jobqueue.testing:{name}"
+        for name in ("crash_test", "Trial", "Report", "Story", "UnsafeJobError", "CrashTestError")
     ),
 }
 """The names on the Python page. Each is in `jobqueue`, unless its module comes first."""
@@ -113,8 +116,8 @@ def _entry(module: str, name: str) -> str:
 
 def _outline(cls: type, node: ast.ClassDef, init: ast.FunctionDef | None) -> str:
     """Return how a class is called; of an error, an enum or a record, its bases and fields."""
-    if cls is Context:  # only a worker makes one
-        return "class Context"
+    if node.name in {"Context", "Trial"}:  # users get these and never make them
+        return f"class {node.name}"
     if init is not None and not issubclass(cls, Exception):
         return _signature(node.name, init).removesuffix(" -> None")
     fields = [ast.unparse(one) for one in node.body if isinstance(one, ast.Assign | ast.AnnAssign)]
@@ -127,7 +130,7 @@ def _outline(cls: type, node: ast.ClassDef, init: ast.FunctionDef | None) -> str
 
 def _signature(name: str, node: ast.FunctionDef) -> str:
     returns = ast.unparse(node.returns).strip("'") if node.returns else "None"
-    if "property" in map(ast.unparse, node.decorator_list):
+    if any(ast.unparse(one).endswith("property") for one in node.decorator_list):
         return f"{name}: {returns}"
     args = node.args
     plain = [*args.posonlyargs, *args.args]

@@ -7,7 +7,7 @@ from pkgutil import resolve_name
 
 import pytest
 
-import jobqueue
+import jobqueue.testing
 from jobqueue.simulation import SCENARIOS
 from tests.project import reference
 from tests.project.readme_blocks import PAGES
@@ -51,7 +51,8 @@ def test_the_reference_is_fresh():
 
 
 def test_the_reference_has_every_exported_name():
-    assert set(jobqueue.__all__) <= set(re.findall(r"^### (\w+)$", page("reference/python.md"), re.MULTILINE))
+    exported = {*jobqueue.__all__, *jobqueue.testing.__all__} - {"FAULTS"}  # `crash_test` lists those
+    assert exported <= set(re.findall(r"^### (\w+)$", page("reference/python.md"), re.MULTILINE))
 
 
 @pytest.fixture
