@@ -150,6 +150,8 @@ def _file_name(path: str) -> str | None:
     file = Path(path)
     if file.parent == Path(__file__).parent or path in {contextlib.__file__, threading.__file__}:
         return None
+    if file.parent.name.startswith("ipykernel_"):  # a notebook names its cells by long numbers
+        return "cell"
     return "" if file.parent == Path(asyncio.__file__).parent else file.name
 
 

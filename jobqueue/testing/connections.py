@@ -69,6 +69,11 @@ class Sqlite(Engine):
         """Turn the busy timeout off."""
         self.connection.execute("PRAGMA busy_timeout = 0")
 
+    def undo_for(self, sql: str) -> Callable[[], object]:
+        """Turn the busy timeout off again: many jobs set their own after they connect."""
+        self.prepare()
+        return super().undo_for(sql)
+
     def is_lock_error(self, error: Exception) -> bool:
         """Return whether the database or a table is locked."""
         return getattr(error, "sqlite_errorname", "").startswith(("SQLITE_BUSY", "SQLITE_LOCKED"))

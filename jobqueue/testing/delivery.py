@@ -31,8 +31,8 @@ LEASE_MILLIS = 30_000
 MINUTE = 60_000
 POLICY = RetryPolicy(max_attempts=12, base_backoff_millis=MINUTE, max_backoff_millis=1440 * MINUTE)
 """The backoffs add up to more than a day, so a fake lock with a timeout expires before the job is dead."""
-WAKES_AFTER = 3
-"""A zombie wakes up after this many failed attempts of other workers: they probably need its lock."""
+WAKES_AFTER = 9
+"""A zombie wakes up when this attempt fails, about four hours in: the job probably needs the zombie's lock."""
 POLLS_BEFORE_YIELDING, MOST_POLLS, MOST_STEPS = 10, 100, 20_000
 
 
@@ -70,7 +70,7 @@ class Delivery:
         self._zombie: Attempt | None = None
         self._running: Attempt | None = None
         self._stop: BaseException | None = None
-        self._lost_workers = self._unfinished = self._failures = self._progress = self._polled_millis = 0
+        self._lost_workers = self._unfinished = self._progress = self._polled_millis = 0
 
     def now(self) -> int:
         """Return the story's time. Polling takes time too, but uses up no lease: a live worker renews it."""
@@ -83,13 +83,13 @@ class Delivery:
         for job in jobs:
             self._jobs[self._queue.submit(job.type, job.payload)] = len(self._jobs), job
         self._unfinished = len(jobs)
-        attempt = self._next()
+        attempt = self._lease_next()
         try:
             while attempt is not None:
                 self._give_turn(attempt)
                 if attempt.has_ended:
                     self._report(attempt)
-                    attempt = self._next()
+                    attempt = self._next(attempt)
                 elif attempt is self._holder:
                     attempt = self._zombie
                 else:
@@ -101,9 +101,9 @@ class Delivery:
                     min(1000, self._hang_millis) if is_running else self._hang_millis, is_running=is_running
                 )
 
-    def _next(self) -> Attempt | None:
+    def _next(self, ended: Attempt) -> Attempt | None:
         """Return who runs after an attempt has ended. A zombie stays frozen for as long as possible."""
-        if self._zombie and self._failures >= WAKES_AFTER:
+        if self._zombie and ended.error and ended.lease.attempt >= WAKES_AFTER:
             return self._zombie
         return self._holder or self._lease_next() or self._zombie
 
@@ -170,11 +170,9 @@ class Delivery:
         self._say(attempt, "completes" if error is None else f"fails: {error_text(error)}")
         if error is None or isinstance(error, PermanentError):
             self._unfinished -= 1
-        else:
-            self._failures += 1
-            if self._queue.view(lease.job_id).status is JobStatus.DEAD:
-                words = f"after {lease.attempt} attempts it's a dead letter. Last error: {error_text(error)}"
-                raise NeverCompletesError(words) from error
+        elif self._queue.view(lease.job_id).status is JobStatus.DEAD:
+            words = f"after {lease.attempt} attempts it's a dead letter. Last error: {error_text(error)}"
+            raise NeverCompletesError(words) from error
 
     # -- in an attempt's thread --------------------------------------------------------------------------
 
@@ -240,7 +238,7 @@ class Delivery:
     def _freeze(self, attempt: Attempt) -> None:
         self._say(attempt, "freezes; its lease expires", ZOMBIE)
         self._note(attempt, "froze")
-        self._holder, self._zombie, self._failures = None, attempt, 0
+        self._holder, self._zombie = None, attempt
         self._expire()
         attempt.pause()
         self._note(attempt, "thawed")

@@ -95,6 +95,15 @@ def lock_with_a_timeout(bank, cache):
         cache.unlock("17")
 
 
+@broken_by("zombie")
+@paying
+def lock_for_an_hour(bank, cache):
+    if not cache.lock("17", 3_600_000):
+        raise RuntimeError("busy")
+    if not bank.has(17):
+        bank.charge(17)
+
+
 @broken_by("crash error lost_reply")
 @paying
 def lock_without_a_timeout(bank, cache):

@@ -76,6 +76,26 @@ def test_a_jobs_text_stays_text():
     assert "\x1b" not in str(report)
 
 
+@pytest.mark.slow
+def test_a_notebook_shows_a_picture_and_no_traceback(tmp_path, monkeypatch):
+    nbclient, v4 = pytest.importorskip("nbclient"), pytest.importorskip("nbformat.v4")
+    for name in ("JUPYTER_RUNTIME_DIR", "IPYTHONDIR"):
+        monkeypatch.setenv(name, str(tmp_path))
+    cell = v4.new_code_cell(
+        "from jobqueue.testing import crash_test\n"
+        "@crash_test\n"
+        "def once(trial):\n"
+        "    sent = trial.watch([])\n"
+        "    trial.run(lambda: sent.append(1))\n"
+        "    assert sent == [1]\n"
+        "once()"
+    )
+    nbclient.NotebookClient(v4.new_notebook(cells=[cell]), allow_errors=True, startup_timeout=300).execute()
+    picture, error = cell.outputs
+    assert ">cell:5<" in picture.data["text/html"]
+    assert error.traceback == ["UnsafeJobError: once: unsafe when a worker crashes."]
+
+
 @pytest.fixture
 def manual(tmp_path):
     """Save the manual's examples under the names in their first lines, and return its text."""

@@ -323,3 +323,35 @@ def test_a_wrong_option_is_refused_by_name(options):
 def test_what_is_no_job_is_refused(job):
     with pytest.raises(TypeError, match="without calling it"):
         crash_test(lambda trial: trial.run(job))()
+
+
+def test_a_jobs_own_busy_timeout_does_not_make_it_wait():
+    def body(trial):
+        def job(db):
+            db.execute("PRAGMA busy_timeout = 60000")
+            jobs.one_transaction(db)
+
+        jobs.credit_once(trial, job, lambda: sqlite3.connect(trial.folder / "shop.db"))
+
+    assert crash_test(body, story="zombie@3").report().story is None
+
+
+def test_an_async_session_is_watched():
+    class Session(AsyncBank):
+        async def __aenter__(self):
+            return self
+
+        async def __aexit__(self, *_):
+            pass
+
+    def body(trial):
+        bank = trial.watch(Session())
+
+        async def job():
+            async with bank as session:
+                await session.charge(17)
+
+        trial.run(job)
+        assert bank.total == 100
+
+    assert "session.charge(17) -> 'ch_17' <-- again" in str(crash_test(body).report())
