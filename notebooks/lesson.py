@@ -20,6 +20,7 @@ from lesson_questions import Box, Quiz, Reveal, reveal
 from lesson_released import compare, predict, quiz
 from lesson_sessions import Sessions, recorded_claims
 from lesson_setup import installed
+from lesson_shop import Bank, Cache, shop_database, verdict
 from lesson_shown import IN_BROWSER, Drag, Shown, card, drag, picture
 from lesson_threads import meeting, race
 from lesson_tiny import TinyQueue, own, play
@@ -35,7 +36,9 @@ from jobqueue.simulation.timeline import timeline as timeline_of
 from jobqueue.simulation.units import seconds
 
 __all__ = [
+    "Bank",
     "Box",
+    "Cache",
     "Drag",
     "PostOffice",
     "Quiz",
@@ -65,9 +68,11 @@ __all__ = [
     "same",
     "scenario",
     "seconds",
+    "shop_database",
     "story",
     "tiles",
     "timeline",
+    "verdict",
 ]
 
 # Python has this name only in a shell of IPython's, and only there is somebody who could use the magic.

@@ -22,7 +22,11 @@ from webui.jupyter.copies import NOTEBOOKS
 
 KIT = NOTEBOOKS.parent
 FIRST_PAGE = "lab/index.html?path=00_start_here.ipynb"
-NEEDS = {"06_exactly_one_worker": "threads", "08_durability_and_idempotency": "processes"}
+NEEDS = {
+    "06_exactly_one_worker": "threads",
+    "08_durability_and_idempotency": "processes",
+    "08b_is_your_job_safe": "threads",
+}
 """Lessons that a browser can only show."""
 
 _RUNTIME = ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "python_stdlib.zip")
