@@ -76,7 +76,7 @@ def _missing(story: Story, plain: Story) -> list[str]:
     return [
         (
             f"The retry skipped {_names(missing)}, after {_names(marks[-1:])} had gone through. "
-            "Mark the work as done after it's done, or in the same transaction."
+            "Do the work first and make it idempotent, or write the mark in the same transaction."
         )
     ]
 
