@@ -36,6 +36,10 @@ poll A 10_000 -> J2; fail A "disk full" permanent=True
 poll A 10_000 -> J3; fail A "disk full" permanent=True
 7_000: redrive_many J1 J2 J3 spread=2_000 -> J1:done J2:done J3:done
 """
+SHORT_SPREAD = """
+begin 1; submit -> J1 J2; poll A -> J1; fail A "disk full"; poll A -> J2; fail A "disk full"
+redrive_many J1 J2 spread=250 -> J1:done J2:done; view J2 -> run_at=250
+"""
 
 
 def brought_back(case: Case) -> None:
@@ -62,6 +66,8 @@ def any_story(case: Case) -> None:
     tell_drawn(case, (4, 15), _draw, _tell, BY_PLACE)
     oracle = partial(Oracle, MANY, 30, 30, leases=False)
     hard_walk(case, Kind(oracle, ACTS, leases=()), lambda case: Followed(queue(case, MANY, 30), oracle()))
+    case.retell(())
+    take(partial(queue, case), steps_of(SHORT_SPREAD))
 
 
 def _draw(chance: random.Random) -> Iterator[Step]:

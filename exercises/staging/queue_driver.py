@@ -41,6 +41,7 @@ TOO_LATE = "too late"  # what is reported by those whom nobody should hear
 A_NEW_END = "a new end"  # a renewal that must be refused tells one
 
 MADE_UP = "please"  # the token of somebody to whom no job was handed out
+NOTE = "The disk has space again "
 ACCEPTED: dict[str, Any] = {"expected": "accepted", "tell": lambda _: "accepted"}
 ATTEMPT = ("attempt", "generation", "outcome", "error")
 
@@ -275,11 +276,11 @@ class QueueDriver(Driver):
 
         self.refuses(words, method, job_id, *args, error="NotDeadError", effect=effect)
 
-    def redrive_many(self, *job_ids: str, spread: int = 0, gives: Any) -> None:
+    def redrive_many(self, *job_ids: str, spread: int = 0, note: str = NOTE, gives: Any) -> None:
         """Redrive some; these rows must come back, each an id and what became of it, with a : between."""
         wanted = [one.split(":") if isinstance(one, str) else list(one) for one in several(gives)]
         words = f"redrive_many {', '.join(job_ids)}, spread {seconds(spread)} s"
-        args = ([*job_ids], "The disk has space again ", *([spread] if spread else []))
+        args = ([*job_ids], note, *([spread] if spread else []))
         got = self.call(words, "redrive_many", *args, expected=f"rows {in_words(wanted)}", tell=in_words)
         self._same_in_order("rows", wanted, got)
 

@@ -19,6 +19,7 @@ from pathlib import Path
 PUBLIC = (
     "jobqueue",
     "jobqueue.scheduling",
+    "jobqueue.testing",
     "jobqueue.simulation",
     "jobqueue.simulation.flawed",
     "jobqueue.simulation.saved_test",
