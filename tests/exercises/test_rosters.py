@@ -76,6 +76,20 @@ def test_only_bo_is_missing(tmp_path, roster):
             "Identifier,Grade\nParticipant 7,",
             ["Participant 7"],
         ),
+        (["4712_Lark_Bo/ex01.py"], "Name,ID\nBo Lark,4711\nBo Lark,4712", ["Bo Lark"]),
+        (["Franz List/ex01.py", "Anna Class/ex01.py"], "Franz List\nAnna Class", ["Anna Class", "Franz List"]),
+        (["Franz List/ex01.py"], "List, Franz\nTern, Bo", ["List, Franz"]),
+        (
+            [f"HW_{user}_attempt_2026-03-01-12-00-00_ex01.py" for user in ("a.quill", "a_quill", "bo")],
+            "Name,Username\nAda,a_quill\nAl,a.quill\nBo,bo",
+            ["Al", "Ada", "Bo"],
+        ),
+        (["ada/ex01.py"], "Name,Email\nAda Quill,aq@example.edu\nAda Moss,ada@example.edu", [None]),
+        (
+            ["ada/ex01.py", "aq/ex01.py"],
+            "Name,Email\nAda Quill,aq@example.edu\nAda Moss,ada@example.edu",
+            ["Ada Moss", "Ada Quill"],
+        ),
         (["larkwei_1_9_ex01.py"], "Student,ID\nWei Lark,2", [None]),
         (["1-8 - Ada Quill - Mar 1, 2026 215 PM/ex01.py"], "OrgDefinedId,Name\n#1,Bo Tern", [None]),
         (["Ada Quill/ex01.py"], "Ada M. Quill\nAda K. Quill", [None]),
@@ -242,7 +256,7 @@ def test_an_unclear_column_is_asked_for_before_anything_is_graded(tmp_path):
 @pytest.mark.usefixtures("asked_for")
 def test_a_column_is_found_by_its_exercise_or_added(tmp_path):
     rows = [
-        [*CANVAS, "ex02 (7)", "Exercise 1 (8)"],
+        [*CANVAS, "ex02 (7)", "ex01 (8)"],
         ["Ada Quill", 1, "A", "", "3"],
         ["Bo Tern", 2, "A", "", ""],
     ]
@@ -261,6 +275,49 @@ def test_who_cannot_be_placed_gets_no_points_and_is_named(tmp_path):
     assert (said.exit_code, lines[1:]) == (1, ["Ada Quill,1,A,", "Ada Quill,2,A,"])
     assert "Ada Quill: In export.csv this learner fits Ada Quill (1) or Ada Quill (2)." in said.output
     assert "Bo Tern: Not found in export.csv." in said.output
+
+
+@pytest.mark.parametrize(
+    ("columns", "chosen"),
+    [
+        ([("Homework 1", 10, 0), ("Final exam", 100, "")], None),
+        ([("Homework 1", 27, 0), ("Final exam", 27, "")], None),
+        ([("Reading Exercise 1", 5, 4), ("Queue homework", 10, "")], None),
+        ([("Reading Exercise 1", 5, ""), ("Queue homework", 10, "")], None),
+        ([("Exercise 1", 5, 4), ("Queue homework", 10, "")], None),
+        ([("ex02", 27, "")], None),
+        ([("Reading Exercise 1", 5, 4), ("Queue homework", 27, "")], "Queue homework"),
+        ([("Exercise 1", 10, ""), ("Final exam", 100, "")], "Exercise 1"),
+        ([("Queues (ex01)", 10, ""), ("Final exam", 100, "")], "Queues (ex01)"),
+    ],
+)
+def test_a_column_is_chosen_only_if_it_is_certain(tmp_path, columns, chosen):
+    titles, maximums, grades = zip(*columns, strict=True)
+    head = [*CANVAS, *(f"{title} (7)" for title in titles)]
+    rows = [head, ["Points Possible", "", "", *maximums], ["Ada Quill", 1, "A", *grades]]
+    said, _ = filled(tmp_path, rows, "--dry-run", files={"Ada Quill/ex01.py": RIGHT})
+    assert said.exit_code == (0 if chosen else 2)
+    assert (f'into "{chosen}"' if chosen else "Pass --column") in said.output
+
+
+@pytest.mark.parametrize(
+    "folders", [("Mon/ada", "Tue/bo", "Wed/cy"), ("ada/heap", "ada/simple", "bo/one", "bo/two", "cy/queue")]
+)
+def test_the_roster_tells_learners_from_sections_and_projects(tmp_path, folders):
+    download = downloaded(tmp_path, {f"{folder}/ex01.py": RIGHT for folder in folders})
+    (tmp_path / "class.txt").write_text("Class List\nAda Quill\nBo Tern\nCy Owl", encoding="utf-8")
+    alone = jobkit("grade", download, "--dry-run")
+    assert (alone.exit_code, "Pass a --roster" in alone.output) == (1, True)
+    said = jobkit("grade", download, "--roster", tmp_path / "class.txt", "--dry-run")
+    assert said.exit_code == 0
+    assert {"ada", "bo", "cy", "Skipped as a title in class.txt: Class List"} <= {*said.output.splitlines()}
+
+
+def test_a_starter_alone_gets_a_note_and_no_flag(tmp_path):
+    said = jobkit("grade", downloaded(tmp_path, {"ada/ex01.py": STARTER}), "--out", tmp_path / "out")
+    note = "ada/ex01.py: It's the untouched starter."
+    assert (said.exit_code, f"Note: {note}" in said.output) == (0, True)
+    assert table_in(tmp_path / "out/grades.csv")[0]["notes"] == note
 
 
 def test_a_maximum_that_is_no_number_is_named(tmp_path):

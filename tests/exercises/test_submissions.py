@@ -163,6 +163,9 @@ def test_an_answer_is_found_by_its_name_or_its_class(tmp_path, name):
         ("ada/ex01.py", "ada/notes.pdf", "", "no Python file and no notebook"),
         ("ada/ex01.py", "ada/ex01_who_is_next.backup-1.py", WRONG, "jobkit wrote it"),
         ("ada/ex01.py", "ada/ex04.py", EX04, "ex04 isn't graded in this run"),
+        ("ada/ex01_v2.py", "ada/ex01.py", WRONG, "ada/ex01_v2.py counts for ex01"),
+        ("a_1_95_ex01.py", "a_1_91_ex01_final.py", WRONG, "a_1_95_ex01.py counts for ex01"),
+        ("a_1_95_ex01.py", "a_1_91_ex01-2.py", WRONG, "a_1_95_ex01.py counts for ex01"),
         ("a_1_95_ex01.py", "a_1_91_ex01.py", WRONG, "a_1_95_ex01.py counts for ex01"),
         (
             "1-8 - A - Mar 1, 2026 105 PM/ex01.py",
@@ -180,6 +183,29 @@ def test_every_other_file_is_in_its_learners_row_with_the_reason(tmp_path, count
     assert (learner.not_graded, flags(found)) == ({PurePosixPath(other): why}, [])
 
 
+@pytest.mark.parametrize(
+    ("earlier", "later", "classmates", "is_flagged"),
+    [
+        ("04.03.2026 1415", "01.04.2026 0900", "01.03.2026 0900", False),
+        ("3-1-2026 215 PM", "3-4-2026 215 PM", "3-1-2026 215 PM", False),
+        ("3-4-2026 215 PM", "4-1-2026 215 PM", "3-14-2026 215 PM", False),
+        ("4-1-2026 215 PM", "3-4-2026 215 PM", "14-3-2026 215 PM", False),
+        ("3-4-2026 215 PM", "4-1-2026 215 PM", "3-1-2026 215 PM", True),
+        ("Mar 1, 2026 215 PM", "Mar 1, 2026 215 PM (1)", "Mar 1, 2026 215 PM", True),
+    ],
+)
+def test_brightspaces_attempts_are_ordered_or_flagged(tmp_path, earlier, later, classmates, is_flagged):
+    last = f"1-8 - Ada - {later}/ex01.py"
+    files = {
+        f"1-8 - Ada - {earlier}/ex01_final.py": WRONG,
+        last: RIGHT,
+        f"2-8 - Bo - {classmates}/ex01.py": RIGHT,
+    }
+    found = sorted_out(tmp_path, files)
+    assert bool(flags(found)) == is_flagged
+    assert is_flagged or rows(found)["Ada", "1"] == [last]
+
+
 def test_of_two_versions_the_one_saved_later_counts(tmp_path):
     files = {"ada/ex01.py": (RIGHT, (2026, 3, 2, 9, 0, 0)), "ada/ex01 copy.py": (WRONG, NOON)}
     found = sorted_out(tmp_path, files)
@@ -191,6 +217,19 @@ def test_of_two_versions_the_one_saved_later_counts(tmp_path):
     [
         ({"ada/ex01.py": RIGHT, "ada/ex01 copy.py": WRONG}, 1, "Different answers to ex01"),
         ({"week1/wei/ex01.py": RIGHT, "week2/wei/ex01_v2.py": WRONG}, 1, "Different answers to ex01"),
+        *(
+            ({"ada/ex01.py": RIGHT, f"ada/ex01_{remark}.py": WRONG}, 1, "ada/ex01.py is graded")
+            for remark in ("v1", "attempt1", "not_final")
+        ),
+        ({"ada/ex01.py": RIGHT, "ada/ex01_v1.py": WRONG, "ada/ex01_v2.py": WRONG}, 1, "ada/ex01.py isn't"),
+        ({"a_1_91_ex01.py": RIGHT, "a_1_92_ex01_draft.py": WRONG}, 1, "Different answers to ex01"),
+        ({"ada/ex01.py": WRONG, "ada_resubmission/ex01.py": RIGHT}, 2, "same person as ada_resubmission"),
+        ({"ada/ex01.py": WRONG, "ada_2/ex01.py": RIGHT}, 2, "same person as ada_2"),
+        (
+            {"ada_2026_03_01_ex01.py": WRONG, "ada_2026_03_02_ex01.py": RIGHT},
+            2,
+            "same person as ada_2026_03_02",
+        ),
         ({"ex01.py": RIGHT, "ex01 (1).py": WRONG}, 1, "Different answers to ex01"),
         ({"Section A/wei/ex01.py": RIGHT, "Section B/wei/ex01.py": RIGHT}, 2, "a learner of this name too"),
         ({"Wei_1_assignsubmission_file/ex01.py": RIGHT, "wei_ex01.py": RIGHT}, 2, "a learner of this name too"),

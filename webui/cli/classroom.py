@@ -18,7 +18,7 @@ from exercises.grader.classroom.download import files_below
 from exercises.grader.classroom.gradebook import Gradebook
 from exercises.grader.classroom.notebook import write_notebook
 from exercises.grader.classroom.results import FORMATS, Results, file_names
-from exercises.grader.classroom.roster import Matches, enrol, flag_unmatched, match, read_roster
+from exercises.grader.classroom.roster import Matches, enrol, enrolled_in, flag_unmatched, match, read_roster
 from exercises.grader.classroom.submissions import Sorted, in_order, sort_out
 from exercises.grader.explaining.page import Line
 from exercises.grader.judging.catalogue import Exercise, catalogue, find
@@ -122,8 +122,16 @@ def grade(
     exercises = {one.id: one for one in catalogue()}
     rosters = [read_roster(path) for path in (gradebook, roster) if path]
     until, assigned = due.timestamp() if due else math.inf, [find(one).id for one in only]
-    found = sort_out(files_below(folder), list(exercises.values()), learner, until, assigned)
+    is_enrolled = enrolled_in(rosters)
+    found = sort_out(
+        files_below(folder), [*exercises.values()], learner, until, assigned, is_enrolled=is_enrolled
+    )
     show(_recognised(found, whole=dry_run))
+    show(
+        Line(f"Skipped as a title in {one.path.name}: {title}", "quiet")
+        for one in rosters
+        for title in one.titles
+    )
     if not found.submissions and not (learner and found.learners):
         names = "ada/ex03_tokens.py or ada_ex03.py"
         raise ExerciseError(f"No submission in {folder} was recognised. Name them like {names}.")

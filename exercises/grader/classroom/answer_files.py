@@ -115,40 +115,50 @@ def choose(candidates: Sequence[Candidate], names: NameReader) -> tuple[Candidat
     if len(candidates) == 1:
         return candidates[0], []
 
-    def rank(one: Candidate) -> tuple[float, ...]:
+    def standing(one: Candidate) -> tuple[bool, bool]:
         path = one.upload.own_path
         name = names.file(path.name)
         is_old = name.is_old or any(names.folder(part).is_old for part in path.parts[:-1])
-        attempt = one.upload.submitted_at or 0
-        return (
-            not one.is_starter,
-            one.has_the_class,
-            attempt,
-            not name.is_test,
-            not is_old,
-            bool(name.exercises),
-        )
+        return not is_old, bool(name.exercises)
 
-    def version(one: Candidate) -> tuple[int, ...]:
+    def rank(one: Candidate) -> tuple[float, ...]:
+        is_test = names.file(one.upload.own_path.name).is_test
+        attempt = one.upload.submitted_at or 0
+        return (not one.is_starter, one.has_the_class, attempt, not is_test, one.upload.number, *standing(one))
+
+    def written_version(one: Candidate) -> tuple[bool, int]:
         path = one.upload.own_path
         folders = [names.folder(part).version for part in path.parts[len(one.upload.home) : -1]]
-        return (*max([names.file(path.name).version, *folders]), one.upload.number)
+        return max([names.file(path.name).version, *folders])
+
+    def version(one: Candidate) -> tuple[bool, int]:
+        is_final, number = written_version(one)
+        return is_final, number or 1
 
     top = max(map(rank, candidates))
     equals = [one for one in candidates if rank(one) == top]
     last_saved_at = max(one.saved_at or 0 for one in equals)
     newest = [one for one in equals if one.saved_at is None or last_saved_at - one.saved_at < SAME_TIME_SECONDS]
     best = max(newest, key=lambda one: (version(one), -len(one.upload.own_path.name)))  # not "ex01 copy.py"
-    return best, [
-        one
-        for one in equals
-        if one.shape != best.shape
-        and (
+    # Beside ex01_v1.py, ex01.py isn't the first version, and can be the last.
+    is_first_numbered = (version(best)[0], 1) in map(written_version, equals)
+
+    def is_rival(one: Candidate) -> bool:
+        if one not in equals:
+            is_comparable = rank(one)[:2] == top[:2]
+            is_unordered = one.upload.undated_attempt != best.upload.undated_attempt
+            # The upload numbers say one thing, the names another: files of one attempt are numbered too.
+            is_outnumbered = rank(one)[:4] == top[:4] and standing(one) > standing(best)
+            return is_comparable and (is_unordered or is_outnumbered)
+        is_unnumbered = is_first_numbered and written_version(one) == (version(best)[0], 0)
+        return (
             one.upload.home != best.upload.home  # these may be two people
+            or one.upload.undated_attempt != best.upload.undated_attempt
             or version(one) > version(best)  # the names say one thing, the times another
-            or (one in newest and version(one) == version(best))
+            or (one in newest and (version(one) == version(best) or is_unnumbered))
         )
-    ]
+
+    return best, [one for one in candidates if one.shape != best.shape and is_rival(one)]
 
 
 def helpers_of(

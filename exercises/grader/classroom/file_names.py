@@ -16,6 +16,7 @@ _EXTRA = (
 )
 EXTRA = re.compile(rf"(?i)^(?:{_EXTRA})(?:{GAP}+|$)|{GAP}+(?:{_EXTRA})$")
 SECOND_FILE = re.compile(rf"(?i) ?\(\d+\)$|(?:^|{GAP}+)(?:copy|[ck]opi[ae]) ?\d*$|^copy of ")
+NOT_YET = "not|non|no|never|un|almost|nearly|semi|pre|before|maybe"  # before "final", these take it back
 CALLED_LATE = re.compile(r"(?<=[_-])LATE(?=[_-]|$)")
 # A name made of these words alone names nobody. Beside a name they stay: Kim Late isn't Kim.
 NOBODY = re.compile(
@@ -97,6 +98,7 @@ class NameReader:
         def says(words: str) -> bool:
             return bool(re.search(rf"{GAP}(?:{words})\d*{GAP}", remarks))
 
+        is_final = says("final|fixed|updated|new|latest") and not says(NOT_YET)
         return Name(
             exercises=exercises,
             is_numbered=bool(numbers),
@@ -105,7 +107,7 @@ class NameReader:
             is_late=bool(late_marks) or (says("late") and not behind and bool(numbers or not in_front)),
             is_test=bool(re.search(rf"(?i)(?:^|{GAP})tests?(?:{GAP}|$)", text)),
             is_old=says("old|draft|backup"),
-            version=(says("final|fixed|updated|new|latest"), max(map(int, counts), default=0)),
+            version=(is_final, max(map(int, counts), default=0)),
         )
 
     def _person(self, part: str, *, is_file: bool) -> str:

@@ -22,6 +22,8 @@ ASSIGNMENTS = {
 }
 NO_GRADE = {"", "-", "N/A"}
 EXCUSED = "EX"
+KITS_ID = re.compile(r"(?i)(?<![a-z])ex\d\d(?!\d)")  # any course can have an "Exercise 1" of its own
+ROUND_POINTS = 5  # many assignments have a multiple of this as their maximum
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,7 +57,7 @@ class Gradebook:
     Args:
         roster: The export, read as a roster.
         points: What each assigned exercise gives, by its id.
-        column: The title of the column, or a part of it; by default the one that clearly fits.
+        column: The title of the column, or a part of it; by default the one that is certain.
 
     Raises:
         ExerciseError: It's no course system's export, or it's unclear which column is meant.
@@ -115,7 +117,7 @@ class Gradebook:
         )
 
     def _chosen(self, columns: list[Column], wanted: str | None) -> list[Column]:
-        everything, total = tuple(self._points), sum(self._points.values())
+        everything = tuple(self._points)
         if not columns:
             return [self._added(wanted or f"jobkit {' '.join(one[:4] for one in everything)}")]
         if wanted:
@@ -125,18 +127,34 @@ class Gradebook:
             names = NameReader(everything)
             named = [replace(one, exercises=names.folder(one.title).exercises) for one in columns]
             counted = [exercise for one in named for exercise in one.exercises]
-            if counted and len(counted) == len({*counted}):
+            is_certain = all(self._is_named_clearly(one, names) for one in named if one.exercises)
+            if counted and len(counted) == len({*counted}) and is_certain:
                 return [one for one in named if one.exercises]
-            # A column that has grades is probably another assignment's. A worksheet has only its own.
-            fitting = [one for one in columns if self.system == "Moodle" or self._is_empty(one)]
-            if len(fitting) > 1:
-                fitting = [one for one in fitting if one.maximum == total]
+            fitting = columns if self.system == "Moodle" else self._only_possible(named)  # a worksheet has one
         if len(fitting) != 1:
             titles = ", ".join(f'"{one.title}"' for one in columns)
             raise ExerciseError(
                 f"Which column of {self.roster.path} gets the points? Pass --column with one of: {titles}."
             )
         return [replace(fitting[0], exercises=everything)]
+
+    def _is_named_clearly(self, column: Column, names: NameReader) -> bool:
+        """Whether a column whose title names an exercise is that exercise's. One sign alone can be chance."""
+        signs = (KITS_ID.search(column.title), not names.folder(column.title).person, self._is_empty(column))
+        return sum(map(bool, signs)) > 1
+
+    def _only_possible(self, columns: list[Column]) -> list[Column]:
+        """Return the only column, or the only one whose maximum is the exercises' total, if it's empty.
+
+        Being the only empty column proves nothing: an exam is empty until the end of term.
+        """
+        total = sum(self._points.values())
+        if len(columns) > 1:
+            columns = [one for one in columns if one.maximum == total and total % ROUND_POINTS]
+        if len(columns) != 1 or not self._is_empty(columns[0]):
+            return []
+        is_for_another_exercise = KITS_ID.search(columns[0].title) and not columns[0].exercises
+        return [] if is_for_another_exercise else columns
 
     def _is_empty(self, column: Column) -> bool:
         cells = (

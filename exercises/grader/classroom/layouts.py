@@ -7,7 +7,7 @@ Gradescope are closed, so their readers follow what open tools for their downloa
 import re
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 from os.path import commonprefix
 from pathlib import PurePosixPath
@@ -34,6 +34,7 @@ class Upload:
         is_late: Whether the course system, or the name, marks it as late.
         submitted_at: When the course system received it, in seconds since the epoch; None if it doesn't say.
         number: Greater for a later upload of the same learner.
+        undated_attempt: The name of its attempt, if the order of the learner's attempts is unknown.
         doubt: Why the teacher should check whose it is.
         home: The learner's folder that it's in.
         is_receipt: Whether the course system wrote it.
@@ -47,6 +48,7 @@ class Upload:
     is_late: bool = False
     submitted_at: float | None = None
     number: int = 0
+    undated_attempt: str = ""
     doubt: str = ""
     home: tuple[str, ...] = ()
     is_receipt: bool = False
@@ -134,12 +136,31 @@ CLOCK = re.compile(r"(?i)(\d{1,2})[ :_.h]?(\d\d)(?: ?([ap])\.? ?m\.?)?$")
 
 def brightspace(listing: Listing) -> Iterator[Upload]:
     """Read `4711-8800 - Ada Quill - Mar 1, 2026 215 PM/ex01.py`; 8800 is the assignment."""
-    for path, match, own in _matching(listing, BRIGHTSPACE):
-        yield Upload(path, match["name"], match["id"], own, submitted_at=_brightspace_time(match["at"]))
+    parts = list(_matching(listing, BRIGHTSPACE))
+    dates = {match["at"] for _, match, _ in parts}
+    both = [{date: _brightspace_time(date, is_day_first=one) for date in dates} for one in (True, False)]
+    # One download has one date format, so a single 14 in it shows where the day stands.
+    known = [{date: at for date, at in one.items() if at is not None} for one in both]
+    readings = [one for one in known if len(one) == max(map(len, known))]
+    attempts: dict[str, set[str]] = {}
+    for _, match, _ in parts:
+        attempts.setdefault(match["id"], set()).add(match["at"])
+    for path, match, own in parts:
+        upload, date, mine = Upload(path, match["name"], match["id"], own), match["at"], attempts[match["id"]]
+        first, last = (
+            {one: times[one] for one in mine if one in times} for times in (readings[0], readings[-1])
+        )
+        order = sorted(first, key=lambda one: (first[one], one))
+        if date not in first or order != sorted(last, key=lambda one: (last[one], one)):
+            yield replace(upload, undated_attempt=date)
+        elif first == last:
+            yield replace(upload, submitted_at=first[date])
+        else:  # the dates are unknown, but their order is the same in both readings
+            yield replace(upload, number=order.index(date) + 1)
 
 
-def _brightspace_time(text: str) -> float | None:
-    """Read a date in the teacher's own format; None where the order of day and month is unknown."""
+def _brightspace_time(text: str, *, is_day_first: bool) -> float | None:
+    """Read a date in the teacher's own format; None if it isn't one. `is_day_first` decides 3-1-2026."""
     clock = CLOCK.search(text)
     if clock is None:
         return None
@@ -151,6 +172,10 @@ def _brightspace_time(text: str) -> float | None:
         case int(), [_, _]:
             return _instant(max(numbers), month, min(numbers), hour, int(clock[2]))
         case None, [year, month_number, day] if year == max(numbers):
+            return _instant(year, month_number, day, hour, int(clock[2]))
+        case None, [first, second, year] if year == max(numbers):
+            # Where dates are written with dots, the day comes first.
+            day, month_number = (first, second) if is_day_first or "." in date else (second, first)
             return _instant(year, month_number, day, hour, int(clock[2]))
     return None
 

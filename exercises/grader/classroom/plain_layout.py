@@ -2,11 +2,12 @@
 
 Each path gives a trail of names: `CS 340/Section A/ada/answers/ex01.py` gives CS 340, Section A and ada. The
 download is read level by level. A name with several people below it wraps them; any other is a learner.
+Where folders can't show that, as with `Mon/ada` and `ada/heap`, the roster decides, or else the teacher.
 """
 
 import re
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import PurePosixPath
 
@@ -15,6 +16,25 @@ from exercises.grader.classroom.layouts import Upload
 
 SECTION = re.compile(
     r"(?:sec|section|group|class|cohort|tutorial|recitation|period)(?:[ -]*\d+\w?|[ -]+\w+|\w)"
+)
+# These can be people's names too, so they only confirm what the folders already suggest.
+LIKE_A_SECTION = re.compile(
+    r"(?:mon|tues?|wed(?:nes)?|thu(?:rs?)?|fri|sat(?:ur)?|sun)(?:day)?\b.*"
+    r"|morning|afternoon|evening|room\b.*|\w"
+)
+MOST_PROJECTS = 3  # a folder with more names below it is no single learner's
+_MONTH, _DAY = r"(?:0?[1-9]|1[0-2])", r"(?:0?[1-9]|[12]\d|3[01])"
+_MONTH_NAME = (
+    r"(?:jan(?:uary)?|feb(?:ruary)?|mar(?:ch)?|apr(?:il)?|may|june?|july?|aug(?:ust)?"
+    r"|sept?|september|oct(?:ober)?|nov(?:ember)?|dec(?:ember)?)"
+)
+# What people put behind their name when they hand in again. After a space, Late or New is a surname.
+AGAIN = re.compile(
+    r"(?i)(?:[ _.(-]+(?:re-?sub\w*|redo|retry|revised|revision|corrected"
+    r"|corrections?|again|copy|latest|update|fix"
+    rf"|20\d\d[ _.-]{_MONTH}[ _.-]{_DAY}(?:[ _.T-]\d[\d_.-]*)?|20\d\d(?:0[1-9]|1[0-2])[0-3]\d"
+    rf"|{_DAY}[ _.-]{_DAY}(?:[ _.-]20\d\d)?|{_MONTH_NAME}[ _.-]?{_DAY}|{_DAY}[ _.-]?{_MONTH_NAME})"
+    r"|[_(-](?:new|old|late|second))(?:[ _-]?\d)?\)?$"
 )
 LONGEST_NAME = 100
 
@@ -40,7 +60,10 @@ class _File:
 
 
 def plain(
-    answers: Mapping[PurePosixPath, Sequence[str]], names: NameReader, wrappers: Collection[PurePosixPath] = ()
+    answers: Mapping[PurePosixPath, Sequence[str]],
+    names: NameReader,
+    wrappers: Collection[PurePosixPath],
+    is_enrolled: Callable[[str], bool],
 ) -> list[Upload]:
     """Say whose each file is. One that is nobody's is left out.
 
@@ -48,26 +71,35 @@ def plain(
         answers: Every file, with the exercises that it answers.
         names: Reads the names of files and folders.
         wrappers: Folders that are known to be no learner's.
+        is_enrolled: Tells whether a name fits somebody on the roster.
     """
     files = [_traced(path, exercises, names, wrappers) for path, exercises in answers.items()]
     if any(one.trail and one.exercises for one in files):
         shared = {*wrappers, *(folder for one in files if one.trail for folder in one.path.parents)}
         files = [one if one.trail or not one.exercises else _taken_literally(one, shared) for one in files]
     learners: list[tuple[int, list[_File], str]] = []
+    doubts: dict[tuple[str, ...], str] = {}  # by the names that lead to a folder
     level = 0
     while groups := _grouped(files, level):
         files = []
         wraps = _wrapping(groups, level)
+        by_roster = _wrapping_by_roster(groups, level, is_enrolled)
+        doubts |= {key: why for key, why in _doubts(groups, level, wraps).items() if key not in by_roster}
         for key, group in groups.items():
-            if key in wraps:
+            if by_roster.get(key, key in wraps):
                 files += group
             elif any(one.exercises or one.is_numbered or one.trail[level].is_folder for one in group):
-                crowd = sorted(_crowd(group, level))
-                doubt = (
-                    f"The folder may hold the work of several people: {', '.join(crowd[:5])}." if crowd else ""
-                )
+                crowd = [] if key in by_roster else sorted(_crowd(group, level))
+                doubt = doubts.get(key) or doubts.get(key[:-1], "")
+                if crowd:
+                    doubt = f"The folder may hold the work of several people: {', '.join(crowd[:5])}."
                 learners.append((level, group, doubt))
         level += 1
+    twice = _listed_twice({group[0].trail[level].name for level, group, _ in learners}, is_enrolled)
+    learners = [
+        (level, group, f"{doubt} {twice.get(group[0].trail[level].name, '')}".strip())
+        for level, group, doubt in learners
+    ]
     namesakes = Counter(group[0].keys[level] for level, group, _ in learners)
     return [
         upload
@@ -129,6 +161,74 @@ def _wrapping(groups: Mapping[tuple[str, ...], list[_File]], level: int) -> set[
         for key in answers.keys() - direct
         if SECTION.fullmatch(key[-1])
         or (len(answers) == 1 and all(one.trail[level + 1].is_folder for one in answers[key]))
+    }
+
+
+def _wrapping_by_roster(
+    groups: Mapping[tuple[str, ...], list[_File]], level: int, is_enrolled: Callable[[str], bool]
+) -> dict[tuple[str, ...], bool]:
+    """Return whether a name wraps learners, for each name where the roster has either it or names below it."""
+    decided = {}
+    for key, group in groups.items():
+        answers = [one for one in group if one.exercises]
+        below = {step.name for one in answers for step in one.trail[level + 1 :]}
+        if not below:
+            continue
+        is_learner, has_learners = is_enrolled(group[0].trail[level].name), any(map(is_enrolled, below))
+        has_own_answer = any(len(one.keys) == level + 1 for one in answers)
+        if is_learner != has_learners and (is_learner or not has_own_answer):
+            decided[key] = has_learners
+    return decided
+
+
+def _doubts(
+    groups: Mapping[tuple[str, ...], list[_File]], level: int, wraps: Collection[tuple[str, ...]]
+) -> dict[tuple[str, ...], str]:
+    """Return a doubt for each name of this level that can be a section as well as a learner with projects."""
+    answers = {key: mine for key, group in groups.items() if (mine := [one for one in group if one.exercises])}
+    if len(answers) <= 1 or any(SECTION.fullmatch(key[-1]) for key in answers):
+        return {}
+    advice = "Pass a --roster that has the learner, or rename the folders."
+    if wraps:
+        if any(
+            LIKE_A_SECTION.fullmatch(key[-1]) or len(_crowd(answers[key], level)) > MOST_PROJECTS
+            for key in wraps
+        ):
+            return {}
+        return {
+            key: f"{answers[key][0].trail[level].name} is read as a section, but may be the learner. {advice}"
+            for key in wraps
+        }
+    inner: dict[tuple[str, ...], str] = {}
+    for key, mine in answers.items():
+        steps = [step for one in mine for step in one.trail[level + 1 : level + 2]]
+        if len(steps) < len(mine) or not all(step.is_folder or step.person_first for step in steps):
+            return {}  # this name has an answer of its own, so the level is the learners'
+        inner[key] = steps[0].name
+    # A project's name comes again in other learners' folders, or repeats its learner's name.
+    if len({*map(folded, inner.values())}) < len(inner) or any(
+        word in folded(name) for key, name in inner.items() for word in re.findall(r"\w{3,}", key[-1])
+    ):
+        return {}
+    return {key: f"This may be a section, and {name} the learner. {advice}" for key, name in inner.items()}
+
+
+def _listed_twice(names: Collection[str], is_enrolled: Callable[[str], bool]) -> dict[str, str]:
+    """Return a doubt for each name that differs from another only by a date or a word like `resubmission`."""
+    whole = {*map(folded, names)}
+    by_stem: dict[str, list[str]] = {}
+    for name in sorted(names):
+        stem = name
+        while (shorter := AGAIN.sub("", stem)) != stem:
+            stem = shorter
+        # `ada_2` counts only beside `ada`: `student_1` and `student_2` are two people.
+        unnumbered = folded(re.sub(r"[ _-]\d$", "", stem))
+        by_stem.setdefault(unnumbered if unnumbered in whole else folded(stem), []).append(name)
+    return {
+        name: f"This may be the same person as {alike[1] if name == alike[0] else alike[0]}; each has a row."
+        for stem, alike in by_stem.items()
+        if any(map(str.isalpha, stem)) and len({*map(folded, alike)}) > 1 and not all(map(is_enrolled, alike))
+        for name in alike
     }
 
 

@@ -5,6 +5,7 @@ import unicodedata
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
+from functools import cache
 from pathlib import Path
 
 from exercises.grader import ExerciseError
@@ -28,6 +29,10 @@ MOST_TITLE_ROWS = 30
 PARTICIPANT = re.compile(r"(?i)(?:participante?|partecipante|teilnehmer(?:/in|in)?|deelnemer) ?(\d+)")
 NO_LEARNER = re.compile(r"(?i)points possible|student, test|test student|(?:grand )?total\b.*|average|\d+ \w+s")
 TITLE = re.compile(r"(?i)^#|:|\b(?:roster|list|course|class|export(?:ed)?|report|semester|generated|20\d\d)\b")
+SURNAME_OR_TITLE = re.compile(r"(?i)\b(?:list|class|course)\b")
+TITLE_WORD = re.compile(
+    r"(?i)\b(?:students?|names?|participants?|learners?|spring|summer|fall|autumn|winter|my|of)\b"
+)
 STAFF = re.compile(r"(?i)teacher|instructor|\bta\b|assistant|designer|observer")
 PLAIN_LETTERS = str.maketrans(
     {"ø": "o", "ł": "l", "đ": "d", "ð": "d", "\u0131": "i", "æ": "ae", "œ": "oe", "þ": "th"}
@@ -61,12 +66,16 @@ class Entry:
 
 @dataclass(frozen=True, slots=True)
 class Roster:
-    """A table of people, from its headings on. `system` is set where its ids are those of that system's zip."""
+    """A table of people, from its headings on. `system` is set where its ids are those of that system's zip.
+
+    `titles` has the lines that were skipped in a list without headings, where a title can look like a name.
+    """
 
     path: Path
     table: Table
     entries: tuple[Entry, ...]
     system: str = ""
+    titles: tuple[str, ...] = ()
 
 
 def read_roster(path: Path) -> Roster:
@@ -86,7 +95,8 @@ def read_roster(path: Path) -> Roster:
         roster = _with_headings(path, replace(table, rows=table.rows[-place:]))
     else:
         table = max(tables, key=lambda one: sum(len(row) > 1 for row in one.rows), default=table)
-        roster = Roster(path, table, tuple(_without_headings(table)))
+        titles = tuple(", ".join(filter(None, map(spaced, row))) for row in table.rows if _is_title(row))
+        roster = Roster(path, table, tuple(_without_headings(table)), titles=titles)
     if not roster.entries:
         raise ExerciseError(f"{path} names nobody. It needs a name on each line, or a column headed Name.")
     if len(roster.entries) > MOST_LEARNERS:
@@ -128,7 +138,7 @@ def _with_headings(path: Path, table: Table) -> Roster:
         shown = name or next(iter((*logins, *ids)), "")
         if whole == headings or NO_LEARNER.fullmatch(shown) or any(map(STAFF.search, cells["role"])):
             continue
-        is_footnote = len(columns) > 1 and not ids and not logins and TITLE.search(name)
+        is_footnote = len(columns) > 1 and not ids and not logins and _is_title([name])
         if letters(shown) and not is_footnote:
             is_late = system == "Moodle" and any(re.search(r" - .*\d.* late\b", cell) for cell in row)
             entry = Entry(place, shown, tuple(ids), tuple(logins), is_late)
@@ -140,7 +150,7 @@ def _without_headings(table: Table) -> Iterator[Entry]:
     for place, row in enumerate(table.rows):
         cells = [cell for cell in map(_cleaned, row) if cell]
         line = re.sub(r"^(?:\d{1,3}[.)]|[-*\u2022]) ", "", "\t".join(cells))  # a numbered list
-        if not line or TITLE.search(re.sub(r"\b20\d\d\b", "", row[0]) if len(cells) > 1 else row[0]):
+        if not line or _is_title(row):
             continue
         logins = re.findall(r"[\w.+-]+@[\w.-]+", line)
         cells = [cell.strip(" <>()") for cell in re.sub(r"[\w.+-]+@[\w.-]+", "", line).split("\t")]
@@ -150,6 +160,24 @@ def _without_headings(table: Table) -> Iterator[Entry]:
         name = ", ".join(words[: 1 if words and " " in words[0] and len(cells) > 2 else 2])  # noqa: PLR2004
         if not NO_LEARNER.fullmatch(name) and any(map(str.isalnum, line)):
             yield Entry(place, name or (*logins, *ids, line)[0], tuple(ids), tuple(logins))
+
+
+def _is_title(row: Sequence[str]) -> bool:
+    """Whether a row is a title or a footnote, and no person.
+
+    >>> [_is_title([one]) for one in ("Class List", "Student list", "CS 340 class", "Franz List")]
+    [True, True, True, False]
+    """
+    cells = [cell for cell in map(_cleaned, row) if cell]
+    if not cells:
+        return False
+    first = re.sub(r"\b20\d\d\b", "", row[0]) if len(cells) > 1 else row[0]
+    if not TITLE.search(first):
+        return False
+    name = re.sub(r"^\d{1,3}[.)] |\S+@\S+", "", first if " " in first.strip() else " ".join(cells[:2]))
+    rest = SURNAME_OR_TITLE.sub("", name, count=1)
+    is_name = any(map(str.isalpha, rest)) and len(_words(rest)) <= 2  # noqa: PLR2004  first and middle name
+    return not is_name or bool(TITLE.search(rest) or TITLE_WORD.search(rest) or re.search(r"\d", rest))
 
 
 def _cleaned(cell: str) -> str:
@@ -223,6 +251,17 @@ def _rules(*, has_same_ids: bool) -> list[Rule]:
     def login(one: Learner) -> set[str]:
         return {letters(text) for text in (one.email, one.id or one.name) if text and not text.isdecimal()}
 
+    def exact_login(one: Learner) -> set[str]:
+        return {text.casefold() for text in (one.email, one.id or one.name) if text and not text.isdecimal()}
+
+    def exact_logins(entry: Entry) -> set[str]:
+        return {one.casefold() for login in entry.logins for one in (login, login.partition("@")[0])}
+
+    def id_in_name(one: Learner) -> set[str]:
+        """Read `4712_Lark_Bo`."""
+        ids = re.findall(r"[^\W_]*\d[^\W_]*", one.name)
+        return {key for id in ids for key in id_with_name(one.name.replace(id, " "), [id])}
+
     own_ids: Rule = (
         "id",
         lambda one: [_id_key(one.id)] if one.id else [],
@@ -232,12 +271,14 @@ def _rules(*, has_same_ids: bool) -> list[Rule]:
         *([own_ids] if has_same_ids else []),
         (
             "id and name",
-            lambda one: id_with_name(one.name, [one.id]),
+            lambda one: id_with_name(one.name, [one.id]) if one.id else id_in_name(one),
             lambda one: id_with_name(one.name, one.ids),
         ),
+        ("login", lambda one: exact_login(one) if one.id else [], exact_logins),
         ("login", lambda one: login(one) if one.id else [], _logins),
         ("name", lambda one: [" ".join(_words(one.name))], lambda one: [" ".join(_words(one.name))]),
         ("name", lambda one: _as_written(one.name), lambda one: _as_written(one.name)),
+        ("login", exact_login, exact_logins),
         ("login", login, _logins),
         ("id", lambda one: [_id_key(one.name)], lambda one: map(_id_key, one.ids)),
         (
@@ -257,6 +298,20 @@ def _rules(*, has_same_ids: bool) -> list[Rule]:
         ),
         ("part of the name", lambda one: [letters(one.name)], lambda one: _single_words(one.name)),
     ]
+
+
+def enrolled_in(rosters: Sequence[Roster]) -> Callable[[str], bool]:
+    """Return a function that tells whether the name of a file or folder fits anybody on the rosters."""
+    entries = [entry for roster in rosters for entry in roster.entries]
+    rules = _rules(has_same_ids=False) if entries else []
+
+    @cache
+    def keys(of_entry: Callable[[Entry], Iterable[str]]) -> set[str]:
+        return {key for entry in entries for key in of_entry(entry)}
+
+    return lambda name: any(
+        not keys(of_entry).isdisjoint(of_learner(Learner(name))) for _, of_learner, of_entry in rules
+    )
 
 
 @dataclass(slots=True)
@@ -306,10 +361,24 @@ def match(found: Sorted, roster: Roster) -> Matches:
             for label in labels:
                 del waiting[label]
     matches.unknown = list(waiting)
+    _doubt_logins(found, matches, [entry for entry in roster.entries if entry not in taken])
     undecided = Counter(tuple(entries) for entries in matches.unclear.values())
     maybe = {entry for entries, learners in undecided.items() for entry in _maybe_there(entries, learners)}
     matches.missing = [entry for entry in roster.entries if entry not in taken and entry not in maybe]
     return matches
+
+
+def _doubt_logins(found: Sorted, matches: Matches, unmatched: Iterable[Entry]) -> None:
+    """Take back the match of a folder like `ada` with one person's login while another Ada has no work."""
+    by_word: dict[str, list[Entry]] = {}
+    for entry in unmatched:
+        for word in _single_words(entry.name):
+            by_word.setdefault(word, []).append(entry)
+    for label, rule in list(matches.rules.items()):
+        learner = found.learners[label]
+        if rule == "login" and not learner.id and (others := by_word.get(letters(learner.name))):
+            matches.unclear[label] = [matches.entries.pop(label), *others]
+            del matches.rules[label]
 
 
 def _maybe_there(entries: Sequence[Entry], learners: int) -> Sequence[Entry]:

@@ -24,6 +24,7 @@ from exercises.grader.judging.catalogue import Exercise, load, patient
 from exercises.grader.judging.records import Result, Verdict
 
 READY = "ready"
+UNTOUCHED = "It's the untouched starter."
 FUTURE = re.compile(r"(?m)^from __future__ import .*$")
 NOT_THERE = re.compile(r"(ModuleNotFoundError|ImportError|FileNotFoundError): .*")
 
@@ -86,6 +87,8 @@ def _with_second_try(
                 "without its prints and the code around the answer" if spaced == source else "with plain spaces"
             )
             result, note = again, f"Graded {how}. As handed in: {_load_failure(result) or 'It was stopped.'}"
+    if not result.points and provenance.shape_of(source) == provenance.shape_of(exercise.text("starter.py")):
+        note = UNTOUCHED
     if notebook and (why := _needs_other_cells(result, notebook)):
         return ungraded(
             exercise, result.path, f"Its answer cell doesn't run by itself; try it in Jupyter. {why}"

@@ -2,7 +2,7 @@
 
 import math
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import PurePosixPath
 
@@ -100,6 +100,8 @@ def sort_out(
     learner: str | None = None,
     due: float = math.inf,
     only: Sequence[str] = (),
+    *,
+    is_enrolled: Callable[[str], bool] = lambda _: False,
 ) -> Sorted:
     """Recognise the layout, then find each learner's answers.
 
@@ -109,6 +111,7 @@ def sort_out(
         learner: Whose the whole download is, if it's one learner's.
         due: What was handed in after this instant (in seconds since the epoch) is late.
         only: The ids of the exercises that were assigned; by default every one that somebody handed in.
+        is_enrolled: Tells whether a name fits somebody on the roster; that tells learners' folders from others.
 
     Raises:
         ExerciseError: There are too many learners.
@@ -132,7 +135,8 @@ def sort_out(
         uploads = [Upload(path, learner, "", path) for path in rest]
     else:
         # Beside a course system's files there can be some that came by email.
-        uploads += plain(rest, recogniser.names, {folder for one in uploads for folder in one.path.parents})
+        wrappers = {folder for one in uploads for folder in one.path.parents}
+        uploads += plain(rest, recogniser.names, wrappers, is_enrolled)
         if not uploads and any(rest.values()):  # no name says whose: it's one learner's own folder
             uploads = [Upload(path, listing.name, "", path, home=path.parts) for path in rest]
     people = _by_learner(uploads)
