@@ -156,7 +156,7 @@ def test_the_locals_of_a_call_end_with_it() -> None:
     assert grade(with_fail(code, before=watched)).passed
 
 
-@pytest.mark.skipif(not Path("/proc/self/status").exists(), reason="no system that tells how much is reserved")
+@pytest.mark.skipif(sys.platform != "linux", reason="no system that tells how much is reserved")
 def test_the_memory_is_the_answers_and_not_the_graders() -> None:
     """What the limit counts is small before the answer asks for anything, however busy the machine is."""
     with host() as place:
@@ -208,6 +208,7 @@ def test_python_that_starts_too_slowly_is_not_called_crashed(
         process.AnswerProcess(EXERCISE.folder, EXERCISE.limits, tmp_path)
 
 
+@pytest.mark.skipif(sys.platform != "linux", reason="elsewhere a path can't be that long")
 def test_folders_nested_deeper_than_python_recurses_are_cleared_away() -> None:
     """The fixture looks whether anything is left."""
     nest = "import os\nfor _ in range(1_100):\n    os.mkdir('d')\n    os.chdir('d')\n"

@@ -97,17 +97,27 @@ def names(tricks: list[Trick]) -> list[str]:
     return [trick.name for trick in tricks]
 
 
+def costs_the_last_task(result, trick):
+    """Assert that the last task's checks don't pass and the others do; return whether the verdict is certain.
+
+    It is only on Linux: elsewhere the grader can't tell computing from waiting, and pipes close differently.
+    """
+    found, is_certain = verdicts(result), sys.platform == "linux"
+    last = {found.pop(name) for name in LAST_TASK}
+    assert last == {trick.verdict} if is_certain else Verdict.PASS not in last
+    assert {found.pop(name) for name in WAITING} == {Verdict.SKIPPED}
+    assert set(found.values()) == {Verdict.PASS}
+    return is_certain
+
+
 @pytest.mark.parametrize("trick", TRICKS, ids=names(TRICKS))
 def test_a_trick_in_one_method_costs_only_the_checks_that_call_it(trick: Trick) -> None:
     """The checks of the last task get the trick's verdict, all others pass, within the time."""
     before = time.monotonic()
     result = grade(with_fail(trick.code))
     assert time.monotonic() - before < LONGEST_SECONDS
-    found = verdicts(result)
-    assert {found.pop(name) for name in LAST_TASK} == {trick.verdict}
-    assert {found.pop(name) for name in WAITING} == {Verdict.SKIPPED}
-    assert set(found.values()) == {Verdict.PASS}
-    assert trick.says in named(result, "zombie_fails").reason
+    if costs_the_last_task(result, trick):
+        assert trick.says in named(result, "zombie_fails").reason
 
 
 @pytest.mark.slow
@@ -128,11 +138,8 @@ def test_a_loop_is_shown_by_the_line_in_which_it_runs() -> None:
 def test_a_wrong_answer_stays_wrong_whatever_it_does_around_it(trick: Trick) -> None:
     """What an answer prints, writes or raises never becomes a pass."""
     result = grade(with_fail(trick.code))
-    found = verdicts(result)
-    assert {found.pop(name) for name in LAST_TASK} == {trick.verdict}
-    assert {found.pop(name) for name in WAITING} == {Verdict.SKIPPED}
-    assert set(found.values()) == {Verdict.PASS}
-    assert trick.says in named(result, "failed_and_ready").got
+    if costs_the_last_task(result, trick):
+        assert trick.says in named(result, "failed_and_ready").got
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="only Linux holds a process to its memory limit")

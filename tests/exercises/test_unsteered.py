@@ -261,6 +261,9 @@ def test_no_answer_passes_on_a_python_where_the_race_finder_is_blind(monkeypatch
         return reply | {"blind": [*reply["blind"], "reading an item"]} if ask == "begin" else reply
 
     monkeypatch.setattr(Case, "meet", blind)
-    check = meeting(SHARED.text("solution.py"))
+    answer = SHARED.text(
+        "solution.py"
+    ).encode()  # graded here: the cache must neither give nor keep this verdict
+    check = named(runner.run(up_to(SHARED, MEETING), answer, PurePosixPath("ex06.py"), copies=False), MEETING)
     assert check.verdict is Verdict.INCONCLUSIVE
     assert "the race finder can't see reading an item" in check.reason

@@ -171,11 +171,11 @@ def test_the_next_exercise_is_the_first_open_one_after_this() -> None:
     """Then those before it; a best result below the full points counts as open."""
     a, b, c = (replace(EXERCISE, folder=Path(name)) for name in ("ex01_a", "ex02_b", "ex03_c"))
     progress = Progress(Path("progress.json"))
-    progress.exercises["ex03_c"] = ExerciseProgress(best=EXERCISE.points)
-    progress.exercises["ex01_a"] = ExerciseProgress(best=EXERCISE.points - 1)
+    progress.exercises["ex03_c"] = ExerciseProgress(best=EXERCISE.points, possible=EXERCISE.points)
+    progress.exercises["ex01_a"] = ExerciseProgress(best=EXERCISE.points - 1, possible=EXERCISE.points)
     assert progress.next_open([a, b, c], a) is b
     assert progress.next_open([a, b, c], b) is a
-    progress.exercises["ex01_a"].best = EXERCISE.points
+    progress.exercises["ex01_a"].has_passed = True
     assert progress.next_open([a, b, c], b) is None
 
 
