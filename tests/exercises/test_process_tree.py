@@ -14,7 +14,7 @@ from exercises.grader.running import process_tree, stopwatch
 from exercises.grader.running.interpreter import close_quietly
 from exercises.grader.running.process import AnswerProcess, Limits
 
-pytestmark = pytest.mark.skipif(not os.path.isdir("/proc/self"), reason="processes are found in /proc")  # noqa: PTH112
+pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="processes are found in /proc")
 
 SLEEPER = [sys.executable, "-c", "import sys; sys.stdin.read()"]
 

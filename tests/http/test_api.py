@@ -74,7 +74,7 @@ def test_digits_stay_as_they_were_sent(api: Any) -> None:
         '{"not": "read"}',
         "x" * 200_000,
     ],
-    ids=ascii,
+    ids=lambda text: ascii(text[:40]),  # pytest puts the id into the environment, which is small on Windows
 )
 @pytest.mark.stores_behind
 def test_text_goes_through_unchanged(api: Any, text: Any) -> None:

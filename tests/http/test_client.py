@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import socket
 import threading
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from typing import TYPE_CHECKING, Any
 
 import pytest
@@ -146,7 +146,8 @@ def answering(*parts: Any) -> Iterator[Any]:
         thread.start()
         yield f"http://127.0.0.1:{server.getsockname()[1]}/"
         over.set()
-        server.shutdown(socket.SHUT_RDWR)
+        with suppress(OSError):  # Linux needs it to end an accept; other systems refuse it
+            server.shutdown(socket.SHUT_RDWR)
     thread.join(10)
 
 

@@ -82,5 +82,6 @@ def speeds(millis: int, rounds: int) -> dict[str, float | str]:
                 found[name] = f"{done} of {millis * JOBS_A_MILLI} jobs done"
                 break
         else:
-            found[name] = millis / 1000 / median(spent)
+            # Windows counts processor time in steps of 16 ms.
+            found[name] = millis / 1000 / median(spent) if median(spent) else "too short to time: raise --jobs"
     return found
