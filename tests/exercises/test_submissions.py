@@ -14,6 +14,7 @@ from exercises.grader.classroom import download, submissions
 from exercises.grader.classroom.download import files_below
 from exercises.grader.classroom.results import file_names
 from tests.exercises.classes import EX01, EXERCISES, RIGHT, STARTER, WRONG, packed, sorted_out
+from tests.systems import needs_symlinks
 
 EX04 = EXERCISES[3].text("solution.py")
 NOON = (2026, 3, 1, 12, 0, 0)
@@ -321,14 +322,12 @@ def test_of_a_clone_of_the_kit_the_kits_own_folders_are_passed_over(tmp_path, is
     assert sorted(map(str, listing.files)) == ["ada/jobkit/answers/ex01.py", "ada/jobkit/x.py"]
 
 
+@needs_symlinks
 def test_links_and_unreadable_folders_are_named(tmp_path, monkeypatch):
     for name in ("class/ada", "class/bo", "outside"):
         (tmp_path / name).mkdir(parents=True)
         (tmp_path / name / "ex01.py").touch()
-    try:
-        (tmp_path / "class/eve").symlink_to(tmp_path / "outside", target_is_directory=True)
-    except OSError:
-        pytest.skip("this system lets not everybody make links")
+    (tmp_path / "class/eve").symlink_to(tmp_path / "outside", target_is_directory=True)
     scandir = os.scandir
 
     def locked(path):

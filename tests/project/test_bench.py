@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import sys
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any
 
@@ -55,7 +56,8 @@ def test_the_command_prints_tables_and_writes_json(tmp_path: Path) -> None:
     assert result.exit_code == 0, result.output
     found = json.loads(file.read_text())
     races = found["races"]
-    assert found["simulation"]["jobkit, the whole queue"] > 0
+    speed = found["simulation"]["jobkit, the whole queue"]
+    assert (sys.platform == "win32" and speed == "too short to time: raise --jobs") or speed > 0
     assert [race["title"] for race in races][:2] == ["In memory", "SQLite, synchronous = FULL"]
     for race in races:
         assert race["title"] in result.output
