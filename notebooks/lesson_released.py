@@ -1,7 +1,7 @@
-"""What learners' copies of the lessons of release 056418b call. No lesson of today needs any of it.
+"""What learners' copies of the lessons of release 056418b call.
 
 Those lessons write each prediction in its cell, with a function that asks a queue for the answer, and they show
-the source of rules that have moved since.
+the source of rules that have moved since. `predict` and `quiz` take those calls, and pass today's on unchanged.
 """
 
 from collections.abc import Callable, Iterable, Mapping
