@@ -15,7 +15,7 @@ T = TypeVar("T")
 Refusal = JobQueueError | ValueError
 
 MOST_AT_ONCE, MOST_LARGE_AT_ONCE = 100, 10
-"""How many jobs a poll prefetches; fewer if it limits their size, since it may stop after the first."""
+"""The most jobs that a poll reads ahead: normally, and when it also limits the payloads' total size."""
 
 
 class Report(NamedTuple):

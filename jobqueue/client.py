@@ -451,7 +451,7 @@ def about_token(refusal: errors.StaleTokenError, job_id: str, token: str) -> Non
 
 
 def row_of(row: Mapping[str, Any]) -> Submission | errors.JobQueueError | ValueError:
-    """Return the outcome of one item of a batch: its job, or its refusal."""
+    """Parse one row of a batch response into a `Submission`, or into the error that refused the item."""
     problem = row["problem"]
     if problem is None:
         return from_wire(Submission, row)
@@ -489,7 +489,7 @@ def refusal_of(status: int, problem: Mapping[str, Any]) -> Exception:
 
 
 def lease_of(row: Mapping[str, Any]) -> Lease:
-    """Return the lease in a row of an answer."""
+    """Build a `Lease` from its JSON object in a response."""
     return from_wire(Lease, Answered(row, payload=payload_of(row)))
 
 

@@ -86,7 +86,7 @@ PERHAPS_DONE = "it may have gone through: check first, or repeat it with the sam
 REPEAT_TRANSACTION = "nothing was changed; roll back, and repeat your whole transaction"
 NEEDS_OPEN = "nothing was changed; pass a connection that is open and that this thread can use"
 NEEDS_WRITABLE = "nothing was changed; pass a connection that can write to the queue's tables"
-"""How a `StoreError`'s message ends: whether the operation took effect, and what helps."""
+"""These five texts end a `StoreError`'s message: whether the operation took effect, and what to do."""
 
 
 REFUSALS = (IllegalStateError, AdmissionError)

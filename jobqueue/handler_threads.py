@@ -203,7 +203,10 @@ def _waiting_frames(coroutine: Any) -> Iterator[FrameType]:
 
 
 def _keep_decimal_context(variables: Variables) -> None:
-    """Copy the `decimal` context that a job set back to its thread, since Python documents it as per thread."""
+    """Make a `decimal` context that a job has set apply to the later jobs of its thread too.
+
+    Each job has its own context variables, but Python documents the `decimal` context as per thread.
+    """
     if any(issubclass(type(value), decimal.Context) for value in variables.values()):
         decimal.setcontext(variables.run(decimal.getcontext))
 
@@ -306,7 +309,7 @@ class HandlerThreads:
             threading.Thread(target=self._run, name=f"handler {number}", daemon=True).start()
 
     def take_over(self, job: Run) -> None:
-        """Let a new thread report a job whose handler hangs, and replace that handler's thread."""
+        """Start a thread to replace one whose handler hangs; it first reports that handler's job."""
         threading.Thread(target=self._run, args=(job,), name="handler", daemon=True).start()
 
     def close(self) -> None:

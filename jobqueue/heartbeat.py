@@ -194,7 +194,7 @@ class Heartbeat:
             return self._take_in(held, asked_at, answer)
 
     def _take_in(self, held: HeldLease, asked_at: int, answer: Lease | Exception) -> bool:
-        """Note what the queue answered to a renewal; return whether the lease was renewed."""
+        """Update a held lease with a renewal's result or error; return whether the lease was renewed."""
         before = held.lease
         held.waited_millis = (
             held.waited_millis + self._time.now() - asked_at if isinstance(answer, Exception) else 0

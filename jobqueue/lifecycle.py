@@ -186,11 +186,11 @@ class Lifecycle:
     # -- while it waits ----------------------------------------------------------------------------------
 
     def missed(self, job: Job) -> Changes:
-        """Bury a job whose deadline passed while it waited. No attempt failed, so its last error stays."""
+        """Make a job a dead letter because its deadline passed while it waited. Its last error stays."""
         return {"status": _follow("miss", job), "failed_at": job.deadline, "dead_reason": DEADLINE}
 
     def exhausted(self, job: Job, now: int) -> Changes:
-        """Bury a waiting job without attempts left: the maximum was lowered after its last failure."""
+        """Make a waiting job a dead letter because `max_attempts` was lowered, and it has none left."""
         return {"status": _follow("miss", job), "failed_at": now, "dead_reason": ATTEMPTS_EXHAUSTED}
 
     def cancelled(self, job: Job, now: int) -> Changes:

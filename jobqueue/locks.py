@@ -37,10 +37,11 @@ def is_available(lock: RLock) -> bool:
 
 
 def make_way(lock: RLock) -> None:
-    """Before taking a busy lock: release what Ctrl-C left this thread holding, or let the holder finish.
+    """Let other threads run until the lock is free, a limited number of times. Call it before locking.
 
     A thread that sleeps on a lock wakes up holding it, but still has to wait for the interpreter. Every thread
     that runs meanwhile finds the lock taken and sleeps, too. So a thread first only yields, and asks again.
+    It also releases any hold on the lock that Ctrl-C left this thread with.
     """
     for _ in range(_TRIES_BEFORE_SLEEPING):
         if is_available(lock):

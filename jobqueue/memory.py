@@ -358,7 +358,7 @@ class MemoryStore:
         self._make_indexes()
 
     def _make_indexes(self) -> None:
-        """Make all indexes from the jobs alone. Turns and credits start again."""
+        """Rebuild all indexes from the jobs. The scheduler's turns and credits are reset."""
         self._keys = RequestKeys()
         self._queued = Counter[str]()  # PENDING jobs by tenant
         self._waiting_retries = Counter[int]()  # PENDING jobs by the attempts that they have had, if any

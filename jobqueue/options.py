@@ -52,7 +52,7 @@ class QueueOptions:
         check_integer("key_life_millis", self.key_life_millis, low=0)
 
     def again(self) -> Mapping[str, Any]:
-        """Return the arguments for another queue with the same options."""
+        """Return these options as keyword arguments, to create another queue like this one."""
         return {name: getattr(self, name) for name in self.__slots__}
 
     def new_lifecycle(self) -> Lifecycle:

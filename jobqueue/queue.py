@@ -457,7 +457,7 @@ class JobQueue:
             return self._accept_once(asked, self._now)
 
     def _submit_joined(self, connection: object, request: JobRequest) -> Submission:  # noqa: ARG002 - for a database
-        """Submit inside the transaction of the caller's connection."""
+        """Refuse `connection=`. A durable queue overrides this to submit in the caller's transaction."""
         raise no_connection("in memory")
 
     def _accept_once(self, asked: JobRequest, now: int) -> Submission:

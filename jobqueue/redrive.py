@@ -13,7 +13,7 @@ from jobqueue.lifecycle import PERMANENT
 from jobqueue.model import DEAD, Job, RedriveRow
 
 NAMED = 10
-"""How many ids a message names."""
+"""The most job ids that an error message lists."""
 
 
 def each_once(ids: Iterable[str]) -> dict[str, None]:
@@ -43,7 +43,7 @@ def planned(
 
 
 def by_place(row: RedriveRow) -> tuple[bool, int]:
-    """Return a sort key: submission order, with unknown ids last."""
+    """Return the sort key of a bulk redrive's result row: submission order, with unknown ids last."""
     is_unknown = row.reason == "unknown"
     return is_unknown, 0 if is_unknown else job_number(row.job_id)
 

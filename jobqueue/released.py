@@ -262,7 +262,10 @@ _RULES = Lifecycle(RetryRule(RetryPolicy(1, 0, 0)))  # for the rules that use no
 
 
 def _shown_as(rule: Callable[..., Any]) -> Callable[[F], F]:
-    """Let `inspect.getsource` of a function show the rule behind it, as the lessons of that release do."""
+    """Return a decorator that makes `inspect.getsource` show `rule` in place of the decorated function.
+
+    Learners' copies of old lessons print the source of these functions.
+    """
 
     def mark(function: F) -> F:
         vars(function).update(__signature__=signature(function), __wrapped__=rule)
@@ -272,13 +275,13 @@ def _shown_as(rule: Callable[..., Any]) -> Callable[[F], F]:
 
 
 def follow(job: Job, verb: str, **changes: Any) -> Job:
-    """Return the job after one arrow of the state diagram."""
+    """Return a copy of the job after one state transition."""
     return replace(job, status=_follow(verb, job), **changes)
 
 
 @_shown_as(Lifecycle.leased)
 def leased(job: Job, now: int, worker_id: str, lease_millis: int, max_run_millis: int | None = None) -> Job:
-    """Return the job after `Lifecycle.leased`."""
+    """Return a copy of the job, changed by `Lifecycle.leased`: handed to a worker."""
     return replace(job, **Lifecycle(_RULES.retry, max_run_millis).leased(job, now, worker_id, lease_millis))
 
 
@@ -286,7 +289,7 @@ def leased(job: Job, now: int, worker_id: str, lease_millis: int, max_run_millis
 def renewed(
     job: Job, now: int, lease_millis: int, checkpoint: str | None = None, max_run_millis: int | None = None
 ) -> Job:
-    """Return the job after `Lifecycle.renewed`."""
+    """Return a copy of the job, changed by `Lifecycle.renewed`: its lease is extended."""
     return replace(job, **Lifecycle(_RULES.retry, max_run_millis).renewed(job, now, lease_millis, checkpoint))
 
 
@@ -300,13 +303,13 @@ def failed(
     *,
     permanent: bool = False,
 ) -> Job:
-    """Return the job after `Lifecycle.failed`."""
+    """Return a copy of the job, changed by `Lifecycle.failed`: to be retried, or dead."""
     return replace(job, **Lifecycle(rule).failed(job, at, error, outcome, permanent=permanent))
 
 
 @_shown_as(Lifecycle.expired)
 def expired(job: Job, rule: RetryRule) -> Job:
-    """Return the job after `Lifecycle.expired`."""
+    """Return a copy of the job, changed by `Lifecycle.expired`: its lease has expired."""
     return replace(job, **Lifecycle(rule).expired(job, job.lease_until or 0))
 
 

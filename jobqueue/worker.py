@@ -301,7 +301,10 @@ class Worker:
     def _hand_over(
         self, threads: HandlerThreads, leases: list[Lease], asked_at: int, free: int, *, wakes: bool = True
     ) -> int:
-        """Give new leases to the threads, and release those that shouldn't wait here; return how many stay."""
+        """Pass newly leased jobs to the handler threads, and return how many were kept.
+
+        The others are released: when the worker is stopping, or to isolate a possible poison job.
+        """
         held = [self._heart.add(lease, asked_at) for lease in leases]
         cares = [Care() if self._guard is None else self._guard.care_for(lease) for lease in leases]
         runs = [
@@ -428,7 +431,7 @@ class Worker:
             _warn(f"{run.lease.job_id} lost its lease while its renewal waited for the store. {cause}")
 
     def _send(self, lease: Lease, ending: Ending, threads: HandlerThreads) -> list[Lease]:
-        """Send a report; return the next job's lease, if the same commit could get it."""
+        """Complete, fail or release a job; return the next job's lease if the same commit polled for it."""
         if ending.is_released:
             self._queue.release(lease.job_id, lease.token)
         elif ending.error is not None:
@@ -512,7 +515,9 @@ def _started(name: str, target: Callable[[], None]) -> threading.Thread:
 
 
 def _plainer(ending: Ending, refusal: TypeError | ValueError) -> Ending:
-    """Return a report without the part that a queue can refuse; raise if there is no such part.
+    """Return a refused report without its result, or without its traceback and retry delay, to resend it.
+
+    If it has none of these, raise the refusal.
 
     A result can be too large for HTTP, and an older board or a learner's queue knows no tracebacks.
     """

@@ -125,7 +125,10 @@ class Race:
         self.stale = {name for group in groups for name in group.names}
 
     def goes_on_with(self, groups: Sequence[Group]) -> bool:
-        """Update which groups can be served; return False if too many tenants changed to update each."""
+        """Replace the groups that can be served; return False if the race must be rebuilt instead.
+
+        That's the case if the groups that were added or removed have more than `FEW_TENANTS` lanes.
+        """
         toggled = self._groups.symmetric_difference(groups)
         if sum(len(group.lanes) for group in toggled) > FEW_TENANTS:
             return False

@@ -67,7 +67,7 @@ class Group:
             self.heads.put(tenant, head[0])
 
     def only(self, tenants: Iterable[str]) -> "Group":
-        """Return a temporary view of the lanes of some tenants."""
+        """Return a temporary group that has only the lanes of these tenants."""
         part = Group()
         for tenant in sorted(tenants):
             head = self.heads.key_of(tenant)
@@ -153,7 +153,7 @@ class Lanes:
         self._sum_up(key, tenant)
 
     def _sum_up(self, key: GroupKey, tenant: str) -> None:
-        """Bring the summary of a band up to date after a change of one lane."""
+        """Update a band's merged group (see `summaries`) after a tenant's lane in it has changed."""
         if self._summaries is None:
             return
         summary = self._summaries.setdefault(key.band, Group())

@@ -43,7 +43,7 @@ class StrictPriority:
 
 
 Line = tuple[str, str]
-"""A tenant and a type."""
+"""The pair (tenant, type), which names one heap of ready jobs."""
 
 MOST_COUNTED = 1000
 """How many jobs ahead of a job `why_not` counts at most, so that a long line doesn't make it slow."""

@@ -84,13 +84,13 @@ class Chronicle:
     def add_empty_poll(
         self, worker: str, at: int, every: int, why: Callable[[], str], *, is_held: bool = False
     ) -> None:
-        """Record a poll that got nothing; one that comes right after another belongs to the same run.
+        """Record a poll that got no job. Consecutive ones are merged into one `EmptyPolls`.
 
         Args:
             worker: who polled.
             at: when.
             every: how long until its next poll.
-            why: says why, and is asked only for the first poll of a run.
+            why: says why, and is asked only for the first poll of a series.
             is_held: whether a ready job was held back.
         """
         run = self._polling.get(worker)

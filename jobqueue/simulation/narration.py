@@ -96,7 +96,7 @@ _DENIED = {
     "_hand_out": {"leased"},
     "since": {"leased"},
 }
-"""For each method that a flaw can override, the other rules that no longer hold, by method name."""
+"""For each method that a flaw can override, the other rules that the narration must then not cite."""
 
 _TRIES = {
     "complete": "complete",

@@ -10,7 +10,7 @@ from jobqueue.simulation.chronicle import Entry, Note
 from jobqueue.simulation.units import seconds
 
 Bars = dict[tuple[str, str], "Bar"]
-"""The bars by hand-out (job and generation) and worker, in the order of the hand-outs."""
+"""A timeline's bars, one per attempt and in hand-out order, keyed by the hand-out and its worker."""
 
 _OUTCOMES = {
     EventKind.COMPLETED: "succeeded",
@@ -57,7 +57,10 @@ class Bar:
 
 @dataclass(frozen=True, slots=True)
 class Mark:
-    """An event on a worker's lane: refused, crashed, restarted, effect, or believed (a zombie is accepted)."""
+    """An event to mark on a worker's lane of the timeline.
+
+    `kind` is refused, crashed, restarted, effect, or believed: the queue accepted a zombie's report.
+    """
 
     worker: str
     at: int

@@ -32,7 +32,10 @@ R = TypeVar("R")
 
 
 def _intervention(act: Callable[Concatenate["World", P], R]) -> Callable[Concatenate["World", P], R]:
-    """Decorate a `World` method so that a user's call also runs on the twin; scripted calls don't."""
+    """Decorate a `World` method so that a user's action is also applied to the correct comparison queue.
+
+    The scenario's own scripted actions aren't repeated, since both worlds play those themselves.
+    """
 
     @wraps(act)
     def in_both(world: "World", /, *args: P.args, **options: P.kwargs) -> R:

@@ -40,11 +40,11 @@ from jobqueue.submission import JobRequest, Submission, job_request
 
 T = TypeVar("T")
 Writer = Callable[[Database, Columns, Values, T], list[Row]]
-"""A dialect's `submit`, `claim` or `complete`."""
+"""The type of a fast-path write: a `Dialect`'s `submit`, `claim` or `complete` method."""
 
 _COMPLETING = Access(polls=True)  # like a poll, it can use any connection and locks its rows itself
 _FAR = LARGEST_INTEGER // 2
-"""Below this, an instant plus a duration can't reach the end of time, where the rules would cut it."""
+"""The fast path's limit for instants and durations: below it, their sum can't exceed `LARGEST_INTEGER`."""
 
 
 class StoreClock(SystemClock):
@@ -341,7 +341,7 @@ class DurableQueue(JobQueue):
     def _poll_fast(
         self, worker_id: str, lease_millis: int, limit: int, access: Access, held: list[Held] | None = None
     ) -> list[Lease] | None:
-        """Lease jobs, after completing those that are `held`; None if the general path has to do it."""
+        """Poll on the fast path, first completing the jobs in `held`; return None to fall back."""
         is_paused = access.types is None and self._session.is_paused
         if self._plain is None or access.tenants is not None or lease_millis >= _FAR or is_paused:
             return None
@@ -360,7 +360,7 @@ class DurableQueue(JobQueue):
     def _complete_and_claim(
         self, held: list[Held], database: Database, columns: Columns, values: Values, poll: Poll
     ) -> list[Row]:
-        """Write a completion, then a claim; without rows from either, `_apply` rolls both back."""
+        """Complete jobs, then lease the next ones; return no rows, for a rollback, if either step can't."""
         completed, dialect = fast_path.completed(self._lifecycle), database.dialect
         rows = dialect.complete(database, completed.columns, values | completed.values, held)
         return rows and dialect.claim(database, columns, values, poll)
@@ -409,7 +409,7 @@ class DurableQueue(JobQueue):
     def _apply_over(
         self, connection: Connection, access: Access, decision: Decision, write: Writer[T], asked: T
     ) -> list[Row]:
-        """Do `_apply` on one connection, bypassing the session's row cache, turns and events."""
+        """Run a fast-path write on this connection, bypassing its row cache, scheduler and events."""
         session, database = connection.session, connection.session.database
         session.lock.acquire()
         try:

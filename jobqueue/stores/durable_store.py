@@ -237,7 +237,7 @@ class DurableStore:
                 self._left.append((job.tenant, before))
 
     def _tell_who_left(self) -> None:
-        """Tell the picker which lanes jobs have left."""
+        """Notify the picker of each job that has stopped being ready in its lane since the last call."""
         for tenant, position in self._left:
             self._picker.left(tenant, position)
         self._left.clear()

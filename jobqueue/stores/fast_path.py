@@ -32,14 +32,17 @@ _BLANK = Job(0, "", "", 0, "", 1, 0, 0)
 
 
 class Decision(NamedTuple):
-    """The columns that a rule changes in a blank job at instant 0, and the parameters that write them."""
+    """A lifecycle rule's changes, computed in advance for any job: the columns, and their SQL parameters.
+
+    Instants and counters are offsets, which the database adds to now or to the row's value.
+    """
 
     columns: Columns
     values: Values
 
 
 def kind_of(request: JobRequest) -> tuple[Any, ...]:
-    """Return all arguments of a submit but its payload: submits of one kind share a decision."""
+    """Return a submit's arguments without its payload: the key under which submits share one `Decision`."""
     return request[:1] + request[2:]
 
 
@@ -77,7 +80,10 @@ def _decision(columns: Values) -> Decision:
 _COPIED = [name for name in LEASE_COLUMNS if name not in {"type", "attempts"}]
 
 LEASED = f"number, type, attempts, generation, {', '.join(_COPIED)}, priority"
-"""A claim's rows have the instant, then these columns as they were before the claim; NULL without a job."""
+"""The job's columns that a claim returns after the instant, with their values from before the claim.
+
+They're NULL if no job was ready.
+"""
 
 
 def payload_values(payloads: list[str]) -> Values:

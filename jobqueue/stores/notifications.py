@@ -13,7 +13,7 @@ from jobqueue.stores.database import Database
 
 _SLICE_MILLIS = 100
 _IDLE_SLICES = 20
-"""The listener keeps its connection for this many slices after the last wait: workers soon wait again."""
+"""Once no worker waits, the listener stays connected for this many `_SLICE_MILLIS`: one soon waits again."""
 _RETRY_MILLIS = 2000
 """How long the listener waits to reconnect after a failure; each try also makes waiting threads poll."""
 

@@ -214,7 +214,7 @@ def _first_head(where: str) -> str:
 
 
 def _of_tenant(row: str) -> str:
-    """Return the condition for the jobs of a row's band and tenant.
+    """Return the SQL condition that a job has the same band and tenant as `row`.
 
     A value without a declared type lets a planner doubt the index's order, and sort the tenant's whole backlog.
     """
@@ -264,7 +264,7 @@ _OPEN_HEADS = f"FROM {{jobs_of_heads}} AND {_IS_OPEN}"
 
 
 def _next_open_tenant(band: str, after: str) -> str:
-    """Return the query for the next tenant by name that has an open lane in a band: the walk ends at it.
+    """Return the query for a band's next tenant by name that has a ready job which nothing holds back.
 
     A walk costs much more than one look into the index, so it doesn't begin where there is no job.
     """
@@ -332,7 +332,7 @@ BEST_OF_TENANTS = f"""
 
 
 def _first_of_each(lanes: str, within: str = "true") -> str:
-    """Return the query for the first `:most` jobs of each of some lanes, given the walk over those lanes."""
+    """Return the query for the first `:most` jobs of each open lane that the query `lanes` finds."""
     deeper = _next_along(LANE.split(", "), {name: f"jobs.{name}" for name in ORDER.split(", ")})
     return f"""
         WITH RECURSIVE head(number) AS ({lanes}),
@@ -489,7 +489,7 @@ class LanePicker:
         return self._read_open(text, **asked_values(types, tenants), **after)
 
     def _read_open(self, text: str, **values: object) -> list[Ticket]:
-        """Return the tickets that a statement finds in the open lanes."""
+        """Run a query for ready jobs, leaving out those held back by pauses or limits; return tickets."""
         closed = self._schedule.active.closed()
         if closed.everyone:
             return []

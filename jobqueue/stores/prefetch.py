@@ -142,7 +142,7 @@ def found_in(rows: list[Row], used: tuple[str, ...], access: Access) -> Found:
 
 
 def _once_each(requests: Iterable[JobRequest]) -> str:
-    """Return a JSON array with the tenant, key and last acceptable instant of each job to be added.
+    """Return a JSON array with the tenant, request key and deadline of each job to be added.
 
     Requests with the same key add one job at most.
     """

@@ -59,7 +59,7 @@ COLUMN_TYPES = {
 """The type of each column, taken from the field that it stores."""
 
 _COLUMN_OF = {"attempt": "attempts", "next_run_at": "run_at", "redrive_generation": "redrive_count"}
-"""The fields that callers see under another name than that of their column."""
+"""Maps a public record's field to its database column, where their names differ."""
 
 
 def _columns_behind(record: type[Lease | JobView]) -> list[str]:

@@ -89,12 +89,12 @@ class SecondaryIndexes:
         self._next_try = 0
 
     def ask_for(self, need: str) -> None:
-        """Have the indexes for a need made before the next transaction, unless the store has them."""
+        """Note that the indexes named by `need` must be created before the next transaction, if missing."""
         if need not in self.has:
             self.missing.add(need)
 
     def provide(self, need: str) -> None:
-        """Make the indexes for a need now, unless the store has them; no transaction is open."""
+        """Create the indexes named by `need` now, if they're missing. Call it outside a transaction."""
         self.ask_for(need)
         if self.missing:
             self.make()

@@ -201,7 +201,7 @@ def search(dialect: Dialect, values: Mapping[str, str]) -> str:
 
 
 def _walk(dialect: Dialect, fields: Mapping[str, str]) -> str:
-    """Return the query for the newest jobs before `:before` with these values."""
+    """Return the query for the newest jobs numbered below `:before` whose columns match `fields`."""
     # A planner may take `status = :status` for a reason to walk along all jobs by number: one that fits has to
     # come soon. There may be none. Whole places in an index leave it no choice.
     uses_places = dialect.compares_rows and "status" in fields and "number" not in fields

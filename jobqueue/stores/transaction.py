@@ -209,7 +209,7 @@ class Session:
         self.newest = now if self.newest is None or was_ahead else max(self.newest, now)
 
     def catch_up_with(self, job: Job) -> None:
-        """Move `newest` up to the last change of a ready job, so its next attempt can't start before that.
+        """Advance the session's time to a job's last change, so its next attempt can't start earlier.
 
         A poll reads the clock once. With row locks, others can submit, release or fail jobs after that.
         """
@@ -337,7 +337,7 @@ class Session:
         return self._read_used(text, columns, **values)
 
     def keep(self, stored: StoredJob) -> Job:
-        """Remember a row as it is in the database now, and return its job."""
+        """Cache a job's current row for the rest of this transaction, and return the job."""
         self._stored[stored.job.number] = stored
         return stored.job
 
@@ -356,7 +356,7 @@ class Session:
     # -- the prefetch ---------------------------------------------------------------------------------------
 
     def can_answer(self, now: int) -> bool:
-        """Return whether the call can go on without sweeping all that is due, which can be a lot.
+        """Return whether this operation can skip the sweep of due jobs without changing its result.
 
         It can if it's about jobs that aren't due themselves, or adds jobs that nothing can refuse. It can't if
         events have to be in order, or if the order in which jobs move decides who is next.

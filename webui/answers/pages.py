@@ -161,7 +161,7 @@ def _exercise(name: str) -> Exercise:
 
 
 def _folder() -> Path:
-    """Return the learner's work folder. Abort with 404 on a shared board, which runs no answers."""
+    """Return the learner's work folder. Abort with 404 on a board for many users, which runs no answers."""
     folder = current_app.config["WORK_FOLDER"]
     if folder is None:
         abort(404, "This board runs no answers. Start one where yours are: jobkit board.")

@@ -124,7 +124,7 @@ def _procrastinate(place: str) -> Iterator[Subject]:
 
     @app.task  # type: ignore[untyped-decorator,unused-ignore]
     def mail(payload: str) -> None:
-        """Do nothing: it is claimed and finished by hand, as in every other queue here."""
+        """Do nothing: the benchmark claims and finishes this task's jobs without running them."""
 
     async def submit(payloads: Sequence[str], _batch: int) -> None:
         for payload in payloads:

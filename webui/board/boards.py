@@ -94,7 +94,7 @@ class Board:
 
     @cached_property
     def world(self) -> World:
-        """The simulated world at the displayed step. It is replayed, so prefer the story's events."""
+        """The simulated world at the displayed step. It takes a replay, so prefer `scene` or `queue`."""
         return self.here.replay()
 
     @cached_property
@@ -120,7 +120,7 @@ class Board:
 
     @cached_property
     def after_instant(self) -> "Board":
-        """This simulation after the remaining steps of the displayed instant, to match `here`."""
+        """This simulation, advanced to the last step of the displayed instant, where `here` stops."""
         reached = (self.at, self.here.applied)
         beats = enumerate((step[0] for step in self.story.steps), 1)
         past = (number for number, beat in beats if beat and (beat.at, beat.applied) <= reached)
@@ -205,7 +205,7 @@ class Board:
         return board
 
     def _with(self, recipes: tuple[Recipe, ...], beside: int) -> "Board":
-        """Return a `Board` with other recipes, positioned just before the first new step."""
+        """Return a `Board` with these branches, positioned just before its first new step."""
         if len(recipes) > MOST_RECIPES:
             raise RefusedError(f"A board has at most {MOST_RECIPES} forks. Delete one first.")
         if len(encode(recipes)) > LONGEST_CODE:

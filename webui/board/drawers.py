@@ -173,7 +173,7 @@ def job_of(board: Board, job_id: str) -> dict[str, Any]:
 
 @dataclass(frozen=True, slots=True)
 class LogRow:
-    """A step as a row of the log; `group` is set where another attempt begins."""
+    """One row of the event log panel. `group` is a heading, set on the first row of each attempt."""
 
     number: int
     at: str

@@ -43,7 +43,7 @@ OPENING = Recipe(
         outages=(Outage("mail", 0, 18_000, "it does not answer"),),
     ),
 )
-"""What the free lab opens with: an outage. Most jobs get through on a retry, and one dies."""
+"""The free lab's default settings: five jobs in an outage. Most succeed on a retry, and one dies."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -24,7 +24,7 @@ _LAST_POSITION = 500
 
 
 def run_of(recipe: Recipe) -> dict[str, Any]:
-    """Return what the page's script needs to play a recipe, as JSON values."""
+    """Simulate a recipe, and return its animation as JSON values for the free lab's preview."""
     board = Board((recipe,))
     return {
         "story": payload_of(board.story, _LAST_POSITION),

@@ -91,7 +91,7 @@ def render_board(board: Board, said: str = "") -> str:
 def render_story(
     template: str, story: Animation, base: str, position: int | None = None, at: int = 0, **more: Any
 ) -> str:
-    """Return a page with a story on the stage: drawn by the script, or as lists where scripts don't run.
+    """Render a page that plays an animation: drawn by JavaScript, or as plain lists without it.
 
     Args:
         template: the page.

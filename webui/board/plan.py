@@ -17,7 +17,7 @@ Timed = Sequence[tuple[int, Move]]
 """The moves of one queue, each with its instant."""
 
 SHELVES = (1000, 2000, 3000, 4000, 6000, 8000, 10_000, 12_000, 16_000, 20_000, 30_000, 60_000, 120_000, 300_000)
-"""The time spans, in milliseconds, that the scale of delayed jobs can show; all are round numbers."""
+"""The possible lengths, in milliseconds, of the time scale on which delayed jobs are drawn."""
 
 MOST_ROWS = 4
 BAND_NAMES = {"H": "High", "N": "Normal", "L": "Low"}

@@ -12,7 +12,7 @@ from webui.cli.terminal import examples, say, say_lines
 
 PARTS = ("memory", "sqlite", "worker", "postgres", "latency", "growth", "simulation")
 _MILLIS_A_JOB = 10
-"""The simulated milliseconds per job of --jobs."""
+"""Scales the simulator's benchmark with --jobs: it simulates this many milliseconds for each job."""
 _ENOUGH_WAITS = 60
 """How many latencies of an idle worker are enough for a 95th percentile."""
 

@@ -1,4 +1,4 @@
-"""The command `jobkit compare`: the five stories on real queues."""
+"""The command `jobkit compare`: five failure experiments on real queues."""
 
 import textwrap
 

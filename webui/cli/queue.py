@@ -265,7 +265,7 @@ def demo_load(db: str | None, url: str | None, token: str | None, jobs: int, see
 
 
 def _running_on_from(begin: int) -> Callable[[], int]:
-    """Return a local clock function that starts at the queue's instant `begin`, to save calls to the queue."""
+    """Return a function that estimates the queue's time without asking it: `begin` plus the time since."""
     passed = MonotonicClock()
     since = passed.now()
     return lambda: begin + passed.now() - since

@@ -163,7 +163,7 @@ class WorkerLog:
                 )
 
     def _ready_jobs(self) -> dict[str, str | None]:
-        """Return the ids of some ready jobs, each with its type, or None if that takes another call."""
+        """Return a dict from some ready jobs' ids to their types; a type is None if it wasn't fetched."""
         if hasattr(self._queue, "next_up"):  # jobs that nobody takes end up at the head of the line
             return dict.fromkeys(self._queue.next_up(MOST_LOOKED_AT))
         now, newest = SystemClock().now(), self._queue.list_jobs(status="PENDING", limit=MOST_LOOKED_AT)

@@ -1,7 +1,7 @@
-"""Runs five failure experiments ("stories") on Celery, RQ, Dramatiq, huey, SQS (mocked by moto) and jobkit.
+"""Runs five failure experiments on Celery, RQ, Dramatiq, huey, SQS (mocked by moto) and jobkit.
 
-    systems    the stories, the systems and their settings
-    driver     plays one story with real processes: a broker, two workers and a producer
+    systems    the experiments, the systems and their settings
+    driver     runs one experiment with real processes: a broker, two workers and a producer
     process    what each of those processes runs
     adapters/  one module for each system: its configuration, and how to submit, work and look
     job        the one job that all systems run, and the journal that all processes write to

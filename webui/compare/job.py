@@ -1,6 +1,6 @@
 """The job that every system runs, and the journal in which all processes of a run note what happens.
 
-The driver gives each process its name, the story, the settings and the broker's address in the environment.
+The driver gives each process its name, the experiment, the settings and the broker's URL in the environment.
 """
 
 import json

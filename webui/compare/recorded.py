@@ -54,7 +54,7 @@ def live_or_recorded(system: str, story: str, changes: Settings, *, safer: bool,
 
 
 def table() -> dict[str, list[Run]]:
-    """Return a row of recorded runs, one for each story, for each system with default and safer settings."""
+    """Return the comparison table's recorded runs: a row per system and settings, a run per experiment."""
     return {
         f"{system.title}{', safer' * safer}": [
             recorded(name, story, system.settings({}, safer=safer)) for story in STORIES

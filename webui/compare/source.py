@@ -6,7 +6,7 @@ from pathlib import Path
 from webui.compare.systems import SYSTEMS, find
 
 _TASK_OF = {"rq": "submit", "sqs": "run_worker"}
-"""RQ and SQS declare no task: these functions name the work. The other adapters have an `invoice`."""
+"""The adapter function to show for RQ and SQS, which have no task function named `invoice`."""
 _WORK = "# work(), in webui/compare/job.py, sleeps for a second or more, and then notes its effect."
 
 

@@ -127,7 +127,7 @@ SYSTEMS = {
 
 
 def find(kind: str, name: str, known: Mapping[str, T]) -> T:
-    """Return a story, system or setting by name, or raise a `ValueError` that lists the names."""
+    """Return an experiment, system or setting by name, or raise a `ValueError` that lists the names."""
     if name not in known:
         near = "".join(f" Did you mean {one}?" for one in get_close_matches(str(name).lower(), known, n=1))
         raise ValueError(f"There is no {kind} {name!r}.{near} Choose from: {', '.join(known)}.")

@@ -25,7 +25,7 @@ _writing = Lock()
 
 
 def is_shared() -> bool:
-    """Return whether many people can use this board. It then has no folder, and knows of no exercise."""
+    """Return whether this board serves many people, and so has no work folder with answers or progress."""
     return current_app.config["WORK_FOLDER"] is None
 
 

@@ -37,7 +37,7 @@ class Row:
 
     @property
     def picture(self) -> str:
-        """The story whose picture stands for the idea; empty if it has no story."""
+        """The name of the story whose thumbnail this row shows; empty if the row has no story."""
         return next((GUIDES[name].under or name for name in self.idea.stories), "")
 
     @property

@@ -93,12 +93,12 @@ class Discoveries:
         return self.clock.now() >= self.news_until
 
     def keep_news(self) -> None:
-        """Give the visitor more time for the news in the caption."""
+        """Restart the display time of the caption's current message, unless that time is already over."""
         if not self.is_news_old:
             self.news_until = self.clock.now() + NEWS_LASTS
 
     def tell(self, what: str, **facts: object) -> None:
-        """Show the news `what` from caption.html in the caption, unless a double payment holds the clock."""
+        """Show the message `what` of caption.html, unless the page is paused on a double payment."""
         if not self.spotlight:
             self.news = {"what": what, "at": self.clock.now(), **facts}
             self.news_until = self.clock.now() + NEWS_LASTS
@@ -166,7 +166,7 @@ class Discoveries:
             self.hold_the_clock()
 
     def was_just_paid_twice(self, lease: Lease) -> bool:
-        """Return whether the caption shows this job's double payment, which a report must not replace."""
+        """Return whether the caption is currently announcing that this job's invoice was paid twice."""
         return (
             not self.is_news_old and self.news["what"] == "twice" and self.news["lease"].job_id == lease.job_id
         )

@@ -69,7 +69,7 @@ class World:
 
     @property
     def stands_still(self) -> bool:
-        """Whether the visitor has paused the clock, or the first double payment holds it."""
+        """Whether the simulation is paused: by the visitor, or automatically at the first double payment."""
         return self.is_paused or bool(self.discoveries.spotlight)
 
     def catch_up(self, real_time: int) -> None:

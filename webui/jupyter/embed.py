@@ -16,7 +16,7 @@ from webui.jupyter.proxy import ADDRESS_VARIABLE, NAME
 from webui.server import listen, serving
 
 HUB_VARIABLE = "JUPYTERHUB_SERVICE_PREFIX"
-"""Where a hub has put the reader's Jupyter, such as /user/ada/."""
+"""The environment variable in which JupyterHub gives the user's URL prefix, such as /user/ada/."""
 
 _HOST = "127.0.0.1"
 

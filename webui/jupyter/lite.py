@@ -123,7 +123,7 @@ def _replaying(cells: list[dict[str, Any]]) -> Iterator[dict[str, Any]]:
 
 
 def _write_python(folder: Path, npm_package: Path) -> None:
-    """Put Python, the wheels and the list of them where the lessons' kernel looks."""
+    """Write Pyodide's runtime, the wheels and their lock file into the folder that the kernel loads."""
     folder.mkdir(parents=True)
     with tarfile.open(npm_package) as package:
         for name in (*_RUNTIME, _LOCK):

@@ -24,5 +24,5 @@ def _load_jupyter_server_extension(server: ServerApp) -> None:
 
 
 def _jupyter_server_extension_points() -> list[dict[str, str]]:
-    """Name the module that has the function above."""
+    """Tell Jupyter that this module is a server extension. Jupyter calls a function of this name."""
     return [{"module": __name__}]

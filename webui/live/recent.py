@@ -19,7 +19,7 @@ MOST_LINES = 30
 MOST_NAMED = 5
 """If more jobs than this end within one tick, they're counted, not looked up."""
 MOST_SAMPLED = 200
-"""Bands are counted over this many of the latest leases that a snapshot saw."""
+"""How many of the most recently seen leases are used to estimate each band's share."""
 SHOWN_ERROR = 80
 MOST_WAITING, WAITING_MILLIS, WAITING_PARTS = 1000, 60_000, 12
 

@@ -42,7 +42,7 @@ def charts_of(run: LoadRun, ghost: LoadRun | None) -> dict[str, Chart]:
 
 
 def is_stuck(run: LoadRun) -> bool:
-    """Return whether a run's verdict is "stuck". Drawn for comparison, such a run shows all its attempts."""
+    """Return whether a load run's verdict is "Stuck": the queue doesn't recover."""
     return verdict_of(run).word == STUCK
 
 
@@ -133,7 +133,10 @@ def frames_of(run: LoadRun) -> list[dict[str, str]]:
 
 
 def _bo_dots(sample: Sample, new: range, per_dot: int, *, takes_turns: bool) -> str:
-    """Return the SVG outline of tenant bo's ready jobs: around acme's burst, or first if tenants take turns."""
+    """Return the SVG outline of the dots that stand for tenant bo's ready jobs.
+
+    They're before and after acme's burst, or all at the front if tenants take turns.
+    """
     ends = (sample.bo_early + sample.bo_late, 0) if takes_turns else (sample.bo_early, sample.bo_late)
     ahead, behind = (min(len(new), math.ceil(jobs / per_dot)) for jobs in ends)
     parts = (new[:ahead], new[len(new) - behind :])

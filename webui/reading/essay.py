@@ -21,7 +21,7 @@ from webui.reading.prose import LinkResolver, coloured, prose
 _FOR_JUPYTER = re.compile(r' ?<span class="jupyter">.*?</span>', re.DOTALL)
 _PLUMBING = re.compile(r"\b(lesson\.|clock\b|ManualClock|EventLog|display\(|print\()")
 _SUBJECT = re.compile(r"\b(queue|desk)\.\w+\(|sessions\.say\(|^policy = |^\w+ = [\"']")
-"""A statement that a lesson is about: a call to a queue or a database, a retry policy, or a piece of SQL."""
+"""Matches the code that a lesson's page shows: a queue or database call, a retry policy, or SQL."""
 
 
 class Block(NamedTuple):

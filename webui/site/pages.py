@@ -43,7 +43,7 @@ _PLAYED = {
     "files.open_form",
     "site.no_file",
 }
-"""The interactive pages. With Python in the browser, each is written as a still picture of its start."""
+"""The interactive pages' endpoints. With `--lite`, each is written in its initial state, until Python loads."""
 
 site_pages = Blueprint("site", __name__)
 

@@ -1,4 +1,4 @@
-"""The animation of a story: all steps that the board plays, for one queue or for two side by side.
+"""The animation of a simulation: all its steps, for one queue or for two side by side.
 
 The same recipe always gives the same animation, so it is cached. With two queues, matching actions share a
 step, and an action of only one queue is a step of its own.
@@ -41,7 +41,7 @@ class Animation:
         ending: a sentence that says why nothing more happens.
         log: the events of the first queue, from which it can be rebuilt as it was at any step.
         is_of_recipe: whether it plays a scenario by itself, unlike a mission or the recording of an answer.
-        has_branch: whether the second queue is another branch of the board.
+        has_branch: whether the second queue is another fork of the simulation.
     """
 
     scenario: Scenario
@@ -181,7 +181,7 @@ def _paired(lists: Sequence[Sequence[Beat]]) -> tuple[list[Step], int | None]:
 
 
 def _narrated(beat: Beat) -> list[dict[str, object]]:
-    """Return a beat's moves for comparison, without the end of empty polls, which is known only later."""
+    """Return a beat's moves in a form for comparing two queues: empty polls lose their end time."""
     return [move if move["kind"] != "empty" else move | {"until": None} for move in beat.moves]
 
 

@@ -242,7 +242,9 @@ def spoken(sentence: Sentence) -> str:
 
 
 def _reporter(report: Move, before: Beat) -> Move:
-    """Return {"worker": name} for the worker that did the reported job in beat `before`; else {}.
+    """Return {"worker": name} for the worker that really sent a report; {} if that isn't known.
+
+    It's the worker that did the job's work in the previous beat, `before`.
 
     The queue knows a worker only by its token, so one that reuses tokens names the wrong worker.
     """

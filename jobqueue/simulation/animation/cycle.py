@@ -13,7 +13,10 @@ LONGEST_DRAWN = 8
 
 
 def cycle_of(scenario: Scenario) -> str:
-    """Return the cycle that the stage draws; empty if it has one band, is too long, or jobs change bands."""
+    """Return a scenario's band cycle to draw, such as "HHHNNL".
+
+    It's empty if there is no cycle, if the cycle has only one band or is too long, or if jobs age.
+    """
     scheduler = scenario.options.scheduler
     if not isinstance(scheduler, WeightedBands) or scheduler.aging_millis is not None:
         return ""

@@ -61,7 +61,7 @@ def move_of(entry: Entry) -> Move:
 
 
 def empty_move(polls: EmptyPolls) -> Move:
-    """Return a run of polls that got nothing as one move."""
+    """Convert a worker's series of polls that got no job into a single move of the animation."""
     return {"kind": "empty", "worker": polls.worker, "every": polls.every, "until": polls.until}
 
 
@@ -108,7 +108,7 @@ def _without_none(**values: Any) -> Move:
 
 
 MOST_IN_LINE = 120
-"""How many ready jobs a beat lists in hand-out order at most: more than a board can hold."""
+"""The most ready jobs that a beat lists in hand-out order. A simulation has fewer jobs than this."""
 
 
 class Source(Protocol):
@@ -123,7 +123,7 @@ class Source(Protocol):
         ...
 
     def empty_polls(self) -> Sequence[EmptyPolls]:
-        """Return all runs of polls that got nothing."""
+        """Return each series of consecutive polls that got no job."""
         ...
 
     def violations(self) -> Sequence[Violation]:
@@ -147,13 +147,13 @@ class Source(Protocol):
         ...
 
     def aged(self, job_id: str) -> str | None:
-        """Return the band that a job has reached at its hand-out; None if it has gained none."""
+        """Return the band that aging has moved a job to; None if the job is in its original band."""
         ...
 
 
 @dataclass(frozen=True, slots=True)
 class WorldSource:
-    """A simulated world as a source of beats."""
+    """Adapts a simulated `World` to `Source`, so that a `BeatWriter` can animate it."""
 
     world: World
 
@@ -166,7 +166,7 @@ class WorldSource:
         return self.world.chronicle.since(number)
 
     def empty_polls(self) -> Sequence[EmptyPolls]:
-        """Return all runs of polls that got nothing."""
+        """Return each series of consecutive polls that got no job."""
         return self.world.chronicle.empty_polls
 
     def violations(self) -> Sequence[Violation]:

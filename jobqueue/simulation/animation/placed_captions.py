@@ -21,7 +21,7 @@ from jobqueue.simulation.scenarios import find_scenario
 Moment = tuple[int, int]
 
 _OF_A_WORKER = frozenset({"freeze", "wake", "crash", "restart", "expire", "refuse", "empty"})
-"""The moves whose first subject is the worker, not the job."""
+"""The kinds of move whose caption is mainly about the worker, not the job."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,7 +59,7 @@ class PlacedGuide:
 
 
 def place_guide(story: animation.Animation) -> PlacedGuide | None:
-    """Return a story's guide; None if it has none, or if this run differs from the one that it's about.
+    """Return an animation's question, captions and answer; None unless it plays an unchanged story.
 
     Interventions, another seed and other rules can all change a run.
     """
@@ -99,7 +99,10 @@ def _pin(name: str, caption: Caption) -> Pin:
 
 
 def _subjects(found: Happening, run: Run) -> tuple[str, ...]:
-    """Return an event's job and worker, and the outside world if the job's work has just reached it."""
+    """Return what an event's caption highlights by default: its job and its worker.
+
+    "outside", the receiver, is added if the job's work takes effect or fails at the same instant.
+    """
     job, worker = found.move.get("job", ""), found.move.get("worker", "")
     is_outside = any(
         each.move["kind"] in {"effect", "fail"} and (each.move["job"], each.beat.at) == (job, found.beat.at)
@@ -111,7 +114,7 @@ def _subjects(found: Happening, run: Run) -> tuple[str, ...]:
 
 @cache
 def original_run(name: str) -> Run:
-    """Return the run that a guide is about: the story untouched, with its twin."""
+    """Return the events of a story without any user's changes, and those of its comparison queue."""
     return Run(_paired(name).steps)
 
 

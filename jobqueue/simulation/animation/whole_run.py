@@ -29,13 +29,13 @@ from jobqueue.simulation.world import World
 from jobqueue.simulation.world import run as play
 
 _HEIGHT = 372
-"""The pixels for all rows of all stops, so that they fit a laptop's window with the caption."""
+"""The total height in pixels of the answer's picture, so that it fits a laptop's window with the caption."""
 _SLIVER = 150
 """An attempt shorter than the whole run divided by this number is too thin to see."""
 _MOST_DISCS = 12
 """If an answer counts more attempts than this, their bars are coloured instead of numbered."""
 _SIGNS = {"effect": "icon-(?!lost)", "crash": "face-crashed", "done": "✓", "dead": "dead", "fail": "dead"}
-"""For each kind of counted event, a pattern for the sign of the pin that gets its number."""
+"""For each kind of counted event, a regex on `Pin.sign` that finds the marker to show its number on."""
 _CAPS = {Subject.TENANTS: "tenant", Subject.BANDS: "band"}
 
 
@@ -127,7 +127,7 @@ class _Marker:
         return words
 
     def _caps(self) -> dict[str, Cap]:
-        """Return what each job's bar says: its band, or its tenant and, if there are several, its band too."""
+        """Return the label of each job's bars: its band, or its tenant (with the band, if bands differ)."""
         if self._guide.subject not in _CAPS:
             return {}
         bands = caps_of(self._world.log, "band")
@@ -143,7 +143,7 @@ class _Marker:
             return None
 
     def _draw(self, measure: Measure, words: tuple[str, str]) -> list[Happening]:
-        """Add the flags and lines of a measure, and return the events that it counts."""
+        """Mark a measured value in the picture, with flags and lines; return the events that it counts."""
         run, row = self._run, self.row
         match measure:
             case measures.When(on):
@@ -189,7 +189,7 @@ class _Marker:
         return measure.events(run)
 
     def _draw_compared(self) -> None:
-        """Mark the number that the question compares the answer with, if the story has words for it."""
+        """If the question compares two numbers and has a `compared_mark`, mark the second number too."""
         answer = self._guide.answer
         for compared in answer.decided_by:
             if isinstance(compared, measures.Compared) and answer.compared_mark:
@@ -246,7 +246,7 @@ class _Marker:
         )
 
     def _lines(self, shown: Sequence[str]) -> Iterator[Line]:
-        """Yield the deadlines, the redrives and the story's own reference line."""
+        """Yield the picture's vertical lines: deadlines, redrives and the story's reference line."""
         jobs = [job for job in self._timeline.jobs if job.job_id in shown]
         for at in sorted({job.deadline for job in jobs if job.deadline is not None}):
             yield Line(at, (f"deadline at {brief(at)}", "deadline"))
@@ -257,7 +257,11 @@ class _Marker:
             yield Line(at, (reference.words, reference.words.partition(":")[0]))
 
     def _outages(self) -> Iterator[Span]:
-        """Yield the outages. If an attempt starts in one and succeeds, the words say that its end decides."""
+        """Yield a labelled span for each outage.
+
+        If an attempt starts during an outage and still succeeds, the label explains that only the attempts that
+        end during it fail.
+        """
         types = {job.job_id: job.type for job in self._timeline.jobs}
         succeeded = [bar for bar in self._lane_of if bar.outcome == "succeeded"]
         for outage in self._world.scenario.outages:
@@ -268,7 +272,7 @@ class _Marker:
             yield Span("down", outage.begins_at, outage.ends_at, () if self._is_twin else tuple(words))
 
     def _explain_early_deaths(self) -> None:
-        """Say why a job dies of its deadline before that has come."""
+        """Label each job that died before its deadline because its retry would have started too late."""
         deaths = (event for event in self._world.log if event.kind is EventKind.DEAD_LETTERED)
         of_deadline = {event.job_id for event in deaths if event.detail["reason"] == DEADLINE}
         words = ("its retry would start after the deadline", "retry too late")
@@ -300,7 +304,7 @@ class _Marker:
             lanes[len(lanes) // 2].name = (named, f"{self._guide.follow_as} {jobs}".strip())
 
     def _label_slivers(self) -> None:
-        """Add a count badge to each stretch of coloured attempts, and of thin ones that have no pin."""
+        """Label each series of highlighted or very thin attempts with the number of its attempts."""
         timeline = self._timeline
         kinds = {job.job_id: kind_of(job.type) for job in timeline.jobs}
 

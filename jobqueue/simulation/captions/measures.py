@@ -25,7 +25,7 @@ class Beat(Protocol):
 
 
 Steps = Sequence[Sequence[Beat | None]]
-"""A story's steps: in each, the beat of its own queue, and that of the twin if it has one."""
+"""An animation's steps. Each has a beat of the story's queue, and one of the comparison queue, if any."""
 
 
 class Millis(int):
@@ -48,7 +48,7 @@ class Happening:
 
 
 class Run:
-    """All moves of a story, in order: `own` for its queue, `twin` for the one beside it."""
+    """All events of a story in order: `own` for its queue, and `twin` for the comparison queue."""
 
     def __init__(self, steps: Steps) -> None:
         self.own = list(_happenings([step[0] for step in steps]))
@@ -130,7 +130,7 @@ class Measure(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class When:
-    """The instant of an event."""
+    """A measure whose value is the instant of an event."""
 
     on: On
 
@@ -141,7 +141,7 @@ class When:
 
 @dataclass(frozen=True, slots=True)
 class Between:
-    """The time from one event to another."""
+    """A measure whose value is the time from one event to another."""
 
     first: On
     second: On
@@ -262,7 +262,7 @@ class InLine(_Counting):
 
 @dataclass(frozen=True, slots=True)
 class Which:
-    """The "job", "worker", "token", "band" or "tenant" of an event."""
+    """A measure whose value is an event's "job", "worker", "token", "band" or "tenant"."""
 
     field: str
     on: On

@@ -104,7 +104,9 @@ class Reference:
 
 @dataclass(frozen=True, slots=True)
 class Stop:
-    """One position of a knob. The stop with the story's own value needs no captions and no answer.
+    """One value of the setting that a reader can vary (the knob), with its captions and its answer.
+
+    The value that the story itself uses needs neither.
 
     Args:
         value: what the knob sets.
@@ -150,7 +152,7 @@ class Knob:
         return f"{int(value) / 1000:g} s" if self.unit == "s" else f"{value} {self.unit}".strip()
 
     def name_at(self, story: str, stop: Stop) -> str:
-        """Return the name of a story's run at a stop, such as "zombie_lease_40_s"."""
+        """Return the name of the story's variant for one knob value, such as "zombie_lease_40_s"."""
         return (
             f"{story}_{self.name}_{self.label(stop.value).replace(' ', '_').lower()}" if stop.answer else story
         )

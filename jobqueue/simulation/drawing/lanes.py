@@ -1,4 +1,4 @@
-"""Turns a timeline into lanes for `time_axis`: one for each job or each worker, and the strip below them."""
+"""Converts a timeline into lanes for `time_axis`: one per job or worker, and one for outside events."""
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
@@ -46,7 +46,7 @@ def worker_lanes(timeline: Timeline, caps: Mapping[str, Cap]) -> dict[tuple[str,
 
 
 def places_of(timeline: Timeline) -> Iterator[tuple[Bar, tuple[str, int]]]:
-    """Yield each attempt with its lane: its worker, and the first of that worker's lanes that is free."""
+    """Yield each attempt's bar with its lane, (worker, number); overlapping attempts get separate lanes."""
     busy_until: dict[tuple[str, int], int] = {}
     for bar in sorted(timeline.bars, key=lambda bar: bar.start):
         number = 0
@@ -141,7 +141,10 @@ def _job_words(bar: Bar) -> Words:
 
 
 def _effect_pins(effect: Effect, icon: str, names_job: bool) -> list[Pin]:  # noqa: FBT001
-    """Return an effect's pins. Their words name the report, since a refusal doesn't undo the effect."""
+    """Return the timeline's markers for a side effect, labelled with what became of the worker's report.
+
+    The label names the report, since a refusal doesn't undo the effect.
+    """
     pin, report = Pin(effect.at, "plain", f"icon-{icon}"), f"{effect.worker}'s report"
     if effect.fate == "crashed":
         return [pin]

@@ -50,7 +50,7 @@ VERBS = {
     EventKind.CANCELLED: "cancel",
     EventKind.REDRIVEN: "retry_dead",
 }
-"""The arrow that each kind of event records. A refusal is no arrow: it changed nothing."""
+"""The state transition for each kind of event. A refused call changes nothing, so it has none."""
 
 MISS = "miss"
 """The transition of a job that became a dead letter while no worker held it."""

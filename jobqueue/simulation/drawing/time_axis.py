@@ -15,7 +15,7 @@ from jobqueue.simulation.drawing.time_axis_style import STYLE
 from jobqueue.simulation.units import brief
 
 WIDTHS = (300, 385, 520, 740, 940, 1120)
-"""The least width of each layout, in pixels, as in the style sheet."""
+"""The picture widths in pixels at which the labels' layout changes, as in the style sheet."""
 _GUTTERS = (20, 48, 128)  # left of the axis, for the lanes' names; the style sheet has a class for each
 _RIGHT, _AXIS, _BAND, _OUTAGE, _OUTSIDE = 48, 22, 24, 16, 30
 _THICKEST = 44
@@ -29,7 +29,7 @@ _UNREAD = {"aria-hidden": "true"}
 _NARROW_LETTERS, _WIDE_LETTERS = " .,:;'!|()ijlftrIJ", "mwMW…✓✕♥↻"
 
 Words = tuple[str, ...]
-"""The same label from longest to shortest. The first that fits is shown, or none."""
+"""Alternative wordings of one label, longest first. The first that fits is shown, or none."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -304,7 +304,7 @@ class TimeAxis:
             yield from self._span_words(lane.spans, room, plot, y)
 
     def _band(self, row: Row, room: _Room, plot: int) -> Iterator[str]:
-        """Yield the words above the lanes: first those of the flags, then those of the lines."""
+        """Yield the SVG labels above a row's lanes: first for its flags, then for its vertical lines."""
         y = _BAND / 2 + 1
         for flag in row.flags:
             left, right = self._part(flag.start) * plot, self._part(flag.end) * plot

@@ -61,7 +61,7 @@ class WritesLater(EventLog):
     _waiting: Event | None = None
 
     def append(self, event: Event) -> None:
-        """Write down the event before this one."""
+        """Buffer this event, and write the previously buffered one to the log."""
         if self._waiting is not None:
             super().append(self._waiting)
         self._waiting = event
@@ -71,7 +71,7 @@ class ForgetsLeases(EventLog):
     """A flawed log that omits running leases, so after a restart their jobs can be handed out again."""
 
     def since(self, seq: int) -> tuple[Event, ...]:
-        """Return the events without the leases that still run."""
+        """Return the events after `seq`, without the hand-outs and renewals of unfinished attempts."""
         events = super().since(seq)
         ended = {(event.job_id, event.generation) for event in events if event.kind in ENDINGS}
         of_leases = {EventKind.LEASED, EventKind.RENEWED}

@@ -61,7 +61,7 @@ class LoadSettings:
 
     @property
     def outage(self) -> range:
-        """The milliseconds in which the bank is down."""
+        """The range of instants, in milliseconds, during which the bank is down."""
         return range(TROUBLE_SECOND * 1000, TROUBLE_SECOND * 1000 + self.outage_millis)
 
 

@@ -27,7 +27,10 @@ class Verdict(NamedTuple):
 
 
 def verdict_of(run: LoadRun) -> Verdict:
-    """Return the verdict. It counts the dead letters, since a cure can cost some."""
+    """Judge whether the queue kept up with the load, recovered, was unfair or got stuck.
+
+    The verdict also counts the dead letters, since a cure can cause some.
+    """
     settings, samples = run.settings, run.samples
     peak, dead = max(sample.backlog for sample in samples), samples[-1].dead
     trend, gone = run.rate("backlog", SECONDS, _LAST_SECONDS), gone_at(run)

@@ -43,12 +43,12 @@ LEASE_MILLIS = 10_000
 """The lease that every worker of a mission asks for."""
 
 THREE_TRIES = RetryPolicy(3, 0, 0)
-"""Three attempts without a backoff: fewer moves in which nothing happens."""
+"""The retry policy of three attempts without backoff, so that no moves are spent on waiting."""
 
 NO_OPTIONS = ScenarioOptions()
 
 LAMPS = {lamp.name: lamp for lamp in (*INVARIANTS, ONE_EFFECT)}
-"""What a mission can be about: every guarantee by name."""
+"""The guarantees that a mission can ask the learner to break, by name."""
 
 _TEXTS = {
     "polls": "{who} polls",

@@ -27,7 +27,10 @@ FLAWS = {
     for name, scenario in SCENARIOS.items()
     if scenario.flaw is not None and scenario.flaw.lamp and name != "flawed_credit"
 }
-"""The flawed scenarios that break a guarantee within a few moves, by name; kept credit takes dozens."""
+"""The flawed scenarios that a custom mission can use, by name.
+
+"flawed_credit" is left out, because it takes dozens of moves to break a guarantee.
+"""
 
 PARTS = (
     Parameter(
@@ -59,7 +62,7 @@ PARTS = (
 
 
 def example_of(flaw: str) -> str:
-    """Return the name of a small, winnable mission of the learner's own kind, for this flaw."""
+    """Return the encoded name of an example custom mission for this flaw: a small one that can be won."""
     wrong = FLAWS[flaw].flaw
     lamp = "" if wrong is None else wrong.lamp
     tasks, rules = [Task(0, "mail")], RuleSettings(2, 0, 0)

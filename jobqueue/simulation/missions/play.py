@@ -173,7 +173,10 @@ class Play:
         self._take(move.who, leases, {0: "nothing", 1: "only one job"}.get(len(leases), ""))
 
     def _take(self, worker: str, leases: Sequence[Lease], little: str) -> None:
-        """Give a worker its new leases; `little`, such as "nothing", starts a remark if it got too few."""
+        """Give a worker the leases from its poll, and explain why if it got fewer than it asked for.
+
+        `little` says what it got in that case, such as "nothing"; otherwise it's empty.
+        """
         self.hands[worker] = tuple(leases)
         self._last_hand_out |= {lease.job_id: lease for lease in leases}
         if little:

@@ -24,7 +24,11 @@ class NotProvenError(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Proof:
-    """A mission's search result: a shortest win, and the depth and states that the correct queue survived."""
+    """What the search has proven about a mission.
+
+    `way` is a shortest win against the flawed queue. The correct queue can't be broken within `bound` moves,
+    which lead to `states` different states.
+    """
 
     way: tuple[str, ...]
     bound: int

@@ -1,4 +1,4 @@
-"""Each mission's flawed rule in a few plain lines, to read while one plays; the real code is in `flawed`."""
+"""Simplified listings of each mission's flawed rule, shown during play; the real code is in `flawed`."""
 
 import tomllib
 from dataclasses import dataclass
@@ -39,7 +39,10 @@ def _listing(mission: Mission) -> list[str]:
 
 
 def is_about_tokens(mission: Mission) -> bool:
-    """Return whether the mistake is in a line about tokens. For a rule without a listing, any line counts."""
+    """Return whether a mission's flaw concerns tokens: whether its wrong or missing lines mention one.
+
+    If the mission has no listing, the flawed method's whole source is searched.
+    """
     changed = [line for line in _listing(mission) if line.startswith(("+", "-"))]
     return "token" in ("".join(changed) or code_of(mission.flaw.wrong).text)
 

@@ -87,7 +87,7 @@ def _restart(play: Play, beats: Sequence[Beat], number: int, text: str) -> Beat:
 
 @dataclass(frozen=True, slots=True)
 class _PlaySource:
-    """A play as a source of beats."""
+    """Adapts a mission in play to `Source`, so that a `BeatWriter` can animate it."""
 
     play: Play
 

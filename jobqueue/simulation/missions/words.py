@@ -68,7 +68,7 @@ def worker_words(play: Play, worker: str) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Code:
-    """The lines of a method without its docstring, and where they are."""
+    """A method's location, and its source code without the docstring."""
 
     where: str
     text: str

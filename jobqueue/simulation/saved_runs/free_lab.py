@@ -1,4 +1,4 @@
-"""The free lab: a story that you set up yourself, with your own jobs, workers and outages."""
+"""The free lab: a simulation that you set up yourself, with your own jobs, workers and outages."""
 
 # ruff: noqa: E501 - a table reads best with one row a line
 
@@ -64,7 +64,7 @@ DURATIONS = (
 
 @dataclass(frozen=True, slots=True)
 class FreeLab:
-    """Everything that you set, apart from the queue's rules and the seed.
+    """The free lab's settings, apart from the queue's rules and the seed.
 
     Args:
         tasks: which jobs are submitted, and when.
@@ -79,7 +79,7 @@ class FreeLab:
     durations: tuple[tuple[str, int], ...] = ()
 
     def __post_init__(self) -> None:
-        """Refuse contradictions, and more than a board can show."""
+        """Refuse contradictory settings, and those that exceed a simulation's size limits."""
         if max(map(len, (self.tasks, self.workers, self.outages, self.durations))) > MOST_ROWS:
             raise ValueError(f"rows: at most {MOST_ROWS} of each kind")
         jobs = sum(task.times for task in self.tasks)
@@ -166,7 +166,7 @@ def _packed_worker(habits: Habits) -> dict[str, Any]:
 
 
 def unpacked_worker(row: object) -> Habits:
-    """Return a worker from the values of `WORKERS` and `MISHAPS`.
+    """Build a worker's `Habits` from the plain values that a link or a file stores for it.
 
     Raises:
         ValueError: a value isn't allowed.

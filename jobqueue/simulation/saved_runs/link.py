@@ -1,4 +1,4 @@
-"""Encodes a board's state, its recipes, as a short code for a URL or as a file, and decodes it.
+"""Encodes a simulation's state, its recipes, as a short code for a URL or as a file, and decodes it.
 
 A code is a version, a checksum, and the recipes as compressed JSON in URL-safe base64. Input is untrusted: its
 size, depth and counts are checked before anything is played.
@@ -26,9 +26,9 @@ from jobqueue.simulation.scenarios import SCENARIOS, VARIANTS
 
 VERSION = 1
 LONGEST_CODE = 4000
-"""The most characters of a code. A board's whole state is in its URL; a usual code has a few hundred."""
+"""The most characters of a simulation's state when it's encoded for a URL; a few hundred are usual."""
 LONGEST_SHARED = 1900
-"""Some programs cut addresses of more than 2,000 characters, so a longer one is better sent as a file."""
+"""Above this length of its code, a simulation is better shared as a file: some programs cut long URLs."""
 MOST_RECIPES = 6
 LARGEST_FILE = 1_000_000
 _CHECKSUM = 6
@@ -37,11 +37,11 @@ _FIELDS = frozenset({"name", "seed", "rules", "free", "did", "at", "applied"})
 
 
 class BadLinkError(ValueError):
-    """A code or a file isn't the state of a board; the message is for the person who opened it."""
+    """A link or a file doesn't hold a valid simulation; the message is for the person who opened it."""
 
 
 def is_code(text: str) -> bool:
-    """Return whether a text looks like a code, right or wrong.
+    """Return whether a text has the form of an encoded simulation, without checking its content.
 
     >>> is_code("1-abcdefgh"), is_code("zombie-abcdefgh")
     (True, False)
@@ -57,7 +57,7 @@ def encode(recipes: Sequence[Recipe]) -> str:
 
 
 def decode(code: str) -> tuple[Recipe, ...]:
-    """Return the recipes of a code.
+    """Decode a URL's code into the recipes of a simulation, one for each fork.
 
     Raises:
         BadLinkError: the code is damaged, of another version, or describes an impossible state.
@@ -91,10 +91,10 @@ def to_file(recipes: Sequence[Recipe]) -> str:
 
 
 def from_file(content: bytes) -> tuple[Recipe, ...]:
-    """Return the recipes of a file.
+    """Parse a saved simulation's file into its recipes, one for each fork.
 
     Raises:
-        BadLinkError: the file isn't a valid saved board.
+        BadLinkError: the file isn't a valid saved simulation.
     """
     if len(content) > LARGEST_FILE:
         raise BadLinkError(f"It has more than {LARGEST_FILE} bytes, as no file of ours has.")

@@ -38,7 +38,7 @@ class Playback:
 
     @property
     def ahead(self) -> tuple[Intervention, ...]:
-        """The interventions that were made after the present, and will be made again."""
+        """The user's actions after the current position; playing forward applies them again."""
         return self._recipe.interventions[self._applied :]
 
     def next_at(self) -> int | None:

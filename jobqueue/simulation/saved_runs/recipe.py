@@ -18,7 +18,7 @@ from jobqueue.simulation.world import World
 
 MOST_INTERVENTIONS = 300
 MOST_ENTRIES = 2000
-"""A story stops once this many events and notes have been recorded."""
+"""A simulation stops once it has recorded this many events and notes."""
 LONGEST_STORY_MILLIS = 2 * HOUR
 MOST_PAYLOAD = 1000
 _MOST_PRIORITY = 2**53 - 1
@@ -125,7 +125,7 @@ class Recipe:
         return sum(i.at <= instant for i in self.interventions)
 
     def scenario(self) -> Scenario:
-        """Return the story.
+        """Return the `Scenario` that this recipe plays, with any changed rules.
 
         Raises:
             LookupError: there is no scenario of that name.
@@ -133,11 +133,11 @@ class Recipe:
         return _story(self.name, self.rules, self.free)
 
     def at_instant(self, instant: int) -> "Recipe":
-        """Return the recipe played up to an instant, with all that was done by then."""
+        """Return a copy positioned at an instant, with the user's actions up to then applied."""
         return replace(self, at=instant, applied=self.made_by(instant))
 
     def at_the_start(self) -> "Recipe":
-        """Return the recipe at its first position."""
+        """Return a copy of the recipe, rewound to its start."""
         return replace(self, at=0, applied=0)
 
     def without_ahead(self) -> "Recipe":

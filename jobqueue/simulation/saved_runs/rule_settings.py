@@ -89,7 +89,7 @@ class RuleSettings:
 
     @classmethod
     def of(cls, scenario: Scenario) -> "RuleSettings":
-        """Return a story's own settings."""
+        """Return the settings that a scenario's queue has."""
         policy, options = scenario.policy, scenario.options
         limits, budget, dispatch = options.limits or Limits(), options.retry_budget, options.dispatch_limit
         bands = limits.max_running_per_band or {}

@@ -89,7 +89,7 @@ _HEAD_IS_FULL = f"(SELECT count(*) FROM head) = {_HEAD_LENGTH}"
 
 
 def _free_of_head(columns: str) -> str:
-    """Return the query that locks the first `:most` jobs of `head` that no other transaction holds."""
+    """Return the query that locks up to `:most` candidates from the table `head`, skipping locked ones."""
     return f"""
         SELECT job.* FROM head,
         LATERAL (SELECT {columns} FROM jobs

@@ -53,7 +53,7 @@ _GLANCE_MILLIS = 5
 """How often `wait_for_change` checks for a change: a check takes some microseconds, and locks nothing."""
 
 _GLANCING = threading.RLock()
-"""Held by a listener while it uses its connection, and by a fork, which closes that connection."""
+"""The lock that keeps a fork from closing a listener's connection while the listener is using it."""
 
 _INHERITED: list[sqlite3.Connection] = []
 """Connections of a parent process. A child neither uses nor closes them: both would harm the parent's."""
@@ -85,7 +85,10 @@ class SqliteDatabase:
         FORKED.add(self)
 
     def stop_to_fork(self) -> None:
-        """Close a listener's connection before a fork; `before_fork` says why, and closes a session's."""
+        """Before a fork, block the listeners, and close this connection if a listener uses it.
+
+        `before_fork` explains why, and closes the connections that run transactions.
+        """
         _GLANCING.acquire()
         if self._version is not None:
             self._version = None  # another connection counts differently

@@ -13,7 +13,7 @@ Identity = tuple[int, int]
 """What distinguishes a file from every other one that has had its name: its device and its inode."""
 
 TICK_MILLIS = 50
-"""Longer than one tick of a file system's clock, if that counts fractions of seconds."""
+"""An upper bound on the resolution of file timestamps, where those have fractions of a second."""
 
 
 class SqliteFiles:
