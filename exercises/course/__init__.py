@@ -12,7 +12,7 @@ from pathlib import Path
 
 @dataclass(frozen=True, slots=True)
 class Idea:
-    """One row of the course's map. An idea is done when its lesson is.
+    """One topic of the course, shown as a row of its map. It's done when its lesson is finished.
 
     Args:
         question: what the idea answers.
@@ -71,7 +71,7 @@ class CoursePath:
 _DECLARED = tomllib.loads(Path(__file__).with_name("course.toml").read_text(encoding="utf-8"))
 
 IDEAS = {idea.number: idea for idea in (Idea(**fields) for fields in _DECLARED["ideas"])}
-"""All ideas by their lesson's number, in order."""
+"""All topics of the course by their lesson's number, in order."""
 
 PATHS = {
     name: CoursePath(
@@ -97,5 +97,5 @@ FIRST_HOUR = "first"
 
 
 def idea_of(exercise: str) -> Idea | None:
-    """Return the first idea that has this exercise; None for a teacher's own."""
+    """Return the first course topic that includes this exercise; None for a teacher's own exercise."""
     return next((idea for idea in IDEAS.values() if exercise in idea.exercises), None)

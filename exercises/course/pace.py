@@ -13,7 +13,7 @@ _LINES_READ_A_MINUTE = 10
 _MINUTES_A_LINE_WRITTEN = 1.5
 _MINUTES_A_CELL = 0.1
 _MINUTES_A_QUESTION = 0.25
-"""For thinking. The question's words are counted too."""
+"""The minutes allowed for thinking about a question, on top of the time to read it."""
 _MINUTES_TO_TRY = {"lesson.drag(": 1, "lesson.board(": 2, "lesson.own(": 5, "lesson.mission(": 5}
 _MINUTES_A_TASK = 3
 
@@ -21,7 +21,7 @@ Cell = Mapping[str, Any]
 
 
 def with_tasks(cells: list[Cell]) -> Iterator[tuple[str, Cell]]:
-    """Yield each cell of a lesson after the title of the optional task that it belongs to, or after "".
+    """Yield (task title, cell) for each cell of a lesson. The title is "" outside the optional tasks.
 
     A task begins at a text cell with `task` in its metadata, and ends before the next text cell without it.
     """

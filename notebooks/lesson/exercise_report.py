@@ -74,7 +74,7 @@ class FailedCheck(Checked):
 
 
 def passed(words: str, done: Exercise, work: Path) -> Shown:
-    """Return the report on a right answer, with a link to what comes next. `work` is around `answers/`."""
+    """Return the report on a right answer, with a link to what comes next. `work` contains `answers/`."""
     progress = Progress.read(work)
     following = progress.next_open_id([folder.name for folder in folders()], done)
     ahead = outlook(progress)

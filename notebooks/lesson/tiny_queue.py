@@ -55,7 +55,7 @@ class TinyQueue:
     # -- the rules -----------------------------------------------------------------------------------------
 
     def rank(self, job: Any) -> Any:
-        """Who is next: the smallest."""
+        """Return a job's sort key. The ready job with the smallest key is next."""
         return (-job.priority, job.run_at, job.number)
 
     def is_over(self, job: Any, now: int) -> bool:
@@ -63,7 +63,7 @@ class TinyQueue:
         return bool(now >= job.lease_until)
 
     def failed_at(self, job: Any, now: int) -> int:  # noqa: ARG002 - an override can use it
-        """When did the attempt fail whose lease is over?"""
+        """Return the time at which an attempt counts as failed if its lease expires."""
         return int(job.lease_until)
 
     def backoff(self, attempt: int) -> int:
@@ -79,11 +79,11 @@ class TinyQueue:
         return bool(job.status == "RUNNING" and token == job.token)
 
     def new_end(self, job: Any, now: int, lease_millis: int) -> int:
-        """When does a lease end that is renewed now?"""
+        """Return a lease's new expiry time if it is renewed now."""
         return max(int(job.lease_until), now + lease_millis)
 
     def start_over(self, job: Any) -> None:
-        """What does a redrive reset?"""
+        """Reset a job's attempts when it is redriven."""
         job.attempts = 0
 
     # -- what uses them ------------------------------------------------------------------------------------

@@ -108,7 +108,7 @@ class Notebook:
         return Answer(cell, as_python(cell.text), is_marked)
 
     def _whole(self) -> list[Answer]:
-        """Return the answers that one cell holds whole. For an exercise of tests, only answer cells do."""
+        """Return the answers that are complete in one cell. In a test-writing exercise: the answer cells."""
         if self._exercise.kind == "tests":
             return [one for one in self._written if one.is_marked]
         return [one for one in self._written if self._names[one.cell] == self._wanted]
@@ -152,7 +152,7 @@ class Notebook:
         return trimmed(self._exercise, _joined([self.other_code(answer), source]))
 
     def _later(self, answer: Answer) -> list[Cell]:
-        """Return the cells that can continue an answer: those down to the next answer, and parts above it."""
+        """Return the cells that may extend an answer: parts above it, and all down to the next answer."""
         rivals, starters = ({one.cell for one in some} for some in (self.answers, self._starters))
         cells = [cell for cell in self._cells if cell not in starters]
         below = [cell for cell in cells if cell.number > answer.cell.number]

@@ -83,7 +83,7 @@ class Recogniser:
         return bool(text.strip()) and not is_untouched(exercise, text)
 
     def finding(self, path: PurePosixPath, content: bytes) -> Finding:  # noqa: PLR0911  one for each kind of file
-        """Return which exercises a file answers, or why it isn't graded. `path` is the learner's own."""
+        """Return which exercises a file answers, or why it isn't graded. `path` is as the learner named it."""
         if OF_THE_KIT.fullmatch(path.as_posix()):
             spare_for = [one for one in self.named(path) if self._has_work(self.exercises[one], path, content)]
             return Finding(why_not="jobkit wrote it", is_generated=True, spare_for=tuple(spare_for))

@@ -181,7 +181,7 @@ class _Chooser:
         raise self._which(usable or assignments or others)
 
     def _certain(self) -> list[Evidence]:
-        """Find the columns that are named after the assignment or its exercises, or else the only one."""
+        """Return the columns named after the assignment or its exercises, else a sole empty column, else []."""
         title, usable = self._request.title, self._usable
         if self._system == exports.WORKSHEET:
             return usable[:1]

@@ -59,7 +59,7 @@ class Gradebook:
         self.columns = (self._added(chosen.to_add, request.maximum),) if chosen.to_add else chosen.columns
 
     def _added(self, title: str, maximum: float | None) -> Column:
-        """Add a column. Canvas and Brightspace offer to make an assignment of it during the import."""
+        """Add a gradebook column and return it. Canvas and Brightspace can import it as an assignment."""
         known, possible = [*map(letters, self._rows[0])], points_possible(self._rows)
         most = f"{maximum or sum(self._points.values()):.10g}"
         place = known.index("endoflineindicator") if "endoflineindicator" in known else len(known)
@@ -88,7 +88,7 @@ class Gradebook:
         yield from (f"{exercise[:4]} has no column" for exercise in self._points if exercise not in placed)
 
     def awaits_grading(self, entry: Entry) -> bool:
-        """Return whether Blackboard shows a submission of this learner: a word in place of the points."""
+        """Return whether Blackboard marks this learner's work as ungraded, by a word instead of points."""
         texts = [cell(self._rows[entry.row], column.place) for column in self.columns]
         is_waiting = any(text not in NO_GRADE and not is_grade(text, self.system) for text in texts)
         return self.system == exports.BLACKBOARD and is_waiting and not any(map(EXCUSED.match, texts))

@@ -92,7 +92,7 @@ def _rules(*, has_same_ids: bool) -> list[Rule]:
         return {text.casefold() for text in (one.email, one.id or one.name) if text and not text.isdecimal()}
 
     def id_in_name(one: Learner) -> set[str]:
-        """Return the keys for a folder's name that has the id in it, like `4712_Lark_Bo`."""
+        """Return the roster-matching keys of a learner whose folder name has an id, like `4712_Lark_Bo`."""
         ids = re.findall(r"[^\W_]*\d[^\W_]*", one.name)
         return {key for id in ids for key in id_with_name(one.name.replace(id, " "), [id])}
 
@@ -245,7 +245,7 @@ def _against_id(learner: Learner, entry: Entry, by_name: dict[str, set[Entry]], 
 
 
 def _against_login_in_name(learner: Learner, entry: Entry, by_name: dict[str, set[Entry]]) -> str:
-    """Say why the rest of a name like `Lark, Bo(blark)` doesn't go with its login; empty if it does."""
+    """Return a warning if the name and the login in `Lark, Bo(blark)` seem to be different people; else ""."""
     login = max(_any_logins(entry) & _parts(learner.name), key=len)
     rest = re.sub(r"[^\w,]|\d", " ", " ".join(learner.name.casefold().rsplit(login, 1)))
     named = {one for key in _as_written(rest) for one in by_name.get(key, ())}

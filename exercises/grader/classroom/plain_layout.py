@@ -129,7 +129,7 @@ def _traced(
 
 
 def _taken_literally(file: _File, shared: Collection[PurePosixPath]) -> _File:
-    """Treat a generic word as a learner's name, as for `main/ex01.py` beside `ada/ex01.py`."""
+    """Return the file with a generic word in its path taken as its learner's name, like `main/ex01.py`."""
     for path in (*reversed(file.path.parents[:-1]), file.path):
         name = EXERCISE.split(ENDINGS.sub("", spaced(path.name)))[0].strip(" _.+-")
         if path not in shared and name and name.isprintable() and (path != file.path or file.is_numbered):

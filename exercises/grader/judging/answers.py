@@ -107,7 +107,7 @@ class AnswerFile:
 
 
 def work_folder(here: Path) -> Path:
-    """Return the folder in which a learner works: the nearest with their `answers/`, or else this one."""
+    """Return the learner's work folder: the nearest folder with their `answers/`, or else the given folder."""
     for folder in (here, *here.parents):
         if os.path.exists(folder / COPIED):  # noqa: PTH110 - `Path.exists` raises for a folder that can't be read
             return around_answers(folder)
@@ -130,7 +130,7 @@ def _is_learners(answers: Path) -> bool:
 
 
 def around_answers(here: Path) -> Path:
-    """Return the folder around `answers/` if this one is inside it, or else this one."""
+    """Return the parent of the `answers/` folder that `here` is in, or `here` if it isn't in one."""
     around = next((one for one in (here, *here.parents) if one.name == FOLDER), None)
     return here if around is None else around.parent
 

@@ -101,7 +101,7 @@ class Exercise:
         return sum(task.points for task in self.tasks)
 
     def mistake(self, name: str | None) -> Misconception | None:
-        """Return the mistake with this id, if a diagnosis can name one."""
+        """Return the exercise's known mistake with this id, or None."""
         return next((one for one in (*self.misconceptions, *self.repairable) if one.id == name), None)
 
     def text(self, name: str) -> str:
@@ -198,9 +198,9 @@ def load(folder: Path) -> Exercise:
 
 
 def stories(folder: Path) -> dict[int, dict[str, Any]]:
-    """Return the checks of an exercise that are written as tables, by task and name.
+    """Return the check definitions in an exercise's exercise.toml, by task number and check name.
 
-    With `builds_on`, they are those of that exercise, and the own tables add to them or replace their keys.
+    An exercise with `builds_on` inherits that exercise's checks. Its own tables add checks or override keys.
     """
     settings = _toml(folder / SETTINGS)
     found = stories(EXERCISES / settings["builds_on"]) if "builds_on" in settings else {}

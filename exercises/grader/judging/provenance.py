@@ -110,7 +110,7 @@ def _is_the_kits_own(exercise: Exercise, tree: ast.Module) -> bool:
 
 
 def _statements(tree: ast.Module) -> int:
-    """Count the statements in a text's main blocks, without docstrings."""
+    """Count a module's statements, nested ones too, without docstrings and `else` or `except` parts."""
     found = [step for step in tree.body if not _is_text(step)]
     for step in found:  # the list grows, so nested blocks are counted too
         found += [inner for inner in getattr(step, "body", ()) if not _is_text(inner)]

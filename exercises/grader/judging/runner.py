@@ -1,4 +1,4 @@
-"""Walks an answer through an exercise's checks and gives each its verdict.
+"""Runs an exercise's checks on an answer, and gives each check a verdict.
 
 One process serves check after check. When it dies, hangs or leaves threads behind, that check has its verdict
 and a fresh process takes the next one: one broken method costs its own checks, not the others.

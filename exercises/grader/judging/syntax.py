@@ -31,7 +31,7 @@ def parse(source: str) -> ast.Module:
 
 @lru_cache(maxsize=8)
 def lines_of(source: str) -> tuple[str, ...]:
-    r"""Split a text into lines as Python counts them: a form feed or a foreign line separator ends none.
+    r"""Split source into lines as Python does: form feeds and Unicode line separators don't end a line.
 
     >>> lines_of("a\u2028b\r\nc\x0c\n")
     ('a\u2028b', 'c\x0c')
@@ -109,7 +109,7 @@ def statement_text(lines: Sequence[str], number: int) -> str:
 
 
 def _joined(parts: list[str]) -> str:
-    """Put lines together as one would write them on one line."""
+    """Join source lines into one, with a space between them except just inside brackets."""
     whole = parts[0]
     for part in parts[1:]:
         is_tight = whole.endswith(("(", "[", "{")) or part.startswith((")", "]", "}"))

@@ -97,7 +97,7 @@ class Answer:
         self._execute(self._code)
 
     def _offer(self, helpers: dict[str, str]) -> None:
-        """Make the learner's modules importable, each executed again like the answer itself."""
+        """Write the learner's helper modules to an importable folder, and forget earlier imports of them."""
         from pathlib import Path  # noqa: PLC0415  slow to load, and few answers have helpers
 
         folder = Path(self._folder, "helper-modules")
@@ -381,7 +381,7 @@ _compiled = lru_cache(maxsize=256)(partial(compile, filename="<string>", mode="e
 
 
 def _execute_generated(text: str, *names: Any) -> None:
-    """Run what `dataclasses` generates, compiled only once: an answer is loaded again for every check."""
+    """Execute source that `dataclasses` generates, caching its compilation: each check reloads the answer."""
     exec(_compiled(text), *names)  # noqa: S102  as `dataclasses` does
 
 

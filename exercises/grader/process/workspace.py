@@ -96,7 +96,7 @@ def remove_tree(folder: str) -> None:
 
 
 def _remove(folders: list[str]) -> None:
-    """Remove folders that should be empty by now, the first one last."""
+    """Remove folders that should be empty by now, in reverse order. If there are many, use threads first."""
     if len(folders) > MANY:  # some file systems take milliseconds for each, but do several at a time
         from concurrent.futures import ThreadPoolExecutor  # noqa: PLC0415  slow to load, seldom needed
 
@@ -117,7 +117,7 @@ def _move_up(inner: str, folder: str) -> str:
 
 
 def _folders_after_unlinking(folder: str) -> list[str]:
-    """Unlink everything in a folder that is no folder; return the folders in it. Links are never followed."""
+    """Delete a folder's files and links, without following the links, and return its subfolders."""
     _attempt(os.chmod, folder, OWNER_MAY_ALL)
     found = []
     try:

@@ -77,7 +77,7 @@ class Standing:
             _add(getattr(self, name), *getattr(other, name))
 
     def missed_in(self, idea: Idea) -> list[str]:
-        """Return the missed questions of an idea's lesson and stories."""
+        """Return the questions that the learner got wrong in one course topic's lesson and stories."""
         stories = {f"{STORY}/{name}" for name in idea.stories}
         return [name for name in self.missed if name in stories or name.startswith(f"{idea.number}/")]
 

@@ -80,6 +80,6 @@ def _verdict(times: float) -> str:
 
 
 def _item(mark: str, text: str, tone: str = "plain") -> Iterator[Line]:
-    """Wrap a list's item, with its mark before the first line."""
+    """Yield the wrapped lines of a list item, with the bullet or number `mark` before the first."""
     first, *rest = wrapped(text, tone, indent=" " * (len(mark) + 3))
     yield from (Line(f"  {mark} {first.text.lstrip()}", tone), *rest)

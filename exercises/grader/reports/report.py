@@ -191,7 +191,7 @@ def _headline(check: CheckResult) -> Iterator[Line]:
 
 
 def _earlier(result: Result, check: CheckResult) -> Iterator[Line]:
-    """Yield a note if the report shows a later task than the first that fails, because it shows the mistake."""
+    """Yield a note that an earlier task fails too, if the report shows a check of a later task."""
     first = min((one.task for one in result.checks if one.verdict is Verdict.FAIL), default=check.task)
     if result.diagnosis and first < check.task:
         yield Line(

@@ -221,7 +221,7 @@ class DatabaseDriver(Driver):
         return dict(view.fields)
 
     def lease(self, held: HeldLease, **wanted: Any) -> None:
-        """Compare fields of the lease that a claim gave."""
+        """Require the lease that a claim returned to have these field values."""
         self.has(held.record, wanted)
 
     def _call(self, by: str, words: str, method: str, *args: Any, **how: Any) -> Any:

@@ -39,7 +39,7 @@ def each_place(case: Case, tell: Callable[[int], bool]) -> None:
 
 
 def expires_in_its_claim(case: Case, make: Callable[[Case], Any]) -> None:
-    """Between two statements of A's claim a minute passes, and B claims: two leases, two generations."""
+    """Require different generations if A's lease expires in the middle of its claim, and B claims the job."""
 
     def tell(place: int) -> bool:
         queue, got = make(case), list[Any]()

@@ -80,7 +80,7 @@ class Database(Interleaving):
 
 
 def open_connection(database: Database, name: str) -> sqlite3.Connection:
-    """Open a connection of this name."""
+    """Open a connection to the check's database for the named client."""
     return database.connection(name)
 
 

@@ -110,7 +110,7 @@ class CodingRound(WholeQueue):
             self._expire(number, f"view J{number}")
 
     def _allow_late_refusal(self, method: str, number: int, needs: str, act: Callable[[int], None]) -> None:
-        """Call `act`. If the job has the state that it `needs` only through an expiry, allow one refusal."""
+        """Call `act` on a job. If the answer refuses because it hasn't expired a due lease yet, retry once."""
         job, trace = self.oracle.jobs[number], self.queue.case.trace
         if number not in self._overdue or job.status != needs:
             act(number)
@@ -127,7 +127,7 @@ class CodingRound(WholeQueue):
             act(number)
 
     def _expire(self, number: int, step: str) -> None:
-        """Note that a step saw an expired lease as running, and let that lease's worker report too late."""
+        """Make the answer expire an overdue lease by sending its worker's late report; say so in the trace."""
         allowed = self.queue.words(f"{step} -> hasn't expired the lease on J{number} yet, which is allowed")
         self.queue.case.retell((*self.queue.case.trace, allowed))
         self.report(self._overdue[number])

@@ -113,7 +113,7 @@ class QueueDriver(Driver):
         return self.call(f"{worker_id} polls{length}", "poll", *args, expected=expected, tell=lease_words)
 
     def lease(self, held: str, **wanted: Any) -> None:
-        """Compare fields of the lease that a poll gave."""
+        """Require the lease that a poll returned to have these field values."""
         self.has(self.find(held).record, wanted)
 
     def differ(self, *leases: str | HeldLease) -> None:

@@ -195,7 +195,7 @@ class _Drawing:
         return job, details
 
     def add_call(self, act: str, job: int, details: Mapping[str, Any]) -> None:
-        """Add a call. Sometimes the job's holder completes it afterwards, or somebody looks at a job."""
+        """Append a call to the script, sometimes followed by the holder's `complete` or by a view of a job."""
         held = self.model.jobs[job].hand_out
         if act != "view":
             self.add(act, **details)

@@ -114,7 +114,7 @@ class Shop:
         self._store.call(words, "cut_power", when, tell=lambda _: "nobody knows yet")
 
     def tries(self, token: str, account: str, amount: int, when: str) -> None:
-        """Deliver a job that changes nothing, while the power fails in the next commit, if there is one."""
+        """Deliver a job that should change no balance, with a power cut set. Ignore the result."""
         self.cut_power(when)
         with suppress(Broken):  # a receiver that writes nothing doesn't notice
             self.handle(token, account, amount)

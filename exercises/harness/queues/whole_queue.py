@@ -122,7 +122,7 @@ class WholeQueue:
         self.view(on)
 
     def renew(self, held: str | HeldLease, lease_millis: int) -> None:
-        """Let somebody renew a lease, if the queue has that method."""
+        """Renew a lease, and require the same outcome as in the oracle. Skipped if the queue has no `renew`."""
         if "renew" in self.declared.lacks:
             return
         held = self.queue.find(held)

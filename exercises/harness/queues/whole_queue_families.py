@@ -20,7 +20,7 @@ FAMILIES = SharedChecks()
     needs=("dead_and_back",),
 )
 def list_stays(case: Case, kind: type[WholeQueue]) -> None:
-    """Somebody lists J1 and J2 and keeps the list. Then J1 is redriven."""
+    """A caller keeps the list of dead letters, J1 and J2. Redriving J1 must not change that list."""
     queue = kind(case, most=1)
     for _ in range(2):
         queue.submit()
@@ -65,7 +65,7 @@ def run_hidden(
     needs=("happy_path",),
 )
 def order(case: Case, kind: type[WholeQueue]) -> None:
-    """Priorities of both signs, equal and unequal run_ats, more than ten jobs, some for later."""
+    """Workers poll more than ten jobs with mixed priorities and run_ats, some equal and some in the future."""
 
     def story(queue: WholeQueue, chance: random.Random) -> None:
         early, late = chance.choice((0, chance.randint(10, 900))), chance.randint(1_100, 5_000)
@@ -91,7 +91,7 @@ def order(case: Case, kind: type[WholeQueue]) -> None:
     needs=("happy_path",),
 )
 def ends(case: Case, kind: type[WholeQueue]) -> None:
-    """Each call in turn is the first to meet the end of a lease."""
+    """Each method in turn is the first one called at the instant when a lease expires."""
 
     def story(queue: WholeQueue, chance: random.Random) -> None:
         lease = chance.randint(100, 900)
@@ -127,7 +127,7 @@ def ends(case: Case, kind: type[WholeQueue]) -> None:
     needs=("happy_path",),
 )
 def backoff(case: Case, kind: type[WholeQueue]) -> None:
-    """Many attempts, failed or over; looked at one millisecond before the retry, and at it."""
+    """A job fails or loses its lease many times. Workers poll 1 ms before each retry is due, and when it is."""
 
     def story(queue: WholeQueue, chance: random.Random) -> None:
         queue.submit()
@@ -155,7 +155,7 @@ def backoff(case: Case, kind: type[WholeQueue]) -> None:
     needs=("happy_path",),
 )
 def tokens(case: Case, kind: type[WholeQueue]) -> None:
-    """Zombies, tokens of other jobs, old and made-up ones; in one millisecond, and after a job came back."""
+    """Workers report with expired, made-up and other jobs' tokens, also within 1 ms and after a redrive."""
 
     def story(queue: WholeQueue, chance: random.Random) -> None:
         queue.submit()
@@ -186,7 +186,7 @@ def tokens(case: Case, kind: type[WholeQueue]) -> None:
     needs=("happy_path",),
 )
 def renewals(case: Case, kind: type[WholeQueue]) -> None:
-    """Short and long ones, many in a row, the last one too late."""
+    """A worker renews its lease several times, by short and long periods. The last renewal comes too late."""
 
     def story(queue: WholeQueue, chance: random.Random) -> None:
         queue.submit()
@@ -211,7 +211,7 @@ def renewals(case: Case, kind: type[WholeQueue]) -> None:
     needs=("happy_path",),
 )
 def dead_letters(case: Case, kind: type[WholeQueue]) -> None:
-    """More than ten jobs die, by failure and by time; some come back, with their places and errors."""
+    """Eleven jobs become dead letters by failure or expiry. Some are redriven, and then fail again."""
 
     def story(queue: WholeQueue, chance: random.Random) -> None:
         for _ in range(11):
@@ -245,7 +245,7 @@ def dead_letters(case: Case, kind: type[WholeQueue]) -> None:
     needs=("happy_path",),
 )
 def cancelling(case: Case, kind: type[WholeQueue]) -> None:
-    """PENDING jobs, also while they wait for a retry; RUNNING, done and dead ones are left alone."""
+    """Cancelling works on PENDING jobs, even during a backoff, but not on RUNNING, SUCCEEDED or DEAD ones."""
 
     def story(queue: WholeQueue, chance: random.Random) -> None:
         for _ in range(3):
@@ -297,9 +297,9 @@ def cancelling(case: Case, kind: type[WholeQueue]) -> None:
     ),
 )
 def anything(case: Case, kind: type[WholeQueue]) -> None:
-    """This story was drawn at random. Compare each of its steps with the rules of the task.
+    """This script of calls is random. Compare each of its steps with the rules of the task.
 
-    What was drawn stays hidden. What is left of it, at other instants, is a story like any other.
+    The full script stays hidden. A report shows only a shrunken version, with other times.
     """
     chance = case.hide("anything")
     for _ in range(TIMES):

@@ -59,7 +59,7 @@ def tell(got: Got, agreed: tuple[str, ...] = AGREED) -> str:
 
 
 def _tell_for(queue: AnswerClass) -> partial[str]:
-    """Return `tell` for a queue: it knows only the errors that the queue's task names."""
+    """Return a formatter for call results that treats only the errors named in the task as refusals."""
     return partial(tell, agreed=(queue.error, *AGREED[1:]))
 
 
@@ -148,9 +148,9 @@ def _circumstance(seen: Seen) -> str:
     needs=("happy_path",),
 )
 def no_deadlock(case: Case, queue: AnswerClass) -> None:
-    """Every two of the methods meet, twice: nobody waits for a lock of somebody who waits, too.
+    """Two threads call each pair of methods at the same time, and must never deadlock.
 
-    Once two jobs run and one waits, so most calls find what they look for; and once the only job is dead.
+    Each pair runs from two states: with two jobs running and one pending, and with a single dead job.
     """
     busy = (SUBMIT, SUBMIT, SUBMIT, poll("W"), poll("V"))
     dead = (SUBMIT, poll("W"), FAIL)
@@ -181,7 +181,7 @@ def _each(queue: AnswerClass, job_id: str, lease: int) -> dict[str, Call]:
     needs=("happy_path",),
 )
 def one_job_two_workers(case: Case, queue: AnswerClass) -> None:
-    """Both look, both see it ready; only one may have it."""
+    """Two workers poll at the same time for the only ready job. Exactly one of them must get it."""
     ends = ("J1, attempt 1", "None")
     meet(
         case,
@@ -202,14 +202,14 @@ def one_job_two_workers(case: Case, queue: AnswerClass) -> None:
     needs=("happy_path",),
 )
 def one_report(case: Case, queue: AnswerClass) -> None:
-    """One completes, the other one fails the job, at the same time."""
+    """One thread completes a job while another fails it with the same token. One must be refused."""
     ends = ("None", f"refused with {queue.error}")
     meet(case, queue, "both accepted", (SUBMIT, poll("W")), ((COMPLETE,), (FAIL,)), ends, ends[::-1])
 
 
 @RACES.check(task=3, points=1, promise="Two submits at the same time give two ids.", needs=("happy_path",))
 def two_submits(case: Case, queue: AnswerClass) -> None:
-    """J1 and J2, whichever comes first."""
+    """Two threads submit at the same time. One must get the id J1 and the other J2."""
     meet(case, queue, "one id twice", (), ((SUBMIT,), (SUBMIT,)), ("J1", "J2"), ("J2", "J1"))
 
 
@@ -253,7 +253,7 @@ def fails_in_between(case: Case, queue: AnswerClass) -> None:
     needs=("one_job_two_workers",),
 )
 def seen_and_had(case: Case, queue: AnswerClass) -> None:
-    """B completes J1 while A polls: there is J2. Then A fails J1 without a backoff; B looks, and polls."""
+    """A must get J2 while B completes J1. And if B sees J1 PENDING while A fails it, B's poll must get J1."""
     before = (SUBMIT, poll("W"), SUBMIT)
     meet(
         case,
@@ -275,7 +275,7 @@ def seen_and_had(case: Case, queue: AnswerClass) -> None:
 
 @RACES.check(task=3, points=1, promise="A job is cancelled or handed out, never both.", needs=("happy_path",))
 def cancel_or_poll(case: Case, queue: AnswerClass) -> None:
-    """The poll comes first and the cancel is refused, or the poll finds nothing."""
+    """A cancels J1 while B polls. Either the cancel is refused, or the poll gets nothing."""
     ends = (("None", "None"), (ILLEGAL, "J1, attempt 1"))
     meet(case, queue, "both accepted", (SUBMIT,), ((on("cancel"),), (poll("B"),)), *ends)
 
@@ -287,7 +287,7 @@ def cancel_or_poll(case: Case, queue: AnswerClass) -> None:
     needs=("happy_path",),
 )
 def back_once(case: Case, queue: AnswerClass) -> None:
-    """Two operators press the button at the same time; then one does, and a worker polls."""
+    """One thread redrives a dead job while another redrives it too, polls, or lists the dead letters."""
     ends = ("None", ILLEGAL)
     back, dead = (on("retry_dead"),), (SUBMIT, poll("W"), FAIL)
     meet(case, queue, "both accepted", dead, (back, back), ends, ends[::-1], most=1)
@@ -304,7 +304,7 @@ def back_once(case: Case, queue: AnswerClass) -> None:
     needs=("happy_path",),
 )
 def own_lease(case: Case, queue: AnswerClass) -> None:
-    """The worker renews while another thread of it fails the job, and B gets it."""
+    """Thread A renews a lease while B fails the job and polls it again. A must never get B's new lease."""
     ends = (("J1, attempt 1", "J1, attempt 2"), (f"refused with {queue.error}", "J1, attempt 2"))
     meet(case, queue, "another's lease", (SUBMIT, poll("W")), ((RENEW,), (FAIL, poll("B"))), *ends)
 
@@ -336,7 +336,7 @@ def own_hand_out(case: Case, queue: AnswerClass) -> None:
     needs=("happy_path",),
 )
 def time_while_waiting(case: Case, queue: AnswerClass) -> None:
-    """Each look at the clock takes a second, and B acts while A is on its way."""
+    """Two threads call the queue while each clock reading adds a second. Neither can use an outdated time."""
     urgent, old = (
         Call("submit mail, priority 1", "submit", ("mail", "", 1, None)),
         Call("submit mail, run_at 0", "submit", ("mail", "", 0, 0)),
@@ -345,7 +345,7 @@ def time_while_waiting(case: Case, queue: AnswerClass) -> None:
     meet(case, queue, "a poll with an old time", (), ((poll("A"),), (urgent, old)), *ends, clock=RUNS)
 
     def in_order(seen: Seen) -> Wrong | None:
-        """Of two alike, the one that was submitted first became ready first."""
+        """Return a failure unless a poll after two concurrent submits gets J1."""
         first = seen.of(AFTER)[0]
         late = first.field("job_id") != "J1"
         return Wrong("C gets J1", f"C gets {tell(first)}", "a submit with an old time") if late else None
@@ -353,7 +353,7 @@ def time_while_waiting(case: Case, queue: AnswerClass) -> None:
     follow(case, queue, in_order, (SUBMIT,), (SUBMIT,), after=(poll("C"),))
 
     def ready_last(seen: Seen) -> Wrong | None:
-        """J1 came back after it had died, and J2 was ready by then."""
+        """Return a failure if J1 was redriven after J2's submit, but the next poll doesn't get J2."""
         back, first = seen.of("A")[0], seen.of(AFTER)[0]
         late = back.kind == "value" and first.field("job_id") != "J2"
         return Wrong("C gets J2", f"C gets {tell(first)}", "a redrive with an old time") if late else None
@@ -362,7 +362,7 @@ def time_while_waiting(case: Case, queue: AnswerClass) -> None:
     follow(case, queue, ready_last, back, (SUBMIT, FAIL), before=lease, after=(poll("C"),))
 
     def ready_before(seen: Seen) -> Wrong | None:
-        """A job is handed out once it is ready, not before."""
+        """Return a failure if J1 was handed out before its `next_run_at`."""
         until, run_at = seen.of("B")[0].field("lease_until"), seen.of(AFTER)[0].field("next_run_at")
         if until is None or run_at is None or run_at <= until - LEASE_MILLIS:
             return None
@@ -374,7 +374,7 @@ def time_while_waiting(case: Case, queue: AnswerClass) -> None:
 
 @RACES.check(task=3, points=1, promise="A read shows a job before a change or after it.", needs=("happy_path",))
 def whole_view(case: Case, queue: AnswerClass) -> None:
-    """PENDING with no attempt, or RUNNING with one."""
+    """B views J1 while A polls. The view must be PENDING with 0 attempts, or RUNNING with 1."""
     got = "J1, attempt 1"
     ends = ((got, "PENDING, attempts 0"), (got, "RUNNING, attempts 1"))
     meet(case, queue, "half a change", (SUBMIT,), ((poll("A"),), (VIEW,)), *ends)
@@ -384,7 +384,7 @@ def whole_view(case: Case, queue: AnswerClass) -> None:
     task=3, points=1, promise="The dead letters can be listed while jobs come in.", needs=("happy_path",)
 )
 def list_and_submit(case: Case, queue: AnswerClass) -> None:
-    """The list is empty, and nothing breaks."""
+    """B lists the dead letters while A submits a job. The list must be empty, and neither call can raise."""
     meet(case, queue, "broken off", (SUBMIT,), ((SUBMIT,), (LIST,)), ("J2", "a list of 0"))
 
 
@@ -392,5 +392,5 @@ def list_and_submit(case: Case, queue: AnswerClass) -> None:
     task=3, points=1, promise="Two threads that only look don't disturb each other.", needs=("whole_view",)
 )
 def two_readers(case: Case, queue: AnswerClass) -> None:
-    """One looks at J1, the other one lists the dead letters."""
+    """One thread views J1 while another lists the dead letters. Both must get the right result."""
     meet(case, queue, "broken off", (SUBMIT,), ((VIEW,), (LIST,)), ("PENDING, attempts 0", "a list of 0"))

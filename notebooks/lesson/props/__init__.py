@@ -1,4 +1,4 @@
-"""What only one lesson needs. A file's name begins with that lesson's number.
+"""Helpers that only one lesson needs. A file's name begins with that lesson's number.
 
 l00_setup.py         two requests, three parts; is everything installed?
 l00_worker.py        a real worker; l00_follow.py draws its job, and l00_recording.py replays a recorded run

@@ -178,7 +178,7 @@ def fresh_folder() -> Shown:
 
 @cache
 def _own_folder() -> Path:
-    """Return a folder among the learner's answers. A program that runs the lesson gets a temporary one."""
+    """Return lesson 00's working folder inside `answers/`, or a temporary one if a program runs the lesson."""
     if has_reader():
         return folder() / FOLDER / "first_job"
     scratch = tempfile.TemporaryDirectory(prefix="jobkit-first-job-", ignore_cleanup_errors=True)

@@ -151,7 +151,7 @@ class DesignRound:
         return Finished(Shown(checked + card([answer.html]), text), number, stage)
 
     def covered(self, number: int, *points: int) -> Shown:
-        """Tick the points of a stage's worked answer that you made, where there are no checkboxes."""
+        """Record which points of a stage's worked answer you made. Use this if the checkboxes don't show."""
         stage = self._stage(number)
         count = len(stage.words["points"])
         if not set(points) <= set(range(1, count + 1)):

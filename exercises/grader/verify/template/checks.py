@@ -1,4 +1,4 @@
-"""The class that ex00 asks for. Its checks are the stories in exercise.toml."""
+"""Declares the class that ex00 asks for. Its checks are the scripts in exercise.toml."""
 
 from functools import partial
 from pathlib import Path
