@@ -1,4 +1,4 @@
-"""The waiting room of ex01, in the words of the task. What an answer must promise is in exercise.toml."""
+"""Declares ex01's `WaitingRoom` for the grader, and its random check. The others are in exercise.toml."""
 
 import random
 from collections.abc import Iterator, Sequence
@@ -30,7 +30,7 @@ _NONE_HAS_NONE = r"(AttributeError|TypeError): ('NoneType' object |cannot unpack
 
 
 def _who(room: Driver, what: str, wanted: str | None, got: Any) -> None:
-    """Name three kinds of wrong id: a job where none is ready, a stranger, and one chosen on a real clock."""
+    """Fail with a specific label if an id is unknown, comes when none is ready, or is wrong at epoch times."""
     if isinstance(got, str) and (wanted is None or got not in room.jobs):
         how = "somebody" if got in room.jobs else "a stranger"
         room.case.broken(f"{what} {wanted!r}", f"{what} {got!r}", how)
@@ -53,7 +53,7 @@ Step = tuple[str, int, int]
 
 
 def any_story(case: Case) -> None:
-    """Compare calls drawn at random with the rules: what is done, and two numbers for it."""
+    """Run random scripts of calls on the answer, and compare each result with the oracle's."""
     tell_drawn(case, (1, 2, 9), _draw, _tell)
 
 

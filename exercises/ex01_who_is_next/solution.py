@@ -1,4 +1,4 @@
-"""ex01, who is next: one right answer. Jobs in the order of submission, and one key that says it all."""
+"""ex01, who is next: one right answer. It keeps jobs in submission order, and ranks them by one sort key."""
 
 from dataclasses import dataclass
 
@@ -14,7 +14,7 @@ class _Job:
 
 
 class WaitingRoom:
-    """Jobs that are waiting, and the answer to the question who is next."""
+    """Holds the waiting jobs, and decides which one runs next."""
 
     def __init__(self) -> None:
         self._jobs: list[_Job] = []
@@ -26,7 +26,7 @@ class WaitingRoom:
         return f"J{job.number}"
 
     def best(self, now: int) -> str | None:
-        """Tell the best job that is ready."""
+        """Return the id of the best ready job without taking it; None if no job is ready."""
         ready = [job for job in self._jobs if job.waiting and job.run_at <= now]
         chosen = min(ready, key=lambda job: (-job.priority, job.run_at, job.number), default=None)
         return None if chosen is None else f"J{chosen.number}"
@@ -39,7 +39,7 @@ class WaitingRoom:
         return job_id
 
     def give_back(self, job_id: str, run_at: int) -> None:
-        """Let a job wait again."""
+        """Put a taken job back, to wait until `run_at`."""
         job = self._job(job_id)
         job.waiting = True
         job.run_at = run_at

@@ -1,4 +1,4 @@
-"""The lease queue of ex02. What an answer must promise is in exercise.toml."""
+"""Declares ex02's `LeaseQueue` for the grader, and its random check. The others are in exercise.toml."""
 
 from functools import partial
 from pathlib import Path
@@ -26,11 +26,11 @@ LIMITS = {
     (1, 1_000): {7: 3},
     (5, 2_000): {8: 2, 9: 4, 10: 12},
 }
-"""By attempts and rest: how many jobs are open at any time, by seed."""
+"""For each (max_attempts, rest_millis): the random scripts' seeds, and how many unfinished jobs each keeps."""
 
 
 def any_story(case: Case) -> None:
-    """Tell calls drawn at random, at and around the ends of leases."""
+    """Run random scripts with calls at and around lease expiries, and compare the results with the oracle's."""
     for settings, widths in LIMITS.items():
         walk(case, _kind(*settings), partial(_followed, *settings), widths, calls=40)
     hard_walk(case, _kind(MANY, 30), partial(_followed, MANY, 30))

@@ -90,7 +90,7 @@ class LeaseQueue:
         return Lease(job.id, job.token, job.type, job.payload, job.attempts, job.lease_until, worker_id)
 
     def complete(self, job_id: str, token: str) -> None:
-        """Mark the job SUCCEEDED, for its holder."""
+        """Mark the job SUCCEEDED, if the token is that of its current lease."""
         job = self._held(job_id, token)
         job.status = Status.SUCCEEDED
 
@@ -101,7 +101,7 @@ class LeaseQueue:
         return JobView(job.id, job.status, job.attempts, job.run_at, job.last_error, job.failed_at)
 
     def sweep(self) -> int:
-        """End every lease whose time is over, and return how many that were."""
+        """Expire every lease that is due, and return how many expired."""
         now = self._clock.now()
         due = [job for job in self._jobs.values() if job.status is Status.RUNNING and now >= job.lease_until]
         for job in due:
@@ -109,7 +109,7 @@ class LeaseQueue:
         return len(due)
 
     def renew(self, job_id: str, token: str, lease_millis: int) -> int:
-        """Give the lease its new end, for its holder, and return it."""
+        """Extend the lease if the caller still holds it, and return its new expiry time."""
         job = self._held(job_id, token)
         job.lease_until = max(job.lease_until, self._clock.now() + lease_millis)
         return job.lease_until
@@ -123,7 +123,7 @@ class LeaseQueue:
         return job
 
     def _expire(self, job: _Job, ended_at: int) -> None:
-        """Let the attempt fail as of `ended_at`, whenever that is noticed."""
+        """Fail the attempt as of the lease's expiry, `ended_at`: schedule a retry, or make the job DEAD."""
         job.last_error = "lease expired"
         if job.attempts < self._max_attempts:
             job.status = Status.PENDING

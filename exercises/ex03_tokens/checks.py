@@ -1,4 +1,4 @@
-"""The token queue of ex03. What an answer must promise is in exercise.toml."""
+"""Declares ex03's `TokenQueue` for the grader, and its random check. The others are in exercise.toml."""
 
 from functools import partial
 from pathlib import Path
@@ -24,7 +24,7 @@ KIND = Kind(new_oracle, {"poll": 5, "complete": 2, "fail": 3, "view": 3}, looks=
 
 
 def any_story(case: Case) -> None:
-    """Tell calls drawn at random, at and around the ends of leases."""
+    """Run random scripts with calls at and around lease expiries, and compare the results with the oracle's."""
     walk(case, KIND, _followed, WIDTHS, calls=40)
     hard_walk(case, KIND, _followed)
 

@@ -109,7 +109,7 @@ class TokenQueue:
         return self._jobs[job_id]
 
     def _expire_due(self) -> None:
-        """End every lease whose time is over, before anybody looks."""
+        """Expire every lease that is due, so that no call sees it as still running."""
         now = self._clock.now()
         for job in self._jobs.values():
             if job.status is Status.RUNNING and now >= job.lease_until:

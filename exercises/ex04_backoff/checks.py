@@ -1,4 +1,4 @@
-"""The backoff of ex04, in the words of the task. What an answer must promise is in exercise.toml."""
+"""Declares ex04's `Backoff` for the grader, and the checks that need code. The others are in exercise.toml."""
 
 import random
 from collections.abc import Iterator, Sequence
@@ -27,7 +27,7 @@ ALIKE, ALL_THE_SAME = "alike", "all the same"
 
 
 def _wait(rests: Driver, what: str, wanted: int, got: object) -> None:
-    """Say in which way a wait is wrong."""
+    """Fail the check with a specific label if a wait is a float, doubled, too long or too short."""
     if isinstance(got, float):
         rests.case.broken(f"{what} {wanted} ms, an int", f"{what} {got}, a float", NOT_INT)
     if isinstance(got, int) and got != wanted:
@@ -38,7 +38,7 @@ def _wait(rests: Driver, what: str, wanted: int, got: object) -> None:
 def draws(
     rests: Driver, kind: str, first: int | None, job: str = "J1", *, generation: int = 1, seed: int = 7
 ) -> int:
-    """Draw one rest; it must be a whole number."""
+    """Call the answer's jitter method `kind` once, require an int, and return that wait."""
     got = rests.ask(kind, first, seed, job, generation, expected="a whole number")
     if type(got) is not int:
         rests.case.broken("a wait that is an int", repr(got), NOT_INT)
@@ -48,7 +48,7 @@ def draws(
 def within(
     rests: Driver, kind: str, first: int | None, least: int, most: int, *, jobs: int = JOBS
 ) -> list[int]:
-    """Draw for many jobs; each rest must lie in the range. Keeps only the last step in the trace."""
+    """Draw a wait for each of many jobs, require all to be in range, and return them. Adds one trace line."""
     before, found = rests.case.trace, []
     for number in range(1, jobs + 1):
         rests.case.retell(before)
@@ -61,14 +61,14 @@ def within(
 
 
 def check_range(rests: Driver, got: int, least: int, most: int) -> None:
-    """Require that a rest lies in its range."""
+    """Require a wait to be from `least` to `most` milliseconds."""
     if not least <= got <= most:
         how = MORE if got > most else LESS
         rests.case.broken(f"a wait from {least} to {most} ms", f"a wait of {got} ms", how)
 
 
 def uses(rests: Driver, kind: str, first: int | None, least: int, most: int) -> None:
-    """Draw for many jobs from a small range; each value must come."""
+    """Draw waits for many jobs, and require every value of a small range to occur."""
     found = {*within(rests, kind, first, least, most, jobs=MANY_JOBS)}
     if missing := [value for value in range(least, most + 1) if value not in found]:
         top = missing == [*range(missing[0], most + 1)]
@@ -77,7 +77,7 @@ def uses(rests: Driver, kind: str, first: int | None, least: int, most: int) -> 
 
 
 def spreads(rests: Driver, kind: str, first: int | None, least: int, most: int) -> None:
-    """Draw for many jobs from a large range; hardly any two may agree."""
+    """Draw waits for many jobs from a large range, and require at most `MOST_ALIKE` to be equal."""
     found = within(rests, kind, first, least, most)
     if (largest := max(found.count(value) for value in found)) > MOST_ALIKE:
         how = ALL_THE_SAME if largest == JOBS else ALIKE
@@ -85,7 +85,7 @@ def spreads(rests: Driver, kind: str, first: int | None, least: int, most: int) 
 
 
 def same_again(rests: Driver, kind: str, first: int | None) -> None:
-    """Draw once more, after other draws, and from another object: each time it must be the same."""
+    """Require the same arguments to give the same wait, after other draws and on another `Backoff` object."""
     got = draws(rests, kind, first)
     draws(rests, kind, first, "J2")
     rests.case.same("wait for J1", got, draws(rests, kind, first))
@@ -93,12 +93,12 @@ def same_again(rests: Driver, kind: str, first: int | None) -> None:
 
 
 def seed_counts(rests: Driver, kind: str, first: int | None) -> None:
-    """Draw with several seeds; not all rests may be alike."""
+    """Require the wait to depend on the seed: eight seeds must not all give the same wait."""
     _differs(rests, [draws(backoff(rests.case), kind, first, seed=seed) for seed in range(8)], "seed")
 
 
 def generation_counts(rests: Driver, kind: str, first: int | None) -> None:
-    """Draw for several hand-outs of one job; not all rests may be alike."""
+    """Require the wait to depend on the generation: eight generations must not all give the same wait."""
     got = [draws(backoff(rests.case), kind, first, generation=one) for one in range(1, 9)]
     _differs(rests, got, "generation")
 
@@ -123,14 +123,14 @@ backoff = partial(Driver, BACKOFF)
 
 
 def happy_path(case: Case) -> None:
-    """One failure: what every tutorial shows."""
+    """Require the wait after the first failure to be above 0 and within the cap."""
     rest = backoff(case).ask("rest", 1, expected="a wait")
     if not isinstance(rest, int | float) or not 0 < rest <= CAP:
         case.broken("a wait of more than 0 ms and at most 60,000 ms", repr(rest), "no wait")
 
 
 def very_many(case: Case) -> None:
-    """A job that fails every minute has failed half a million times after a year."""
+    """Require `rest` to return the cap quickly and without overflow, for up to a billion attempts."""
     rests = backoff(case)
     try:
         # Only a float overflows, and only calls within calls go too deep. There are other ways to break off.
@@ -144,13 +144,13 @@ def very_many(case: Case) -> None:
 
 
 def _line_in_rest(case: Case, late: NoAnswer) -> SourceLine | None:
-    """Where in the answer's rest it was still computing."""
+    """Return the line of the answer's `rest` method that was running when the call timed out, or None."""
     place = next(((frame.line, frame.function) for frame in late.frames if frame.function == "rest"), None)
     return source_line(place, case.source)
 
 
 def decorrelated_at_first(case: Case) -> None:
-    """There was no rest before: `previous` is None. Each job has an object of its own."""
+    """Require a first decorrelated wait, with `previous` None, to be from the base to three times the base."""
     for number in range(1, 11):
         case.retell(())
         rests = backoff(case)
@@ -158,7 +158,7 @@ def decorrelated_at_first(case: Case) -> None:
 
 
 def decorrelated_spreads(case: Case) -> None:
-    """Forty jobs that had no rest before, and forty that had one of 10 s."""
+    """Require decorrelated waits to differ among forty jobs, both after a wait of 10 s and after none."""
     rests = backoff(case)
     try:
         spreads(rests, "decorrelated", 10_000, 1_000, 30_000)
@@ -170,7 +170,7 @@ def decorrelated_spreads(case: Case) -> None:
 
 
 def any_numbers(case: Case) -> None:
-    """Numbers drawn at random, compared with the formulas of the task."""
+    """Call each method with random bases, caps and attempts, and compare with the task's formulas."""
     tell_drawn(case, (1, 2), _draw, _tell)
 
 

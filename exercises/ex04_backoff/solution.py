@@ -22,11 +22,11 @@ class Backoff:
         return min(self._cap, self._base * 2**doublings)
 
     def full(self, attempt: int, seed: int, job_id: str, generation: int) -> int:
-        """Draw a wait from 0 to the capped one."""
+        """Draw a wait from 0 to this attempt's capped backoff."""
         return draw(seed, job_id, generation, self.rest(attempt))
 
     def equal(self, attempt: int, seed: int, job_id: str, generation: int) -> int:
-        """Draw a rest from half of the capped one to all of it."""
+        """Draw a wait from half of this attempt's capped backoff to all of it."""
         whole = self.rest(attempt)
         half = whole // 2
         return half + draw(seed, job_id, generation, whole - half)

@@ -1,4 +1,4 @@
-"""The queue with dead letters of ex05. What an answer must promise is in exercise.toml."""
+"""Declares ex05's queue for the grader, and the checks that need code. The others are in exercise.toml."""
 
 import random
 from collections.abc import Iterator, Sequence
@@ -43,7 +43,7 @@ redrive_many J1 J2 spread=250 -> J1:done J2:done; view J2 -> run_at=250
 
 
 def brought_back(case: Case) -> None:
-    """Where it is ready at another instant: say which."""
+    """Require a redriven job to be ready at once. An old run_at and a backoff get their own failure labels."""
     dead = take(partial(queue, case), steps_of(EXHAUSTED))
     with named_failures({"the old run_at": "got run_at 3.0 s", "rests": "got run_at 23.0 s"}):
         dead.view("J1", status="PENDING", run_at=20_000)
@@ -51,7 +51,7 @@ def brought_back(case: Case) -> None:
 
 
 def spread_out(case: Case) -> None:
-    """Where they are not spread: say whether all of them are ready at once."""
+    """Require `redrive_many` to make three jobs ready 2 s apart, and not all at once."""
     dead = take(partial(queue, case), steps_of(SPREAD))
     with named_failures({"at once": "got run_at 7.0 s"}):
         for name, run_at in {"J1": 7_000, "J2": 9_000, "J3": 11_000}.items():
@@ -62,7 +62,7 @@ Step = tuple[str, int, int]
 
 
 def any_story(case: Case) -> None:
-    """Tell calls drawn at random."""
+    """Run random scripts of calls on the answer, and compare each result with the oracle's."""
     tell_drawn(case, (4, 15), _draw, _tell, BY_PLACE)
     oracle = partial(Oracle, MANY, 30, 30, leases=False)
     hard_walk(case, Kind(oracle, ACTS, leases=()), lambda case: Followed(queue(case, MANY, 30), oracle()))
@@ -71,7 +71,7 @@ def any_story(case: Case) -> None:
 
 
 def _draw(chance: random.Random) -> Iterator[Step]:
-    """What is done, when, and a number that chooses for what."""
+    """Generate a random script. Each step is an action, its time, and a number that picks its job or worker."""
     gaps = (0, 0, 1, 1_000, 2_000)
     return drawn(
         chance, ACTS, STEPS, lambda _: [chance.randrange(1_000)], lambda now: now + chance.choice(gaps)

@@ -1,4 +1,4 @@
-"""ex05, dead letters and redrive: one right answer. One place decides about a failure, one about a return."""
+"""ex05, dead letters and redrive: one right answer. Failures and redrives are each decided in one place."""
 
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
@@ -110,7 +110,7 @@ class DeadLetterQueue:
         )
 
     def complete(self, job_id: str, token: str) -> None:
-        """Mark the job SUCCEEDED, for its holder."""
+        """Mark the job SUCCEEDED, if the token is that of its current lease."""
         job = self._held(job_id, token)
         job.status = Status.SUCCEEDED
         job.history[-1] = replace(job.history[-1], outcome="succeeded")
@@ -122,7 +122,7 @@ class DeadLetterQueue:
         return JobView(job.id, job.status, job.attempts, job.run_at, job.last_error, *dead)
 
     def fail(self, job_id: str, token: str, error: str, *, permanent: bool = False) -> None:
-        """End the attempt, for its holder, and retry the job or make it a dead letter."""
+        """Fail the attempt if the token is current, and retry the job or make it a dead letter."""
         job = self._held(job_id, token)
         job.last_error = error
         job.history[-1] = replace(job.history[-1], outcome="failed", error=error)
@@ -137,11 +137,11 @@ class DeadLetterQueue:
             job.dead_reason = reason
 
     def dead_letters(self) -> list[str]:
-        """Tell the ids of all dead jobs."""
+        """Return the ids of all dead jobs."""
         return [job.id for job in self._jobs.values() if job.status is Status.DEAD]
 
     def history(self, job_id: str) -> list[Attempt]:
-        """Tell all attempts of a job."""
+        """Return all attempts of a job."""
         return self._jobs[job_id].history
 
     def retry_dead(self, job_id: str) -> None:
@@ -149,16 +149,16 @@ class DeadLetterQueue:
         self._revive(job_id, self._clock.now())
 
     def redrive(self, job_id: str, note: str) -> None:
-        """Bring a dead job back, with a note."""
+        """Redrive a dead job, and store the note that says why."""
         self._revive(job_id, self._clock.now())
         self._jobs[job_id].notes.append(note)
 
     def notes(self, job_id: str) -> list[str]:
-        """Tell the notes of a job."""
+        """Return the notes of a job's redrives."""
         return self._jobs[job_id].notes
 
     def redrive_many(self, job_ids: list[str], note: str, spread_millis: int = 0) -> list[tuple[str, str]]:
-        """Redrive these jobs, each once, spread."""
+        """Redrive each of these jobs once, `spread_millis` apart. Return (id, outcome) for each id."""
         rows = []
         run_at = self._clock.now()
         known = [name for name in self._jobs if name in job_ids]

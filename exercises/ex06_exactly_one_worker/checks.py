@@ -1,4 +1,4 @@
-"""What an answer to ex06 must promise to a single thread; all but one story is in exercise.toml."""
+"""The race tests of ex06, and its single-thread checks that need code. The others are in exercise.toml."""
 
 from functools import partial
 from pathlib import Path
@@ -28,7 +28,7 @@ WIDTHS = {1: 1, 2: 3, 3: 12}  # of drawn stories: how many jobs are open at any 
 
 
 def two_queues(case: Case) -> None:
-    """Let each begin with J1, and see nothing of the other."""
+    """Require two queues to share no state: each starts its ids at J1, and counts only its own jobs."""
     mail, print_ = SharedQueue(case, "the mail queue"), SharedQueue(case, "the print queue")
     mail.submit(gives="J1")
     print_.counts(0, 0, 0)
@@ -38,7 +38,7 @@ def two_queues(case: Case) -> None:
 
 
 def any_story(case: Case) -> None:
-    """Tell calls drawn at random, of one thread."""
+    """Run random scripts of calls from one thread, and compare each result with the oracle's."""
     walk(case, DRAWN, FollowedAlone, WIDTHS, calls=60)
     hard_walk(case, DRAWN, FollowedAlone)
 
@@ -59,9 +59,9 @@ RETRIES = ("counted", "failed_and_ready")
     needs=REPORTS,
 )
 def no_deadlock(case: Case) -> None:
-    """Every two of the methods meet, twice: nobody waits for a lock of somebody who waits, too.
+    """Two threads call each pair of methods at the same time, and must never deadlock.
 
-    Once two jobs run and one waits, so everything finds what it looks for; and once all is over.
+    Each pair runs from two states: with two jobs running and one pending, and with a single finished job.
     """
     busy = (submit(), submit("report"), submit(), poll("W"), poll("V"))
     over = (submit(), poll("W"), complete("before", 1))
@@ -71,7 +71,7 @@ def no_deadlock(case: Case) -> None:
 
 
 def _each(lease: int, job_id: str) -> dict[str, Call]:
-    """One call of each method; the reports are about what the call number `lease` got before."""
+    """Return one call of each queue method. Reports use the lease from setup call number `lease`."""
     reports = {"complete": complete("before", lease), "fail": fail("before", lease)}
     return {"submit": submit(), "poll": poll("B"), **reports, "view": view(job_id), "counts": counts()}
 
@@ -83,7 +83,7 @@ def _each(lease: int, job_id: str) -> dict[str, Call]:
     needs=ALONE,
 )
 def one_job_two_workers(case: Case) -> None:
-    """Both look, both see a PENDING job; only one may have it."""
+    """Two workers poll at the same time for the only PENDING job. Exactly one of them must get it."""
     meet(case, before=(submit(),), A=(poll("A"),), B=(poll("B"),), after=(poll("C"), counts()))
 
 
@@ -94,7 +94,7 @@ def one_job_two_workers(case: Case) -> None:
     needs=(*ALONE, "new_tokens"),
 )
 def two_jobs_two_workers(case: Case) -> None:
-    """Nobody goes away with nothing while a job is ready, and no two hand-outs have one token."""
+    """Two workers poll at the same time for two jobs. Each must get a job, and their tokens must differ."""
     before = (submit(), submit("report"))
     meet(case, before=before, A=(poll("A"),), B=(poll("B"),), after=(poll("C"), counts()), tokens=True)
 
@@ -106,7 +106,7 @@ def two_jobs_two_workers(case: Case) -> None:
     needs=(one_job_two_workers, two_jobs_two_workers),
 )
 def never_in_vain(case: Case) -> None:
-    """J2 is submitted before J1 is taken, so there's always a job for A."""
+    """A polls while B submits J2 and then polls. A job is ready the whole time, so A must get one."""
     B = (submit("report"), poll("B"))  # noqa: N806  the worker's name
     meet(case, before=(submit(),), A=(poll("A"),), B=B, after=(counts(),))
 
@@ -118,7 +118,7 @@ def never_in_vain(case: Case) -> None:
     needs=(one_job_two_workers, two_jobs_two_workers),
 )
 def three_workers(case: Case) -> None:
-    """What holds for two threads must hold for three."""
+    """Three workers poll at the same time for two jobs. Each job must be handed out exactly once."""
     before = (submit(), submit("report"))
     meet(case, before=before, A=(poll("A"),), B=(poll("B"),), C=(poll("C"),), after=(counts(),))
 
@@ -138,7 +138,7 @@ def completed_by_one(case: Case) -> None:
     needs=REPORTS,
 )
 def complete_or_fail(case: Case) -> None:
-    """It is SUCCEEDED, or it is PENDING and handed out again; never both."""
+    """One thread completes J1 while another fails it. J1 must end SUCCEEDED or be retried, never both."""
     lease = (submit(), poll("W"))
     end = (poll("C"), counts())
     meet(case, before=lease, A=(complete("before", 1),), B=(fail("before", 1),), after=end)
@@ -151,7 +151,7 @@ def complete_or_fail(case: Case) -> None:
     needs=(one_job_two_workers, complete_or_fail),
 )
 def old_token_meets_poll(case: Case) -> None:
-    """W has failed J1. While A gets it, W reports once more."""
+    """W has failed J1. While A polls it again, W's old token is used to complete it, and must be refused."""
     before = (submit(), poll("W"), fail("before", 1))
     meet(case, before=before, A=(poll("A"),), B=(complete("before", 1),), after=(view("J1"), counts()))
 
@@ -163,7 +163,7 @@ def old_token_meets_poll(case: Case) -> None:
     needs=ALONE,
 )
 def two_submits(case: Case) -> None:
-    """J1 and J2, whichever comes first, and both can be had."""
+    """Two threads submit at the same time. They must get the ids J1 and J2, and later polls must get both."""
     meet(case, A=(submit("mail"),), B=(submit("report"),), after=(poll("C"), poll("C"), poll("C"), counts()))
 
 
@@ -186,7 +186,7 @@ def submitted_at_once(case: Case) -> None:
     needs=ALONE,
 )
 def submit_meets_poll(case: Case) -> None:
-    """Nothing breaks, nothing is lost."""
+    """A submits a job while B polls. Either B or the next poll must get that job."""
     before = (submit(), poll("W"))
     meet(case, before=before, A=(submit("report"),), B=(poll("B"),), after=(poll("C"), counts()))
 
@@ -198,7 +198,7 @@ def submit_meets_poll(case: Case) -> None:
     needs=RETRIES,
 )
 def fail_meets_poll(case: Case) -> None:
-    """B looks at J1 and polls: nothing, if J1 hasn't failed yet, or the second attempt."""
+    """A fails J1 while B views it and polls. B gets nothing before the failure, or attempt 2 after it."""
     lease, B = (submit(), poll("W")), (view("J1"), poll("B"), view("J1"))  # noqa: N806  the worker's name
     meet(case, before=lease, A=(fail("before", 1),), B=B, after=(view("J1"), counts()))
 
@@ -210,7 +210,7 @@ def fail_meets_poll(case: Case) -> None:
     needs=(fail_meets_poll,),
 )
 def back_in_line(case: Case) -> None:
-    """J2 is still PENDING after J1 has come back, so no poll that is still to take a job can take J2."""
+    """A polls while B fails J1 and then views J2. If B sees J2 still PENDING, A must get J1."""
     before = (submit(), submit("report"), poll("W"))
     meet(case, before=before, A=(poll("A"),), B=(fail("before", 2), view("J2")), after=(counts(),))
 
@@ -234,7 +234,7 @@ def counts_add_up(case: Case) -> None:
     needs=ALONE,
 )
 def counts_of_one_instant(case: Case) -> None:
-    """J1 is done, then J2 handed out, then J3 submitted: there are four instants, and no fifth."""
+    """B counts while A completes J1, polls J2 and submits J3. The counts must match one of the four states."""
     before = (submit(), submit("report"), poll("W"))
     A = (complete("before", 2), poll("A"), submit())  # noqa: N806  the worker's name
     meet(case, before=before, A=A, B=(counts(),), after=(counts(),))
@@ -247,7 +247,7 @@ def counts_of_one_instant(case: Case) -> None:
     needs=ALONE,
 )
 def counts_of_the_first(case: Case) -> None:
-    """There is no job, or J1 is PENDING, or J1 is RUNNING."""
+    """B counts while A submits J1 and polls it. B must see no job, one PENDING job or one RUNNING job."""
     meet(case, A=(submit(), poll("A")), B=(counts(),), after=(counts(),))
 
 
@@ -258,7 +258,7 @@ def counts_of_the_first(case: Case) -> None:
     needs=ALONE,
 )
 def view_is_whole(case: Case) -> None:
-    """PENDING with no attempt, or RUNNING with one."""
+    """B views J1 while A polls. The view must be PENDING with 0 attempts, or RUNNING with 1."""
     meet(case, before=(submit(),), A=(poll("A"),), B=(view("J1"),), after=(view("J1"),))
 
 
@@ -269,7 +269,7 @@ def view_is_whole(case: Case) -> None:
     needs=REPORTS,
 )
 def nobody_waits(case: Case) -> None:
-    """A shows a wrong token and polls in vain; B and all who come later must not wait for A."""
+    """A reports with a wrong token, then polls until it gets nothing. Neither call can leave others blocked."""
     A = (complete_with("J1", "please"), poll("A"), poll("A"))  # noqa: N806  the worker's name
     meet(case, before=(submit(),), A=A, B=(poll("B"),), after=(submit(), poll("C"), counts()))
 
@@ -281,7 +281,7 @@ def nobody_waits(case: Case) -> None:
     needs=("view_is_whole",),
 )
 def two_readers(case: Case) -> None:
-    """One looks at J1, the other one counts. Then J1 is handed out as usual."""
+    """One thread views J1 while another counts the jobs. Afterwards a poll must get J1 as usual."""
     after = (poll("C"), counts())
     meet(case, before=(submit(),), A=(view("J1"),), B=(counts(),), after=after)
 
@@ -309,7 +309,7 @@ ALL_BEFORE = (
     needs=ALL_BEFORE,
 )
 def any_two_calls(case: Case) -> None:
-    """Two jobs run and one waits. Every two of the methods meet; then a worker polls, and somebody counts."""
+    """With two jobs running and one pending, two threads call each pair of methods at the same time."""
     before = (submit(), submit("report"), submit(), poll("W"), poll("V"))
     after = (poll("C"), counts())
     stories = pairs_of(KIND, _each(3, "J1"), _each(4, "J2"), "busy", before=before, after=after, tell=tell)

@@ -1,4 +1,4 @@
-"""ex06, exactly one worker: one right answer. One lock, held from the question to the end of the change."""
+"""ex06, exactly one worker: one right answer. Each call holds one lock while it both checks and changes."""
 
 import threading
 from dataclasses import dataclass

@@ -1,4 +1,4 @@
-"""The banded queue of ex08, in the words of the task. What an answer must promise is in exercise.toml."""
+"""Declares ex08's queue for the grader, and the checks that need code. The others are in exercise.toml."""
 
 import random
 from collections.abc import Iterator, Sequence
@@ -17,7 +17,7 @@ STEPS = 80
 
 
 def band_of(priority: int) -> str:
-    """H above 0, N at 0, L below."""
+    """Return a priority's band: "H" above 0, "N" at 0, "L" below 0."""
     return "H" if priority > 0 else "N" if priority == 0 else "L"
 
 
@@ -28,7 +28,7 @@ def waiting(queue: Driver, band: str) -> list[str]:
 
 
 def submit(queue: Driver, *priorities: int) -> None:
-    """Submit one job for each priority; or a single one, and say nothing about it."""
+    """Submit one job for each priority. Without any, submit one job with the answer's default priority."""
     for priority in priorities:
         queue.step("submit", priority, band=band_of(priority))
     if not priorities:
@@ -36,7 +36,7 @@ def submit(queue: Driver, *priorities: int) -> None:
 
 
 def fill(queue: Driver, **jobs: int) -> None:
-    """Submit so many jobs for each band; the trace tells it in one line."""
+    """Submit the given number of jobs to each band, as one line of the trace."""
     before = queue.case.trace
     for band, number in jobs.items():
         submit(queue, *[PRIORITIES[band]] * number)
@@ -45,7 +45,7 @@ def fill(queue: Driver, **jobs: int) -> None:
 
 
 def poll(queue: Driver, *, gives: str) -> None:
-    """Poll once for each letter; the first job of that band must come. "-" stands for None."""
+    """Poll once for each band letter in `gives`, and require that band's first job, or None for "-"."""
     for band in gives:
         wanted = "None" if band == "-" else f"a job of band {band}"
         got = queue.ask("poll", expected=wanted, tell=partial(_described, queue))
@@ -70,7 +70,7 @@ def _is_least_urgent(queue: Driver, band: str, got: str) -> bool:
 
 
 def _band(queue: Driver, got: Any) -> str:
-    """The band in which this job waits; none if it does not."""
+    """Return the band in which the job `got` is waiting; "" if it isn't waiting."""
     return next((band for band in BANDS if got in waiting(queue, band)), "")
 
 
@@ -91,7 +91,7 @@ QUEUE = AnswerClass(
 
 
 def nobody_starves(case: Case) -> None:
-    """Look only whether L gets anything; the trace tells all polls in one line."""
+    """Fill bands N and L, and require at least one of 12 polls to return a job of band L."""
     queue = Driver(QUEUE, case)
     queue.fill(N=20, L=20)
     before = case.trace
@@ -102,7 +102,7 @@ def nobody_starves(case: Case) -> None:
 
 
 def any_story(case: Case) -> None:
-    """Let jobs come and go at random."""
+    """Run random scripts of calls on the answer, and require each poll to follow the task's rules."""
     tell_drawn(case, (1, 2, 3), _draw, _tell)
 
 

@@ -33,7 +33,7 @@ class BandedQueue:
         return None
 
     def cycle_from_weights(self, high: int, normal: int, low: int) -> str:
-        """Make a cycle of one block for each band."""
+        """Return the shortest cycle with these proportions, each band's slots together, such as "HHHNNL"."""
         weights = (high, normal, low)
         divisor = gcd(*weights)
         if min(weights) < 0 or divisor == 0:

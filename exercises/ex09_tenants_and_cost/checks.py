@@ -1,4 +1,4 @@
-"""The tenant queue of ex09, in the words of the task. What an answer must promise is in exercise.toml."""
+"""Declares ex09's `TenantQueue` for the grader, and its random check. The others are in exercise.toml."""
 
 import random
 from collections import Counter
@@ -17,7 +17,7 @@ STEPS = 60
 
 
 def fill(queue: Driver, band: str = "N", cost: int = 1, **jobs: int) -> None:
-    """Submit so many jobs for each tenant; the trace tells it in one line."""
+    """Submit the given number of jobs for each tenant, as one line of the trace."""
     before = queue.case.trace
     for tenant in Counter(jobs).elements():
         queue.submit(tenant, cost, band)
@@ -26,7 +26,7 @@ def fill(queue: Driver, band: str = "N", cost: int = 1, **jobs: int) -> None:
 
 
 def poll(queue: Driver, band: str = "N", *, gives: str) -> None:
-    """Poll once for each letter; the first waiting job of that tenant must come. "-" stands for None."""
+    """Poll once for each tenant letter in `gives`, and require that tenant's first job, or None for "-"."""
     bands, tell = () if band == "N" else (band,), partial(_described, queue)
     for tenant in gives:
         expected = "None" if tenant == "-" else f"a job of {tenant}"
@@ -40,7 +40,7 @@ def poll(queue: Driver, band: str = "N", *, gives: str) -> None:
 
 
 def poll_many(queue: Driver, limit: int, band: str = "N", *, gives: Sequence[str]) -> None:
-    """Poll for so many at once; jobs of these tenants must come, in this order."""
+    """Call the answer's `poll_many`, and require jobs of the tenants in `gives`, in that order."""
     bands, tell = () if band == "N" else (band,), partial(_described_many, queue)
     expected = f"jobs of {' '.join(gives)}" if gives else "no jobs"
     got = queue.ask("poll_many", limit, *bands, expected=expected, tell=tell)
@@ -91,12 +91,12 @@ QUEUE = AnswerClass(
 
 
 def tenant_queue(case: Case, quantum: int = 0, max_running: int = 0) -> Driver:
-    """Create a queue; where a setting is 0, the answer's default has to do."""
+    """Create the answer's queue and return its driver. Trailing settings of 0 are left to its defaults."""
     return Driver(QUEUE, case, *(quantum, max_running) if max_running else (quantum,) if quantum else ())
 
 
 class TenantOracle:
-    """Says whose turn it is by the rules of the task. It walks through the rounds, so costs must be small."""
+    """A reference model of which tenant is served next. It simulates every round, so costs must be small."""
 
     def __init__(self, quantum: int, max_running: int) -> None:
         self._quantum, self._limit = quantum, max_running
@@ -106,15 +106,15 @@ class TenantOracle:
         self._running: dict[str, int] = {}
 
     def submit(self, tenant: str, cost: int, band: str) -> None:
-        """A job waits."""
+        """Add a waiting job with this cost for the tenant."""
         self._costs.setdefault(band, {}).setdefault(tenant, []).append(cost)
 
     def complete(self, tenant: str) -> None:
-        """One less is running."""
+        """Count one running job fewer for the tenant."""
         self._running[tenant] -= 1
 
     def poll(self, band: str) -> str | None:
-        """Whose job is handed out."""
+        """Hand out the band's next job, and return its tenant; None if no tenant can be served."""
         costs = self._costs.get(band, {})
         names = sorted(name for name in costs if costs[name] and not self._is_full(name))
         if not names:
@@ -144,12 +144,12 @@ Step = tuple[Any, ...]
 
 
 def any_story(case: Case) -> None:
-    """Let jobs come and go at random."""
+    """Run random scripts of calls on the answer, and require each poll to follow the task's rules."""
     tell_drawn(case, (1, 2, 3), _draw, _tell)
 
 
 def _draw(chance: random.Random) -> Iterator[Step]:
-    """The quantum and the limit, then steps: what is done, and two numbers that choose for whom and what."""
+    """Generate a random script: the queue's settings, then steps of an action, a selector number and a cost."""
     yield "settings", chance.choice((0, 3, 5, 20)), chance.choice((0, 0, 2, 3))
     yield from drawn(chance, ACTS, STEPS, lambda _: (chance.randrange(1_000), chance.randint(1, 9)))
 

@@ -1,4 +1,4 @@
-"""ex09, tenants and cost: one right answer. Rounds in which nobody can pay are counted, not walked."""
+"""ex09, tenants and cost: one right answer. It skips by arithmetic the rounds in which no tenant can pay."""
 
 
 class TenantQueue:
@@ -32,18 +32,18 @@ class TenantQueue:
         return self._hand_out(band, tenant)
 
     def complete(self, job_id: str) -> None:
-        """Give a tenant's place back."""
+        """Count one running job fewer for this job's tenant."""
         self._running[self._tenants[job_id]] -= 1
 
     def poll_many(self, limit: int, band: str = "N") -> list[str]:
-        """Poll one by one."""
+        """Poll up to `limit` times, and return the ids of the jobs that were handed out."""
         handed_out: list[str] = []
         while len(handed_out) < limit and (job_id := self.poll(band)):
             handed_out.append(job_id)
         return handed_out
 
     def _in_order(self, band: str) -> list[str]:
-        """Those who may be served, as their turns come, beginning behind the one that was served last."""
+        """Return the tenants that can be served, in turn order, starting after the one served last."""
         there = self._waiting.get(band, {})
         names = sorted(name for name in there if there[name] and self._is_free(name))
         last = self._turn.get(band, "")
@@ -53,7 +53,7 @@ class TenantQueue:
         return not self._max_running or self._running.get(tenant, 0) < self._max_running
 
     def _who_can_pay(self, band: str, order: list[str]) -> str:
-        """Let turns pass until somebody can pay, and give credit for each of them."""
+        """Return the first tenant that can afford its next job, adding credit for each turn until then."""
         last = self._turn.get(band, "")
         if last in order and self._missing(band, last) <= 0:
             return last  # its turn goes on, without another quantum

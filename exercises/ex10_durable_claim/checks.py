@@ -1,4 +1,4 @@
-"""The durable queue of ex10, on one connection. What an answer must promise is in exercise.toml."""
+"""The checks of ex10 for power cuts and concurrent clients. The plain scripts are in exercise.toml."""
 
 from collections.abc import Callable
 from functools import partial
@@ -23,7 +23,7 @@ from exercises.harness.scripts import checks
 
 
 def submitted_is_kept(case: Case) -> None:
-    """Say of a job that is not as acknowledged that it was lost."""
+    """Require a submitted job to still be PENDING after a power cut."""
     queue = sqlite_queue(case)
     queue.submit(gives="J1")
     queue.cut_power()
@@ -31,7 +31,7 @@ def submitted_is_kept(case: Case) -> None:
 
 
 def claimed_is_kept(case: Case) -> None:
-    """Likewise of a claim."""
+    """Require a claimed job to still be RUNNING after a power cut, so that no other worker gets it."""
     queue = sqlite_queue(case)
     queue.submit(gives="J1")
     queue.claim("A", gives="J1")
@@ -60,14 +60,14 @@ WRITES = ("UPDATE", "INSERT", "DELETE", "REPLACE", "WITH")
 
 
 def leased(case: Case) -> tuple[DatabaseDriver, HeldLease]:
-    """J1 is submitted and A has it until 10.0 s."""
+    """Create a queue in which A holds J1 until 10.0 s. Return its driver and A's lease."""
     queue = sqlite_queue(case)
     queue.submit(gives="J1")
     return queue, queue.claim("A", gives="J1")
 
 
 def claim(queue: DatabaseDriver, place: int, *actions: Any) -> tuple[bool, Any, list[Any]]:
-    """Let A claim while others act; return whether they did, what A got, and what they got."""
+    """Let A claim, with `actions` before statement `place`. Return whether they ran, A's result and theirs."""
     got: list[Any] = []
     call = lambda: got.append(queue.claimed("A"))  # noqa: E731  recorded where it happens
     reached, others = queue.meets("A", place, call, *actions)
@@ -78,7 +78,7 @@ def claim(queue: DatabaseDriver, place: int, *actions: Any) -> tuple[bool, Any, 
     task=4, points=2, promise="Two workers claim at the same time: one gets the job.", needs=("others_go_on",)
 )
 def one_job_two_claims(case: Case) -> None:
-    """One job. B's whole claim comes between two statements of A's."""
+    """There is one job. B claims between two SQL statements of A's claim, and only one of them can get it."""
     _two_claims(case, jobs=1)
 
 
@@ -89,7 +89,7 @@ def one_job_two_claims(case: Case) -> None:
     needs=("others_go_on",),
 )
 def two_jobs_two_claims(case: Case) -> None:
-    """Two jobs, and the same meeting."""
+    """There are two jobs. B claims between two SQL statements of A's claim, and each must get its own job."""
     _two_claims(case, jobs=2)
 
 
@@ -114,13 +114,13 @@ def _two_claims(case: Case, jobs: int) -> None:
     needs=("others_go_on", "dated_at_the_end"),
 )
 def claim_meets_its_end(case: Case) -> None:
-    """A's claim takes a minute. Between two of its statements B claims the job that A has lost."""
+    """A's lease expires in the middle of its claim, and B claims the job. Their generations must differ."""
     expires_in_its_claim(case, sqlite_queue)
 
 
 @check(task=4, points=1, promise="Two submit at the same time: two jobs, two ids.", needs=("others_go_on",))
 def two_submits_meet(case: Case) -> None:
-    """B's whole submit comes between two statements of A's."""
+    """B submits between two SQL statements of A's submit. They must get different ids."""
 
     def story(place: int) -> bool:
         queue = sqlite_queue(case)
@@ -195,7 +195,7 @@ def two_sweeps_meet(case: Case) -> None:
     needs=("handed_out",),
 )
 def waited_and_claimed(case: Case) -> None:
-    """While the database isn't A's, 9 s go by, and another program writes."""
+    """9 s pass before A's claim gets the write lock. The lease must count from the end of that wait."""
 
     def story(place: int) -> bool:
         queue = sqlite_queue(case)
@@ -217,7 +217,7 @@ def waited_and_claimed(case: Case) -> None:
     needs=("dated_at_the_end",),
 )
 def waited_and_expired(case: Case) -> None:
-    """B claims at 9.0 s. Before the database is B's, it is 12.0 s: J1 is ready since 11.0 s, J2 is new."""
+    """B claims at 9.0 s but gets the write lock at 12.0 s. J1, ready since 11.0 s, goes before a new J2."""
 
     def story(place: int) -> bool:
         queue, _ = leased(case)
@@ -239,7 +239,7 @@ def waited_and_expired(case: Case) -> None:
     needs=("failed",),
 )
 def waited_and_dated(case: Case) -> None:
-    """A submits J1, or fails it. Before the database is A's, it is 5.0 s, and another program writes."""
+    """A submits or fails J1, but gets the write lock only at 5.0 s. J1's run_at must count from then."""
 
     def submits(place: int) -> bool:
         queue = sqlite_queue(case)
@@ -266,7 +266,7 @@ def waited_and_dated(case: Case) -> None:
     needs=("too_late",),
 )
 def waited_and_late(case: Case) -> None:
-    """A reports at 9.999 s. While the database isn't A's, time passes until 10.5 s."""
+    """A reports at 9.999 s, but gets the write lock only at 10.5 s, after its lease has expired."""
 
     def story(place: int, method: str) -> bool:
         queue, held = leased(case)
@@ -289,7 +289,7 @@ def waited_and_late(case: Case) -> None:
     needs=("claimed_is_kept",),
 )
 def power_cut_in_a_claim(case: Case) -> None:
-    """The power fails between two statements of A's claim, at each place."""
+    """The power fails during A's claim. This is tried before each of its SQL statements."""
 
     def story(place: int) -> bool:
         queue = sqlite_queue(case)
@@ -312,7 +312,7 @@ def power_cut_in_a_claim(case: Case) -> None:
     needs=("failed", "claimed_is_kept"),
 )
 def power_cut_in_a_report(case: Case) -> None:
-    """The power fails between two statements of A's fail, at each place."""
+    """The power fails while A fails its job. This is tried before each of the call's SQL statements."""
 
     def story(place: int) -> bool:
         queue, held = leased(case)
@@ -334,7 +334,7 @@ def power_cut_in_a_report(case: Case) -> None:
 
 
 def _is_to_write(queue: DatabaseDriver) -> bool:
-    """Whether the call still had something to write after the others had acted."""
+    """Return whether the interrupted call ran a writing SQL statement after the other clients' actions."""
     return any(text.lstrip().upper().startswith(WRITES) for text in queue.after)
 
 

@@ -1,4 +1,4 @@
-"""B makes whole calls between two statements of A's. The result must be that of some order of the calls."""
+"""Checks of ex10 in which B acts between two SQL statements of A's call. Results must match a serial order."""
 
 import re
 from functools import partial
@@ -24,13 +24,13 @@ MEETINGS = {
     EXPIRED: dict.fromkeys(("claim", "fail", "view"), ("claim", "submit")),
     READY: {"claim": ("claim and fail",)},
 }
-"""By what has become of J1: what A does, and what B does in between."""
+"""For each starting state of J1: A's calls, each with the calls that B makes between its statements."""
 INSTANTS = {HELD: (5_000, 5_000), EXPIRED: (12_000, 20_000), READY: (5_000, 5_000)}
-"""When J2 is submitted, and when A and B meet."""
+"""For each starting state of J1: the time of J2's submit, and the time of A's and B's concurrent calls."""
 
 
 class _Model:
-    """The rules, and the same calls as an answer gets. J1 is leased first, unless it is READY; J2 waits."""
+    """Computes the calls' expected results on an oracle with two jobs. J1 is leased unless `begin` is READY."""
 
     def __init__(self, begin: str) -> None:
         self._oracle = Oracle(base=1_000, cap=1_000)
@@ -41,7 +41,7 @@ class _Model:
         self._oracle.submit(second)
 
     def call(self, act: str) -> Any:
-        """Make a call; return what an answer's result comes down to."""
+        """Make the call `act` on the oracle, and return its result in the form used to compare the answer's."""
         if act in {"claim", "claim and fail"}:
             job = self._oracle.poll(self._now, 10_000, act)
             if job and act == "claim and fail":
@@ -116,7 +116,7 @@ def _meet(case: Case, begin: str, mine: str, theirs: tuple[str, ...], place: int
 
 
 def _in_order(begin: str, mine: str, theirs: tuple[str, ...], before: int) -> list[Any]:
-    """What comes back if so many of B's calls come before A's, and how J1 and J2 are then."""
+    """Return the expected results, and J1's and J2's final views, if `before` of B's calls precede A's."""
     model = _Model(begin)
     first = [model.call(act) for act in theirs[:before]]
     own = model.call(mine)
@@ -146,7 +146,7 @@ def any_meeting(case: Case) -> None:
     needs=("swept", "dated_at_the_end", "waited_and_late"),
 )
 def waited_and_swept(case: Case) -> None:
-    """A sweeps, or looks, at 9.0 s. Before the database is A's, it is 12.0 s, and another program writes."""
+    """A sweeps or views at 9.0 s, but gets the write lock only at 12.0 s, after J1's lease has expired."""
 
     def story(place: int, *, sweeps: bool) -> bool:
         queue = sqlite_queue(case)

@@ -1,4 +1,4 @@
-"""Stories of ex10 drawn at random: several processes use one file, and now and then one of them restarts."""
+"""Random scripts for ex10, in which several clients share one SQLite file and sometimes restart."""
 
 from contextlib import suppress
 from dataclasses import replace
@@ -22,7 +22,7 @@ PROCESSES = ("A", "B", "C")
 
 
 class Followed:
-    """The answer's queues on one file, beside the oracle. Calls that name no process come from each in turn."""
+    """Makes each call on both the answer's queue and the oracle. Clients take turns unless a call names one."""
 
     def __init__(self, case: Case) -> None:
         self._queue = sqlite_queue(case)
@@ -44,7 +44,7 @@ class Followed:
         return job
 
     def poll(self, worker_id: str, lease_millis: int) -> HeldLease | None:
-        """Let a worker claim; its generation must be new to the job."""
+        """Let a worker claim, and require the oracle's job, with a generation that this job has never had."""
         self._expire_due()
         job = self._oracle.poll(self._now, lease_millis, "held")
         gives = job.id if job else None
@@ -61,7 +61,7 @@ class Followed:
         return held
 
     def report(self, method: str, held: HeldLease | None, *args: Any, number: int) -> None:
-        """Let somebody complete or fail a job; without a lease, with a generation that is still to come."""
+        """Complete or fail a job, and require the oracle's outcome. Without `held`, use a future generation."""
         self._expire_due()
         job, given = self._oracle.jobs[number], self._given.get(number, [])
         shown = held.token if held else max(given, default=0) + 1
@@ -72,7 +72,7 @@ class Followed:
         getattr(self._queue, method)(held, *(args if accepted else ()), gives=gives)
 
     def sweep(self) -> None:
-        """Sweep. What a call has seen as expired, it may have written down, or left to the sweep."""
+        """Sweep, and check the count. It can include or omit expiries that an earlier call already saw."""
         due = self._due()
         most = len(due | self._noticed)
         got = self._queue.swept(self._next())
@@ -112,7 +112,7 @@ class Followed:
     needs=("refused_and_closed", "any_text"),
 )
 def broken_and_closed(case: Case) -> None:
-    """A fails J1 with a file's name that isn't text, so SQLite can't store it. Then B submits."""
+    """A fails J1 with an error message that SQLite can't encode. B must still be able to submit afterwards."""
     queue = sqlite_queue(case)
     queue.submit(gives="J1")
     held = queue.claim("A", gives="J1")
@@ -132,6 +132,6 @@ def broken_and_closed(case: Case) -> None:
     ),
 )  # fmt: skip
 def any_story(case: Case) -> None:
-    """This story was drawn at random. Compare each of its steps with the rules of the task."""
+    """This script of calls is random. Compare each of its steps with the rules of the task."""
     walk(case, DRAWN, Followed, WIDTHS, calls=40)
     hard_walk(case, DRAWN, Followed)

@@ -108,7 +108,7 @@ class DurableQueue:
             self._demand_one(changed, job_id, generation)
 
     def fail(self, job_id: str, generation: int, error: str) -> None:
-        """End the attempt, for the worker that holds the current lease; the job is ready again after a rest."""
+        """Fail the attempt if the caller holds the current lease. The job is ready again after a backoff."""
         with self._transaction() as now:
             self._expire_due(now)
             failed = self._connection.execute(
@@ -136,7 +136,7 @@ class DurableQueue:
 
     @contextmanager
     def _transaction(self) -> Iterator[int]:
-        """Have the file alone for a few statements; all of them count, or none. Give the present instant."""
+        """Run a `with` block as one transaction that holds the write lock, and yield the current time."""
         self._connection.execute("BEGIN IMMEDIATE")
         try:
             yield self._clock.now()

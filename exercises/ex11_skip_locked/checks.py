@@ -1,4 +1,4 @@
-"""Claims and reports of ex11, one after the other. What an answer must promise is in exercise.toml."""
+"""The checks of ex11 that need code, mostly concurrent claims and cancels. The others are in exercise.toml."""
 
 from collections.abc import Callable
 from pathlib import Path
@@ -15,7 +15,7 @@ from exercises.harness.scripts import checks
 
 
 def handed_out_again(case: Case) -> None:
-    """Look also whether the second hand-out has a generation of its own."""
+    """Require a job whose lease has expired to be claimed again, with a new generation."""
     queue = ServerDriver(case)
     queue.submit("mail", "to Ada", gives="J1")
     old = queue.claim("A", gives="J1")
@@ -37,7 +37,7 @@ SHORT = "short lease"
 
 @check(task=2, points=2, promise="Two workers claim at the same time: one gets the job.", needs=("handed_out",))
 def one_job_two_claims(case: Case) -> None:
-    """One job. B's whole claim comes between two statements of A's."""
+    """There is one job. B claims between two SQL statements of A's claim, and only one of them can get it."""
 
     def story(place: int) -> bool:
         queue = ServerDriver(case)
@@ -60,7 +60,7 @@ def one_job_two_claims(case: Case) -> None:
     needs=("handed_out",),
 )
 def two_jobs_two_claims(case: Case) -> None:
-    """Two jobs, and the same meeting. B waits for nobody."""
+    """There are two jobs. B claims between two SQL statements of A's claim, and must get one at once."""
     _each_gets_one(case, lambda queue: queue.claiming("B"))
 
 
@@ -99,7 +99,7 @@ def _each_gets_one(case: Case, theirs: Callable[[ServerDriver], Action]) -> None
     needs=("handed_out",),
 )
 def passed_over(case: Case) -> None:
-    """Z has locked J1 and not yet decided. A gets J2 at once; when Z gives up, J1 is there again."""
+    """Z has locked J1's row. A must get J2 at once, and J1 once Z has released the lock."""
     queue = ServerDriver(case)
     queue.submit(gives="J1")
     queue.submit(gives="J2")
@@ -117,7 +117,7 @@ def passed_over(case: Case) -> None:
     needs=("handed_out_again", "passed_over"),
 )
 def passed_over_when_over(case: Case) -> None:
-    """J1's lease has ended, and Z is just taking it."""
+    """J1's lease has expired, and Z has locked its row. B's claim must skip J1 and get J2."""
     queue = ServerDriver(case)
     queue.submit(gives="J1")
     queue.claim("A", gives="J1")
@@ -135,7 +135,7 @@ def passed_over_when_over(case: Case) -> None:
     needs=("handed_out_again",),
 )
 def claim_meets_its_end(case: Case) -> None:
-    """A's claim takes a minute. Between two of its statements B claims the job that A has lost."""
+    """A's lease expires in the middle of its claim, and B claims the job. Their generations must differ."""
     expires_in_its_claim(case, ServerDriver)
 
 
@@ -146,7 +146,7 @@ def claim_meets_its_end(case: Case) -> None:
     needs=("handed_out",),
 )
 def whole_lease(case: Case) -> None:
-    """A moment passes before a statement of A's claim, at each place up to the one that writes."""
+    """Time passes during A's claim, before the statement that writes. The lease must count from after that."""
 
     def story(place: int) -> bool:
         queue = ServerDriver(case)
@@ -190,7 +190,7 @@ def cancelled(case: Case) -> None:
 
 @check(task=4, points=1, promise="All jobs are cancelled at the same time.", needs=(cancelled,))
 def all_at_once(case: Case) -> None:
-    """Somebody looks between two statements of A's cancel, at each place."""
+    """Another client reads two jobs in the middle of A's cancel. It must see both cancelled, or neither."""
 
     def story(place: int) -> bool:
         queue = ServerDriver(case)
@@ -206,7 +206,7 @@ def all_at_once(case: Case) -> None:
 
 @check(task=4, points=1, promise="A cancel waits for a row that somebody else has locked.", needs=(cancelled,))
 def locked_row_cancelled(case: Case) -> None:
-    """Z has locked J1, and gives it back unchanged during A's cancel or after it. J1 stays PENDING."""
+    """Z locks the PENDING job J1, and releases it during or after A's cancel. A must wait, and not skip J1."""
 
     def story(place: int) -> bool:
         queue = ServerDriver(case)
@@ -234,7 +234,7 @@ def locked_row_cancelled(case: Case) -> None:
     needs=(cancelled,),
 )
 def no_circle(case: Case) -> None:
-    """A names J1 and J2, B names J2 and J1. B may wait for A, but not with a row in hand that A needs."""
+    """A cancels J1 and J2 while B cancels J2 and J1. B can wait for A, but not while locking a row A needs."""
 
     def story(place: int) -> bool:
         queue = ServerDriver(case)

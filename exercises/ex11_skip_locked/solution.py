@@ -69,7 +69,7 @@ class ServerQueue:
             raise StaleLeaseError(f"generation {generation} is not the current lease on {job_id}")
 
     def fail(self, job_id: str, generation: int, error: str) -> None:
-        """End the attempt, for the worker that holds the current lease; the job is ready again after a rest."""
+        """Fail the attempt if the caller holds the current lease. The job is ready again after a backoff."""
         changed = self._connection.execute(
             """
             UPDATE jobs SET status = 'PENDING', last_error = %s,

@@ -1,4 +1,4 @@
-"""The checks of ex12 that need code: seams between words, and drawn stories. The rest is in exercise.toml."""
+"""The checks of ex12 that need code: colliding joined strings, and random scripts. See also exercise.toml."""
 
 import random
 from collections.abc import Iterator, Sequence
@@ -15,7 +15,7 @@ SEAMS = ("", ":", "/", "|", "-", " ", ".", ",", "_", "\n")
 
 
 def seams(case: Case) -> None:
-    """Put signs between tenant and key."""
+    """Require tenant "a" with key "b:c" to differ from tenant "a:b" with key "c", for several separators."""
     shop, number = Shop(case), 0
     for seam in SEAMS:
         number += 2
@@ -25,7 +25,7 @@ def seams(case: Case) -> None:
 
 
 def seams_of_the_content(case: Case) -> None:
-    """To pay "off Ada" is not to payoff "Ada"; the same holds with any sign between."""
+    """Type "pay" with payload "off:Ada" must conflict with "pay:off" and "Ada", whatever the separator."""
     shop = Shop(case)
     for number, seam in enumerate(SEAMS, start=1):
         shop.submit(f"order-{number}", "pay", f"off{seam}Ada", gives=f"J{number}")
@@ -135,7 +135,7 @@ def _tell_deliveries(case: Case, story: Sequence[Step]) -> None:
     ),
 )  # fmt: skip
 def any_requests(case: Case) -> None:
-    """This story was drawn at random. Compare each of its steps with the rules of the task."""
+    """This script of calls is random. Compare each of its steps with the rules of the task."""
     tell_drawn(case, SEEDS, _draw_requests, _tell_requests)
 
 
@@ -150,5 +150,5 @@ def any_requests(case: Case) -> None:
     ),
 )  # fmt: skip
 def any_deliveries(case: Case) -> None:
-    """This story was drawn at random. Compare each of its steps with the rules of the task."""
+    """This script of calls is random. Compare each of its steps with the rules of the task."""
     tell_drawn(case, SEEDS, _draw_deliveries, _tell_deliveries)

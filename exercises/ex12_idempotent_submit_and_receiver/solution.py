@@ -1,4 +1,4 @@
-"""ex12, idempotent submit and receiver: one right answer. Effect and mark are one write."""
+"""ex12, idempotent submit and receiver: one right answer. One commit both pays a job and marks it as paid."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -120,7 +120,7 @@ class Receiver:
         return balance
 
     def balance(self, account: str) -> int:
-        """Tell what is in the account."""
+        """Return the account's balance."""
         return self._store.get(f"balance {account}") or 0
 
     def _first_answer(self, job_id: str, done: Mapping[str, Any], account: str, amount: int) -> int:

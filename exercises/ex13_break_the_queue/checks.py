@@ -15,19 +15,19 @@ KNOWN_TASK = 2
 
 @check(task=1, points=1, promise="At least one test asks a queue something, and passes on every correct queue.")
 def one_sound_test(case: Case) -> None:
-    """A test that fails on a right queue, or asks it nothing, says nothing about any queue."""
+    """A test counts only if it calls the queue, and passes on every correct queue."""
     Trials(case, SUBJECTS).demands_a_sound_test()
 
 
 @check(task=1, points=2, promise="None of your tests fails on the correct queue.")
 def right_queue(case: Case) -> None:
-    """This queue keeps every rule of the task. A test that fails on it demands something else."""
+    """Your tests run on a queue that keeps every rule. A test that fails here demands too much."""
     Trials(case, SUBJECTS).demands_passing(FIRST)
 
 
 @check(task=1, points=2, promise="None of your tests fails on a correct queue that is built differently.")
 def built_otherwise(case: Case) -> None:
-    """Two more queues keep every rule, with other insides. Tests may demand only what the rules promise."""
+    """Your tests run on two more correct queues, built differently. Demand only what the rules promise."""
     Trials(case, SUBJECTS).demands_passing(*OTHERS)
 
 
@@ -43,7 +43,7 @@ def known(flaw: Flaw) -> Check:
 
 
 def hidden(family: str, place: int) -> Check:
-    """Make the check that some test fails on a queue of this family; which one it is, is drawn."""
+    """Make the check that some test fails on a queue with a randomly drawn hidden flaw of this family."""
 
     def story(case: Case) -> None:
         drawn = SUBJECTS.drawn(family, case.hide(family, "queue"))

@@ -134,7 +134,7 @@ class Queue:
         return job
 
     def _expire_due(self) -> int:
-        """End every lease whose time is over, before anybody looks. Return the present instant."""
+        """Expire every lease that is due, and return the current time."""
         now = self._clock.now()
         for job in self._jobs.values():
             if job.status is Status.RUNNING and now >= job.lease_until:
@@ -142,7 +142,7 @@ class Queue:
         return now
 
     def _end_attempt(self, job: _Job, at: int, error: str) -> None:
-        """Note a failure of this instant: the job rests and is tried again, or it is dead."""
+        """Record a failure at the time `at`: schedule a retry after the backoff, or make the job DEAD."""
         job.last_error = error
         if job.attempts >= self._max_attempts:
             job.status = Status.DEAD

@@ -1,4 +1,4 @@
-"""ex13, break the queue: one right answer. Each test stands where a right queue and a wrong one part ways."""
+"""ex13, break the queue: one right answer. Each test aims at a case that a flawed queue gets wrong."""
 
 from jobqueue import IllegalStateError, StaleTokenError
 
@@ -13,7 +13,7 @@ def refuses(error, call, *args):
 
 
 def kill(queue, clock, job_id, attempts):
-    """Fail a job as often as it may be tried."""
+    """Poll and fail a job `attempts` times, to make it a dead letter."""
     for _ in range(attempts):
         clock.advance(60_000)
         queue.fail(job_id, queue.poll("killer", 10_000).token, "broken")

@@ -6,7 +6,7 @@ from exercises.harness.jobs.checks import CRASHES, ERRORS, ZOMBIES, Inputs, Job
 
 
 def vary(orders: Inputs, chance: random.Random) -> Inputs:
-    """Return other orders. Customers and amounts that were equal stay equal."""
+    """Return random orders like the given ones. Customers and amounts that were equal stay equal."""
     shift, mark = chance.randrange(100, 9000), chance.randrange(100)
     return [(number + shift, f"{name}{mark}", cents + shift + mark) for number, name, cents in orders]
 

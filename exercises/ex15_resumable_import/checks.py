@@ -6,7 +6,7 @@ from exercises.harness.jobs.checks import CRASHES, ERRORS, ZOMBIES, Inputs, Job
 
 
 def vary(rows: Inputs, chance: random.Random) -> Inputs:
-    """Return other rows with the same marks, and one more at the end. Rows that were equal stay equal."""
+    """Return random rows with the same page markers, and one more at the end. Equal rows stay equal."""
     shift = chance.randrange(10, 9000)
     other = [row if isinstance(row, str) else (f"{row[0]}{shift}", row[1] + shift) for row in rows]
     return [*other, ("last", shift)]

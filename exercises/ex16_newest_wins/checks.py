@@ -7,7 +7,7 @@ from exercises.harness.jobs.checks import CRASHES, ERRORS, ZOMBIES, Inputs, Job
 
 
 def vary(changes: Inputs, chance: random.Random) -> Inputs:
-    """Return other changes. Their versions keep their order, and the first version of all stays 1."""
+    """Return random changes like the given ones. Versions keep their order, and version 1 stays 1."""
     mark, stretch = chance.randrange(10, 9000), chance.randrange(2, 50)
 
     def other(contact: str, version: int, email: str, *deleted: bool) -> tuple[object, ...]:

@@ -42,7 +42,7 @@ CHECKS = (
     needs=("one_report", "time_while_waiting"),
 )
 def report_after_waiting(case: Case) -> None:
-    """Each look at the clock takes a second. While A's report is on its way, B submits J2 and views J1.
+    """Each clock reading adds a second. While A reports on J1, B submits J2 and views J1.
 
     J2's run_at tells the time of B's submit. If B then sees J1 RUNNING, A's report comes later than that.
     """

@@ -140,20 +140,20 @@ class JobQueue:
             return job.lease()
 
     def complete(self, job_id: str, token: str) -> None:
-        """Mark the job SUCCEEDED, for its holder."""
+        """Mark the job SUCCEEDED, if the token is that of its current lease."""
         with self._lock:
             job, _ = self._held(job_id, token)
             job.status = SUCCEEDED
 
     def fail(self, job_id: str, token: str, error: str | None) -> None:
-        """End the attempt, for its holder."""
+        """Fail the attempt, if the token is that of the job's current lease."""
         error = "failed" if error is None else error
         with self._lock:
             job, now = self._held(job_id, token)
             self._end_attempt(job, now, error)
 
     def cancel(self, job_id: str) -> None:
-        """Take back a PENDING job."""
+        """Cancel a PENDING job."""
         with self._lock:
             self._in_state(job_id, PENDING).status = CANCELLED
 
@@ -179,7 +179,7 @@ class JobQueue:
     # The callers of the methods below hold the lock.
 
     def _expire_due(self) -> int:
-        """End every lease that is over, as of the instant of its end; return now."""
+        """Expire every lease that is due, as of its expiry time. Return the current time."""
         now = self._clock.now()
         for job in self._jobs.values():
             if job.status == RUNNING and now >= job.lease_until:

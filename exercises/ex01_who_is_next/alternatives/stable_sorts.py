@@ -5,7 +5,7 @@ Python's sort keeps the order of what is equal, so each sort leaves the one befo
 
 
 class WaitingRoom:
-    """A dictionary of those who wait."""
+    """Keeps the waiting jobs in a dictionary, and sorts them to find the next one."""
 
     def __init__(self) -> None:
         self._count = 0
@@ -19,7 +19,7 @@ class WaitingRoom:
         return "J" + str(self._count)
 
     def best(self, now: int) -> str | None:
-        """Sort, and look who stands first."""
+        """Sort the waiting jobs, and return the id of the first that is ready, or None."""
         numbers = sorted(self._waiting)
         numbers.sort(key=self._run_at)
         numbers.sort(key=self._priority, reverse=True)
@@ -29,7 +29,7 @@ class WaitingRoom:
         return None
 
     def take(self, now: int) -> str | None:
-        """Strike the best job off the list."""
+        """Remove the best ready job from the waiting jobs, and return its id, or None."""
         name = self.best(now)
         if name:
             number = int(name[1:])
@@ -37,7 +37,7 @@ class WaitingRoom:
         return name
 
     def give_back(self, job_id: str, run_at: int) -> None:
-        """Put a job back on the list."""
+        """Make a taken job wait again until `run_at`, with its old priority."""
         number = int(job_id[1:])
         self._waiting[number] = (self._taken.pop(number), run_at)
 

@@ -7,7 +7,7 @@ from heapq import heapify, heappop, heappush
 
 
 class WaitingRoom:
-    """Two heaps."""
+    """Keeps the waiting jobs in two heaps: ready jobs, and jobs that are due later."""
 
     def __init__(self) -> None:
         self._priorities: list[int] = []
@@ -32,7 +32,7 @@ class WaitingRoom:
         return f"J{heappop(self._ready)[2]}" if self._ready else None
 
     def give_back(self, job_id: str, run_at: int) -> None:
-        """Let a job wait again."""
+        """Put a taken job back, to wait until `run_at`."""
         heappush(self._later, (run_at, int(job_id.removeprefix("J"))))
 
     def _move(self, now: int) -> None:

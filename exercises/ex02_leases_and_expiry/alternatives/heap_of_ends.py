@@ -1,4 +1,4 @@
-"""Another right answer: a heap of the ends of leases. An entry that is true no longer is passed over."""
+"""Another right answer: it keeps the leases' expiry times in a heap, and skips outdated entries."""
 
 from dataclasses import dataclass, replace
 from enum import StrEnum
@@ -46,7 +46,7 @@ class JobView:
 
 
 class LeaseQueue:
-    """Views are kept as they are shown, and replaced as a whole by each change."""
+    """A queue with leases that stores each job as a `JobView`, and replaces that view on each change."""
 
     def __init__(self, clock: TimeSource, max_attempts: int, rest_millis: int) -> None:
         self._clock, self._most, self._rest = clock, max_attempts, rest_millis
@@ -80,7 +80,7 @@ class LeaseQueue:
         return Lease(view.id, token, *self._work[number], view.attempts, now + lease_millis, worker_id)
 
     def complete(self, job_id: str, token: str) -> None:
-        """Finish a job for its holder."""
+        """Mark a job SUCCEEDED, if the caller holds its current lease."""
         number = self._demand(job_id, token)
         del self._leases[token]
         self._change(number, status=Status.SUCCEEDED)
@@ -91,7 +91,7 @@ class LeaseQueue:
         return self._views[int(job_id[1:]) - 1]
 
     def sweep(self) -> int:
-        """Take ends from the heap until one is to come."""
+        """Pop the leases that are due from the heap and expire them. Return how many expired."""
         ended = 0
         while self._ends and self._ends[0][0] <= self._clock.now():
             end, number, token = heappop(self._ends)
@@ -107,7 +107,7 @@ class LeaseQueue:
         return ended
 
     def renew(self, job_id: str, token: str, lease_millis: int) -> int:
-        """Lengthen a lease for its holder."""
+        """Extend a lease, if the caller still holds it."""
         number = self._demand(job_id, token)
         end = self._clock.now() + lease_millis
         if end > self._leases[token]:

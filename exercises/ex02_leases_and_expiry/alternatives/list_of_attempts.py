@@ -45,7 +45,7 @@ class JobView:
 
 
 class Attempt:
-    """One hand-out: it ends by a success or by time."""
+    """One attempt at a job. It ends when the job is completed or the lease expires."""
 
     def __init__(self, until: int) -> None:
         self.until = until
@@ -54,7 +54,7 @@ class Attempt:
 
 
 class LeaseQueue:
-    """No sweep changes a job: its attempts are only counted."""
+    """A queue with leases that stores each job's attempts, and computes the job's state from them."""
 
     def __init__(self, clock: TimeSource, max_attempts: int, rest_millis: int) -> None:
         self.clock = clock
@@ -84,7 +84,7 @@ class LeaseQueue:
         return Lease(best.id, f"{best.id}:{number}", type, payload, number, attempts[-1].until, worker_id)
 
     def complete(self, job_id: str, token: str) -> None:
-        """Finish a job for its holder."""
+        """Mark a job SUCCEEDED, if the caller holds its current lease."""
         self._running(job_id, token).done = True
 
     def view(self, job_id: str) -> JobView:
@@ -93,7 +93,7 @@ class LeaseQueue:
         return self._state(job_id)
 
     def sweep(self) -> int:
-        """Count what has ended since somebody looked."""
+        """Return how many leases have expired since the last sweep."""
         ended = [
             attempt
             for _, _, _, attempts in self.jobs.values()
@@ -105,7 +105,7 @@ class LeaseQueue:
         return len(ended)
 
     def renew(self, job_id: str, token: str, lease_millis: int) -> int:
-        """Lengthen a lease for its holder."""
+        """Extend a lease, if the caller still holds it."""
         attempt = self._running(job_id, token)
         attempt.until = max(self.clock.now() + lease_millis, attempt.until)
         return attempt.until

@@ -47,7 +47,7 @@ class JobView:
 
 @dataclass(frozen=True)
 class Job:
-    """A job's whole past, replaced as a whole by each change."""
+    """A job's immutable state. Each change replaces the whole record."""
 
     type: str
     payload: str
@@ -91,11 +91,11 @@ class TokenQueue:
         return JobView(job_id, status, job.attempts, job.error)
 
     def complete(self, job_id: str, token: str) -> None:
-        """Finish a job for its holder."""
+        """Mark a job SUCCEEDED, if the caller holds its current lease."""
         self._finish(job_id, token, done=True)
 
     def fail(self, job_id: str, token: str, error: str) -> None:
-        """Give a job back for its holder."""
+        """Fail the attempt and make the job PENDING again, if the caller holds its current lease."""
         self._finish(job_id, token, error=error)
 
     def _finish(self, job_id: str, token: str, **changes: Any) -> None:

@@ -83,12 +83,12 @@ class TokenQueue:
         return replace(self._views[job_id])
 
     def complete(self, job_id: str, token: str) -> None:
-        """Finish a job for its holder."""
+        """Mark a job SUCCEEDED, if the caller holds its current lease."""
         self._take_back(job_id, token)
         self._views[job_id].status = "SUCCEEDED"
 
     def fail(self, job_id: str, token: str, error: str) -> None:
-        """Let a job wait again, for its holder."""
+        """Fail the attempt and make the job PENDING again, if the caller holds its current lease."""
         self._take_back(job_id, token)
         self._wait_again(job_id, error)
 

@@ -9,7 +9,7 @@ def draw(seed: int, job_id: str, generation: int, most: int) -> int:
 
 
 class Backoff:
-    """The list of backoffs is made once."""
+    """Computes retry delays from a list of doubled backoffs that is built once."""
 
     def __init__(self, base_millis: int, cap_millis: int) -> None:
         self._base, self._cap = base_millis, cap_millis
@@ -18,20 +18,20 @@ class Backoff:
             self._ladder.append(min(cap_millis, self._ladder[-1] + self._ladder[-1]))
 
     def rest(self, attempt: int) -> int:
-        """Look it up; the last rung is for all that follow."""
+        """Look up this attempt's backoff. The list's last entry applies to all later attempts."""
         return self._ladder[min(attempt, len(self._ladder)) - 1]
 
     def full(self, attempt: int, seed: int, job_id: str, generation: int) -> int:
-        """Choose from the whole range."""
+        """Draw a wait from 0 to this attempt's backoff (full jitter)."""
         return self._choose(range(self.rest(attempt) + 1), seed, job_id, generation)
 
     def equal(self, attempt: int, seed: int, job_id: str, generation: int) -> int:
-        """Choose from the upper half of the range."""
+        """Draw a wait from half of this attempt's backoff to all of it (equal jitter)."""
         rest = self.rest(attempt)
         return self._choose(range(rest // 2, rest + 1), seed, job_id, generation)
 
     def decorrelated(self, previous: int | None, seed: int, job_id: str, generation: int) -> int:
-        """Choose from the base to three times what was before."""
+        """Draw a wait from the base to three times the previous wait, within the cap."""
         if previous is None:
             previous = self._base
         top = max(min(previous * 3, self._cap), self._base)

@@ -1,4 +1,4 @@
-"""Another right answer: the doubling is a shift, stopped by looking at lengths; chance comes from a hash."""
+"""Another right answer: it doubles by a bit shift, checks bit lengths first, and gets jitter from a hash."""
 
 from hashlib import sha256
 
@@ -10,7 +10,7 @@ class Backoff:
         self.base, self.cap = base_millis, cap_millis
 
     def rest(self, attempt: int) -> int:
-        """Shift the base to the left, unless it would be longer than the cap anyway."""
+        """Return the base doubled for each further attempt, within the cap, without computing a huge number."""
         if self.base == 0:
             return 0
         if self.base.bit_length() + attempt - 1 > self.cap.bit_length():
@@ -18,15 +18,15 @@ class Backoff:
         return min(self.base << (attempt - 1), self.cap)
 
     def full(self, attempt: int, seed: int, job_id: str, generation: int) -> int:
-        """From nothing to all."""
+        """Draw a wait from 0 to this attempt's backoff (full jitter)."""
         return self._between(0, self.rest(attempt), (seed, job_id, generation))
 
     def equal(self, attempt: int, seed: int, job_id: str, generation: int) -> int:
-        """From half to all."""
+        """Draw a wait from half of this attempt's backoff to all of it (equal jitter)."""
         return self._between(self.rest(attempt) // 2, self.rest(attempt), (seed, job_id, generation))
 
     def decorrelated(self, previous: int | None, seed: int, job_id: str, generation: int) -> int:
-        """From the base to three times what was before."""
+        """Draw a wait from the base to three times the previous wait, within the cap."""
         most = min(self.cap, 3 * (self.base if previous is None else previous))
         return self._between(self.base, max(self.base, most), (seed, job_id, generation))
 

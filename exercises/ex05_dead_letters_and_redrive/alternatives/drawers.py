@@ -61,7 +61,7 @@ class JobView:
 
 
 class Job:
-    """One job; where it lies says what it is."""
+    """One job's data. Its status isn't stored: it follows from which of the queue's dicts holds the job."""
 
     def __init__(self, number: int, type: str, payload: str, deadline: int | None, run_at: int) -> None:
         self.number, self.type, self.payload, self.deadline, self.run_at = (
@@ -84,7 +84,7 @@ class Job:
 
 
 class DeadLetterQueue:
-    """Four drawers."""
+    """A queue with four dicts: all jobs, and the waiting, running and dead ones."""
 
     def __init__(self, clock: TimeSource, max_attempts: int, rest_millis: int) -> None:
         self._now = clock.now
@@ -96,13 +96,13 @@ class DeadLetterQueue:
         self._dead: dict[str, tuple[int, str]] = {}
 
     def submit(self, type: str, payload: str = "", deadline: int | None = None) -> str:
-        """Put a job into the first drawer."""
+        """Add a new job to the waiting jobs, and return its id."""
         job = Job(len(self._all) + 1, type, payload, deadline, self._now())
         self._all[job.name] = self._waiting[job.name] = job
         return job.name
 
     def poll(self, worker_id: str, lease_millis: int) -> Lease | None:
-        """Move a job from the first drawer into the second."""
+        """Move the next ready job from waiting to running, and return its lease, or None."""
         job = min(self._waiting.values(), key=lambda one: (one.run_at, one.number), default=None)
         if job is None or self._now() < job.run_at:
             return None
@@ -121,12 +121,12 @@ class DeadLetterQueue:
         )
 
     def complete(self, job_id: str, token: str) -> None:
-        """Take a job out of the second drawer."""
+        """Remove a job from the running jobs, and record that its attempt succeeded."""
         job = self._take(job_id, token)
         job.past[-1] = (job.attempts, "succeeded", None)
 
     def view(self, job_id: str) -> JobView:
-        """Look where the job lies."""
+        """Return a snapshot of a job. Its status follows from which dict holds it."""
         job = self._all[job_id]
         status = Status.SUCCEEDED
         for drawer, name in ((self._waiting, "PENDING"), (self._running, "RUNNING"), (self._dead, "DEAD")):
@@ -136,7 +136,7 @@ class DeadLetterQueue:
         return JobView(job_id, status, job.attempts, job.run_at, job.error, *death)
 
     def fail(self, job_id: str, token: str, error: str, *, permanent: bool = False) -> None:
-        """Move a job into the first drawer or the third."""
+        """Record a failed attempt, and move the job to the waiting jobs for a retry, or to the dead ones."""
         job = self._take(job_id, token)
         job.error = error
         job.past[-1] = (job.attempts, "failed", error)
@@ -152,34 +152,34 @@ class DeadLetterQueue:
             self._waiting[job_id] = job
 
     def dead_letters(self) -> list[str]:
-        """Sort the third drawer by number."""
+        """Return the ids of the dead jobs, in submission order."""
         return sorted(self._dead, key=lambda name: self._all[name].number)
 
     def history(self, job_id: str) -> list[Attempt]:
-        """Write the past down."""
+        """Return a job's attempts, oldest first."""
         past = self._all[job_id].past
         return [
             Attempt(attempt, n, outcome, error) for n, (attempt, outcome, error) in enumerate(past, start=1)
         ]
 
     def retry_dead(self, job_id: str) -> None:
-        """Move a job from the third drawer into the first."""
+        """Move a dead job to the waiting jobs: ready now, with 0 attempts."""
         if self._dead.pop(job_id, None) is None:
             raise NotDeadError(job_id)
         job = self._waiting[job_id] = self._all[job_id]
         job.attempts, job.run_at = 0, self._now()
 
     def redrive(self, job_id: str, note: str) -> None:
-        """The same, with a note."""
+        """Redrive a dead job as `retry_dead` does, and store the note."""
         self.retry_dead(job_id)
         self._all[job_id].remarks.append(note)
 
     def notes(self, job_id: str) -> list[str]:
-        """Tell the notes."""
+        """Return the notes of a job's redrives."""
         return self._all[job_id].remarks
 
     def redrive_many(self, job_ids: list[str], note: str, spread_millis: int = 0) -> list[tuple[str, str]]:
-        """Decide about all rows first, then act."""
+        """Redrive the dead ones among these jobs, `spread_millis` apart. Return (id, outcome) for each id."""
         rows = {name: "done" if name in self._dead else "wrong_state" for name in self._all if name in job_ids}
         done = [name for name, outcome in rows.items() if outcome == "done"]
         for place, name in enumerate(done):

@@ -1,4 +1,4 @@
-"""Another right answer: a job's state is a view that is replaced as a whole; its place is its number."""
+"""Another right answer: it keeps jobs in lists indexed by job number, and replaces a view on each change."""
 
 from dataclasses import dataclass, replace
 from enum import StrEnum
@@ -61,7 +61,7 @@ class JobView:
 
 
 class DeadLetterQueue:
-    """The number of a job is its place in the lists."""
+    """A queue that keeps views, payloads, attempts and notes in four lists, indexed by job number."""
 
     def __init__(self, clock: TimeSource, max_attempts: int, rest_millis: int) -> None:
         self.clock, self.most, self.rest = clock, max_attempts, rest_millis
@@ -101,7 +101,7 @@ class DeadLetterQueue:
         )
 
     def complete(self, job_id: str, token: str) -> None:
-        """Finish a job for its holder."""
+        """Mark a job SUCCEEDED, if the caller holds its current lease."""
         n = self._end(job_id, token, "succeeded", None)
         self._set(n, status=Status.SUCCEEDED)
 
@@ -110,7 +110,7 @@ class DeadLetterQueue:
         return self.views[self._number(job_id)]
 
     def fail(self, job_id: str, token: str, error: str, *, permanent: bool = False) -> None:
-        """Ask the three reasons in their order."""
+        """Fail the attempt, and retry unless the error is permanent or the attempts or the deadline run out."""
         n = self._end(job_id, token, "failed", error)
         now, deadline = self.clock.now(), self.work[n][2]
         reasons = {
@@ -126,11 +126,11 @@ class DeadLetterQueue:
             self._set(n, status=Status.PENDING, run_at=now + self.rest)
 
     def dead_letters(self) -> list[str]:
-        """Look through the views."""
+        """Return the ids of the dead jobs, in submission order."""
         return [view.id for view in self.views if view.dead_reason]
 
     def history(self, job_id: str) -> list[Attempt]:
-        """Tell the attempts."""
+        """Return a job's attempts, oldest first."""
         return list(self.tries[self._number(job_id)])
 
     def retry_dead(self, job_id: str) -> None:
@@ -147,11 +147,11 @@ class DeadLetterQueue:
         self.remarks[self._number(job_id)].append(note)
 
     def notes(self, job_id: str) -> list[str]:
-        """Tell the notes."""
+        """Return the notes of a job's redrives."""
         return list(self.remarks[self._number(job_id)])
 
     def redrive_many(self, job_ids: list[str], note: str, spread_millis: int = 0) -> list[tuple[str, str]]:
-        """Try one after the other."""
+        """Try to redrive each of these jobs, `spread_millis` apart. Return (id, outcome) for each id."""
         names = [view.id for view in self.views]
         rows, done = [], 0
         for name in sorted({*job_ids} & {*names}, key=self._number):

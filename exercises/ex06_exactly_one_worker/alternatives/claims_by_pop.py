@@ -54,7 +54,7 @@ class Counts:
 
 
 class SharedQueue:
-    """Ready numbers in a PriorityQueue, held tokens in a dict, the states beside them."""
+    """A thread-safe queue with ready job numbers in a `PriorityQueue`, and tokens and states in dicts."""
 
     def __init__(self) -> None:
         self._ready: queue.PriorityQueue[int] = queue.PriorityQueue()
@@ -73,7 +73,7 @@ class SharedQueue:
         return f"J{number}"
 
     def poll(self, worker_id: str) -> Lease | None:
-        """Take the smallest ready number, if there is one."""
+        """Hand out the ready job with the smallest number, if there is one."""
         with self._moving:
             try:
                 number = self._ready.get_nowait()
@@ -86,14 +86,14 @@ class SharedQueue:
         return Lease(f"J{number}", token, *self._work[number - 1], attempts + 1, worker_id)
 
     def complete(self, job_id: str, token: str) -> None:
-        """Finish a job for its holder."""
+        """Mark a job SUCCEEDED, if the caller holds its current lease."""
         with self._moving:
             number = self._spend(job_id, token)
             _, attempts, error = self._states[number]
             self._states[number] = (Status.SUCCEEDED, attempts, error)
 
     def fail(self, job_id: str, token: str, error: str) -> None:
-        """Give a job back for its holder."""
+        """Fail the attempt and make the job PENDING again, if the caller holds its current lease."""
         with self._moving:
             number = self._spend(job_id, token)
             self._states[number] = (Status.PENDING, self._states[number][1], error)
@@ -104,7 +104,7 @@ class SharedQueue:
         return JobView(job_id, *self._states[int(job_id[1:])])
 
     def counts(self) -> Counts:
-        """Count while nothing moves."""
+        """Count the jobs by state, from a snapshot taken under the semaphore."""
         with self._moving:
             states = [state for state, _, _ in self._states.values()]
         return Counts(*(states.count(status) for status in Status))

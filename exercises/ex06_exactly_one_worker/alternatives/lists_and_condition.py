@@ -54,7 +54,7 @@ class Counts:
 
 
 class SharedQueue:
-    """Numbers of ready jobs in a heap, leases by number, numbers of done jobs in a set."""
+    """A thread-safe queue with ready jobs in a heap, leases by job number, and finished jobs in a set."""
 
     def __init__(self) -> None:
         self._alone = Condition()
@@ -87,12 +87,12 @@ class SharedQueue:
             return lease
 
     def complete(self, job_id: str, token: str) -> None:
-        """Finish a job for its holder."""
+        """Mark a job SUCCEEDED, if the caller holds its current lease."""
         with self._alone:
             self._done.add(self._take_back(job_id, token))
 
     def fail(self, job_id: str, token: str, error: str) -> None:
-        """Give a job back for its holder."""
+        """Fail the attempt and make the job PENDING again, if the caller holds its current lease."""
         with self._alone:
             number = self._take_back(job_id, token)
             self._errors[number] = error

@@ -54,7 +54,7 @@ class Counts:
 
 
 def alone(method: Callable[..., Any]) -> Callable[..., Any]:
-    """Let one thread at a time into this method and all others that are wrapped so."""
+    """Decorate a method so that it runs while holding the queue's lock."""
 
     @functools.wraps(method)
     def guarded(self: Any, *args: Any) -> Any:
@@ -65,7 +65,7 @@ def alone(method: Callable[..., Any]) -> Callable[..., Any]:
 
 
 class SharedQueue:
-    """Views that are replaced as a whole, and the tokens that are good now."""
+    """A thread-safe queue that stores each job's view and current token, guarded by one `RLock`."""
 
     def __init__(self) -> None:
         self.gate = threading.RLock()
@@ -96,13 +96,13 @@ class SharedQueue:
 
     @alone
     def complete(self, job_id: str, token: str) -> None:
-        """Finish a job for its holder."""
+        """Mark a job SUCCEEDED, if the caller holds its current lease."""
         self._spend(job_id, token)
         self._change(job_id, status=Status.SUCCEEDED)
 
     @alone
     def fail(self, job_id: str, token: str, error: str) -> None:
-        """Give a job back for its holder."""
+        """Fail the attempt and make the job PENDING again, if the caller holds its current lease."""
         self._spend(job_id, token)
         self._change(job_id, status=Status.PENDING, last_error=error)
 
@@ -113,7 +113,7 @@ class SharedQueue:
 
     @alone
     def counts(self) -> Counts:
-        """Count by looking at each job."""
+        """Count the jobs by state, by scanning all of them."""
         states = Counter(self.view(job_id).status for job_id in self.views)
         return Counts(states[Status.PENDING], states[Status.RUNNING], states[Status.SUCCEEDED])
 

@@ -1,6 +1,6 @@
 """Another right answer: tables of jobs by state, and a heap of timers with the earliest on top.
 
-Timers are never taken out early. One that is no longer true is known by the hand-out that it was made for.
+Timers are never removed early. Each has its lease's token, by which an outdated timer is recognised.
 """
 
 import heapq
@@ -51,7 +51,7 @@ class JobView:
 
 
 class JobQueue:
-    """One dict for each thing that is known of jobs, by number."""
+    """A queue that keeps each field of its jobs in a separate table, by job number."""
 
     def __init__(self, clock: TimeSource, max_attempts: int, base_backoff: int, max_backoff: int) -> None:
         self._now = clock.now
@@ -68,7 +68,7 @@ class JobQueue:
 
     @contextmanager
     def _transaction(self) -> Iterator[int]:
-        """Let one thread in, and expire the leases that are due."""
+        """Hold the queue's lock for a `with` block, expire the leases that are due, and yield the time."""
         with self._gate:
             now = self._now()
             while self._timers and self._timers[0][0] <= now:
@@ -88,7 +88,7 @@ class JobQueue:
             return f"J{number}"
 
     def poll(self, worker_id: str, lease_millis: int) -> Lease | None:
-        """Hand out the first of the ready ones, sorted."""
+        """Sort the ready jobs by priority and run_at, and lease the first to this worker."""
         with self._transaction() as now:
             waiting = [n for n, state in self._state.items() if state == "PENDING" and self._run_at[n] <= now]
             waiting.sort(key=lambda n: (-self._work[n - 1][2], self._run_at[n]))
@@ -101,14 +101,14 @@ class JobQueue:
             return self._lease(number, f"t{self._tokens}", now + lease_millis, worker_id)
 
     def complete(self, job_id: str, token: str) -> None:
-        """Finish a job for its holder."""
+        """Mark a job SUCCEEDED, if the caller holds its current lease."""
         with self._transaction():
             number = self._holder(job_id, token)
             del self._held[number]
             self._state[number] = "SUCCEEDED"
 
     def fail(self, job_id: str, token: str, error: str) -> None:
-        """End the attempt for its holder."""
+        """Fail the attempt, if the caller holds the job's current lease."""
         with self._transaction() as now:
             self._over(self._holder(job_id, token), now, error)
 
@@ -120,7 +120,7 @@ class JobQueue:
             return self._lease(int(job_id[1:]), token, until, lease.worker_id)
 
     def cancel(self, job_id: str) -> None:
-        """Take back a job that waits."""
+        """Cancel a PENDING job."""
         with self._transaction():
             self._move(job_id, "PENDING", "CANCELLED")
 
@@ -136,7 +136,7 @@ class JobQueue:
             return self._view(self._number(job_id))
 
     def dead_letters(self) -> list[JobView]:
-        """Show the dead ones."""
+        """Return the views of all DEAD jobs."""
         with self._transaction():
             return [self._view(number) for number, state in self._state.items() if state == "DEAD"]
 

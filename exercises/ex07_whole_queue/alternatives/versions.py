@@ -1,6 +1,6 @@
-"""Another right answer: jobs that never change. Each call replaces a job by its next version.
+"""Another right answer: jobs are immutable, and each change replaces a job by its next version.
 
-No expiry is stored until somebody looks: `_now` gives a job as time has made it meanwhile.
+Leases expire lazily: `_now` applies a due expiry when a call reads the job.
 """
 
 import functools
@@ -60,7 +60,7 @@ class Job:
 
 
 def alone(method: Callable[..., Any]) -> Callable[..., Any]:
-    """Let one thread at a time into this method."""
+    """Decorate a method so that it runs while holding the queue's lock."""
 
     @functools.wraps(method)
     def guarded(self: Any, *args: Any, **options: Any) -> Any:
@@ -71,7 +71,7 @@ def alone(method: Callable[..., Any]) -> Callable[..., Any]:
 
 
 class JobQueue:
-    """A list of jobs, each the newest version."""
+    """A queue that keeps the newest version of each immutable job in a list."""
 
     def __init__(self, clock: TimeSource, max_attempts: int, base_backoff: int, max_backoff: int) -> None:
         self._clock = clock
@@ -90,7 +90,7 @@ class JobQueue:
 
     @alone
     def poll(self, worker_id: str, lease_millis: int) -> Lease | None:
-        """Hand out the best by one comparison."""
+        """Scan all jobs for the best ready one, and lease it to this worker."""
         best: Job | None = None
         for place in range(len(self._jobs)):
             job = self._now(place)
@@ -110,13 +110,13 @@ class JobQueue:
 
     @alone
     def complete(self, job_id: str, token: str) -> None:
-        """Finish a job for its holder."""
+        """Mark a job SUCCEEDED, if the caller holds its current lease."""
         job = self._held(job_id, token)
         self._put(replace(job, view=replace(job.view, status="SUCCEEDED"), lease=None))
 
     @alone
     def fail(self, job_id: str, token: str, error: str) -> None:
-        """End the attempt for its holder."""
+        """Fail the attempt, if the caller holds the job's current lease."""
         self._put(self._failed(self._held(job_id, token), self._clock.now(), error))
 
     @alone
@@ -130,7 +130,7 @@ class JobQueue:
 
     @alone
     def cancel(self, job_id: str) -> None:
-        """Take back a job that waits."""
+        """Cancel a PENDING job."""
         self._put(self._moved(job_id, "PENDING", status="CANCELLED"))
 
     @alone
@@ -146,7 +146,7 @@ class JobQueue:
 
     @alone
     def dead_letters(self) -> list[JobView]:
-        """Show the dead ones."""
+        """Return the views of all DEAD jobs."""
         views = [self._now(place).view for place in range(len(self._jobs))]
         return [view for view in views if view.status == "DEAD"]
 

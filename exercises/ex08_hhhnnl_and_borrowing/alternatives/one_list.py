@@ -2,7 +2,7 @@
 
 
 class BandedQueue:
-    """One list, in which every job knows its band."""
+    """A queue that keeps the jobs of all bands in one sorted list."""
 
     def __init__(self, cycle: str = "HHHNNL") -> None:
         self.cycle = cycle
@@ -19,7 +19,7 @@ class BandedQueue:
         return "J" + str(self.number)
 
     def poll(self) -> str | None:
-        """Look for the first slot whose band is among the jobs."""
+        """Advance to the cycle's next slot whose band has a job, and hand out that band's first job."""
         there = {band for band, _, _ in self.jobs}
         if not there:
             return None
@@ -34,7 +34,7 @@ class BandedQueue:
                 return self._hand_out(self.cycle[place])
 
     def cycle_from_weights(self, high: int, normal: int, low: int) -> str:
-        """Try divisors from the largest down."""
+        """Return a cycle such as "HHHNNL" from the weights, divided by their greatest common divisor."""
         weights = [high, normal, low]
         if any(weight < 0 for weight in weights) or not any(weights):
             raise ValueError(weights)

@@ -6,7 +6,7 @@ from heapq import heappop, heappush
 
 
 class BandedQueue:
-    """A ring of slots, and a heap for each band."""
+    """A queue that keeps its cycle in a rotating deque, and each band's jobs in a heap."""
 
     def __init__(self, cycle: str = "HHHNNL") -> None:
         self._ring = deque(cycle)
@@ -21,7 +21,7 @@ class BandedQueue:
         return f"J{self._submitted}"
 
     def poll(self) -> str | None:
-        """Turn the ring to the first slot that has a job, and one further."""
+        """Hand out a job from the first slot whose band has one, and rotate the cycle past that slot."""
         turns = next((n for n, band in enumerate(self._ring) if self._heaps[band]), None)
         if turns is not None:
             band = self._ring[turns]
@@ -31,7 +31,7 @@ class BandedQueue:
         return f"J{heappop(self._heaps[band])[1]}" if band else None
 
     def cycle_from_weights(self, high: int, normal: int, low: int) -> str:
-        """Divide by the largest number that divides all."""
+        """Return the shortest cycle, such as "HHHNNL", in which the bands have these proportions."""
         if high < 0 or normal < 0 or low < 0 or high == normal == low == 0:
             raise ValueError("weights are 0 or more, and one of them is more")
         shares = [Fraction(weight, high + normal + low) for weight in (high, normal, low)]

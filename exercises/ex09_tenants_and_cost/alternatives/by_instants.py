@@ -1,11 +1,11 @@
-"""Another right answer: every turn has an instant, round by round; the earliest that can be paid is next."""
+"""Another right answer: it computes in which round each tenant can afford its job, and serves the earliest."""
 
 import math
 from collections import Counter
 
 
 class TenantQueue:
-    """Plain tables."""
+    """A queue in which tenants take turns, with its jobs and credits in plain lists and dicts."""
 
     def __init__(self, quantum: int = 0, max_running: int = 0) -> None:
         self.quantum = quantum
@@ -23,7 +23,7 @@ class TenantQueue:
         return f"J{len(self.jobs)}"
 
     def poll(self, band: str = "N") -> str | None:
-        """Sort the first jobs of all tenants by when they could be paid for."""
+        """Hand out the first job of the tenant whose credit covers that job's cost soonest."""
         saved = self.saved.setdefault(band, {})
         firsts = self._firsts(band)
         if not firsts:
@@ -46,11 +46,11 @@ class TenantQueue:
         return f"J{number + 1}"
 
     def complete(self, job_id: str) -> None:
-        """Strike a job off the list of those that run."""
+        """Remove a job from the running jobs."""
         self.running.remove(int(job_id[1:]) - 1)
 
     def poll_many(self, limit: int, band: str = "N") -> list[str]:
-        """Poll until it is enough."""
+        """Poll up to `limit` times, and return the ids of the jobs that were handed out."""
         got: list[str] = []
         for _ in range(limit):
             job_id = self.poll(band)
@@ -72,7 +72,7 @@ class TenantQueue:
     def _instant(
         self, name: str, number: int, last: str | None, saved: dict[str, int]
     ) -> tuple[int, bool, str]:
-        """Tell in which round its turn can be paid for; those behind the last one come first in each round."""
+        """Return a tenant's sort key: the rounds until it can afford its job, then its place in the round."""
         wraps = last is not None and name <= last
         if not self.quantum:
             return (1, wraps, name)

@@ -1,11 +1,11 @@
-"""Another right answer: whole rounds in which nobody can pay are given to all at once, the last is walked."""
+"""Another right answer: it credits rounds in which no tenant can pay in bulk, and steps through the last."""
 
 from bisect import bisect_right
 from collections import Counter, deque
 
 
 class Lane:
-    """One tenant in one band."""
+    """One tenant's waiting jobs and credit in one band."""
 
     def __init__(self) -> None:
         self.jobs: deque[tuple[int, int]] = deque()
@@ -13,12 +13,12 @@ class Lane:
 
     @property
     def lacks(self) -> int:
-        """What its next job costs more than it has."""
+        """How much more credit the tenant needs for its next job."""
         return self.jobs[0][1] - self.credit
 
 
 class TenantQueue:
-    """A ring of tenants for each band."""
+    """A queue in which the tenants of each band take turns, in alphabetical order."""
 
     def __init__(self, quantum: int = 0, max_running: int = 0) -> None:
         self._quantum, self._limit = quantum, max_running
@@ -35,7 +35,7 @@ class TenantQueue:
         return f"J{len(self._owners)}"
 
     def poll(self, band: str = "N") -> str | None:
-        """Find whose turn it is, and serve."""
+        """Hand out a job of the tenant whose turn it is, and return its id, or None."""
         lanes = self._bands.get(band, {})
         names = sorted(name for name in lanes if lanes[name].jobs and not self._is_full(name))
         if not names:
@@ -53,11 +53,11 @@ class TenantQueue:
         return f"J{number}"
 
     def complete(self, job_id: str) -> None:
-        """One less is busy."""
+        """Count one running job fewer for this job's tenant."""
         self._busy[self._owners[int(job_id[1:]) - 1]] -= 1
 
     def poll_many(self, limit: int, band: str = "N") -> list[str]:
-        """Poll, and leave out what was nothing."""
+        """Poll `limit` times, and return the ids of the jobs that were handed out."""
         polled = [self.poll(band) for _ in range(limit)]
         return [job_id for job_id in polled if job_id is not None]
 

@@ -132,7 +132,7 @@ class DurableQueue:
         return self._db.execute("SELECT count(*) FROM handed_out WHERE job = ?", (job,)).fetchone()[0]
 
     def _alone(self, act: Callable[[int], T]) -> T:
-        """Do something in a transaction that has the file from its first statement on."""
+        """Call `act` with the current time, in a transaction that holds the write lock from its start."""
         self._db.execute("BEGIN IMMEDIATE")
         with self._db:
             return act(self._clock.now())

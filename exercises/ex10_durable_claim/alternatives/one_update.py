@@ -104,7 +104,7 @@ class DurableQueue:
             raise StaleLeaseError(f"{job_id} is not held by generation {generation}")
 
     def _do(self, sql: str, **values: Any) -> list[tuple[Any, ...]]:
-        """End what is over, run one statement, commit; give its rows."""
+        """In one transaction, expire the due leases and run `sql`. Return that statement's rows."""
         self._db.execute("BEGIN IMMEDIATE")
         try:
             values |= {"now": self._clock.now(), "rest": RETRY_MILLIS}

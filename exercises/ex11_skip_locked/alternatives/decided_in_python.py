@@ -77,7 +77,7 @@ class ServerQueue:
 
     @contextmanager
     def _held(self, job_id: str, generation: int) -> Iterator[int]:
-        """Lock the row of a job whose lease is in force, and let the caller end the attempt."""
+        """Lock the job's row in a transaction and yield its number. Raise if the lease isn't current."""
         number = int(job_id[1:])
         with self._db.transaction():
             job = self._rows("SELECT * FROM jobs WHERE number = %s FOR UPDATE", number)[0]

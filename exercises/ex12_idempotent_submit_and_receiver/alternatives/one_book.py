@@ -88,13 +88,13 @@ class KeyedQueue:
 
 
 class Receiver:
-    """Writes one book: each line is a payment, and a balance is the sum of its lines."""
+    """A receiver that stores a ledger of payments, and computes each balance as a sum over it."""
 
     def __init__(self, store: Store) -> None:
         self._store = store
 
     def handle(self, job_id: str, token: str, account: str, amount: int) -> int:  # noqa: ARG002  new each time
-        """Add a line to the book, unless this job has one; return the sum up to that line."""
+        """Add the payment to the ledger unless this job is in it. Return the balance after that payment."""
         book = self._book()
         for place, line in enumerate(book):
             if line[0] == job_id:
@@ -108,7 +108,7 @@ class Receiver:
         return self._sum(longer, account)
 
     def balance(self, account: str) -> int:
-        """Add up the account's lines."""
+        """Return the sum of the account's payments in the ledger."""
         return self._sum(self._book(), account)
 
     def _book(self) -> list[tuple[str, str, int]]:

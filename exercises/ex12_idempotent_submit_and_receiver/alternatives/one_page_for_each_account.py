@@ -58,7 +58,7 @@ class Store:
 
 
 class KeyedQueue:
-    """One table for each tenant; a job is the text of its request."""
+    """A queue that recognises repeated requests with one dict of request keys for each tenant."""
 
     def __init__(self) -> None:
         self._tenants: dict[str, dict[str, tuple[str, int]]] = {}
@@ -90,13 +90,13 @@ class KeyedQueue:
 
 
 class Receiver:
-    """Keeps with each account the payments that made it, and for each job whose it was."""
+    """A receiver that stores each account with its payments, and for each job the account that it paid."""
 
     def __init__(self, store: Store) -> None:
         self._store = store
 
     def handle(self, job_id: str, token: str, account: str, amount: int) -> int:  # noqa: ARG002  new each time
-        """Pay, unless the job has an owner; then its owner's page tells what was answered."""
+        """Pay a new job. For a repeat, return the first result, or raise if the account or amount differs."""
         owner = self._store.get(f"owner of {job_id}")
         if owner is None:
             return self._pay(job_id, account, amount)
@@ -106,7 +106,7 @@ class Receiver:
         raise KeyConflictError(f"{job_id} paid {paid} to {owner}")
 
     def balance(self, account: str) -> int:
-        """Tell what is in the account."""
+        """Return the account's balance."""
         return int(self._page(account)["balance"])
 
     def _pay(self, job_id: str, account: str, amount: int) -> int:

@@ -1,6 +1,6 @@
-"""ex13, another right answer: the queue walks beside a small model, step by step, and the two must agree.
+"""ex13, another right answer: it makes random calls on the queue and a small model, and the two must agree.
 
-The walks are drawn from fixed seeds, so that each run is the same. Tokens are never looked at, only shown.
+The seeds are fixed, so each run is the same. Tokens are passed back to the queue, never parsed.
 """
 
 import random
@@ -11,7 +11,7 @@ LEASES = (1, 1_000, 1_000, 4_000)
 
 
 class Model:
-    """What the rules say about one job. Instants are computed, nothing is swept."""
+    """The expected state of one job, according to the task's rules."""
 
     def __init__(self, number, priority, now, rule):
         self.number, self.priority, self.rule = number, priority, rule
@@ -35,7 +35,7 @@ class Model:
 
 
 def outcome(call, *args):
-    """Whether a call is refused, and how."""
+    """Make a call, and return "accepted", or "stale" or "illegal" for the error that refuses it."""
     try:
         call(*args)
     except StaleTokenError:
@@ -46,7 +46,7 @@ def outcome(call, *args):
 
 
 class Walk:
-    """One walk of a queue and its model."""
+    """A random sequence of calls on one queue, whose results are compared with a model of each job."""
 
     def __init__(self, make_queue, seed, rule=(3, 1_000, 1_500)):
         self.queue, self.clock = make_queue(*rule)
@@ -75,7 +75,7 @@ class Walk:
         return self.jobs
 
     def look(self):
-        """Compare one job, all dead ones, or nothing: what is not looked at shows nothing too early."""
+        """Randomly check one job's view, the dead letters, or nothing: a read could hide a missed expiry."""
         chosen = self.chance.randrange(3)
         if chosen == 0 and self.jobs:
             job = self.chance.choice(self.current_jobs())
@@ -109,7 +109,7 @@ class Walk:
             assert (lease.attempt, lease.lease_until) == (best.attempts, best.until)
 
     def report(self, call, *args):
-        """Show some token for some job; return the job if the call must be accepted, and was."""
+        """Report on a random job with a random token, and check the outcome. Return the job if accepted."""
         if not self.jobs or not self.tokens:
             return None
         job = self.chance.choice(self.current_jobs())

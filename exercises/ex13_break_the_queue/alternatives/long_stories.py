@@ -1,4 +1,4 @@
-"""ex13, another right answer: a few long stories; each flawed queue fails at least one."""
+"""ex13, another right answer: a few long tests; each flawed queue fails at least one."""
 
 from jobqueue import IllegalStateError, StaleTokenError
 
@@ -6,7 +6,7 @@ SECOND = 1_000
 
 
 def stale(call, *args):
-    """Demand that a call is refused for its token."""
+    """Require a call to raise `StaleTokenError`."""
     try:
         call(*args)
     except StaleTokenError:
@@ -15,7 +15,7 @@ def stale(call, *args):
 
 
 def seen(queue, job_id):
-    """What view tells of a job, in the order of the story."""
+    """Return a job's status, attempts, next_run_at and last_error, from its view."""
     view = queue.view(job_id)
     return view.status, view.attempts, view.next_run_at, view.last_error
 

@@ -9,7 +9,7 @@ from jobqueue import IllegalStateError, ManualClock, StaleTokenError
 
 
 class Attempt:
-    """One hand-out. It ends by a report, or at `until`."""
+    """One attempt at a job. It ends when the worker reports, or when the lease expires at `until`."""
 
     def __init__(self, token: str, started: int, until: int) -> None:
         self.token, self.started, self.until = token, started, until
@@ -17,22 +17,22 @@ class Attempt:
         self.reported = 0
 
     def ended(self, now: int) -> bool:
-        """Whether it is over at this instant."""
+        """Return whether the attempt has ended by this time."""
         return self.outcome is not None or now >= self.until
 
     @property
     def error(self) -> str:
-        """Why it failed; empty if it succeeded. Asked only when it is over."""
+        """The error of an attempt that has ended; empty if it succeeded."""
         return "lease expired" if self.outcome is None else self.outcome
 
     @property
     def at(self) -> int:
-        """When it ended. Asked only when it is over."""
+        """The time at which the attempt ended. Only valid once it has."""
         return self.until if self.outcome is None else self.reported
 
 
 class PaperQueue:
-    """Jobs as rows: what was submitted, and one list of attempts for each redrive."""
+    """A correct queue that stores each job's submit and attempts, and starts a new attempt list per redrive."""
 
     def __init__(self, clock: ManualClock, max_attempts: int, base: int, cap: int) -> None:
         self._clock = clock
@@ -104,7 +104,7 @@ class PaperQueue:
         self._eras[row].append((self._clock.now(), []))
 
     def _status(self, row: int) -> tuple[str, int]:
-        """Where a job stands, and the instant from which it was or is ready."""
+        """Compute a job's status, and the time from which it was or is ready, from its attempts."""
         ready, attempts = self._eras[row][-1]
         rest = self._base
         for place, attempt in enumerate(attempts, start=1):

@@ -1,4 +1,4 @@
-"""The queue of the library itself: heaps, a lock, a pure state machine."""
+"""Offers the kit's own `JobQueue` as one of the correct queues that ex13's tests must pass on."""
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy
 

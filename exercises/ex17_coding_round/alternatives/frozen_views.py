@@ -106,13 +106,13 @@ class JobQueue:
             return self._leases[job.id]
 
     def complete(self, job_id: str, token: str) -> None:
-        """Mark the job SUCCEEDED, for its holder."""
+        """Mark the job SUCCEEDED, if the token is that of its current lease."""
         with self._lock:
             self._expire()
             self._views[job_id] = replace(self._end_lease(job_id, token), status=JobStatus.SUCCEEDED)
 
     def fail(self, job_id: str, token: str, error: str | None) -> None:
-        """End the attempt, for its holder: retry later, or dead-letter."""
+        """Fail the attempt if the token is current: retry the job later, or make it a dead letter."""
         with self._lock:
             now = self._expire()
             self._views[job_id] = self._failed(self._end_lease(job_id, token), now, error or "failed")

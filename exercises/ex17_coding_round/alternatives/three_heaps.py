@@ -86,7 +86,7 @@ class _Job:
 
 
 class JobQueue:
-    """A cancelled job or an ended lease stays in its heap, and is dropped when it comes to the top."""
+    """A queue on three heaps. Cancelled jobs and ended leases are dropped only when they reach a heap's top."""
 
     def __init__(self, time: TimeSource, policy: RetryPolicy) -> None:
         self._time, self._policy, self._lock = time, policy, threading.Lock()
@@ -124,14 +124,14 @@ class JobQueue:
             return None
 
     def complete(self, job_id: str, token: str) -> None:
-        """Mark the job SUCCEEDED, for its holder."""
+        """Mark the job SUCCEEDED, if the token is that of its current lease."""
         with self._lock:
             self._expire()
             job = self._held(job_id, token)
             job.status, job.token = JobStatus.SUCCEEDED, None
 
     def fail(self, job_id: str, token: str, error: str | None) -> None:
-        """End the attempt, for its holder: retry later, or dead-letter."""
+        """Fail the attempt if the token is current: retry the job later, or make it a dead letter."""
         with self._lock:
             now = self._expire()
             self._failed(self._held(job_id, token), now, "failed" if error is None else error)
