@@ -86,6 +86,8 @@ def test_the_manual_is_searched_by_keyboard_and_its_contents_fold_on_a_phone(pag
     check_access(page, ALL_LOOKS[:2])
     page.get_by_role("combobox").fill("qqqq")
     expect(page.get_by_role("status")).to_contain_text("Nothing")
+    page.get_by_role("combobox").fill("is there a way to detect cheating?")  # a word that the manual lacks
+    expect(page.get_by_role("listbox")).to_contain_text("Copies")
     page.get_by_role("combobox").fill("what are the rules of fairnes?")
     expect(page.get_by_role("option").first).to_contain_text("Fairness")
     page.keyboard.press("Enter")

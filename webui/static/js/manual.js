@@ -4,17 +4,42 @@ const MOST_RESULTS = 10,
   EXCERPT_LETTERS = 150;
 // Left out, so that a whole question finds the same as its nouns and verbs.
 const FILLERS = new Set(
-  "a an and are be can do does for from how i if in is it me my of on or should that the to what when where which why with".split(" "),
+  `a about an and are be can could do does doesn don for from how i if in is isn it m me my of on or s should t that the there this to was we what
+  when where which why will with would you your`.split(/\s+/),
 );
+// The manual keeps to one word for each thing. A reader who asks with another finds that word too.
+const OTHER_WORDS = {
+  alert: "monitor",
+  assignment: "homework",
+  authenticate: "authentication",
+  choose: "pick",
+  copies: "cheat plagiarism",
+  crash: "die dies died",
+  delay: "later postpone",
+  delete: "remove purge cleanup",
+  group: "team",
+  isolation: "sandbox untrusted malicious",
+  learner: "student pupil",
+  limit: "maximum largest size",
+  performance: "fast speed throughput",
+  plan: "syllabus curriculum semester",
+  recurring: "cron periodic hourly daily night nightly weekly",
+  redrive: "rerun requeue",
+  submit: "enqueue",
+  tenant: "customer",
+  vanished: "disappear",
+};
 
 const finder = document.getElementById("finder"),
   [field, panel, list, note] = ["input", ".results", "#results", "[role=status]"].map((one) => finder.querySelector(one)),
   indexAddress = new URL(finder.dataset.index, location);
 let loaded = null;
 
-/** Return a word without its English ending, so that "retries" finds "retry" and "expired" finds "expiring". */
-const stem = (word) => word.toLowerCase().replace(/(?<=\w{3})(ie[sd]|y|ing|e[sd]?|(?<!s)s)$/, "");
+/** Return a word without its English ending, so that "retries" finds "retry" and "running" finds "run". */
+const stem = (word) => word.toLowerCase().replace(/(?<=\w{3})(ie[sd]|y|ing|e[sd]?|(?<!s)s)$/, "").replace(/(?<=\w\w)([glnpt])\1$/, "$1");
 const wordsOf = (text) => text.match(/[\p{L}\p{N}]+/gu) ?? [];
+const termOf = (word) => (FILLERS.has(word.toLowerCase()) ? null : stem(word));
+const OUR_TERMS = new Map(Object.entries(OTHER_WORDS).flatMap(([ours, others]) => wordsOf(others).map((other) => [stem(other), stem(ours)])));
 
 async function load() {
   const [{ default: MiniSearch }, answer] = await Promise.all([import("../vendor/minisearch.js"), fetch(indexAddress)]);
@@ -22,8 +47,8 @@ async function load() {
     fields: ["page", "heading", "text"],
     storeFields: ["page", "heading", "text", "href"],
     tokenize: wordsOf,
-    processTerm: (word) => (FILLERS.has(word.toLowerCase()) ? null : stem(word)),
-    searchOptions: { boost: { heading: 2, page: 1.3 }, prefix: (term) => term.length > 1 },
+    processTerm: termOf,
+    searchOptions: { boost: { heading: 2, page: 1.3 }, processTerm: (word) => [termOf(word), OUR_TERMS.get(termOf(word))].filter(Boolean) },
   });
   index.addAll((await answer.json()).map((passage, id) => ({ ...passage, id })));
   return index;
@@ -32,15 +57,18 @@ async function load() {
 /** Return how much a passage counts: more with the query's exact words, and more in the written manual than in lists of names. */
 function weight(query, { href, heading, text }) {
   const isExact = /[\W_]/.test(query) && `${heading} ${text}`.toLowerCase().includes(query);
-  return (isExact ? 3 : 1) * (/reference\/|CHANGELOG|exercises\//.test(href) ? 0.6 : 1);
+  return (isExact ? 3 : 1) * (/reference\/|CHANGELOG|CONTRIBUTING|exercises\//.test(href) ? 0.6 : 1);
 }
 
 /** Return the best passages, one for each address. Typos are forgiven only in words that match nothing. */
 function search(index, query) {
-  const fuzzy = (term) => term.length > 3 && !index.search(term).length && 0.25,
+  const unfinished = stem(query.match(/[\p{L}\p{N}]*$/u)[0]),
+    // A short word counts as a prefix only while it's being typed: otherwise "job" would find every "jobkit".
+    prefix = (term) => term.length > (term === unfinished ? 1 : 3),
+    fuzzy = (term) => term.length > 3 && !OUR_TERMS.has(term) && !index.search(term, { prefix }).length && 0.25,
     boostDocument = (id, term, passage) => weight(query.trim().toLowerCase(), passage),
     best = new Map();
-  for (const result of index.search(query, { fuzzy, boostDocument })) if (!best.has(result.href)) best.set(result.href, result);
+  for (const result of index.search(query, { prefix, fuzzy, boostDocument })) if (!best.has(result.href)) best.set(result.href, result);
   return [...best.values()].slice(0, MOST_RESULTS);
 }
 
