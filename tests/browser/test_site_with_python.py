@@ -127,7 +127,7 @@ def test_the_presets_need_no_python_and_both_labs_compute(visitor, top):
     page.locator("#sliders input").first.press("End")
     expect(page.locator("#outcome")).not_to_have_text(outcome)
     assert "still the last run" not in page.locator("#outcome").inner_text()
-    page.get_by_role("button", name="Open the board", exact=True).click()
+    page.get_by_role("button", name="Open the simulation", exact=True).click()
     page.wait_for_selector("#stage.set [data-worker]")
     page.reload()
     page.wait_for_selector("#stage.set [data-worker]")

@@ -111,15 +111,15 @@ LIMITS = {
     "jobs in a simulation": "jobqueue.simulation.saved_runs.free_lab:MOST_JOBS",
     "a payload in a simulation": "jobqueue.simulation.saved_runs.recipe:MOST_PAYLOAD",
     "your interventions": "jobqueue.simulation.saved_runs.recipe:MOST_INTERVENTIONS",
-    "events of a story": "jobqueue.simulation.saved_runs.recipe:MOST_ENTRIES",
+    "events of a simulation": "jobqueue.simulation.saved_runs.recipe:MOST_ENTRIES",
     "forks": "jobqueue.simulation.saved_runs.link:MOST_RECIPES",
     "the code in a simulation's address": "jobqueue.simulation.saved_runs.link:LONGEST_CODE",
-    "a board file": "jobqueue.simulation.saved_runs.link:LARGEST_FILE",
+    "a simulation's file": "jobqueue.simulation.saved_runs.link:LARGEST_FILE",
     "an answer's file": "exercises.grader.judging.answers:LARGEST_ANSWER_BYTES",
 }
 FORMATS = {
     "`progress.json`": "exercises.grader.progress.progress_file:VERSION",
-    "board links": "jobqueue.simulation.saved_runs.link:VERSION",
+    "a simulation's link": "jobqueue.simulation.saved_runs.link:VERSION",
     "grade records": "exercises.grader.classroom.record:VERSION",
 }
 

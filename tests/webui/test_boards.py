@@ -239,7 +239,7 @@ def test_a_damaged_address_is_a_friendly_page(app: Flask, code: str) -> None:
         client.get(f"/b/{code}/drawers/log"),
     ):
         assert answer.status_code == 400
-        assert "does not open a board" in words(answer.text)
+        assert "does not open a simulation" in words(answer.text)
 
 
 def test_a_file_opens_the_board_that_was_saved(app: Flask) -> None:

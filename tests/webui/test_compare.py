@@ -153,7 +153,7 @@ def test_without_the_system_a_recorded_run_is_shown_and_marked():
         ("crash --on celery --set visibility_timeout", "write NAME=true"),
         ("crash --on celery --set visibility_timeout=5", "No run with these settings is recorded"),
         ("crash --on jobkit --set lease=0", "from 1 to"),
-        ("--safer", "need a story and a system"),
+        ("--safer", "need an experiment and a system"),
     ],
 )
 def test_a_mistake_gets_one_sentence(arguments, words):

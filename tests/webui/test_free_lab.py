@@ -208,7 +208,7 @@ def test_too_many_jobs_in_all_are_said(client: FlaskClient) -> None:
     form = USUAL | {"task1_times": "40", "task2_type": "mail", "task2_times": "40"}
     answer = client.post("/free/labs", data=form)
     assert answer.status_code == 422
-    assert "80 jobs in total, but a board holds at most 60" in words(answer.text)
+    assert "80 jobs in total, but a simulation holds at most 60" in words(answer.text)
 
 
 def test_several_mistakes_are_said_at_once() -> None:

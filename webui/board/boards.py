@@ -140,7 +140,7 @@ class Board:
         if here.applied >= MOST_INTERVENTIONS:
             raise RefusedError(f"You have interfered {MOST_INTERVENTIONS} times, which is the limit.")
         if verb == "submit" and len(self.scene.jobs) >= MOST_JOBS:
-            raise RefusedError(f"This board has {MOST_JOBS} jobs, which is the limit. Start again to go on.")
+            raise RefusedError(f"This simulation has {MOST_JOBS} jobs, which is the limit. Start again.")
         playback = Playback(here.without_ahead())
         try:
             is_done = playback.do(verb, **arguments) is not False
@@ -207,9 +207,9 @@ class Board:
     def _with(self, recipes: tuple[Recipe, ...], beside: int) -> "Board":
         """Return a `Board` with these branches, positioned just before its first new step."""
         if len(recipes) > MOST_RECIPES:
-            raise RefusedError(f"A board has at most {MOST_RECIPES} forks. Delete one first.")
+            raise RefusedError(f"A simulation has at most {MOST_RECIPES} forks. Delete one first.")
         if len(encode(recipes)) > LONGEST_CODE:
-            raise RefusedError("This board's address can't hold more. Delete a fork or start again.")
+            raise RefusedError("This simulation's address can't hold more. Delete a fork or start again.")
         board = replace(self, recipes=recipes, beside=beside)
         story, reached = board.story, (self.at, self.here.applied)
         steps = range(len(story.steps))

@@ -81,7 +81,7 @@ def chart(code: str, number: int) -> Response:
     board = Board.from_code(code, request.args)
     recipe, drawn = board.here, charts_of(board, standalone=True)
     if not 1 <= number <= len(drawn):
-        abort(404, "There is no such chart on this board.")
+        abort(404, "There is no such chart in this simulation.")
     return _picture(drawn[number - 1][1], "image/svg+xml", f"{recipe.name}-chart-{number}.svg", bar_chart.STYLE)
 
 
@@ -113,11 +113,11 @@ def open_file() -> Response | BaseResponse:
     request.max_content_length = LARGEST_FILE + 10_000  # other forms are smaller
     upload = request.files.get("file")
     if upload is None or not upload.filename:
-        return problem(400, "No file was chosen", "Choose a file that a board has saved, then open it.")
+        return problem(400, "No file was chosen", "Choose a saved simulation's file, then open it.")
     with closing(upload):  # a large one is on the disk until then
         recipes = from_file(upload.stream.read(LARGEST_FILE + 1))
     if len(encode(recipes)) > LONGEST_CODE:
-        raise BadLinkError("More was done in it than a board can hold.")
+        raise BadLinkError("More was done in it than a simulation can hold.")
     return redirect(address_of(Board.of(recipes, {})), 303)
 
 
@@ -182,4 +182,4 @@ def _free_page(typed: dict[str, str], errors: dict[str, str], **found: Any) -> s
 
 def bad_link(wrong: BadLinkError) -> Response:
     """Return the error page for an invalid link to a simulation, or an invalid simulation file."""
-    return problem(400, "This does not open a board", str(wrong))
+    return problem(400, "This does not open a simulation", str(wrong))

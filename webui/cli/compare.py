@@ -31,7 +31,7 @@ _WIDTH = 96
     "--set", "changes", metavar="NAME=VALUE", multiple=True, help="Change one of the system's settings."
 )
 def compare(story: str | None, system: str | None, changes: tuple[str, ...], *, safer: bool) -> None:
-    """Play STORY on a real queue: crash, zombie, slow, delayed or poison.
+    """Run a failure experiment on a real queue. STORY names it: crash, zombie, slow, delayed or poison.
 
     With STORY and --on, it starts two real workers on this machine and takes up to about 20 seconds. If the
     system isn't installed, it shows a recorded run. Without both, it prints the table of all recorded runs.
@@ -43,7 +43,7 @@ def compare(story: str | None, system: str | None, changes: tuple[str, ...], *, 
             )
         elif safer or changes:
             raise click.UsageError(
-                "--safer and --set need a story and a system: jobkit compare crash --on celery"
+                "--safer and --set need an experiment and a system: jobkit compare crash --on celery"
             )
         else:
             _show_table(story and story.lower(), system and system.lower())
@@ -77,7 +77,7 @@ def _show(run: Run) -> None:
 
 
 def _show_table(story: str | None, system: str | None) -> None:
-    stories = {story: find("story", story, STORIES)} if story else STORIES
+    stories = {story: find("experiment", story, STORIES)} if story else STORIES
     systems = {system: find("system", system, SYSTEMS)} if system else SYSTEMS
     rows = {
         title: [run for run in runs if run.story in stories]

@@ -163,7 +163,7 @@ def refuse_in_rehearsal(progress: Progress, exercise: Exercise, what: str) -> No
 )
 @click.argument("name", required=False)
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON, for machines.")
-@click.option("--all", "every", is_flag=True, help="Show every check, and a long story whole.")
+@click.option("--all", "every", is_flag=True, help="Show every check, and every call of a long script.")
 @click.option("--replay", metavar="ID", help="Replay the thread schedule from a report.")
 @click.option("--in-cell", is_flag=True, hidden=True)  # for `%%exercise`, which says itself what comes next
 @own_exercises

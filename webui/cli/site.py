@@ -39,7 +39,7 @@ def _web_address(_context: click.Context, _option: click.Parameter, address: str
     metavar="URL",
     default="",
     callback=_web_address,
-    help="Where you'll publish the site. Link previews and links to boards need it.",
+    help="Where you'll publish the site. Link previews and links to simulations need it.",
 )
 @click.option(
     "--source-url",

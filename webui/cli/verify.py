@@ -117,7 +117,7 @@ def new_exercise_(name: str) -> None:
     say(f"{exercise.folder} holds a small example. Make it yours:")
     say("  task.md, starter.py        what learners get")
     say("  solution.py                a right answer")
-    say("  checks.py, exercise.toml   the class, and the stories that check it")
+    say("  checks.py, exercise.toml   the class, and the scripts that check it")
     say("  mutants.toml               mistakes that the checks must catch, with hints")
     say(f'Then prove it: jobkit verify {exercise.short} --write --exercises "{root}"')
 

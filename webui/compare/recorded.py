@@ -47,7 +47,7 @@ def live_or_recorded(system: str, story: str, changes: Settings, *, safer: bool,
         ValueError: a name or a setting is wrong, or the run can't be played and isn't recorded.
         RunFailedError: one of the system's processes failed.
     """
-    find("story", story, STORIES)
+    find("experiment", story, STORIES)
     settings = find("system", system, SYSTEMS).settings(changes, safer=safer)
     why = why_not_live(system)
     return recorded(system, story, settings, why) if why else play(system, story, settings, progress)

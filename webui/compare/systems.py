@@ -89,7 +89,7 @@ SYSTEMS = {
         "redis",
         default={"maintenance_chance": 1000, "time_limit": 600_000},
         safer={"maintenance_chance": 1_000_000},
-        safer_words="looks for dead workers at every chance, which only shortens the story and is no advice",
+        safer_words="looks for dead workers at every chance, which only shortens the run and isn't advice",
         caveat="Dramatiq looks for dead workers by chance, on 1 command in 1,000, so a stuck job does come "
         f"back, on a quiet queue after minutes. A worker counts as dead after {TIMEOUT_SECONDS} s here, "
         "not 60 s. A job gets 2 retries, not 20, and each waits about 1 s.",

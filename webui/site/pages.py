@@ -32,7 +32,7 @@ _NEED_PYTHON = {
         "One rule of the queue is wrong. Choose the moves that break a promise.",
     ),
     "files.free_form": ("The free lab", "Set up your own workers, jobs and failures, and play them."),
-    "files.open_form": ("Open a saved board", "Play a board that somebody saved as a file."),
+    "files.open_form": ("Open a saved simulation", "Play a simulation that somebody saved as a file."),
 }
 
 _PLAYED = {

@@ -193,9 +193,9 @@ def _action(beat: Beat) -> tuple[object, ...]:
 def _ending(world: World) -> str:
     """Return the sentence that tells the user why a finished story goes no further."""
     if not has_room(world):
-        return f"This story has {MOST_ENTRIES} events, which is the limit. Start again to go on."
+        return f"This simulation has {MOST_ENTRIES} events, which is the limit. Start again to go on."
     if world.next_at() is not None:
-        return f"A story is at most {seconds(LONGEST_STORY_MILLIS)} long. Start again to go on."
+        return f"A simulation is at most {seconds(LONGEST_STORY_MILLIS)} long. Start again to go on."
     ready = [job.id for job in world.jobs() if job.status == "PENDING"]
     if not ready:
         return "The story is over. Submit a job or start again."

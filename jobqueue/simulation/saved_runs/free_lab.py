@@ -84,7 +84,7 @@ class FreeLab:
             raise ValueError(f"rows: at most {MOST_ROWS} of each kind")
         jobs = sum(task.times for task in self.tasks)
         if jobs > MOST_JOBS:
-            raise ValueError(f"times: {jobs} jobs in total, but a board holds at most {MOST_JOBS}")
+            raise ValueError(f"times: {jobs} jobs in total, but a simulation holds at most {MOST_JOBS}")
         if any(is_hopeless(task.delay_millis, task.deadline_millis) for task in self.tasks):
             raise ValueError("deadline_millis: a job's deadline must be later than its delay")
         names = [habits.name for habits in self.workers]

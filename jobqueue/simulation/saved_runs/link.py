@@ -77,7 +77,7 @@ def decode(code: str) -> tuple[Recipe, ...]:
     except (ValueError, zlib.error) as wrong:
         raise BadLinkError("It cannot be unpacked.") from wrong
     if not unpacker.eof:
-        raise BadLinkError("It holds more than any board of ours.")
+        raise BadLinkError("It is too large to be a simulation.")
     return _recipes(_values(text))
 
 
@@ -100,7 +100,7 @@ def from_file(content: bytes) -> tuple[Recipe, ...]:
         raise BadLinkError(f"It has more than {LARGEST_FILE} bytes, as no file of ours has.")
     values = _values(content)
     if not isinstance(values, dict) or values.get("what") != "jobkit board":
-        raise BadLinkError("It is not a file that a board has saved.")
+        raise BadLinkError("It is not a saved simulation.")
     version = values.get("version")
     if isinstance(version, bool) or not isinstance(version, int):
         raise BadLinkError("It does not say which version it is of.")
@@ -160,19 +160,19 @@ def _packed_intervention(made: Intervention) -> list[Any]:
 
 def _recipes(rows: object) -> tuple[Recipe, ...]:
     if not isinstance(rows, list) or not 1 <= len(rows) <= MOST_RECIPES:
-        raise BadLinkError(f"It does not hold one story, or {MOST_RECIPES} to compare.")
+        raise BadLinkError(f"It does not hold a simulation with 1 to {MOST_RECIPES} forks.")
     try:
         recipes = tuple(_recipe(row) for row in rows)
     except (ValueError, TypeError, LookupError) as wrong:
-        raise BadLinkError(f"It says what no board could have come to: {wrong}.") from wrong
+        raise BadLinkError(f"It describes an impossible simulation: {wrong}.") from wrong
     if len({recipe.at for recipe in recipes}) > 1:
-        raise BadLinkError("The stories that it compares are not at the same instant.")
+        raise BadLinkError("The forks that it compares are not at the same instant.")
     return recipes
 
 
 def _recipe(row: object) -> Recipe:
     if not isinstance(row, dict) or not row.keys() <= _FIELDS:
-        raise ValueError("a story has only " + ", ".join(sorted(_FIELDS)))
+        raise ValueError("a simulation has only " + ", ".join(sorted(_FIELDS)))
     name = row.get("name")
     if not isinstance(name, str) or name not in {FREE, *SCENARIOS, *VARIANTS}:
         raise LookupError(f"no scenario is called {str(name)[:40]!a}")
