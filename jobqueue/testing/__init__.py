@@ -29,6 +29,9 @@ breaks your assertion. Read it in this order:
     shared_tokens.py  notices when two effects should hold one random value, and don't
     keys.py         finds idempotency keys, and one that is used for two requests
     fakes.py        compares what the test watches by hand, or warns
+    unwatched_fakes.py  warns of a fake that the test doesn't watch
+    midnight.py     tries a retry on the next day
+    doubts.py       other warnings about a run that passed
     error_handling.py  notices an `except` block that breaks
     judge.py        the verdict on one story; cures.py names the fix
 """

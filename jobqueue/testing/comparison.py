@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
 from jobqueue.testing.effects import MAIL, TIMEOUT, Effect, Fields, Outcome
-from jobqueue.testing.shared_tokens import SharedTokens, is_shared
+from jobqueue.testing.shared_tokens import SharedTokens, is_shared, unrelated
 from jobqueue.testing.story import CrashTestError, Difference
 
 _INSTANT = r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:?\d\d)?"
@@ -19,6 +19,7 @@ _WORD = re.compile(rf"{_INSTANT}|\d\d?:\d\d(?::\d\d)?|\d+\.\d+|[\w-]+|.", re.DOT
 _ID_NAME = re.compile(r"(?:^|[_.])(?:id|pk)s?(?:\.\d+)?$|[a-z]Id$")
 _LABEL = ""  # the label's name among an effect's fields
 _YEAR_SECONDS, _SLACK_SECONDS, _MOST_GAPS, _LONGEST_VALUE = 366 * 86_400, 2, 10, 60
+_SLACK_BYTES = 8  # another time compresses to another length
 _UNSET = (None, "")
 
 
@@ -56,6 +57,7 @@ class Reference:
         self._runs, self._first = runs, runs[0]
         self._values = [_by_field(run.effects) for run in runs]
         self._steady: dict[tuple[str, str], set[tuple[int, str]]] = {}
+        self._scratch = self._first.scratch_sites - {effect.site for effect in self._first.effects} - {""}
         self._window = 0.0, 0.0
         self.noise: set[str] = set()
         self._loose: set[tuple[str, str]] = set()
@@ -87,15 +89,24 @@ class Reference:
         """Return how a run's effects differ from the reference; each of its `faults` can repeat one mail."""
         tries = (self._unmatched(fewer) for fewer in self._without_repeats(outcome, faults))
         extra, missing = min(tries, key=lambda found: len(found[0]) + len(found[1]))
-        scratch = self._first.scratch_sites - {effect.site for effect in self._first.effects} - {""}
         lost = {effect.subject for effect in missing}
         # A dead worker leaves its lock and its temporary file behind. They do no harm if nothing is missing.
-        extra = [one for one in extra if one.subject in lost or one.site not in scratch]
+        extra = [one for one in extra if one.subject in lost or one.site not in self._scratch]
         return (
             list(_described(extra, missing, self))
             or list(self._mixed_up(outcome))
             or list(self._shared.differences(_by_field(outcome.effects)))
         )
+
+    def unrelated_tokens(self, outcome: Outcome) -> Iterator[tuple[str, str]]:
+        """Yield each pair of subjects whose random values can't be matched, such as a password and its hash."""
+        return unrelated(_by_field(outcome.effects), self._values, outcome.ids)
+
+    def grown(self, outcome: Outcome) -> list[str]:
+        """Return the subjects whose binary data is clearly larger than in every run without a fault."""
+        usual = [_binary_sizes(run.effects) for run in self._runs]
+        sizes = _binary_sizes([effect for effect in outcome.effects if effect.site not in self._scratch])
+        return [name for name, size in sizes.items() if size > max(one[name] for one in usual) + _SLACK_BYTES]
 
     def _without_repeats(self, outcome: Outcome, faults: int) -> Iterator[Outcome]:
         """Yield the outcome, and each way to take one repeated mail out of it for each fault.
@@ -290,6 +301,16 @@ def _by_field(effects: list[Effect]) -> dict[tuple[str, str], set[object]]:
         for name, value in _fields(effect).items():
             values[effect.subject, name].add(value)
     return values
+
+
+def _binary_sizes(effects: list[Effect]) -> Counter[str]:
+    """Return how many bytes of binary data each subject's effects hold."""
+    sizes = Counter[str]()
+    for effect in effects:
+        for value in effect.fields.values():
+            if isinstance(value, str) and (found := re.fullmatch(r"binary-\w{16}-(\d+)", value)):
+                sizes[effect.subject] += int(found[1])
+    return sizes
 
 
 def _mail_key(effect: Effect) -> tuple[object, object]:

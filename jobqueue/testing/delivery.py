@@ -54,6 +54,7 @@ class Job:
     Attributes:
         name: what a story calls it, beside its id.
         retries: whether it's delivered again after an error or a crash.
+        call: the function and its arguments. It's equal for two deliveries of the same work.
     """
 
     type: str
@@ -63,6 +64,7 @@ class Job:
     retries: bool = True
     delay_millis: int = 0
     max_attempts: int = USUAL_ATTEMPTS
+    call: object = None
 
 
 class Delivery:
@@ -120,6 +122,11 @@ class Delivery:
     def submitted(self) -> int:
         """How many jobs have been submitted."""
         return len(self._jobs)
+
+    @property
+    def jobs(self) -> list[Job]:
+        """The jobs that have been submitted, in the order of their numbers."""
+        return [job for _, job in self._jobs.values()]
 
     @property
     def is_contested(self) -> bool:

@@ -101,11 +101,11 @@ def _scalar(value: object) -> object:
 
 
 def text_of(data: bytes) -> str:
-    """Return bytes as text, or their hash if they aren't text."""
+    """Return bytes as text, or their hash and size if they aren't text."""
     with suppress(UnicodeDecodeError):
         if "\0" not in (text := data.decode()):
             return text
-    return f"binary-{hashlib.sha256(data).hexdigest()[:16]}"
+    return f"binary-{hashlib.sha256(data).hexdigest()[:16]}-{len(data)}"
 
 
 def parsed(data: bytes | str) -> object:

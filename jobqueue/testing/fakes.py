@@ -16,7 +16,7 @@ from jobqueue.testing.watching import COMPARED, TIMED, parts_of, state_of
 from jobqueue.testing.world import World
 
 _MOST_OBJECTS = 5000
-_ACTS = re.compile("send|charge|pay|refund|transfer|create|post|publish|notify|submit|enqueue|delay")
+ACTS = re.compile("send|charge|pay|refund|transfer|create|post|publish|notify|submit|enqueue|delay")
 
 
 class Fakes:
@@ -96,7 +96,7 @@ class Fakes:
         if not world.auto:
             return line.fake in world.patched and line.fake not in self._changing
         # A fake that keeps other calls only answers this one, unless its name says otherwise.
-        return line.fake not in self._changing or _ACTS.match(line.name.rpartition(".")[2]) is not None
+        return line.fake not in self._changing or ACTS.match(line.name.rpartition(".")[2]) is not None
 
 
 def _calls(world: World) -> list[Line]:

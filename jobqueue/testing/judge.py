@@ -26,7 +26,7 @@ class Judge:
     """
 
     def __init__(self, runs: list[Outcome], play: Play, findings: Findings) -> None:
-        self._play = play
+        self._play, self._findings = play, findings
         self._usual = Reference(runs)
         self._without: dict[frozenset[int], Reference | None] = {}
         self.subjects = list(dict.fromkeys(effect.subject for effect in runs[0].effects))
@@ -50,15 +50,37 @@ class Judge:
         """
         faults = len(faults_of(story.plan))
         differences = self._usual.differences(outcome, faults)
-        if not differences or any(
-            not one.differences(outcome, faults) for one in self._others(story, producers)
-        ):
+        if not differences:
+            self._doubt(story, outcome)
+            return
+        if any(not one.differences(outcome, faults) for one in self._others(story, producers)):
             return
         story.differences = differences
         if story.failure is None:
             words = [difference.words for difference in differences[:_MOST_DIFFERENCES]]
             words += [f"and {len(differences) - len(words)} more"] * (len(differences) > len(words))
             story.failure = AssertionError("\n  ".join(["Compared with a run without faults:", *words]))
+
+    def _doubt(self, story: Story, outcome: Outcome) -> None:
+        """Warn if the values that vary from run to run, and so aren't compared, may hide harm in this run."""
+        warnings, drawn_at = self._findings.warnings, self._findings.draws_token_at
+        last = {line.subject or line.name: line for line in story.steps if line.changed}
+        for subject in self._usual.grown(outcome):
+            if subject != MAIL and subject in last:
+                warnings.setdefault(
+                    f"grown {subject}",
+                    f"After a fault, the binary data that the job writes at {last[subject].where} is larger. "
+                    "It varies from run to run, so it isn't compared. Open it, and assert its content.",
+                )
+        for pair in self._usual.unrelated_tokens(outcome) if drawn_at else ():
+            one, other = map(last.get, pair)
+            if one and other and one.job == other.job and one.attempt != other.attempt:
+                warnings.setdefault(
+                    drawn_at,
+                    f"After a fault, {' and '.join(pair)} get their random values ({drawn_at}) from different "
+                    "attempts. If those belong together, like a password and its hash, they may not match. "
+                    "Store the value first, and let a retry read it back.",
+                )
 
     def _others(self, story: Story, producers: list[int]) -> Iterator[Reference]:
         """Yield a reference for each way of leaving out producers that were hit by a fault."""

@@ -6,13 +6,11 @@ from collections.abc import Callable
 from contextlib import ExitStack, nullcontext, suppress
 from dataclasses import replace
 
-from jobqueue import PermanentError, RetryAfter
-from jobqueue.testing import chance, files, garbage, guards, process
+from jobqueue.testing import chance, doubts, files, garbage, guards, process
 from jobqueue.testing.attempt import is_struck
 from jobqueue.testing.comparison import UnsteadyError
 from jobqueue.testing.delivery import Delivery, NeverCompletesError
-from jobqueue.testing.effects import Outcome, is_named, without
-from jobqueue.testing.error_handling import line_of, slip_in
+from jobqueue.testing.effects import Outcome, without
 from jobqueue.testing.fakes import Fakes
 from jobqueue.testing.hooks import Hooks
 from jobqueue.testing.judge import SHIFT_SECONDS, Judge
@@ -82,11 +80,29 @@ class Player:
         self._check_pid(world)
         if story.failure is None:
             self._fakes.check(world)
-            _check_error_handling(world)
-            if world.auto and not plan:
-                _check_shared_keys(world)
+            doubts.check(world)
         self.outcome, self.first_steps = outcome, delivery.first_steps
         return story
+
+    def play_at(self, start_seconds: float, plan: Plan) -> tuple[Story, Counter[str] | None]:
+        """Run the body with the clock set to an instant. Such a run adds nothing to the verdict.
+
+        Returns:
+            The run, and how many effects each subject has; None if the jobs couldn't finish.
+        """
+        garbage.start_run()
+        if self._time is not None:
+            self._time.reach_calendar()
+        delivery = Delivery(Story(plan), self.usual, self._hang_millis, explains=True)
+        world = World(delivery, replace(self.findings, notes={}, warnings={}))
+        try:
+            self._play(world, round(start_seconds - time.time()))
+        except CrashTestError:
+            if not world.is_restored:
+                raise
+            return delivery.story, None
+        subjects = Counter(effect.subject for effect in self.outcome.effects)
+        return delivery.story, subjects if world.has_outcome else None
 
     def learn(self, first: tuple[Story, Outcome], plain: Story) -> None:
         """With `auto`: build the `Judge`, which compares all later runs with the runs without a fault.
@@ -195,32 +211,3 @@ def _only_in(story: Story, other: Story) -> list[Line]:
     more = Counter((one.name, one.where) for one in story.steps if one.changed)
     more -= Counter((one.name, one.where) for one in other.steps if one.changed)
     return [line for line in story.steps if (line.name, line.where) in more]
-
-
-def _check_shared_keys(world: World) -> None:
-    """Warn if one attempt repeats a call with the same idempotency key, although nothing has failed."""
-    steps = world.delivery.story.steps
-    changing = {line.fake for line in steps if line.changed}
-    seen = set()
-    for line in steps:
-        if not line.key or line.outcome.startswith("raises") or is_named(world.findings.ignore, line.name):
-            continue
-        call = line.job, line.attempt, line.where, line.words
-        if call in seen:
-            world.warn(
-                f"Without a fault, the job repeats {line.name} ({line.where}) with the same idempotency key, "
-                "so only the first call takes effect. If each should count, give each its own key.",
-                about=line.where,
-            )
-        elif line.changed or (line.fake and line.fake not in changing):  # any other call only looks the key up
-            seen.add(call)
-
-
-def _check_error_handling(world: World) -> None:
-    """Warn of error handling that breaks, in a job that the next attempt has completed."""
-    for attempt in world.delivery.failed:
-        error = attempt.error
-        if isinstance(error, PermanentError | RetryAfter):  # it stands for a task's own error
-            error = error.__cause__
-        if error is not None and (slip := slip_in(error, attempt)) and slip.is_certain:
-            world.warn(f"{slip.words} Mend that: the rest of that block never runs.", about=line_of(error))

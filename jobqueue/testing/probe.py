@@ -10,7 +10,7 @@ from functools import cache
 from types import CodeType, FrameType
 from typing import Any, cast
 
-from jobqueue.testing import files
+from jobqueue.testing import files, unwatched_fakes
 from jobqueue.testing.attempt import current, is_users, place, users_line
 from jobqueue.testing.guards import USE_CONNECT, notice
 from jobqueue.testing.story import CrashTestError
@@ -27,6 +27,8 @@ _SOUNDS_LIKE_ONE = re.compile(r"(?!jobqueue)\w*(mail|queue|task|kafka|sms|mq)")
 _SENDS = re.compile(
     r"(a|group_)?(send|enqueue|defer|publish|produce|submit|schedule)(_\w+)?|kiq|async_task|add_job"
 )
+_CLOCKS = {"now", "utcnow", "today", "localdate", "localtime", "gmtime", "strftime", "read_clock"}
+_DRAWS = re.compile(r"uuid4|token_(hex|bytes|urlsafe)|rand(int|range|below|bits)|choices?|urandom|.*_random_.*")
 
 
 def probe(frame: FrameType, event: str, function: Any) -> None:
@@ -40,10 +42,25 @@ def probe(frame: FrameType, event: str, function: Any) -> None:
     caller = frame if event == "c_call" else frame.f_back
     if caller is not None and is_users(caller.f_code.co_filename):
         world.findings.lines_run.add(place(caller))
+        if world.auto and current.get() is not None:
+            _users_call(world, caller, frame, function)
     if event == "c_call":
         _call_into_c(world, frame, function)
     elif (world.findings.unfit or _sends(frame.f_code.co_name)) and current.get() is not None:
         _call(world, frame, str(frame.f_globals.get("__name__")))
+
+
+def _users_call(world: World, caller: FrameType, frame: FrameType, function: Any) -> None:
+    """Notice a job's line that reads the clock, makes a random value, or calls a fake that isn't watched."""
+    findings, name = world.findings, frame.f_code.co_name if function is None else function.__name__
+    if name in _CLOCKS:
+        findings.reads_clock_at[place(caller)] = None
+    elif _DRAWS.fullmatch(name):
+        findings.draws_token_at = findings.draws_token_at or place(caller)
+    elif function is None:
+        unwatched_fakes.entered(world, frame, caller)
+    else:
+        unwatched_fakes.calls_builtin(world, caller, function)
 
 
 def _call(world: World, frame: FrameType, module: str) -> None:
@@ -65,6 +82,8 @@ def _call(world: World, frame: FrameType, module: str) -> None:
 
 
 def _returns(world: World, frame: FrameType) -> None:
+    if is_users(frame.f_code.co_filename):
+        unwatched_fakes.left(world, frame)
     if _sends(frame.f_code.co_name) and (call := _sending(world).pop(frame, None)):
         sender, lines = call
         if lines == len(world.delivery.story.lines):

@@ -12,7 +12,7 @@ from typing import Any
 
 from jobqueue.arguments import check_flag, check_integer, error_text
 from jobqueue.handler_threads import finished
-from jobqueue.testing import chance
+from jobqueue.testing import chance, midnight
 from jobqueue.testing.delivery import NeverCompletesError
 from jobqueue.testing.hooks import Hooks
 from jobqueue.testing.libraries import LIBRARIES
@@ -226,6 +226,8 @@ class Search:
                 f"{self.name}: {' or '.join(self.bounds.faults)} can strike nowhere, so the test can't fail. "
                 "An overlap needs two jobs."
             )
+        if not failed and CRASH in self.bounds.faults and self.player.findings.reads_clock_at:
+            midnight.check(self.player, plain)
         return self._report(plain, list(failed.values()), tried)
 
     def replay(self, plan: Plan) -> Report:

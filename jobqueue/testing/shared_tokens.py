@@ -1,8 +1,10 @@
 """Checks that effects which share a random token still agree, such as a mailed code and the stored one."""
 
+import hashlib
 import re
+from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
-from itertools import permutations
+from itertools import combinations, permutations
 
 from jobqueue.testing.story import Difference
 
@@ -16,6 +18,7 @@ DISAGREES = "disagrees"
 
 _WORD = re.compile(r"(?<![\w.:-])[\w-]{6,}(?![\w:-]|\.\d)")
 _TIME = re.compile(r"\d{10,}|.*\d{4}-\d\d-\d\d.*")
+_CODE = re.compile(r"(?<![\w.:-])[\w-]{4,}(?![\w:-]|\.\d)")
 
 
 class SharedTokens:
@@ -54,10 +57,32 @@ class SharedTokens:
         return sum(token in text for token in self._tokens(run, one))
 
 
+def unrelated(run: Values, usual: Sequence[Values], ids: set[object]) -> Iterator[tuple[str, str]]:
+    """Yield each pair of subjects that both hold a new random value, but visibly share none.
+
+    Args:
+        run: the values of the run to look at.
+        usual: those of the runs without a fault. A word that one of them has too isn't random.
+        ids: the run's new row ids.
+    """
+    codes: dict[str, set[str]] = defaultdict(set)
+    for field, values in run.items():
+        words = _words(values, _CODE).difference(*(_words(one.get(field, set()), _CODE) for one in usual))
+        codes[field[0]] |= {word for word in words if re.sub(r"^\D*", "", word) not in map(str, ids)}
+    for one, other in combinations(filter(codes.get, codes), 2):
+        if not any(_is_in(a, b) or _is_in(b, a) for a in codes[one] for b in codes[other]):
+            yield one, other
+
+
+def _is_in(code: str, word: str) -> bool:
+    """Return whether a word holds a code, or is its usual hash."""
+    return code in word or hashlib.sha256(code.encode()).hexdigest() == word
+
+
 def is_shared(value: object, field: Field, run: Values) -> bool:
     """Return whether a value is long enough for a token, and is a word of another field too."""
     return any(str(value) in _words(values) for other, values in run.items() if other != field)
 
 
-def _words(values: set[object]) -> set[str]:
-    return {word for value in values for word in _WORD.findall(str(value)) if not _TIME.fullmatch(word)}
+def _words(values: set[object], pattern: re.Pattern[str] = _WORD) -> set[str]:
+    return {word for value in values for word in pattern.findall(str(value)) if not _TIME.fullmatch(word)}

@@ -57,7 +57,7 @@ class Line:
         subject: what a library's step reads or changes, as `ignore` names it: a table, "POST bank.test".
         tags: what advice needs to know about a library's step, such as "django", "read" or "keyed".
         fake: the name of the fake that the step calls, if the test watches it by hand.
-        key: the idempotency key of that call, or of an accepted POST or PATCH. It's known where `changed` is.
+        key: the idempotency key of that call, or of an accepted request. It's known where `changed` is.
     """
 
     words: str

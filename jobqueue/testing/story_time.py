@@ -12,18 +12,25 @@ from jobqueue.testing.attempt import current, is_users
 from jobqueue.testing.hooks import Hooks
 from jobqueue.testing.world import World
 
-_DATETIME = datetime.datetime
+_DATE, _DATETIME = datetime.date, datetime.datetime
 
 
-class _LikeDatetime(type):
+class _LikeItsBase(type):
     def __instancecheck__(cls, value: object) -> bool:
-        return isinstance(value, _DATETIME)
+        return issubclass(value.__class__, cls)
 
     def __subclasscheck__(cls, kind: type) -> bool:
-        return issubclass(kind, _DATETIME)
+        return issubclass(kind, _DATETIME if issubclass(cls, _DATETIME) else _DATE)
 
 
-class StoryDatetime(_DATETIME, metaclass=_LikeDatetime):
+class _StoryDate(_DATE, metaclass=_LikeItsBase):
+    """Stands in for `date`. From Python 3.14 on, only a subclass's `today` calls `time.time`."""
+
+    def __new__(cls, *args: Any, **kwargs: Any) -> Any:
+        return _DATE(*args, **kwargs)
+
+
+class StoryDatetime(_DATETIME, metaclass=_LikeItsBase):
     """Stands in for `datetime`, whose `now` is written in C and doesn't call `time.time`."""
 
     def __new__(cls, *args: Any, **kwargs: Any) -> Any:
@@ -52,7 +59,7 @@ class StoryTime:
         self.shift_seconds = 0
         self._hooks = hooks
         self._seen: set[str] = set()
-        module = ModuleType("datetime")
+        self._module = module = ModuleType("datetime")
         vars(module).update(vars(datetime), datetime=StoryDatetime)
         self._stand_ins: dict[int, object] = {id(_DATETIME): StoryDatetime, id(datetime): module}
         clocks: dict[str, Callable[..., Any]] = {
@@ -75,14 +82,24 @@ class StoryTime:
                     if id(value) in self._stand_ins:
                         self._hooks.replace(module, key, self._stand_ins[id(value)])
 
+    def reach_calendar(self) -> None:
+        """Also patch `date.today`, and the functions of `time` that read the clock when given no instant."""
+        if id(_DATE) in self._stand_ins:
+            return
+        self._stand_ins[id(_DATE)] = vars(self._module)["date"] = _StoryDate
+        for name in ("gmtime", "localtime"):
+            self._replace(name, lambda _, real, seconds=None: real(time.time() if seconds is None else seconds))
+        self._replace("strftime", lambda _, real, form, parts=None: real(form, parts or time.localtime()))
+        self._seen.clear()
+
     def _replace(self, name: str, clock: Callable[..., Any]) -> None:
         real = getattr(time, name)
 
-        def stand_in(*args: Any) -> Any:
+        def read_clock(*args: Any) -> Any:
             return real(*args) if World.active is None else clock(World.active, real, *args)
 
-        self._stand_ins[id(real)] = stand_in
-        self._hooks.replace(time, name, stand_in)
+        self._stand_ins[id(real)] = read_clock
+        self._hooks.replace(time, name, read_clock)
 
     def _time(self, world: World, real: Callable[[], float]) -> float:
         return real() + self.shift_seconds + world.delivery.now() / 1000

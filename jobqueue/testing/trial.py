@@ -109,7 +109,8 @@ class Trial:
             job = left.pop(0)
             if _types_of(job):  # a marked handler needs no parentheses around it and its payload
                 job = job, left.pop(0) if left and _is_payload(left[0]) else ""
-            ready += self._jobs(job, len(ready) + 1 + self._delivery.submitted * self._world.auto)
+            made = self._jobs(job, len(ready) + 1 + self._delivery.submitted * self._world.auto)
+            ready += [replace(one, call=one.call or _call_of(job)) for one in made]
         world, hooks = self._world, self._hooks
         if not retry:
             ready = [world.producer(replace(job, retries=False), at) for at, job in enumerate(ready)]
@@ -214,6 +215,20 @@ def _library_of(thing: object) -> str:
         thing.__name__ if isinstance(thing, ModuleType) else (thing if is_function else type(thing)).__module__
     )
     return str(name).partition(".")[0]
+
+
+def _call_of(job: object) -> object:
+    """Return a value that is equal for two jobs that make the same call, such as two equal lambdas."""
+    if type(job) is partial:
+        return job.func, _call_of((*job.args, *job.keywords.values()))
+    if type(job) is FunctionType:
+        code = job.__code__
+        cells = tuple(job.__closure__ or ())
+        return code.co_code, code.co_consts, code.co_names, _call_of(job.__defaults__), list(map(id, cells))
+    if type(job) is tuple:
+        return list(map(_call_of, job))
+    # Another object's `==` or `repr` could query a database.
+    return job if type(job) in {str, bytes, int, float, dict, list, MethodType} else id(job)
 
 
 def _is_payload(value: object) -> bool:

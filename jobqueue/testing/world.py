@@ -50,6 +50,8 @@ class Findings:
         chance: where the test or a job draws random data, if one does.
         has_random_data: whether the test does. A job's random data is usually only a token.
         pool_at: the line at which the job uses a thread pool, if it does.
+        reads_clock_at: the lines at which the job reads the date or the time.
+        draws_token_at: the first line at which the job makes a random value, if it does.
     """
 
     auto: bool = False
@@ -67,6 +69,8 @@ class Findings:
     chance: str = ""
     has_random_data: bool = False
     pool_at: str = ""
+    reads_clock_at: dict[str, None] = field(default_factory=dict)
+    draws_token_at: str = ""
 
 
 @contextmanager
@@ -115,7 +119,7 @@ class World:
         self.before_run: list[Callable[[], object]] = []
         self.readers: list[Callable[[Outcome], object]] = []
         self.outcome = Outcome()
-        self.has_run = self.has_outcome = self.is_running = False
+        self.has_run = self.has_outcome = self.is_running = self.is_restored = False
         self.producers: list[int] = []
         self.fakes: dict[str, object] = {}
         self.patched: set[str] = set()
@@ -144,6 +148,7 @@ class World:
             try:
                 with muted():
                     self._undo.close()
+                self.is_restored = True
             except CrashTestError:
                 raise
             except Exception as error:  # or it would count as the job's failure

@@ -9,6 +9,7 @@ import uuid
 import zipfile
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from functools import partial
 from unittest import mock
 
 import pytest
@@ -18,7 +19,7 @@ from jobqueue.testing import CrashTestError, UnsafeJobError, UnwatchedError, cra
 from tests.testing.fakes import Bank, Cache
 
 LINE = r"test_silent_passes\.py:\d+"
-charge = None
+charge = rate = None
 both_modes = pytest.mark.parametrize("auto", [False, True])
 
 
@@ -125,6 +126,63 @@ def test_one_key_for_two_equal_calls():
 
     with pytest.warns(UserWarning, match=rf"repeats pay \({LINE}\) with the same idempotency key"):
         crash_test(body, auto=True, faults=["crash"])()
+
+
+@pytest.mark.parametrize(
+    ("jobs", "warnings"),
+    [
+        (lambda bill: [lambda: bill(1), lambda: bill(2)], 1),
+        (lambda bill: [lambda order=order: bill(order) for order in (1, 2)], 1),
+        (lambda bill: [partial(bill, 1), partial(bill, 2)], 1),
+        (lambda bill: [(bill, "1"), (bill, "2")], 1),
+        (lambda bill: [lambda: bill(1), lambda: bill(1)], 0),
+        (lambda bill: [partial(bill, 1), partial(bill, 1)], 0),
+        (lambda bill: [(bill, "1"), (bill, "1")], 0),
+    ],
+)
+def test_one_key_for_two_jobs_but_not_for_one_job_twice(jobs, warnings):
+    def body(trial):
+        pay = trial.watch(lambda _cents, **_: None, "pay")
+        trial.run(*jobs(lambda _order: pay(100, idempotency_key="customer-5")))
+
+    report = crash_test(body, auto=True, faults=["crash"]).report()
+    assert report.story is None
+    assert [warning.partition(" (")[0] for warning in report.warnings] == [
+        "Two different jobs send pay"
+    ] * warnings
+
+
+def bill(trial):
+    cents = 100 * rate()
+    charge(cents)
+    mark(trial)
+
+
+class FakeMeter:
+    def __init__(self):
+        self.readings = 0
+
+    def read(self):
+        self.readings += 1
+        return 1
+
+
+@pytest.mark.parametrize(
+    ("name", "kind", "warnings"),
+    [("charge", "append", 1), ("charge", "function", 1), ("rate", "method", 1), ("rate", "function", 0)],
+)
+def test_a_fake_that_nothing_watches(monkeypatch, name, kind, warnings):
+    def body(trial):
+        fakes = {"append": [].append, "function": lambda *_: 1, "method": FakeMeter().read}
+        for one, fake in {"charge": int, "rate": int, name: fakes[kind]}.items():
+            monkeypatch.setitem(globals(), one, fake)
+        trial.run(lambda: bill(trial))
+
+    found = crash_test(body, auto=True).report().warnings
+    assert [one.partition(":")[0] for one in found] == [
+        f"The job calls {name} (test_silent_passes.py"
+    ] * warnings
+    crash_test(body, auto=True, ignore=[name])()
 
 
 def test_error_handling_that_breaks_in_a_job_that_is_retried_anyway():
@@ -270,3 +328,16 @@ def test_the_time_in_an_archive_hides_no_second_append(write, found):
     writing("w")()
     with pytest.raises(UnsafeJobError, match=found):
         writing("a")()
+
+
+def test_the_time_in_a_binary_file_hides_no_growth():
+    def writing(mode):
+        def job(folder):
+            with (folder / "rows").open(mode) as file:
+                file.write(b"\0" + uuid.uuid4().bytes)
+
+        return crash_test(lambda trial: trial.run(lambda: job(trial.folder)), auto=True)
+
+    writing("wb")()
+    with pytest.warns(UserWarning, match=rf"binary data that the job writes at {LINE} is larger"):
+        writing("ab")()

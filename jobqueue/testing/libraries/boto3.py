@@ -87,6 +87,7 @@ def _call(world: World, real: Callable[..., Any], client: Any, operation: str, g
             _check(world, line, (name, given.get("QueueUrl"), given.get("TopicArn")), token, fields)
             world.record(line, Effect(subject, "", fields), token and (name, given.get("QueueUrl"), token))
         if token:
+            line.key = f"{token} {given.get('QueueUrl') or given.get('TopicArn')}"
             world.note(f"It assumes that {name} drops a duplicate with the same token, however late it comes.")
     return reply
 

@@ -72,7 +72,13 @@ class _Message:
         delay = round(self._delay_seconds() * 1000)
         name = self.task.name.rpartition(".")[2]
         return Job(
-            "job", "", lambda *_: self._deliver(), name, delay_millis=delay, max_attempts=POLICY.max_attempts
+            "job",
+            "",
+            lambda *_: self._deliver(),
+            name,
+            delay_millis=delay,
+            max_attempts=POLICY.max_attempts,
+            call=(self.task.name, list(self.args), self.kwargs),
         )
 
     def _deliver(self) -> object:

@@ -15,9 +15,15 @@ from jobqueue.testing.world import World
 
 OUTAGE_PAGE = b"Service Unavailable"
 _FIRST_ERROR_STATUS = 400
-_WROTE = object()
-_ACTION = re.compile(r"(?i)/((re)?send[-_]?(sms|message|e?mail)?|notify|publish|submit|trigger)(\.\w+|/)?$")
-"""Matches a path that ends in a verb, as those of SMS gateways do: /send, /sendMessage, /sendsms.php."""
+_ACTION = re.compile(
+    r"(?i)(/|[?&](action|method|cmd|op)=)((re)?send|notify|publish|submit|trigger|charge|pay|refund|transfer"
+    r"|debit|redeem|consume|reserve|allocate|(in|de)cr(ement)?|append|add|adjust|create|pop|next|postback)"
+    r"([-_]?(sms|message|msg|e?mail|number))?(\.\w+|/)?($|[?&])"
+)
+"""Matches a URL that ends in a verb, as those of SMS gateways do: /send, /sendsms.php, ?action=send."""
+
+_RELATIVE = re.compile(r"(?i)(^|[._$])(delta|inc|(in|de)cr(ement)?|add|append|adjust(ment)?)([._]|$)")
+"""Matches the name of a field that changes a value, instead of replacing it."""
 
 
 class Exchange(NamedTuple):
@@ -63,7 +69,9 @@ def request(
             if status >= _FIRST_ERROR_STATUS:  # the receiver has refused it
                 return
             if world.auto and line.where and not is_named(world.findings.ignore, subject, subject + parts.path):
-                _doubt(world, line, method, url, content)
+                if not key:
+                    _doubt_method(world, line, method, url, [*query, *fields])
+                _doubt_mock(world, line, method, url, content if reads else body)
             if reads:
                 return
             effect = Effect(subject, parts.path, (flat(query, "query") if query else {}) | fields)
@@ -89,30 +97,54 @@ def _check(world: World, line: Line, receiver: str, key: str, effect: Effect) ->
         world.condemn(world.once("keys", FirstUses).conflict(receiver, key, kept, words))
 
 
-def _doubt(world: World, line: Line, method: str, url: str, content: object) -> None:
-    """Warn of a GET that seems to act, and of a repeated PUT that may build on what the first one wrote."""
+def _doubt_method(world: World, line: Line, method: str, url: str, names: list[str]) -> None:
+    """Warn of a GET, PUT or DELETE whose URL or field names suggest that repeating it does harm."""
     parts = urlsplit(url)
-    # The job's successful requests to this resource: what each GET read, and `_WROTE` for each PUT.
-    seen: list[object] = world.once(("requests", line.job, parts.netloc, parts.path), list)
-    if method == "GET":
-        seen.append(content)
-        if _ACTION.search(parts.path):
-            world.warn(
-                f"{line.name}{parts.path} ({line.where}) looks like an action, but a GET isn't compared. "
-                "Use trial.patch on the function that sends it, with a fake that keeps its calls. "
-                f'If it only reads, pass ignore=["{line.name}{parts.path}"].',
-                about=line.where,
-            )
-    elif method == "PUT":
-        before = seen[: seen.index(_WROTE)] if _WROTE in seen else []
-        if world.delivery.story.plan and before and isinstance(seen[-1], bytes) and seen[-1] == before[-1]:
+    acts = (
+        _ACTION.search(f"{parts.path}?{parts.query}")
+        or any(map(_RELATIVE.search, names))
+        or ({"to", "phone", "mobile"} & {*names} and {"text", "message", "msg"} & {*names})
+    )
+    if acts and method in {"GET", "PUT", "DELETE"}:
+        world.warn(
+            f"{line.name}{parts.path} ({line.where}) looks like an action, but a repeated {method} counts as "
+            "harmless. Use trial.patch on the function that sends it, with a fake that keeps its calls. "
+            f'If it is harmless, pass ignore=["{line.name}{parts.path}"].',
+            about=line.where,
+        )
+
+
+def _doubt_mock(world: World, line: Line, method: str, url: str, data: object) -> None:
+    """Warn if a retry writes again after a GET that didn't show its first write, as a real server's would."""
+    parts = urlsplit(url)
+    path = f"{parts.path.rstrip('/')}/"
+    # The job's successful requests to this host, with what each has read or written.
+    seen = world.once(("requests", line.job, parts.netloc), list[tuple[str, str, object]])
+    first = next((at for at, one in enumerate(seen) if one[:2] == (method, path)), len(seen))
+    stale = [one for one in seen[first:] if one[0] == "GET" and one in seen[:first]]
+    seen.append((method, path, data))
+    if not world.delivery.story.plan or not (method in {"PUT", "DELETE"} or "keyed" in line.tags):
+        return
+    for _, read_path, content in stale:
+        if not isinstance(content, bytes):
+            continue
+        is_near = path.startswith(read_path) or read_path.startswith(path)
+        read, written = _by_last_name(content), _by_last_name(data)
+        if (is_near and "replaces" in line.tags) or any(
+            isinstance(value, int | float) and read.get(name, value) != value for name, value in written.items()
+        ):
             world.warn(
                 f"After a fault, {line.name} ({line.where}) is repeated after a GET that didn't show the first "
-                "PUT. A change such as stock - 1 would be made twice unnoticed. Let the mock answer with what "
-                "was PUT, and start it from a value that the job changes.",
+                f"{method}. A change such as stock - 1 would be made twice unnoticed. Let the mock answer with "
+                f"what the {method} left, and start it from a value that the job changes.",
                 about=line.where,
             )
-        seen.append(_WROTE)
+
+
+def _by_last_name(data: object) -> dict[str, object]:
+    """Return the values in a JSON body by their innermost names: "stock" for "item.stock"."""
+    fields = flat(parsed(data)) if isinstance(data, str | bytes) else {}
+    return {name.rpartition(".")[2]: value for name, value in fields.items()}
 
 
 def _body(headers: Mapping[str, str], body: object) -> dict[str, object]:

@@ -120,7 +120,9 @@ def _enqueued(world: World, job: Any, delay_millis: int = 0) -> Job:
             world.condemn(f"{name} returns Retry again and again, until its retries are used up.")
         return result
 
-    return Job("job", "", deliver, name, delay_millis=delay_millis, max_attempts=POLICY.max_attempts)
+    return Job(
+        "job", "", deliver, name, delay_millis=delay_millis, max_attempts=POLICY.max_attempts, call=job.data
+    )
 
 
 def _enqueue(world: World, real: Callable[..., Any], queue: Any, job: Any, *args: Any, **options: Any) -> Any:

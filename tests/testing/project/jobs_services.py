@@ -2,7 +2,9 @@
 
 import gzip
 import io
+import itertools
 import json
+import secrets
 import socket
 import time
 import uuid
@@ -136,6 +138,8 @@ def test_a_put_that_builds_on_a_get(library, keeps, change, expect):
             safe(r"Warning: GET sms.test/sendMessage \(jobs_services.py:\d+\) looks like an action"),
         ),
         ("send", safe(ignore=["GET sms.test/send"])),
+        ("tickets/next", safe("Warning: GET .* looks like an action")),
+        ("api?text=hello&to=1#", safe("Warning: GET .* looks like an action")),
         ("senders", safe()),
         ("send/status", safe()),
     ],
@@ -146,6 +150,31 @@ def test_a_get_that_acts(path, expect):
         through("httpx").put(PERSON).raise_for_status()
 
     expect(lambda trial: trial.run(job))()
+
+
+@safe("Warning: PUT .* looks like an action, but a repeated PUT")
+def test_a_put_of_a_difference(trial):
+    trial.run(lambda: through("httpx").put(PERSON, json={"points_delta": 5}).raise_for_status())
+
+
+@pytest.mark.parametrize(
+    ("method", "path", "change", "warns"),
+    [
+        ("PUT", "items/1/stock", -1, True),
+        ("PUT", "levels/1", -1, True),
+        ("DELETE", "items/1/oldest", 0, True),
+        ("PUT", "copies/1", 0, False),
+    ],
+)
+def test_a_write_that_builds_on_a_get_of_another_path(method, path, change, warns):
+    transport = httpx.MockTransport(lambda _: httpx.Response(200, json={"item": {"stock": 5}}))
+
+    def job():
+        client = httpx.Client(transport=transport, base_url="http://shop.test")
+        stock = client.get("items/1").json()["item"]["stock"]
+        client.request(method, path, json={"stock": stock + change}).raise_for_status()
+
+    safe(f"Warning: After a fault, {method} shop.test" * warns)(lambda trial: trial.run(job))()
 
 
 def test_one_key_in_a_loop_but_not_in_two_deliveries():
@@ -243,6 +272,25 @@ def client(request):
 @unsafe(r"redis stock: value is 8, not 9")
 def test_a_counter(trial, client):
     trial.run(lambda: client.decr("stock"))
+
+
+@safe(r"Warning: After a fault, the job reads a key's timeout and sets it again \(jobs_services.py:\d+")
+def test_a_timeout_that_is_extended(trial, client):
+    client.set("trial", 1, ex=86_400)
+    trial.run(lambda: (client.expire("trial", client.ttl("trial") + 86_400), client.set("extended", 1)))
+
+
+@pytest.mark.parametrize("reads_back", [False, True])
+def test_a_short_pin_that_a_retry_draws_again(client, reads_back):
+    pins = itertools.count(1000)  # real chance could draw one PIN twice
+
+    def job():
+        pin = secrets.choice([f"p{next(pins)}"])
+        client.set("pin", pin, nx=True)
+        through("httpx").put(PERSON, json={"pin": client.get("pin") if reads_back else pin}).raise_for_status()
+
+    words = r"Warning: After a fault, redis and PUT crm.test get their random values \(jobs_services.py:\d+"
+    safe("" if reads_back else words)(lambda trial: trial.run(job))()
 
 
 @unsafe(r"redis stock: value is 8, not 9")

@@ -1,0 +1,71 @@
+"""Tries a retry on the next day, which finds a key or a marker that a job makes from the date or the hour."""
+
+import datetime
+import time
+from collections import Counter
+from collections.abc import Iterator
+from itertools import pairwise
+
+from jobqueue.testing.player import Player
+from jobqueue.testing.story import CRASH, Plan, Story
+
+_JUST_BEFORE = 60
+"""A run starts this many seconds before midnight. Its lease and its backoff take 90, so the retry is after."""
+
+_WELL_BEFORE = 1500
+"""For comparison, a run starts this many seconds before midnight, and retries within the same hour."""
+
+
+def check(player: Player, plain: Story) -> None:
+    """Warn if a crash causes more effects when midnight passes before the retry.
+
+    That's no failure, because a job can mean to act once on each day.
+    """
+    findings = player.findings
+    where = ", ".join(findings.reads_clock_at)
+    for zone in (datetime.UTC, None) if time.timezone or time.daylight else (datetime.UTC,):
+        for midnight in _midnights(zone):
+            story, usual = player.play_at(midnight - _JUST_BEFORE, ())
+            if usual is not None and story.points == plain.points:
+                break
+        else:
+            findings.notes[f"The job reads the clock ({where}), but no retry after midnight was tried."] = None
+            continue
+        for plan in _crashes(plain):
+            if extra := _extra(player, midnight, plan, usual):
+                findings.warnings["midnight"] = (
+                    f"If midnight passes before a retry, the job has an extra effect: {', '.join(extra)}. It "
+                    f"reads the clock at {where}. Derive keys and names from the job's arguments, and pass the "
+                    "date as an argument. If that effect does no harm, name it in ignore=[...]."
+                )
+                return
+
+
+def _midnights(zone: datetime.tzinfo | None) -> Iterator[float]:
+    """Yield midnights to try, in seconds since 1970. The later ones are for a test whose data has fixed dates.
+
+    All are past: in the future, the fixtures' tokens and keys would have expired.
+    """
+    today = datetime.datetime.fromtimestamp(time.time(), zone).replace(
+        hour=0, minute=0, second=0, microsecond=0
+    )
+    yield today.replace(2024, 1, 1).timestamp()  # a Monday, so the week, the month and the year all change
+    yield today.replace(day=1).timestamp()
+    yield today.timestamp()
+
+
+def _crashes(plain: Story) -> Iterator[Plan]:
+    """Yield a plan for the crash after each step that changes something."""
+    changing = {"COMMIT"} | {line.name for line in plain.steps if line.changed or line.key}
+    for at, ((step, _), (_, moves)) in enumerate(pairwise(plain.points), 1):
+        if step in changing and CRASH in moves:
+            yield ((at, CRASH),)
+
+
+def _extra(player: Player, midnight: float, plan: Plan, usual: Counter[str]) -> list[str]:
+    """Return the subjects that have more effects than usual under a plan, but only if midnight passes."""
+    _, late = player.play_at(midnight - _JUST_BEFORE, plan)
+    if late is None or not late - usual:
+        return []
+    _, early = player.play_at(midnight - _WELL_BEFORE, plan)  # a repeated mail or a lock is extra here too
+    return [] if early is None else list(late - (early | usual))

@@ -1,0 +1,75 @@
+"""Warns of a fake that `monkeypatch` or `mock.patch` has put in place: it does no I/O, so it makes no step."""
+
+import linecache
+import re
+from itertools import islice
+from pathlib import PurePath
+from types import CodeType, FrameType
+
+from jobqueue.testing.attempt import is_users, place
+from jobqueue.testing.effects import is_named
+from jobqueue.testing.fakes import ACTS
+from jobqueue.testing.watching import state_of
+from jobqueue.testing.world import World
+
+_TEST_FILE = re.compile(r"test_.*|.*_test|tests?|conftest|(fake|stub|mock)s?(_.*)?")
+_TEST_NAME = re.compile(r"(?i)_?(test|fake|stub|dummy|mock|spy)")
+
+
+def entered(world: World, frame: FrameType, caller: FrameType) -> None:
+    """If a job's own code calls a function of the test, remember the data that this function can reach."""
+    code, calling = frame.f_code, caller.f_code
+    if not is_users(code.co_filename) or code.co_name in {"__init__", "__post_init__", "<module>"}:
+        return
+    is_fake = _TEST_NAME.match(code.co_qualname) or (_is_in_tests(code) and not _is_in_tests(calling))
+    if is_fake and not _TEST_NAME.match(calling.co_qualname):
+        # A plain argument is the job's own data.
+        data = [frame.f_locals.get(name) for name in ("self", *code.co_freevars)]
+        data += [one for name in code.co_names if not callable(one := frame.f_globals.get(name))]
+        _running(world)[frame] = data, state_of(data), len(world.delivery.story.lines)
+
+
+def left(world: World, frame: FrameType) -> None:
+    """When such a function returns without a step, warn if it changed its data, or is named like an action."""
+    if (call := _running(world).pop(frame, None)) is None or (caller := frame.f_back) is None:
+        return
+    data, before, lines = call
+    name = _called_name(caller)
+    acts = state_of(data) != before or ACTS.fullmatch(name.rpartition(".")[2].partition("_")[0])
+    if acts and lines == len(world.delivery.story.lines):
+        _warn(world, caller, name or frame.f_code.co_name)
+
+
+def calls_builtin(world: World, caller: FrameType, function: object) -> None:
+    """Warn if a job calls a list's `append` that stands in for one of its module's functions."""
+    if getattr(function, "__name__", "") == "append":
+        for name in caller.f_code.co_names:
+            if caller.f_globals.get(name) is function:
+                _warn(world, caller, name)
+
+
+def _warn(world: World, caller: FrameType, name: str) -> None:
+    if not is_named(world.findings.ignore, name):
+        world.warn(
+            f"The job calls {name} ({place(caller)}), a fake that isn't watched. No fault strikes there, and "
+            'its calls aren\'t compared. Put it in place with trial.patch("module.name", fake). If a repeated '
+            f'call does no harm, pass ignore=["{name}"].',
+            about=place(caller),
+        )
+
+
+def _called_name(frame: FrameType) -> str:
+    """Return the name that a frame is calling, as its source has it. A fake's own name is often `<lambda>`."""
+    number, _, column, _ = next(islice(frame.f_code.co_positions(), frame.f_lasti // 2, None))
+    source = linecache.getline(frame.f_code.co_filename, number or 0).encode()[column:]  # columns count bytes
+    found = re.match(r"(?:await )?([\w.]+)\(", source.decode(errors="replace"))
+    return found[1] if found else ""
+
+
+def _is_in_tests(code: CodeType) -> bool:
+    return _TEST_FILE.fullmatch(PurePath(code.co_filename).stem) is not None
+
+
+def _running(world: World) -> dict[FrameType, tuple[object, object, int]]:
+    """Return the fakes' running calls, by frame: their data, its copy at entry, and the line count then."""
+    return world.once("unwatched fakes", dict[FrameType, tuple[object, object, int]])
