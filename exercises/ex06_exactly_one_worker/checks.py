@@ -24,7 +24,7 @@ from exercises.harness.queues.race_tests import (
 from exercises.harness.queues.shared_queue import DRAWN, KIND, FollowedAlone, SharedQueue
 from exercises.harness.scripts import checks
 
-WIDTHS = {1: 1, 2: 3, 3: 12}  # of drawn stories: how many jobs are open at any time, by seed
+WIDTHS = {1: 1, 2: 3, 3: 12}  # of drawn scripts: how many jobs are open at any time, by seed
 
 
 def two_queues(case: Case) -> None:

@@ -124,7 +124,7 @@ def broken_and_closed(case: Case) -> None:
 @check(
     task=4,
     points=2,
-    promise="In any story, each answer and each view follows the rules.",
+    promise="In any script, each answer and each view follows the rules.",
     needs=(
         "opened_anew", "two_submit", "equals_by_number", "to_the_millisecond", "any_text", "all_that_ended",
         "zombie_completes", "made_up", "zombie_fails", "too_late", "ended_once", "no_other_job",

@@ -35,7 +35,7 @@ def seams_of_the_content(case: Case) -> None:
 CHECKS = checks(Path(__file__).parent, Shop, seams, seams_of_the_content)
 
 
-# Stories drawn at random: names that are alike, repeats at any time, power cuts, restarts.
+# Scripts drawn at random: names that are alike, repeats at any time, power cuts, restarts.
 SEEDS, STEPS = (1, 2, 3, 4, 5, 19), 50
 Step = tuple[Any, ...]
 
@@ -44,7 +44,7 @@ KEYS = ("a", "A", "a ", "", "0")
 TENANTS = ("shop", "Shop", "default", "")
 TYPES = ("pay", "Pay", "p")
 PAYLOADS = ("Ada 30", "Ada 3", "")
-ALIKE = 2  # so many names of each kind are in one story
+ALIKE = 2  # so many names of each kind are in one script
 
 
 def _draw_requests(chance: random.Random) -> Iterator[Step]:
@@ -127,7 +127,7 @@ def _tell_deliveries(case: Case, story: Sequence[Step]) -> None:
 @check(
     task=2,
     points=1,
-    promise="In any story of requests, each answer follows the rules.",
+    promise="In any script of requests, each answer follows the rules.",
     needs=(
         "a_repeat_after_the_end", "a_list_of_its_own", "keys_as_they_are", "an_empty_payload",
         "a_conflict_changes_nothing", "done_and_still_bound", "another_tenants_content", "seams",
@@ -142,7 +142,7 @@ def any_requests(case: Case) -> None:
 @check(
     task=4,
     points=1,
-    promise="In any story of deliveries, each answer follows the rules.",
+    promise="In any script of deliveries, each answer follows the rules.",
     needs=(
         "the_first_answer_later", "zero_is_an_answer", "nothing_is_paid", "names_that_are_alike",
         "another_account", "another_content", "refused_and_tried_again", "repeated_when_poor", "cut_before",

@@ -16,7 +16,7 @@ from exercises.grader.judging.case import Broken, Case, Hole
 from exercises.grader.judging.records import How
 from exercises.grader.wire import Handle
 
-# Fields that hold an instant. A story tells every instant as seconds, so that 13.0 s is never a number of jobs.
+# Fields that hold an instant. A trace shows every instant as seconds, so that 13.0 s is never a number of jobs.
 INSTANTS = {"run_at", "next_run_at", "lease_until", "failed_at", "deadline", "new end", "now"}
 NEW_ID = "job id"  # what a submit returns: J1, J2, ... in this order
 UNCHECKED = object()  # a step doesn't say what must come back
@@ -65,10 +65,10 @@ class AnswerClass:
     methods: tuple[Method, ...] = ()
     steps: tuple[Callable[..., Any], ...] = ()  # those that need code: functions of the driver
     clock: bool = False  # whether it's created with one
-    settings: Mapping[str, int] = field(default_factory=dict)  # its other arguments; a story can give others
-    shows_creation: bool = False  # whether a story says when one is made with arguments, or after another
+    settings: Mapping[str, int] = field(default_factory=dict)  # its other arguments; a script can give others
+    shows_creation: bool = False  # whether a trace says when one is made with arguments, or after another
     error: str = ""  # what a refused report raises
-    view: tuple[str, ...] = ()  # the fields of a view that drawn stories compare
+    view: tuple[str, ...] = ()  # the fields of a view that drawn scripts compare
     lease: tuple[str, ...] = ()  # and those of a lease
     failures: Mapping[str, str] = field(default_factory=dict)  # see `named_failures`
     settings_class: str = ""  # passes the settings as one object of this class: the answer's, or else the kit's

@@ -14,7 +14,7 @@ from typing import Any, Generic, TypeVar
 from exercises.grader.judging.case import Broken, Case
 
 LOG = logging.getLogger(__name__)
-MOST_TRIES = 200  # a shortest story is worth some hundredths of a second, not the learner's patience
+MOST_TRIES = 200  # a shortest script is worth some hundredths of a second, not the learner's patience
 SHORT = 12  # so few steps are tried two by two as well
 SAME_INSTANT_SHARE = 0.4
 
@@ -82,8 +82,8 @@ def tell_drawn(
         timed: The accessors for the steps' times, if they have times.
     """
     for seed in seeds:
-        story = list(draw(random.Random(seed)))  # noqa: S311  a story, no secret
-        LOG.info("seed %d: a story of %d steps", seed, len(story))
+        story = list(draw(random.Random(seed)))  # noqa: S311  a script, no secret
+        LOG.info("seed %d: a script of %d steps", seed, len(story))
         broken = _broken_by(case, story, tell)
         if broken is not None:
             kept, broken, trace = shortest(case, story, tell, broken, timed)
@@ -121,7 +121,7 @@ def shortest(
             break
         size = max(size // 2, 1)
     while tries < MOST_TRIES and len(kept) <= SHORT:
-        for pair in combinations(range(len(kept)), 2):  # two steps may need each other, and the story neither
+        for pair in combinations(range(len(kept)), 2):  # two steps may need each other, and the script neither
             fewer = [step for place, step in enumerate(kept) if place not in pair]
             again = _broken_by(case, fewer, tell, how)
             tries += 1

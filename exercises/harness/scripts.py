@@ -49,7 +49,7 @@ class Step:
     named: dict[str, Any]
 
 
-Numbered = tuple[int, Step]  # a step with its place in the whole story
+Numbered = tuple[int, Step]  # a step with its place in the whole script
 TIMED: Timed[Numbered] = Timed(
     lambda one: one[1].args[0] if one[1].method == "at" else None,
     lambda one, now: (one[0], one[1] if one[1].method != "at" else replace(one[1], args=(now,))),

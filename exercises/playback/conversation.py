@@ -42,7 +42,7 @@ class Listener:
             self._promise(self._interface.policy(command["args"][1:]))
         elif command["do"] == "call" and steps > self._before + len(self._steps):
             if not self._steps:
-                self._before = steps - 1  # the story can begin with a line about the queue
+                self._before = steps - 1  # the script can begin with a line about the queue
             self._steps.append(case.trace[-1].removesuffix(f" -> {NO_REPLY}"))
             if command["method"] == "advance_to":
                 self._now = command["args"][0]

@@ -58,7 +58,7 @@ class _Conversation:
         used = self._process.used_seconds + time.thread_time() - self._began
         left = self._limits.total_seconds - used
         if left <= 0:
-            raise Stopped("The time for the whole story is used up.")
+            raise Stopped("The time for the whole playback is used up.")
         return self._process.ask(command, min(left, self._limits.call_seconds), serve)
 
 
@@ -107,10 +107,10 @@ class _NotShown(Exception):  # noqa: N818  no fault
 class _OpenCase(Case):
     """A `Case` for replaying a check on the board. It aborts a check that has hidden inputs or uses threads."""
 
-    def hide(self, family: str, what: str = "story") -> NoReturn:
+    def hide(self, family: str, what: str = "script") -> NoReturn:
         """Raise `_NotShown`, because a playback would reveal the check's hidden inputs."""
         del what
-        raise _NotShown(f"the stories of the family {family} are hidden")
+        raise _NotShown(f"the scripts of the family {family} are hidden")
 
     def meet(self, ask: str, *args: Any) -> NoReturn:
         """Raise `_NotShown`, because concurrent calls have no single order for the board to show."""

@@ -67,12 +67,12 @@ def _disorder(cells: Sequence[str], source: str, before: Sequence[str]) -> str |
     begun = max((place for place, cell in enumerate(before) if cell == cells[0]), default=0)
     since = before[begun:]
     if source in since:
-        return "This cell has run before, and the story has moved on since."
+        return "This cell has run before, and the lesson has moved on since."
     places = [cells.index(cell) for cell in (*since, source) if cell in cells]
     is_whole = all(get_close_matches(cell, since, n=1) for cell in cells[: places[-1]])
     if is_whole and places == sorted(set(places)):
         return None
-    return "This cell continues the story of the cells above, but one of them ran twice or not in its turn."
+    return "This cell builds on the cells above, but one of them ran twice or out of order."
 
 
 def _fit(cells: Sequence[str], source: str, before: Sequence[str]) -> tuple[int, int]:

@@ -213,7 +213,7 @@ def test_a_hint_repeats_what_the_check_found(text: str, says: list[str]) -> None
     for words in says:
         assert words in said
         assert words.partition(": ")[2] in report
-    assert "What the story is about" not in said
+    assert "What the check is about" not in said
 
 
 def test_a_hint_says_that_the_file_has_changed_since_the_check() -> None:

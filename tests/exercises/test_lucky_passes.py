@@ -157,7 +157,7 @@ def test_seeds_and_sizes_of_the_stories_are_logged(caplog: pytest.LogCaptureFixt
     """A story can be drawn again by its seed alone."""
     with caplog.at_level(logging.INFO, logger="exercises.harness.random_scripts"):
         walked(SOLUTION)
-    assert [text.partition(": a story of ")[0] for text in caplog.messages] == [
+    assert [text.partition(": a script of ")[0] for text in caplog.messages] == [
         f"seed {n}" for n in (*WIDTHS, 0)
     ]
     assert draw(KIND, 3, 40, Random(7)) == draw(KIND, 3, 40, Random(7)) != draw(KIND, 3, 40, Random(8))  # noqa: S311

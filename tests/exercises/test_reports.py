@@ -293,7 +293,7 @@ def test_a_report_about_a_later_task_says_so() -> None:
     by_clock = next(wrong for wrong in WRONG if wrong.id == "token_from_the_clock")
     said = [report.plain(known(form.applied_to(SOLUTION)), EXERCISE) for form in by_clock.forms]
     assert [", task 4 of 4" in text for text in said] == [True, True, True]
-    assert ["(Task 2 fails too. This story of task 4 " in text for text in said] == [False, True, True]
+    assert ["(Task 2 fails too. This check of task 4 " in text for text in said] == [False, True, True]
 
 
 def test_an_endless_loop_comes_before_the_mistakes_of_later_tasks() -> None:

@@ -86,7 +86,7 @@ def test_a_hidden_family_that_fails_is_named_and_nothing_else_is_reported() -> N
     check = named(result, "renewals")
     assert check.verdict is Verdict.FAIL
     assert (check.trace, check.expected, check.got, check.printed, check.line) == (
-        ("a hidden story of the family 'renewals'",),
+        ("a hidden script of the family 'renewals'",),
         "",
         "",
         "",

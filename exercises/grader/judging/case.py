@@ -119,7 +119,7 @@ class Case:
             raise RuntimeError(f"the kit's own {name} cannot be made: {reply.get('message')}")
         if not library:
             steps = len(self._trace)
-            if steps:  # in the middle of a story it's a step of its own, if it goes wrong
+            if steps:  # in the middle of a script it's a step of its own, if it goes wrong
                 self._trace.append(f"{name} is created -> {NO_REPLY}")
             self._outcome_of({**command, "args": packed}, expected=f"{name} can be created")
             del self._trace[steps:]
@@ -215,11 +215,11 @@ class Case:
         reply = self._ask(_call(target, method, args, {}))
         return unpack(reply["value"]) if reply["kind"] == "value" else None
 
-    def hide(self, family: str, what: str = "story") -> random.Random:
+    def hide(self, family: str, what: str = "script") -> random.Random:
         """Make reports name only this family of hidden checks. Return a seeded generator for its inputs."""
         self.hidden = f"a hidden {what} of the family {family!r}"
         LOG.info("hidden family %s is drawn with seed %d", family, self._seed)
-        return random.Random(f"{family} {self._seed}")  # noqa: S311  a story, no secret
+        return random.Random(f"{family} {self._seed}")  # noqa: S311  a script, no secret
 
     def meet(self, ask: str, *args: Any) -> dict[str, Any]:
         """Send a command to the race finder in the answer's process, and return the raw reply."""

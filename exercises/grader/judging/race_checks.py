@@ -22,7 +22,7 @@ Event = Sequence[Any]  # what happened, to which thread, and a detail
 
 GIVES_UP = "your code waits only so long, and goes wrong if that is too short"
 BLIND = "on Python {python} the race finder can't see {access}. Use an older Python, or a newer jobkit"
-MOST_BOUNDS = 2  # in the stories of one check
+MOST_BOUNDS = 2  # in the race tests of one check
 CHUNK_SECONDS = 0.25  # how long the answer's process searches before it reports back
 SPOILED = (
     "What came back about your threads cannot be read: your code broke a part of Python that the grader needs."
@@ -91,7 +91,7 @@ def all_hold(
         return
     undecided = list[Undecided]()
     _search_all(searches, undecided, bounds)
-    case.note = f"tried {sum(search.tried.all for search in searches)} interleavings of {len(searches)} stories"
+    case.note = f"tried {sum(search.tried.all for search in searches)} interleavings of {len(searches)} scripts"
     if undecided:
         raise undecided[0]
 

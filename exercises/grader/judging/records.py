@@ -170,7 +170,7 @@ class Result:
         if check.line:
             found.append(f"your line {self.path}:{check.line.number}: {check.line.text}")
         if check.expected and check.how != How.CRASHED:
-            found.append(f"What the story is about: {check.about}")
+            found.append(f"What the check is about: {check.about}")
         return tuple(found)
 
     def named(self, verdict: Verdict) -> list[str]:

@@ -97,7 +97,7 @@ class Floor:
     def retell(self, order: str, switches: list[tuple[str, int]]) -> Reply:
         """Run one schedule with line-by-line recording, and return a reply with its outcome and events."""
         if self._play is None:
-            raise ValueError("no story")
+            raise ValueError("no race test")
         steps = tuple((name, step) for name, step in switches)
         outcome = self._play.tell(Schedule(order, steps), watch=True)
         return {"kind": "retold", "outcome": _plain(outcome), "events": outcome.events, "id": id_of(outcome)}

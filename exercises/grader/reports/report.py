@@ -195,7 +195,7 @@ def _earlier(result: Result, check: CheckResult) -> Iterator[Line]:
     first = min((one.task for one in result.checks if one.verdict is Verdict.FAIL), default=check.task)
     if result.diagnosis and first < check.task:
         yield Line(
-            f"(Task {first} fails too. This story of task {check.task} shows the mistake best.)", "quiet"
+            f"(Task {first} fails too. This check of task {check.task} shows the mistake best.)", "quiet"
         )
 
 
@@ -221,7 +221,7 @@ def _undiagnosed(check: CheckResult) -> Iterator[Line]:
             f"Start with that line of your code. What the check wants: {check.promise}", "strong"
         )
     else:
-        yield Line("This matches no single known mistake. What the story is about:", "strong")
+        yield Line("This matches no single known mistake. What the check is about:", "strong")
         yield from _indented(check.about)
 
 

@@ -63,7 +63,8 @@ class Job:
 
         def run(case: Case) -> None:
             self._search(case, **order, inputs=inputs, bounds=bounds)
-            drawn = self.vary(inputs, case.hide("the same story with other values"))
+            drawn = self.vary(inputs, case.hide("the same story with other values"))  # part of the seed
+            case.hidden = "a hidden run of the same job with other values"
             self._search(case, **order, inputs=drawn, bounds=simple if max_faults == 1 else {})
             case.hidden = ""  # only a failure on the drawn inputs has anything to hide
 

@@ -19,7 +19,7 @@ from exercises.harness.driver import GETS_NOTHING
 from exercises.harness.queues.queue_driver import TOKEN_AGAIN
 from exercises.harness.queues.shared_queue import ERROR, KIND, counted, new_oracle, tell_value
 
-ONE_SWITCH = Bounds(two=0, drawn=0)  # enough where a story is about many calls
+ONE_SWITCH = Bounds(two=0, drawn=0)  # enough where a race test is about many calls
 
 # The ways in which threads break a promise.
 TWO_WORKERS = "one job, two workers"

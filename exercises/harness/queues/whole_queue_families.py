@@ -273,7 +273,7 @@ def cancelling(case: Case, kind: type[WholeQueue]) -> None:
 @FAMILIES.check(
     task=2,
     points=2,
-    promise="Hidden family 'anything': in any story, each answer follows the rules.",
+    promise="Hidden family 'anything': in any script, each answer follows the rules.",
     hidden="anything",
     needs=(
         "run_at_as_given",

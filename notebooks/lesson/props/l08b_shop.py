@@ -69,7 +69,7 @@ def shop_database(trial: "Trial") -> Callable[[], Any]:
 
     def open_file() -> sqlite3.Connection:
         connection = sqlite3.connect(trial.folder / "shop.db")
-        connection.execute("PRAGMA synchronous = OFF")  # the file only has to last for one story
+        connection.execute("PRAGMA synchronous = OFF")  # the file only has to last for one run
         return connection
 
     connect = trial.connect(open_file)

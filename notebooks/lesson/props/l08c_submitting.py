@@ -40,7 +40,7 @@ class Shop(ExitStack):
             self._file, check_same_thread=False
         )  # the crash test's workers are threads
         self.callback(connection.close)
-        connection.execute("PRAGMA synchronous = OFF")  # the file only has to last for one story
+        connection.execute("PRAGMA synchronous = OFF")  # the file only has to last for one run
         return connection
 
     def orders(self) -> list[int]:
