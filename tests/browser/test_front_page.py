@@ -135,7 +135,6 @@ def test_out_of_sight_it_asks_for_no_tick(page, site, hide):
     expect(page.locator("time")).not_to_have_attribute("datetime", before)
 
 
-@pytest.mark.slow
 def test_a_board_that_fails_leaves_the_picture_and_says_so(page, site, complaints):
     page.emulate_media(reduced_motion="reduce")
     page.goto(site)
@@ -159,7 +158,6 @@ def test_jobs_glide_unless_motion_is_reduced(page, site):
     assert page.evaluate(moving) == 0
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "moves",
     [

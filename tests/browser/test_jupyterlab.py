@@ -82,7 +82,6 @@ def wait_for(url: str, process: subprocess.Popen[bytes], log: Path) -> str:
     raise AssertionError(log.read_text(errors="replace")[-2000:])
 
 
-@pytest.mark.slow
 def test_the_board_is_whole_below_jupyters_address(jupyter: str) -> None:
     """Gallery, style, a board, something done on it: all below /user/ada/jobkit/, none of it leads out."""
     status, _, gallery = ask(f"{jupyter}jobkit/course")
@@ -143,7 +142,6 @@ CELLS = [
 ]
 
 
-@pytest.mark.slow
 def test_shift_enter_goes_on_and_arrows_drag(page: Page, browser: Browser, jupyter: str) -> None:
     """One Shift+Enter runs the next cell, after an answer by mouse or by keyboard, and after a slider.
 

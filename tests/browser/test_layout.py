@@ -34,7 +34,6 @@ LONG_NAMES = FreeLab(
     (Habits("Grace-Hopper", mishap=Mishap(MishapKind.FREEZE, 1000, 20_000)), Habits("Ada"), Habits("worker-7")),
 )
 FORK = Board((Recipe(FREE, 1, RuleSettings(), LONG_NAMES),)).at_instant(3000).fork()
-FEW = {"zombie", "flawed_borrowing"}
 PROBLEMS = Path(__file__).with_name("visible.js").read_text(encoding="utf-8")
 # What can reach below the fold: on a phone a card or the lower of two queues, and the answer under two queues.
 SCROLLS = """() => {
@@ -72,9 +71,7 @@ def problems_of(
     return wrong
 
 
-@pytest.mark.parametrize(
-    "name", [pytest.param(name, marks=() if name in FEW else pytest.mark.slow) for name in SCENARIOS]
-)
+@pytest.mark.parametrize("name", SCENARIOS)
 def test_every_text_can_be_read_at_each_key_moment(page: Page, site: str, name: str) -> None:
     """The question, each caption and the answer: no text is covered, clipped or outside its box."""
     assert problems_of(page, f"{site}/scenarios/{name}", keys_of(name), WINDOWS) == {}
@@ -84,12 +81,10 @@ def test_every_text_can_be_read_at_each_key_moment(page: Page, site: str, name: 
 @pytest.mark.parametrize(
     "name", ["zombie", "jitter", "hhhnnl", "flawed_last_expiry", "flawed_borrowing", "retry_storm"]
 )
-@pytest.mark.slow
 def test_stories_can_be_read_in_a_notebook_and_on_a_tablet(page: Page, site: str, name: str) -> None:
     assert problems_of(page, f"{site}/scenarios/{name}", keys_of(name), OTHER_WINDOWS) == {}
 
 
-@pytest.mark.slow
 def test_a_fork_with_long_names_can_be_read(page: Page, site: str) -> None:
     assert (
         problems_of(page, f"{site}/b/{FORK.code}?position=10&beside=1", ["End"], WINDOWS + OTHER_WINDOWS) == {}
@@ -97,7 +92,6 @@ def test_a_fork_with_long_names_can_be_read(page: Page, site: str) -> None:
 
 
 @pytest.mark.parametrize("name", MISSIONS)
-@pytest.mark.slow
 def test_a_mission_can_be_read_before_and_after_its_win(page: Page, site: str, name: str) -> None:
     known = {move.text: move for move in MISSIONS[name].moves}
     made = codes_of(known[text] for text in proofs()[name].way)
@@ -142,7 +136,6 @@ def test_reading_has_six_controls_and_tinker_remembers_being_open(page: Page, si
 @pytest.mark.parametrize(
     "path", ["/", "/scenarios/flawed_credit", pytest.param("/missions/zombie", marks=pytest.mark.long)]
 )
-@pytest.mark.slow
 def test_a_page_is_small(new_context: Callable[..., BrowserContext], site: str, path: str) -> None:
     """On a first visit at most 120 KB travel for it, without its pictures; a class may share one line."""
     page = new_context().new_page()
@@ -159,7 +152,6 @@ def test_a_page_is_small(new_context: Callable[..., BrowserContext], site: str, 
     assert sum(sizes.values()) < 120_000
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("path", ["/course", "/stories", "/missions"])
 def test_a_list_has_pictures_and_is_short(page: Page, site: str, path: str) -> None:
     page.set_viewport_size({"width": 1440, "height": 900})

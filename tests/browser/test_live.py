@@ -142,7 +142,6 @@ COUNT_TICKS = """() => {
 }"""
 
 
-@pytest.mark.slow
 def test_what_is_typed_is_not_disturbed(page: Page, live: LiveSite) -> None:
     """A form, and ticks on the list of dead letters, stay as they are while the queue goes on."""
     page.goto(f"{live.url}/submit")
@@ -164,7 +163,6 @@ def test_what_is_typed_is_not_disturbed(page: Page, live: LiveSite) -> None:
 
 
 @pytest.mark.parametrize("tabs", [3, pytest.param(8, marks=pytest.mark.long)])
-@pytest.mark.slow
 def test_many_tabs_share_one_stream(context: BrowserContext, live: LiveSite, tabs: int) -> None:
     """Each opens and follows; when the tab that listens is closed, another one takes over."""
     pages = [context.new_page() for _ in range(tabs)]
@@ -253,7 +251,6 @@ def test_a_long_tenant_does_not_break_a_short_type(page: Page, live: LiveSite) -
     assert page.locator("#row-J6").get_by_text("invoice").evaluate(lines) == 1
 
 
-@pytest.mark.slow
 def test_instants_are_in_the_readers_zone(new_context: Callable[..., BrowserContext], live: LiveSite) -> None:
     """With their date, as long as it isn't today's; the title keeps UTC."""
     live.store.submit("mail", run_at_millis=1_627_824_019_000)
@@ -279,7 +276,6 @@ def test_hostile_text_does_not_run(page: Page, live: LiveSite) -> None:
     assert page.evaluate("window.__x") is None
 
 
-@pytest.mark.slow
 def test_everything_can_be_done_without_scripts(plain: Page, live: LiveSite) -> None:
     """Submit, filter, cancel, pause, resume, redrive one and many: each is announced, done, and said."""
     notice = plain.locator("#notice")

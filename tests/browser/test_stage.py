@@ -69,7 +69,6 @@ def drawn(page: Page) -> Any:
     return now
 
 
-@pytest.mark.slow
 def test_a_stranger_sees_who_wins_and_why(page: Page, site: str) -> None:
     """From the map to the refusal of the zombie, by buttons that say what they do."""
     page.goto(f"{site}/course")
@@ -96,7 +95,6 @@ def test_a_stranger_sees_who_wins_and_why(page: Page, site: str) -> None:
 
 
 @pytest.mark.parametrize("name", one_in(30, SCENARIOS))
-@pytest.mark.slow
 def test_step_back_seek_and_address_show_the_same_picture(page: Page, site: str, name: str) -> None:
     """A drawing depends on the position alone, not on the way to it; states are the server's."""
     story = animation_of(Recipe(name))
@@ -119,7 +117,6 @@ def test_step_back_seek_and_address_show_the_same_picture(page: Page, site: str,
 
 
 @pytest.mark.parametrize("speed", one_in(2, ["20", "5"]))
-@pytest.mark.slow
 def test_a_fast_clock_keeps_its_speed_on_a_slow_line(page: Page, site: str, speed: str) -> None:
     """Even if no answer arrives, it runs at 0.9 or more of what the button says."""
     page.route("**/b/**", lambda _: None)
@@ -136,7 +133,6 @@ def test_a_fast_clock_keeps_its_speed_on_a_slow_line(page: Page, site: str, spee
     assert rate >= 0.9 * float(speed)
 
 
-@pytest.mark.slow
 def test_nothing_jumps_while_it_plays(page: Page, site: str) -> None:
     """From caption to caption, the controls, the words and the workers keep their places."""
     page.emulate_media(reduced_motion="reduce")
@@ -151,7 +147,6 @@ def test_nothing_jumps_while_it_plays(page: Page, site: str) -> None:
     assert places == [places[0]] * 5
 
 
-@pytest.mark.slow
 def test_play_goes_to_the_answer_and_then_begins_again(page: Page, site: str) -> None:
     tinker(page, f"{site}/scenarios/zombie")
     page.locator("[data-speed='20']").click()
@@ -250,7 +245,6 @@ DESCRIBED = """async (names) => {
 
 
 @pytest.mark.parametrize("names", one_in(3, [list(SCENARIOS)[first::3] for first in range(3)]))
-@pytest.mark.slow
 def test_the_page_describes_what_the_server_describes(page: Page, site: str, names: list[str]) -> None:
     """Who can't see the stage reads the same text from the script as without it, in every story."""
     visit(page, f"{site}/scenarios/zombie?position=5")
@@ -313,7 +307,6 @@ def test_a_story_asks_and_answers_without_a_server(page: Page, site: str) -> Non
 
 
 @pytest.mark.parametrize("speed", ["1", "5", "20"])
-@pytest.mark.slow
 def test_predicting_asks_at_every_speed(page: Page, site: str, speed: str) -> None:
     """The first answer has the focus, a digit picks one, and the focus stays on the stage."""
     tinker(page, f"{site}/scenarios/zombie?position=4&at=29000")
@@ -327,7 +320,6 @@ def test_predicting_asks_at_every_speed(page: Page, site: str, speed: str) -> No
     expect(page.locator("#stages")).to_be_focused()
 
 
-@pytest.mark.slow
 def test_a_presenter_moves_from_caption_to_caption(page: Page, site: str) -> None:
     page.emulate_media(reduced_motion="reduce")
     page.set_viewport_size({"width": 1920, "height": 1080})
@@ -345,7 +337,6 @@ def test_a_presenter_moves_from_caption_to_caption(page: Page, site: str) -> Non
     expect(page.locator(".top")).to_be_visible()
 
 
-@pytest.mark.slow
 def test_share_copies_the_link_to_this_moment(page: Page, site: str) -> None:
     page.context.grant_permissions(["clipboard-read", "clipboard-write"])
     visit(page, f"{site}/scenarios/zombie?position=10")
@@ -358,7 +349,6 @@ def test_share_copies_the_link_to_this_moment(page: Page, site: str) -> None:
     expect(page.get_by_role("link", name="Share")).to_be_focused()
 
 
-@pytest.mark.slow
 def test_predicting_holds_the_story_until_it_is_answered_or_skipped(page: Page, site: str) -> None:
     """What follows is veiled; the answer comes with its step."""
     page.emulate_media(reduced_motion="reduce")
@@ -381,7 +371,6 @@ def test_predicting_holds_the_story_until_it_is_answered_or_skipped(page: Page, 
     expect(sentence).to_contain_text("the queue refuses")
 
 
-@pytest.mark.slow
 def test_what_is_done_is_sent_by_its_address(page: Page, site: str, browser: Browser) -> None:
     """B crashes by its card; a friend on another server sees the same, and plays alone."""
     visit(page, f"{site}/scenarios/zombie?position=8")
@@ -398,7 +387,6 @@ def test_what_is_done_is_sent_by_its_address(page: Page, site: str, browser: Bro
         at(page, 9)
 
 
-@pytest.mark.slow
 def test_everything_is_done_by_keyboard(page: Page, site: str) -> None:
     """Play, step, back, ends, moments, workers, log, keys; letters in a field are letters."""
     page.emulate_media(reduced_motion="reduce")
@@ -433,7 +421,6 @@ def test_everything_is_done_by_keyboard(page: Page, site: str) -> None:
     expect(page.locator("#narrator .sentence")).to_contain_text("(fpcn)")
 
 
-@pytest.mark.slow
 def test_each_press_is_a_step_however_quickly_it_comes(page: Page, site: str) -> None:
     """Also a press while the clock is still running to the next step; an empty poll takes none."""
     visit(page, f"{site}/scenarios/zombie")
@@ -444,7 +431,6 @@ def test_each_press_is_a_step_however_quickly_it_comes(page: Page, site: str) ->
         at(page, 10)
 
 
-@pytest.mark.slow
 def test_the_timeline_is_the_scrubber(page: Page, site: str) -> None:
     """A press goes to its instant; a drag with Shift shows a part of the story, a button the whole again."""
     page.set_viewport_size({"width": 1440, "height": 1100})
@@ -464,7 +450,6 @@ def test_the_timeline_is_the_scrubber(page: Page, site: str) -> None:
     expect(page.locator("#whole")).to_be_hidden()
 
 
-@pytest.mark.slow
 def test_a_server_that_stopped_is_said_to_have(page: Page, complaints: list[str]) -> None:
     """The story plays on; only what needs the queue says why it can't be done."""
     with served() as site:
@@ -477,7 +462,6 @@ def test_a_server_that_stopped_is_said_to_have(page: Page, complaints: list[str]
 
 
 @pytest.mark.parametrize("name", ["zombie", "flawed_late_by_one"])
-@pytest.mark.slow
 def test_an_action_can_lead_to_a_shorter_story(page: Page, site: str, name: str) -> None:
     """Whoever has gone on to the end before the answer comes, or forks there, still gets the new story."""
     visit(page, f"{site}/scenarios/{name}?position=5")
@@ -498,7 +482,6 @@ def test_an_action_can_lead_to_a_shorter_story(page: Page, site: str, name: str)
         expect(page.locator("#narrator .sentence")).to_contain_text("Now change something")
 
 
-@pytest.mark.slow
 def test_a_long_story_arrives_in_parts(page: Page, site: str) -> None:
     """The rest comes while it plays, and the end is there."""
     changed = Recipe(
@@ -566,7 +549,6 @@ def test_the_picture_says_what_is_true_between_captions(page, site):
     expect(page.locator(".job.followed .tag.word")).to_have_text(["bo", "bo"])
 
 
-@pytest.mark.slow
 def test_nothing_moves_and_no_caption_lags_while_a_long_story_plays(page, site):
     visit(page, f"{site}/scenarios/retry_storm?position=49")
     seen = page.evaluate(WATCHED)

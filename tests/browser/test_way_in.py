@@ -48,7 +48,6 @@ def lab_in_a_terminal(folder):
             process.wait(30)
 
 
-@pytest.mark.slow
 def test_the_link_signs_in_and_keeps_the_token_to_itself(new_context, tmp_path):
     pytest.importorskip("jupyterlab")
     with lab_in_a_terminal(tmp_path) as (lines, opened):

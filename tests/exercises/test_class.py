@@ -78,7 +78,6 @@ def a_run(folder: Path, *learners: str) -> Run:
     return run
 
 
-@pytest.mark.slow
 def test_a_class_is_graded_and_written_down_the_same_each_time(folder: Path) -> None:
     """A right answer, one that Python cannot read, one that never ends; in any number of processes the same."""
     (folder / "ada").mkdir()
@@ -181,7 +180,6 @@ def test_ctrl_c_leaves_what_is_done(folder: Path, monkeypatch: pytest.MonkeyPatc
 
 
 @pytest.mark.skipif(os.name == "nt", reason="Windows has no SIGINT for one process")
-@pytest.mark.slow
 def test_the_command_ends_at_ctrl_c_with_a_summary(folder: Path) -> None:
     """The signal itself, sent while one grader is at work: code 130, and no traceback."""
     (folder / "ada_ex03.py").touch()
@@ -268,7 +266,6 @@ IS_ISOLATED = [
 """
 
 
-@pytest.mark.slow
 def test_an_isolated_answer_reaches_no_classmate_network_or_environment(folder, monkeypatch):
     """The spy's answer is right only if all four are out of reach; without isolation it isn't."""
     if (obstacle := WorkerPool({}).obstacle) and not (os.environ.get("CI") and sys.platform == "linux"):

@@ -301,7 +301,6 @@ def test_an_answer_that_python_cannot_read_is_told_like_on_the_command_line(
     ],
     ids=["starter", "right"],
 )
-@pytest.mark.slow
 def test_running_it_gives_the_points(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, answer: str | None, earned: int, says: str
 ) -> None:

@@ -218,7 +218,6 @@ def graded(short: str, text: str) -> Result:
 
 
 @pytest.mark.parametrize("name", one_in(3, PLAUSIBLE))
-@pytest.mark.slow
 def test_a_plausible_wrong_turn_is_named_without_doubt(name: str) -> None:
     """By what it does, not by how it is built."""
     edit, misconception = PLAUSIBLE[name]
@@ -239,7 +238,6 @@ def test_a_plausible_wrong_turn_is_named_without_doubt(name: str) -> None:
         "return 1 // 0",
     ],
 )
-@pytest.mark.slow
 def test_an_error_of_another_kind_in_an_empty_room_is_not_told_as_a_choice_from_nothing(code: str) -> None:
     """It stands in the report in Python's words, and nothing is claimed about it."""
     text = changed(
@@ -251,7 +249,6 @@ def test_an_error_of_another_kind_in_an_empty_room_is_not_told_as_a_choice_from_
     assert result.diagnosis is None
 
 
-@pytest.mark.slow
 def test_a_double_payment_is_reported_before_an_earlier_tasks_mistake() -> None:
     """It does harm, so it also costs more than a fifth of the points."""
     shop = catalogue.find("ex12")

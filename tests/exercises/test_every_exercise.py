@@ -68,7 +68,6 @@ def test_what_python_cannot_read_is_reported_as_that(exercise: Exercise) -> None
 
 
 @every
-@pytest.mark.slow
 def test_methods_that_return_none_earn_little_and_are_told_what_was_expected(exercise: Exercise) -> None:
     """The holes are filled with nothing: failures, no crash of the grader."""
     text = re.sub(r"raise NotImplementedError\(.*\)", "return None", exercise.text("starter.py"))
@@ -106,7 +105,6 @@ ALIKE = [
 @pytest.mark.parametrize(
     ("exercise", "task", "name"), one_in(5, ALIKE), ids=[f"{one.short}-task-{task}" for one, task, _ in ALIKE]
 )
-@pytest.mark.slow
 def test_what_looks_like_doing_nothing_is_no_mistake(exercise: Exercise, task: int, name: str) -> None:
     """The report names the task, tells a story of what it adds, and says how to begin; nobody is accused."""
     need_server_for(exercise)

@@ -130,7 +130,6 @@ PATCHES = {
 
 
 @pytest.mark.parametrize("name", one_in(3, PATCHES))
-@pytest.mark.slow
 def test_a_right_answer_stays_right_whatever_it_patches(name: str) -> None:
     """What the grader uses on the answer's side was bound before the answer came."""
     if name == "folder left" and sys.platform == "win32":
@@ -176,7 +175,6 @@ def test_a_large_module_is_let_go_before_the_next_one_comes() -> None:
     assert [(check.name, check.reason) for check in result.checks if check.verdict is not Verdict.PASS] == []
 
 
-@pytest.mark.slow
 def test_time_for_all_checks_that_ends_inside_a_call_is_named_as_such(monkeypatch: pytest.MonkeyPatch) -> None:
     """The call had its second left, so its checks are inconclusive and nobody says that it gave no answer."""
     monkeypatch.setattr(runner, "NET", 300.0)  # only what is computed counts, however busy the machine is

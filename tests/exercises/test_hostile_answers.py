@@ -120,7 +120,6 @@ def test_a_trick_in_one_method_costs_only_the_checks_that_call_it(trick: Trick) 
         assert trick.says in named(result, "zombie_fails").reason
 
 
-@pytest.mark.slow
 def test_a_loop_is_shown_by_the_line_in_which_it_runs() -> None:
     """Whoever wrote an endless loop wants to know where."""
     text = with_fail("while True:\n    self._clock.now()")
@@ -337,7 +336,6 @@ def test_a_file_beside_the_answer_that_is_named_like_a_module_breaks_nothing(
     assert grade(SOLUTION).passed
 
 
-@pytest.mark.slow
 def test_time_that_is_used_up_makes_the_rest_inconclusive() -> None:
     """A bound that is reached says how far the grader came; it does not call the rest wrong."""
     hasty = replace(EXERCISE, limits=Limits(call_seconds=1.0, total_seconds=1.5))
@@ -351,7 +349,6 @@ def test_time_that_is_used_up_makes_the_rest_inconclusive() -> None:
 @pytest.mark.parametrize(
     ("seconds", "says"), [(0.0, "crashed Python (SIGSEGV)"), (0.45, "gave no answer within 0.5 s")]
 )
-@pytest.mark.slow
 def test_a_crash_behind_the_watchdog_is_no_crash_of_the_answer(seconds: float, says: str) -> None:
     """The watchdog reads the frames of a call that takes too long, and once in a while that crashes Python."""
     code = f"import os, signal, time\ntime.sleep({seconds})\nos.kill(os.getpid(), signal.SIGSEGV)"

@@ -22,8 +22,6 @@ from exercises.grader.races.self_test import blind_spots
 from tests.exercises import sample_programs, sample_programs_right
 from tests.exercises.sample_search import CODES, found_ids, play_of, searched, wrong_among
 
-pytestmark = pytest.mark.slow
-
 ROOT = Path(__file__).parents[2]
 
 

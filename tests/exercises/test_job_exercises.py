@@ -12,8 +12,6 @@ from exercises.grader.reports import report
 from tests.cases import one_in
 from tests.exercises.classes import jobkit, table_in
 
-pytestmark = pytest.mark.slow
-
 _, *_PARTS = Path(__file__).with_name("job_answers.txt").read_text(encoding="utf-8").split("\n=== ")
 HEADS = [tuple(part.partition("\n")[0].split()) for part in _PARTS]
 ANSWERS = {head[1]: part.partition("\n")[2] for head, part in zip(HEADS, _PARTS, strict=True)}
@@ -107,7 +105,6 @@ def test_the_obvious_first_try_is_like_nobodys_work():
     assert similar(find("ex15"), [Answer(("ada",), first_try), Answer(("bo",), first_try)]) == {}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "old", "new", "passes"),
     [
@@ -127,7 +124,6 @@ _BLIND = "crm.put(change.contact, email, change.version)"
 _PUT = "return crm.put(change.contact, email, change.version, if_match=record.etag)"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "old", "new", "broken"),
     [

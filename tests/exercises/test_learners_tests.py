@@ -21,8 +21,6 @@ from exercises.grader.wire import pack
 from tests.cases import one_in
 from tests.exercises.graded_answers import named, verdicts
 
-pytestmark = pytest.mark.slow
-
 EXERCISE = catalogue.find("ex13")
 SUBJECTS = subjects(EXERCISE.folder)
 HIDDEN = [flaw for flaw in SUBJECTS.flaws if flaw.hidden]

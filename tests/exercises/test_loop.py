@@ -132,7 +132,6 @@ def test_after_passing_the_solution_and_the_others_can_be_read() -> None:
     assert jobkit("solution", "ex03", "--other", "99").exit_code == 2
 
 
-@pytest.mark.slow
 def test_after_passing_the_way_goes_on() -> None:
     """To the first exercise that is not done, and after the last one nowhere."""
     ANSWER.parent.mkdir()
@@ -151,7 +150,6 @@ def test_who_begins_again_is_told_to_go_on() -> None:
     assert jobkit("start", "ex03").output.endswith("Go on, then: jobkit check ex03\n")
 
 
-@pytest.mark.slow
 def test_a_result_is_kept_although_nobody_reads_it() -> None:
     """`jobkit check ex03 | head -1` closes the pipe after the first line."""
     ANSWER.parent.mkdir()

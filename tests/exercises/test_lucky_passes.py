@@ -110,7 +110,6 @@ def walked(text: str) -> CheckResult:
 
 
 @pytest.mark.parametrize("name", one_in(3, LUCKY))
-@pytest.mark.slow
 def test_a_lucky_pass_is_found_by_a_named_check(name: str) -> None:
     """The check that is about the mistake fails, and the walk does not speak before it."""
     edit, check = LUCKY[name]
@@ -129,7 +128,6 @@ def test_the_walk_finds_each_lucky_pass_alone(name: str) -> None:
 @pytest.mark.parametrize(
     "text", [SOLUTION, newcomers.BY_TABLE, newcomers.ON_READ], ids=["own", "table", "read"]
 )
-@pytest.mark.slow
 def test_the_walk_passes_every_right_answer(text: str) -> None:
     """However it is built."""
     assert walked(text).verdict is Verdict.PASS
@@ -146,7 +144,6 @@ def test_what_the_walk_shows_is_the_shortest_story() -> None:
     assert found.got == "last_error None"
 
 
-@pytest.mark.slow
 def test_the_same_answer_gets_the_same_story_again() -> None:
     """Whoever runs the check once more finds the same trace."""
     text = changed(SOLUTION, LUCKY["the fourth token is the first"][0])

@@ -55,7 +55,6 @@ def test_each_change_is_one_and_makes_a_text_that_python_reads() -> None:
     ],
     ids=["unnoticed", "listed", "wrongly listed"],
 )
-@pytest.mark.slow
 def test_a_change_that_no_check_notices_must_be_listed(
     monkeypatch: pytest.MonkeyPatch, listed: dict[str, str], says: list[str]
 ) -> None:

@@ -35,7 +35,6 @@ def reported(text: str) -> tuple[Result, str]:
         ],
     ),
 )
-@pytest.mark.slow
 def test_a_mistake_in_foreign_code_is_named_without_doubt(text: str, misconception: str) -> None:
     """The diagnosis rests on what the answer does, not on how it is built."""
     found = grade(text).diagnosis
@@ -105,7 +104,6 @@ def test_a_crash_is_reported_as_a_crash() -> None:
 @pytest.mark.parametrize(
     ("error", "how"), [("KeyError", "crashed"), ("ValueError", "raised"), ("StaleTokenError", "raised")]
 )
-@pytest.mark.slow
 def test_an_error_where_none_is_due_is_a_crash_unless_it_may_be_a_refusal(error: str, how: str) -> None:
     """Nobody refuses the holder by KeyError; a ValueError may be meant."""
     text = newcomers.changed(
@@ -115,7 +113,6 @@ def test_an_error_where_none_is_due_is_a_crash_unless_it_may_be_a_refusal(error:
     assert named(grade(text), "happy_path").how == how
 
 
-@pytest.mark.slow
 def test_a_queue_that_hangs_when_looked_at_is_stopped_after_the_call_that_came_back() -> None:
     """The call that raised nothing stands in the trace as what it was; the look behind it did not end."""
     text = newcomers.changed(

@@ -243,7 +243,6 @@ def test_the_newcomer_s_own_answer_is_right(short: str) -> None:
 
 
 @pytest.mark.parametrize(("short", "turn"), one_in(24, ALL), ids=[f"{short} {turn}" for short, turn in ALL])
-@pytest.mark.slow
 def test_a_wrong_turn_fails_and_is_called_by_its_name(short: str, turn: str) -> None:
     """Without a word that its own trace disproves."""
     result = graded(short, turn)
@@ -271,7 +270,6 @@ def test_a_repeated_token_is_headlined_by_the_promise_about_tokens(turn: str) ->
     assert {*failed} <= {"fresh_token", "dead_and_back", "tokens", "own_lease", "own_hand_out"}
 
 
-@pytest.mark.slow
 def test_a_crash_where_threads_meet_is_reported_in_python_s_words() -> None:
     """It is no refusal, and the message says what was changed meanwhile."""
     checks = graded("ex07", "only poll has it").checks

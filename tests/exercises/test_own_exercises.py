@@ -34,7 +34,6 @@ def own(tmp_path_factory):
     return folder
 
 
-@pytest.mark.slow
 def test_a_new_exercise_is_sound_and_a_weakened_one_is_not(own, tmp_path):
     said = jobkit("verify", "--exercises", own)
     assert (said.exit_code, said.output.splitlines()[-1]) == (0, "Verified: 1. Problems: 0.")
@@ -46,7 +45,6 @@ def test_a_new_exercise_is_sound_and_a_weakened_one_is_not(own, tmp_path):
     assert (said.exit_code, "counts_too_long survives ends_on_time" in said.output) == (1, True)
 
 
-@pytest.mark.slow
 def test_it_is_started_checked_and_graded_like_the_kits(own, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     assert "ex51" not in jobkit("list").output
@@ -61,7 +59,6 @@ def test_it_is_started_checked_and_graded_like_the_kits(own, tmp_path, monkeypat
     assert jobkit("check").exit_code == 0
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "says"),
     [("rate_limit", "exists already"), ("ex03_mine", "ex03_tokens exists"), ("../x", "can't name")],
@@ -118,7 +115,6 @@ def submitted(image, files):
     return json.loads((root / "results/results.json").read_text(encoding="utf-8"))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("files", "score", "says"),
     [
@@ -136,7 +132,6 @@ def test_each_submission_gets_its_results(image, files, score, says):
     assert says in results["output"]
 
 
-@pytest.mark.slow
 def test_there_are_results_even_if_the_grader_fails(image):
     assigned = image[0] / "source/assigned.txt"
     hidden = assigned.rename(assigned.with_suffix(".gone"))
@@ -156,7 +151,6 @@ class Shares:
 """
 
 
-@pytest.mark.slow
 def test_the_manuals_story_checks_floats_lists_and_exceptions_without_known_mistakes(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     manual = (Path(__file__).parents[2] / "docs/for-teachers.md").read_text(encoding="utf-8")

@@ -180,7 +180,6 @@ def restless() -> Iterator[None]:
 
 
 @pytest.mark.usefixtures("restless")
-@pytest.mark.slow
 def test_many_threads_can_read_at_once() -> None:
     def read(_: int) -> int:
         Refuse()

@@ -23,7 +23,6 @@ if TYPE_CHECKING:
     from exercises.grader.judging.records import Result
     from exercises.playback.events import Recording
 
-pytestmark = pytest.mark.slow
 
 EX03 = find("ex03")
 SOLUTION = EX03.text("solution.py")

@@ -19,8 +19,6 @@ from tests.cases import one_in
 from tests.exercises.test_recording import EX03, EXERCISES, SOLUTION, edited, right
 from webui.answers.recording import story_of_recording
 
-pytestmark = pytest.mark.slow
-
 HOSTILE = {
     "endless loop": ("while True: pass", "no answer within"),
     "exit": ("import os; os._exit(3)", "ended the Python process"),

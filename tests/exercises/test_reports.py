@@ -19,8 +19,6 @@ from exercises.grader.reports.trace import HERE, folded
 from tests.cases import differences
 from tests.exercises.graded_answers import EXERCISE, LAST_TASK, SOLUTION, grade, known, named, with_fail
 
-pytestmark = pytest.mark.slow
-
 WRONG = EXERCISE.misconceptions
 LOST_AT_THE_THIRD = """job = self._held(job_id, token)
 self._end_attempt(job, error if job.attempts != 3 else None)"""

@@ -187,7 +187,6 @@ def test_two_different_answer_cells_are_for_the_teacher():
     assert (made.points, made.flag.startswith("The notebook has 2 answer cells, with 27 and ")) == (27, True)
 
 
-@pytest.mark.slow
 def test_tests_can_have_names_of_their_own(capsys):
     test = "def test_mine(make_queue):\n    queue, _ = make_queue()\n    assert queue.submit('mail') == 'J1'\n"
     assert handed_in(catalogue.find("ex13"), [test]).points == points("ex13", [test]) > 0

@@ -209,7 +209,6 @@ def written(path, rows, **dialect):
     return path
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("asked_for")
 @pytest.mark.parametrize("layout", FILES)
 def test_a_class_of_120_goes_from_download_to_upload(tmp_path, layout):

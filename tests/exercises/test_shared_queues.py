@@ -29,7 +29,6 @@ def test_a_run_is_replayed_by_its_id() -> None:
     assert not any("<-- here" in text for text in reported)
 
 
-@pytest.mark.slow
 def test_an_id_that_fits_nothing_is_explained() -> None:
     """A line to which no thread comes, and a name that no check has."""
     text, path = SHARED.text("solution.py").encode(), Path("answers/ex06_exactly_one_worker.py")
@@ -99,7 +98,6 @@ def test_a_hidden_family_that_fails_is_named_and_nothing_else_is_reported() -> N
     assert not result.passed
 
 
-@pytest.mark.slow
 def test_what_only_the_last_hidden_family_finds_is_reported_as_a_short_story() -> None:
     """There is no other way to learn of it. The story is cut to what matters, and its instants are plain."""
     longer = "            job.lease_until = max(job.lease_until, now + lease_millis)\n"

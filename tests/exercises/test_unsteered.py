@@ -168,7 +168,6 @@ class SharedQueue:
 
 
 @pytest.mark.parametrize("name", one_in(4, THREADED))
-@pytest.mark.slow
 def test_a_right_answer_with_threads_of_its_own_is_not_failed(name: str) -> None:
     """Nobody steers them, so what is found with them is not certain."""
     calls = "".join(

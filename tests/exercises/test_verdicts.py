@@ -34,7 +34,6 @@ def as_written(exercise: Exercise, fails: dict[str, str]) -> list[CheckResult]:
 
 
 @every
-@pytest.mark.slow
 def test_a_mistake_in_each_exercise_does_what_is_written(exercise: Exercise) -> None:
     """It fails these checks in these ways, and in these words; what it does right keeps its points.
 

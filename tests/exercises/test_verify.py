@@ -53,7 +53,6 @@ def test_every_exercise_is_sound(exercise: Exercise) -> None:
     assert [problem for part in QUICK for problem in PARTS[part](exercise)] == []
 
 
-@pytest.mark.slow
 def test_verification_runs_every_part_and_tells_it(copy: Path) -> None:
     """Nothing is found in a sound exercise, here with few misconceptions: too few of them is all there is."""
     reported: list[str] = []
@@ -83,7 +82,6 @@ def test_what_is_written_is_what_was_found(copy: Path) -> None:
 
 
 @pytest.mark.usefixtures("two_will_do")
-@pytest.mark.slow
 def test_nothing_is_written_as_long_as_something_is_wrong(copy: Path) -> None:
     """A mistake that survives cannot be blessed by carelessness."""
     agreed = (copy / "verdicts.toml").read_text(encoding="utf-8")
@@ -230,7 +228,6 @@ def test_a_contradiction_in_the_folder_is_reported_in_one_line(
     assert says in str(refusal.value)
 
 
-@pytest.mark.slow
 def test_a_broken_check_is_the_graders_fault_never_the_learners(copy: Path) -> None:
     """An error inside a check is reported as what it is, and the other checks go on."""
     shutil.rmtree(copy / "alternatives")  # one right answer shows it

@@ -48,7 +48,6 @@ FAULTS = [
 
 
 @pytest.mark.parametrize("fault", FAULTS, ids=[fault.says for fault in FAULTS])
-@pytest.mark.slow
 def test_a_spoilt_flaw_is_found_out(copy: Path, fault: Fault) -> None:
     """One fault in the folder is a sentence in the findings."""
     path = copy / fault.file
@@ -81,7 +80,6 @@ def test_few_hidden_flaws_and_few_right_queues_are_found_out(copy: Path) -> None
     assert "there are fewer than 2 right queues that are built otherwise" in found
 
 
-@pytest.mark.slow
 def test_a_change_that_no_test_of_the_solution_notices_is_found_out(
     copy: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

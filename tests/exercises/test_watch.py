@@ -129,7 +129,6 @@ def test_a_save_during_a_check_is_checked_afterwards(watched: Callable[[Scene], 
     assert "Python cannot read the file" in said.output.rpartition("Waiting")[0]
 
 
-@pytest.mark.slow
 def test_when_all_is_right_the_next_exercise_begins(
     watched: Callable[..., Result], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -153,7 +152,6 @@ def test_when_all_is_right_the_next_exercise_begins(
 
 
 @pytest.mark.parametrize("typed", ["n\n", ""], ids=["no", "nobody there"])
-@pytest.mark.slow
 def test_the_next_exercise_does_not_begin_unasked(watched: Callable[..., Result], typed: str) -> None:
     """Nothing of it is written, and how to begin later is said."""
 
@@ -236,7 +234,6 @@ def watching_process(request: pytest.FixtureRequest) -> Iterator[_Watching]:
     process.close()
 
 
-@pytest.mark.slow
 def test_saves_are_seen_as_they_happen(watching_process: _Watching) -> None:
     """By polling and by events: a save, a replaced file, and the right answer at the end."""
     watching_process.until(WAITING)
@@ -250,7 +247,6 @@ def test_saves_are_seen_as_they_happen(watching_process: _Watching) -> None:
 
 
 @pytest.mark.skipif(os.name == "nt", reason="Windows has no SIGINT for one process")
-@pytest.mark.slow
 def test_ctrl_c_ends_watching_cleanly(watching_process: _Watching) -> None:
     """Code 0 and one word, no traceback."""
     watching_process.until(WAITING)

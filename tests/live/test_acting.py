@@ -103,7 +103,6 @@ def test_a_cancel_from_a_list_leads_back_to_that_list(live: Any) -> None:
 
 
 @pytest.mark.parametrize("name", ["mail", *NASTY_NAMES], ids=ascii)
-@pytest.mark.slow
 def test_a_type_of_any_name_is_paused_and_resumed(live: Any, name: str) -> None:
     """By the button beside it; its name is in the query, which no proxy and no form changes."""
     live.store.submit(name)
@@ -117,7 +116,6 @@ def test_a_type_of_any_name_is_paused_and_resumed(live: Any, name: str) -> None:
 
 
 @pytest.mark.parametrize("name", NASTY_NAMES, ids=ascii)
-@pytest.mark.slow
 def test_a_filter_by_any_name_is_kept_through_every_action(live: Any, name: str) -> None:
     """Its link leads to its jobs alone; cancelling and redriving from there act on these and lead back."""
     for tenant in (name, f"{name}x"):

@@ -117,7 +117,6 @@ def test_a_death_is_as_old_as_it_is(clock: ManualClock) -> None:
     assert "lease expired" in words(live.page("/jobs/J1"))
 
 
-@pytest.mark.slow
 def test_a_list_loads_no_payload_and_a_page_only_its_beginning(
     live: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -149,7 +148,6 @@ def test_digits_stay_as_they_are(live: Any) -> None:
     assert live.client.get("/live/jobs/J1/payload").text == payload
 
 
-@pytest.mark.slow
 def test_a_job_of_ten_thousand_attempts(clock: ManualClock) -> None:
     """Its page is small and quick: the first attempt, the last fifty, and a pager to all others."""
     live = Live(JobQueue(clock, RetryPolicy(10**6, 0, 0)), clock)

@@ -298,7 +298,6 @@ def test_a_change_is_reported_at_the_next_tick(quick: Any) -> None:
 
 
 @pytest.mark.parametrize("hundreds", [2, pytest.param(10, marks=pytest.mark.long)])
-@pytest.mark.slow
 def test_streams_that_are_dropped_leave_nothing(store: JobQueue, clock: ManualClock, hundreds: int) -> None:
     """No thread, no place taken: what is closed is noticed at the next beat, without any event."""
     with served(store, clock, 100) as (live, port):

@@ -74,7 +74,6 @@ def check_outputs(name: str, first: Any) -> None:
 
 
 @pytest.mark.parametrize("name", one_in(3, LESSONS))
-@pytest.mark.slow
 def test_a_notebook_runs_from_top_to_bottom(name: str, kernel: NotebookClient) -> None:
     """No cell fails or warns, and none needs a name that another notebook has left.
 
@@ -173,7 +172,6 @@ def test_a_lesson_has_something_to_drag_and_something_to_change(name: str, top_t
 
 @pytest.mark.parametrize("name", one_in(2, IN_MEMORY))
 @pytest.mark.parametrize("seeds", [SEEDS, MANY], ids=["few", "many"])
-@pytest.mark.slow
 def test_no_order_of_the_cells_makes_a_check_lie(name: str, seeds: Any, top_to_bottom: Any) -> None:
     """In any order a check says what it says from top to bottom, or fails, or says to restart."""
     in_order, heard = top_to_bottom(name), 0

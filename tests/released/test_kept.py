@@ -44,7 +44,6 @@ def run(release, name):
     return session
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("release", "name"), [(one, name) for one in RELEASES for name in lessons(one)])
 def test_a_copy_of_a_lesson_runs_to_its_end(release, name, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
@@ -94,7 +93,6 @@ def test_a_saved_mission_fails_on_the_flawed_queue_and_passes_on_the_right_one(r
         names["test_zombie"](right=False)
 
 
-@pytest.mark.slow
 def test_a_teachers_own_exercise_is_verified(tmp_path):
     own = shutil.copytree(KEPT / "5184304e/exercises", tmp_path / "own")
     said = CliRunner().invoke(main, ["verify", "--exercises", str(own)])
@@ -109,7 +107,6 @@ print(shell.run_cell_magic("exercise", "ex01", "class WaitingRoom: pass").text)
 """
 
 
-@pytest.mark.slow
 def test_a_notebook_of_ones_own_loads_the_exercise_magic(tmp_path):
     kernel = os.environ | {"PYTHONPATH": str(NOTEBOOKS), "IPYTHONDIR": str(tmp_path), "PYTHONUTF8": "1"}
     command = [sys.executable, "-c", LOAD_EXTENSION]

@@ -204,7 +204,6 @@ def test_recordings_are_bounded() -> None:
 
 
 @pytest.mark.usefixtures("no_board")
-@pytest.mark.slow
 def test_the_terminal_says_where_to_watch(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """With a board running the link alone; without one, how to start it."""
     monkeypatch.chdir(folder)
@@ -239,7 +238,6 @@ def test_other_queues_play_as_well(learner: FlaskClient, folder: Path, monkeypat
         assert "rests" in broken(story_at(learner, answer.headers["Location"]))
 
 
-@pytest.mark.slow
 def test_a_right_answer_is_not_sent_anywhere(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Nor is the JSON for machines disturbed."""
     monkeypatch.chdir(folder)
@@ -267,7 +265,6 @@ def failed(exercise: Exercise, check: str, scenario: str | None, verdict: Verdic
 
 @pytest.mark.usefixtures("no_board")
 @pytest.mark.parametrize("exercise", catalogue(), ids=lambda exercise: exercise.short)
-@pytest.mark.slow
 def test_every_failure_leads_to_a_page_that_is_there(exercise: Exercise, visitor: FlaskClient) -> None:
     """Where the board can play the check, to the learner's own story; else to the exercise's scenario."""
     for check in exercise.checks:

@@ -60,7 +60,6 @@ def test_a_board_on_another_machine_with_the_same_home_is_not_ours(monkeypatch):
         assert noted_addresses() == []
 
 
-@pytest.mark.slow
 def test_a_killed_boards_port_is_not_linked_when_another_board_takes_it(tmp_path):
     with listen("127.0.0.1", 0) as sock:
         port = sock.getsockname()[1]

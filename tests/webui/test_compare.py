@@ -91,7 +91,6 @@ def test_the_recorded_runs_show_what_is_claimed():
         check(recorded(system, story, SYSTEMS[system].settings(changes, safer=safer)), outcome)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("system", "story"), IN_CI.items())
 def test_a_story_runs_on_each_system(live, monkeypatch, system, story):
     monkeypatch.setattr(driver, "WATCH_SECONDS", 120)
@@ -102,7 +101,6 @@ def test_a_story_runs_on_each_system(live, monkeypatch, system, story):
     check(run, TABLE[system][1][list(STORIES).index(story)])
 
 
-@pytest.mark.slow
 def test_without_a_redis_server_fakeredis_stands_in(live, monkeypatch, tmp_path):
     monkeypatch.setattr(driver, "WATCH_SECONDS", 120)
     monkeypatch.setenv("PATH", str(tmp_path))

@@ -271,9 +271,7 @@ def test_a_question_that_the_kit_has_dropped_is_not_counted(own):
     assert "try again" not in jobkit("progress")
 
 
-@pytest.mark.parametrize(
-    "name", [name if name[:2] == "03" else pytest.param(name, marks=pytest.mark.slow) for name in NAMES]
-)
+@pytest.mark.parametrize("name", NAMES)
 def test_a_lessons_page_has_its_outputs_and_questions(monkeypatch, name):
     monkeypatch.setattr("webui.app.cached_outputs", cached_outputs)
     monkeypatch.setattr("webui.background.PATIENCE_SECONDS", 500)

@@ -35,7 +35,6 @@ def test_the_package_tells_jupyter_about_it() -> None:
     assert any(name.startswith("jupyter-server-proxy") for name in project["optional-dependencies"]["jupyter"])
 
 
-@pytest.mark.slow
 def test_the_lab_starts_although_the_users_configuration_sets_a_token(tmp_path, monkeypatch):
     pytest.importorskip("jupyterlab")
     (tmp_path / "scratch").mkdir()
@@ -180,7 +179,6 @@ def test_a_lesson_that_the_kit_no_longer_has_is_named(kit: Path, tmp_path: Path)
     assert copy_lessons(tmp_path) == []
 
 
-@pytest.mark.slow
 def test_copies_run_without_jobkit_lab(tmp_path: Path) -> None:
     """VS Code, Notebook 7 and nbconvert start a Python in the copy's folder: `import lesson` works there."""
     copy_lessons(tmp_path)

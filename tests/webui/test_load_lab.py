@@ -17,7 +17,6 @@ def lab():
     return create_app().test_client()
 
 
-@pytest.mark.slow
 def test_the_recorded_presets_are_what_a_run_gives(rewrite):
     fresh = runs.recording()
     if rewrite:

@@ -266,7 +266,6 @@ def test_what_cannot_be_searched_is_said_at_its_field(
     assert why in words(check_page(answer.text).text)
 
 
-@pytest.mark.slow
 def test_a_saved_test_fails_on_the_flawed_queue_and_passes_on_the_right_one(
     client: FlaskClient, tmp_path: Path
 ) -> None:

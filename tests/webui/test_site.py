@@ -120,7 +120,6 @@ def test_a_lesson_links_to_lite_only_if_it_runs_there(tmp_path, monkeypatch):
         writer.write("/manual/none")
 
 
-@pytest.mark.slow
 def test_a_recorded_lesson_names_no_folder_of_this_machine(tmp_path, monkeypatch):
     """Without PostgreSQL, lesson 09 shows an install command."""
     (tmp_path / "psycopg.py").write_text("raise ImportError")
@@ -158,7 +157,6 @@ class Page(HTMLParser):
             self.links += [given[name] for name in ("href", "src", "action", "formaction") if name in given]
 
 
-@pytest.mark.slow
 def test_the_whole_site_has_no_dead_link_and_nothing_of_this_machine(tmp_path):
     pytest.importorskip("PIL")
     build.build(tmp_path, Site(BASE), lambda _: None)
