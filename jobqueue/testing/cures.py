@@ -3,6 +3,7 @@
 Each rule needs evidence from both the differences and the steps. A story that fits no rule gets no cure.
 """
 
+import re
 from collections.abc import Iterator
 
 from jobqueue.testing.advice import repeats
@@ -46,6 +47,8 @@ def cures(story: Story, plain: Story) -> list[str]:
     for difference in [] if found else story.differences:
         lines = [line for line in story.steps if line.subject == difference.subject]
         repeated = [line for line in lines if line in again]
+        # Requests to one host share a subject, and an ignored one can be repeated too.
+        repeated.sort(key=lambda line: "http" in line.tags and f" {_path(line)} " not in f"{difference.words} ")
         found += (
             _half_done(difference)
             or _lost_update(story, difference, lines)
@@ -62,7 +65,7 @@ def _took_a_503(story: Story) -> list[str]:
                 (
                     f"The job completed although {_named(reply)} got a 503. Call raise_for_status() on the "
                     "reply, and let that error lead to a retry. "
-                    f'If the request can be lost, pass ignore=["{reply.subject}"].'
+                    f'If the request can be lost, pass ignore=["{_endpoint(reply)}"].'
                 )
             ]
     return []
@@ -155,7 +158,7 @@ def _duplicate(difference: Difference, repeated: list[Line], again: dict[Line, L
         cure = (
             f"{start}. A retry can't know whether the first request arrived. Send an idempotency key that each "
             'attempt derives in the same way: headers={"Idempotency-Key": ...}. '
-            f'If the request only reads, pass ignore=["{line.subject}"].'
+            f'If the request only reads, pass ignore=["{_endpoint(line)}"].'
         )
     elif line.subject == MAIL:
         cure = (
@@ -200,15 +203,17 @@ def _skipped(story: Story, plain: Story) -> list[str]:
     if locks := [line for line in later if "finds lock" in line.tags]:
         cure = (
             f"The retry found the lock or mark at {locks[0].where} still taken, and gave up without {what}. "
-            "While a lock is taken, retry instead of returning, for longer than its timeout. "
+            "Give a lock a timeout. While it is taken, retry instead of returning, for longer than that. "
             "Set a mark only after the work."
         )
     elif later and marks and later[-1].words == "completes":
         are_rows = bool(_WORDS.keys() & skipped[0].tags & marks[-1].tags)
-        cure = (
-            f"The retry skipped {what}, because {_named(marks[-1])} had gone through. "
-            f"Do the work first and make it idempotent{', or write both in one transaction' * are_rows}."
-        )
+        remedy = f"Do the work first and make it idempotent{', or write both in one transaction' * are_rows}."
+        if skipped[0].subject == MAIL:
+            remedy = "Send the mail first: a fault can then repeat it, but can't lose it."
+        elif (marks[-1].name, skipped[0].name) == ("open file", "write file"):
+            remedy = "Write to a temporary file, and rename it when it's whole."
+        cure = f"The retry skipped {what}, because {_named(marks[-1])} had gone through. {remedy}"
     elif not later and marks and "sub-task" in skipped[0].tags:
         cure = (
             f"{_named(marks[-1])} went through, but {what} never happened, and nothing runs "
@@ -217,6 +222,15 @@ def _skipped(story: Story, plain: Story) -> list[str]:
     elif not later and struck.fault != CRASH and own[-1].words == "completes":
         cure = f"The job caught the error and completed without {what}. Raise it, to get a retry."
     return [cure] if cure else []
+
+
+def _endpoint(line: Line) -> str:
+    """Return a request's path as a pattern for `ignore`. Its whole host would hide the other requests too."""
+    return line.subject + re.sub(r"/\d+(?=/|$)", "/*", _path(line))
+
+
+def _path(request: Line) -> str:
+    return re.split(r"[? ]", request.words.removeprefix(request.subject))[0]
 
 
 def _named(line: Line) -> str:

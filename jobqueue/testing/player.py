@@ -123,6 +123,8 @@ class Player:
                 raise CrashTestError(  # noqa: TRY301 - it gets the test's name below
                     "without a fault the job changes nothing that is compared, so no story could fail. "
                     "Give it work to do, give it a fake that keeps its calls, or add an assertion."
+                    + " Check that ignore=[...] doesn't name all its effects."
+                    * bool(self.findings.ignore)
                 )
         except CrashTestError as error:
             causes = [chance.cause(self.findings)]

@@ -40,7 +40,8 @@ def words(sql: str, parameters: Any) -> str:
         value = parameters.get(name, ...) if name and isinstance(parameters, Mapping) else next(values, ...)
         return match[0] if value is ... else _shown(value)
 
-    return re.sub(r"%\((\w+)\)s|(?<![:\w]):(\w+)|%s|\?|\$\d+", fill_in, _shortened(sql))[:_LONGEST_WORDS]
+    text = re.sub(r"%\((\w+)\)s|(?<![:\w]):(\w+)|%s|\?|\$\d+", fill_in, _shortened(sql))
+    return text if len(text) <= _LONGEST_WORDS else f"{text[:_LONGEST_WORDS]}..."
 
 
 def _shown(value: Any) -> str:

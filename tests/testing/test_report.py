@@ -7,7 +7,7 @@ import sys
 
 import pytest
 
-from jobqueue.testing import crash_test
+from jobqueue.testing import crash_test, sql
 from jobqueue.testing.advice import advice
 from tests.testing import jobs
 
@@ -106,3 +106,15 @@ def test_the_manuals_other_examples_pass(name, manual, tmp_path):
     (test,) = [value for key, value in runpy.run_path(str(tmp_path / name)).items() if key.startswith("test_")]
     assert name in manual
     assert test.report().story is None
+
+
+def test_a_statement_that_is_cut_says_so():
+    assert sql.words("UPDATE t SET note = ? WHERE id = ?", ["x" * 84, 160]).endswith("WHERE id = 16...")
+
+
+def test_a_half_written_file_is_cured_by_a_rename():
+    def body(trial):
+        path = trial.folder / "report"
+        trial.run(lambda: path.exists() or path.write_text("rows"))
+
+    assert "Write to a temporary file" in " ".join(str(crash_test(body, auto=True).report()).split())

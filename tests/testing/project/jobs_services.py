@@ -177,6 +177,16 @@ def test_a_write_that_builds_on_a_get_of_another_path(method, path, change, warn
     safe(f"Warning: After a fault, {method} shop.test" * warns)(lambda trial: trial.run(job))()
 
 
+def test_the_suggested_ignore_hides_no_other_request_to_the_host():
+    def job():
+        for url in ("http://bank.test/apps/7/token?scope=all", CHARGES):
+            through("httpx").post(url).raise_for_status()
+
+    unsafe(r'ignore=\["POST bank.test/apps/\*/token"\]')(lambda trial: trial.run(job))()
+    words = r'extra: POST bank.test /charges.*ignore=\["POST bank.test/charges"\]'
+    unsafe(words, ignore=["POST bank.test/apps/*/token"])(lambda trial: trial.run(job))()
+
+
 def test_one_key_in_a_loop_but_not_in_two_deliveries():
     def charge():
         through("httpx").post(CHARGES, headers={"Idempotency-Key": "order"}).raise_for_status()
