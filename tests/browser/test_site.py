@@ -88,6 +88,11 @@ def test_the_manual_is_searched_by_keyboard_and_its_contents_fold_on_a_phone(pag
     expect(page.get_by_role("status")).to_contain_text("Nothing")
     page.get_by_role("combobox").fill("is there a way to detect cheating?")  # a word that the manual lacks
     expect(page.get_by_role("listbox")).to_contain_text("Copies")
+    page.get_by_role("combobox").fill("what happens when a worker dies?")
+    expect(page.get_by_role("listbox")).to_contain_text("When a worker crashes")
+    page.get_by_role("combobox").fill("--max-backoff")
+    flag = page.get_by_role("listbox").get_by_text("--max-backoff", exact=True).first
+    expect(flag).to_have_css("white-space", "nowrap")
     page.get_by_role("combobox").fill("what are the rules of fairnes?")
     expect(page.get_by_role("option").first).to_contain_text("Fairness")
     page.keyboard.press("Enter")

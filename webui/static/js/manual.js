@@ -12,7 +12,7 @@ const OTHER_WORDS = {
   alert: "monitor",
   assignment: "homework",
   authenticate: "authentication",
-  choose: "pick",
+  choose: "pick vs versus",
   copies: "cheat plagiarism",
   crash: "die dies died",
   delay: "later postpone",
@@ -27,6 +27,7 @@ const OTHER_WORDS = {
   redrive: "rerun requeue",
   submit: "enqueue",
   tenant: "customer",
+  twice: "double duplicate",
   vanished: "disappear",
 };
 
@@ -62,7 +63,7 @@ function weight(query, { href, heading, text }) {
 
 /** Return the best passages, one for each address. Typos are forgiven only in words that match nothing. */
 function search(index, query) {
-  const unfinished = stem(query.match(/[\p{L}\p{N}]*$/u)[0]),
+  const unfinished = query.toLowerCase().match(/[\p{L}\p{N}]*$/u)[0],
     // A short word counts as a prefix only while it's being typed: otherwise "job" would find every "jobkit".
     prefix = (term) => term.length > (term === unfinished ? 1 : 3),
     fuzzy = (term) => term.length > 3 && !OUR_TERMS.has(term) && !index.search(term, { prefix }).length && 0.25,
@@ -87,7 +88,11 @@ function excerpt({ text, terms }) {
     from = first > EXCERPT_LETTERS * 0.7 ? best.indexOf(" ", first - 40) + 1 : 0,
     rest = best.slice(from),
     shown = `${from ? "… " : ""}${rest.length > EXCERPT_LETTERS ? rest.slice(0, EXCERPT_LETTERS).replace(/\S*$/, "…") : rest}`;
-  return shown.split(/([\p{L}\p{N}]+)/u).map((word) => (isHit(word) ? element("mark", {}, word) : word));
+  const marked = (part) => part.split(/([\p{L}\p{N}]+)/u).map((word) => (isHit(word) ? element("mark", {}, word) : word));
+  // Every second part is a command-line flag, which must stay on one line.
+  return shown
+    .split(/(?<![\w-])(--?[A-Za-z][\w-]*)/)
+    .flatMap((part, at) => (at % 2 ? element("span", { className: "flag-name" }, ...marked(part)) : marked(part)));
 }
 
 function option(result, number) {
