@@ -160,7 +160,7 @@ def check_asked(name: str, values: Iterable[str] | None) -> frozenset[str] | Non
 
 
 def check_several(name: str, values: Iterable[str]) -> Iterable[str]:
-    """Return `values` if it is a collection of names; a single str would count as its letters."""
+    """Return `values` if it is a collection; refuse a single str, which would be read letter by letter."""
     if isinstance(values, str):
         raise TypeError(f"{name}: expected a list of names such as [{values!a}], found a str")
     if not isinstance(values, Iterable):
@@ -169,7 +169,7 @@ def check_several(name: str, values: Iterable[str]) -> Iterable[str]:
 
 
 def check_flag(name: str, value: object) -> None:
-    """Refuse anything but True and False."""
+    """Refuse any value except True and False."""
     if value is not True and value is not False:
         raise TypeError(f"{name}: expected True or False, found {type(value).__name__}")
 

@@ -500,7 +500,7 @@ def payload_of(row: Mapping[str, Any]) -> str:
 
 
 def generation_of(job_id: str, token: str) -> int:
-    """Return the generation in a token. For anything but a token of this job, return one that no job reaches.
+    """Return the generation in a token; if it isn't this job's token, a number too large to match any.
 
     >>> generation_of("J1", "J1:4"), generation_of("J1", "J1:04") == generation_of("J1", "J2:4") > 10**15
     (4, True)

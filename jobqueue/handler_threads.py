@@ -1,7 +1,7 @@
 """Runs a handler in a thread and records how it ended.
 
-A handler's objects stay in the handler's thread: their code can raise or hang, even where it only says what
-they are. What comes out of here is plain text.
+A handler's objects stay in the handler's thread: their code can raise or hang, even in `__str__` or
+`__repr__`. What comes out of here is plain text.
 """
 
 import decimal
@@ -95,7 +95,7 @@ def finished(
     on_task: OnTask | None = None,
     around: Callable[[Awaitable[object]], Coroutine[Any, Any, object]] | None = None,
 ) -> object:
-    """Return the result of a call, given what it returned: an awaitable is run to its end first.
+    """Return a handler's final result: if it returned an awaitable, run that to its end first.
 
     Args:
         returned: what the call returned.
@@ -319,12 +319,13 @@ class HandlerThreads:
             self._change.notify_all()
 
     def add(self, jobs: list[Run], *, wakes: bool = True) -> list[Run]:
-        """Queue runs for the threads, in order; return those that weren't accepted.
+        """Queue jobs for the handler threads, in order; return the jobs that weren't accepted.
 
-        No run is accepted after `close`, or behind a run that must be alone.
+        No job is accepted after `close`, or while a job with `is_alone` is queued or running. Such a job is
+        suspected of crashing workers, so it has to run by itself.
 
         Args:
-            jobs: the runs to queue.
+            jobs: one `Run` for each job.
             wakes: False if the calling thread is about to take the job itself.
         """
         with self._change:

@@ -163,7 +163,10 @@ def _layers(function: Handler) -> list[Handler]:
 
 
 def _marked_types(value: object) -> list[str]:
-    """Return the types that a value is marked with. It bypasses `__getattr__`: a lazy proxy would wake up."""
+    """Return the job types that `@handler` has marked a value with.
+
+    It bypasses `__getattr__`, which would make a lazy proxy load its target.
+    """
     with suppress(Exception):  # most values have no `__dict__`
         marked = value.__func__ if type(value) is MethodType else value
         names = object.__getattribute__(marked, "__dict__").get(_MARK)
@@ -241,7 +244,7 @@ def _two_handlers(type_: str, loser: Handler, winner: Handler) -> str:
 
 
 def _body_of(function: Handler) -> object:
-    """Return the function whose code a call runs."""
+    """Return the function behind a handler: unwrap any `partial`, and take `__call__` of a callable object."""
     while isinstance(function, partial):
         function = function.func
     return function if inspect.isroutine(function) else type(function).__call__

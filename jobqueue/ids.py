@@ -1,6 +1,6 @@
 """The form of job ids and tokens: `J12` is the twelfth job, and `J12:3` the token of its third hand-out.
 
-A token is readable on purpose: it fences, it's no secret.
+A token is readable on purpose: it only shuts out earlier lease holders, and isn't a secret.
 """
 
 import re

@@ -1,4 +1,4 @@
-"""Commands for this installation: to add an optional part of the kit, an extra, and to run one of its modules.
+"""Builds the commands that install an optional part of the kit (an extra), or run one of its modules.
 
 `jobkit` on PyPI is somebody else's package, so no command asks an index for that name.
 """
@@ -36,7 +36,7 @@ def install_command(extra: str) -> str:
 
 
 def _packages_of(extra: str) -> list[str]:
-    """Return an extra's requirements with their markers, which keep pip from what has no build here."""
+    """Return an extra's requirements with their environment markers, so pip skips those for other platforms."""
     from importlib.metadata import PackageNotFoundError, requires  # noqa: PLC0415 - slow to import
 
     try:

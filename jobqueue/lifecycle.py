@@ -227,7 +227,7 @@ class Lifecycle:
     # -- tokens ------------------------------------------------------------------------------------------
 
     def check_token(self, job: Job, token: str, operation: str) -> None:
-        """Refuse any token but that of the job's current lease.
+        """Refuse any token except that of the job's current lease.
 
         A worker with an older token had the job once and lost it. If its report were accepted because the job
         is RUNNING, or because the worker's name fits, a zombie could overwrite the current holder.
@@ -238,7 +238,7 @@ class Lifecycle:
 
 
 def _follow(arrow: str, job: Job) -> JobStatus:
-    """Return the state to which an arrow leads, or refuse one that does not begin at the job's state."""
+    """Return the state that a transition leads to; raise if the job's current state doesn't allow it."""
     transition = TRANSITIONS[arrow]
     if job.status is not transition.source:
         raise IllegalStateError(

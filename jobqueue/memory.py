@@ -232,7 +232,10 @@ class MemoryStore:
         yield from self._dead_surplus(keep, now) if dead else ()
 
     def _dead_surplus(self, keep: int, now: int) -> list[Job]:
-        """Return the DEAD jobs but the `keep` that died last and those whose request key is still valid."""
+        """Return the DEAD jobs that can be deleted, oldest first.
+
+        The `keep` jobs that died last are kept, and so is any job whose request key is still valid.
+        """
         by_age = sorted(self.dead(), key=lambda job: (job.failed_at or 0, job.number))
         return [job for job in by_age[: max(0, len(by_age) - keep)] if self._retention.may_forget(job, now)]
 

@@ -269,7 +269,7 @@ class RedriveRow:
 
 
 class Redrivable(NamedTuple):
-    """Whether `redrive_many` would redrive a job: `reason` is None if so, else that of the skipped row."""
+    """Whether `redrive_many` would redrive a job: `reason` is None if so, or else why it would skip the job."""
 
     job_id: str
     reason: str | None

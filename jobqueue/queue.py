@@ -788,7 +788,7 @@ class JobQueue:
             ids: which jobs. In a database, jobs that another transaction has locked come last.
             actor: who redrives them.
             note: the reason, for the audit.
-            spread_millis: how much later each starts than the one before, so that they don't storm.
+            spread_millis: how much later each starts than the one before, to spread the load.
         """
         asked = each_once(ids)
         actor = check_name("actor", actor)

@@ -382,7 +382,7 @@ def _add_old_names(module: ModuleType) -> None:
 
 
 class _OldModules:
-    """Makes the modules that have no file any more. It's the last finder, so it sees only failed imports."""
+    """An import hook that provides modules under their old paths, after the normal import has failed."""
 
     def find_spec(self, name: str, _path: Sequence[str] | None, _target: object = None) -> ModuleSpec | None:
         if name not in _OLD_MODULES:

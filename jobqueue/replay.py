@@ -49,7 +49,7 @@ def changes_of(event: Event, job: Job, ending: Event | None, lifecycle: Lifecycl
 
 
 def redrive_of(event: Event) -> Redrive:
-    """Return the audit's record of the redrive that an event records."""
+    """Rebuild a `Redrive` record (who redrove the job, when and why) from the redrive's event."""
     details = event.detail
     return Redrive(
         job_id=str(event.job_id),
@@ -65,7 +65,7 @@ def redrive_of(event: Event) -> Redrive:
 
 
 def submitted(event: Event) -> Job:
-    """Return the job whose submit an event records."""
+    """Rebuild a newly submitted `Job` from its submit event."""
     return JobRequest(**event.detail).job(job_number(str(event.job_id)), event.at)
 
 

@@ -154,7 +154,7 @@ class Search:
 
 
 class Store(Protocol):
-    """The jobs of one queue. Every method but `transaction` and `close` is called inside a transaction."""
+    """The jobs of one queue. Every method except `transaction` and `close` is called inside a transaction."""
 
     @property
     def dispatcher(self) -> EventDispatcher:
@@ -271,9 +271,9 @@ class Store(Protocol):
         ...
 
     def pick(self, types: Asked, tenants: Asked, most_attempts: int | None = None) -> Job | None:
-        """Return the next job to hand out and take its turn; the caller then puts it as RUNNING.
+        """Return the next job to hand out, and advance the scheduler; the caller stores it as RUNNING.
 
-        A job that has had `most_attempts` takes no turn; the caller then puts it as DEAD.
+        A job that has used up `most_attempts` doesn't advance the scheduler; the caller stores it as DEAD.
         """
         ...
 

@@ -80,7 +80,7 @@ class JobRequest(NamedTuple):
         return self._asdict()
 
     def content_hash(self) -> str:
-        """Return the hash of what a request key is bound to: every argument but the key and its tenant.
+        """Return the hash of what a request key is bound to: every argument except the key and its tenant.
 
         Stores keep these hashes. So an argument with a default here counts only when it has another value:
         otherwise adding one would turn each repeat of a stored request into a conflict.

@@ -1,4 +1,4 @@
-"""Helpers for the kit's messages: plurals, and hiding passwords, which a wrong URL can have anywhere."""
+"""Helpers for the kit's messages: plurals, and hiding passwords, even in a malformed URL."""
 
 import re
 

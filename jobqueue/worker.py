@@ -168,7 +168,10 @@ class Worker:
 
     @property
     def has_running_handlers(self) -> bool:
-        """Whether a handler is running. After `run`, that's one that outlasted its timeout or the grace."""
+        """Whether a handler is still running.
+
+        After `run` has returned, that means a handler outlasted its timeout or the grace period.
+        """
         return bool(self._in_handlers)
 
     def release_abandoned(self) -> None:

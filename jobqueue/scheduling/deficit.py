@@ -64,7 +64,7 @@ class DeficitTurns:
         return ticket
 
     def emptied(self, tenant: str) -> None:
-        """Reset a tenant's credit: an idle tenant saves nothing."""
+        """Reset the credit of a tenant that has no ready jobs left: idle tenants don't keep credit."""
         if self._race is not None:
             self._race.withdraw(tenant)
             self._race.stale.discard(tenant)

@@ -123,7 +123,7 @@ class LaneSchedule:
         return len(self._lanes)
 
     def add(self, job: Job, now: int) -> None:
-        """Add a ready job to the lane where it counts now."""
+        """Add a ready job to its lane, or move it if aging has changed its band by `now`."""
         moved, ticket = self._lanes.remove(job.number), ticket_for(job, now, self.aging_millis)
         self._lanes.add(ticket)
         if moved is not None:

@@ -1,6 +1,6 @@
 """The durable queues: the operations and rules of `JobQueue`, over SQLite or PostgreSQL. This page is the map.
 
-A call takes one of two paths. Both write the same rows, and a test holds them together.
+A call takes one of two paths. Both write the same rows, and a test checks that.
 
 The general path reads, asks a rule, and writes:
 

@@ -137,7 +137,10 @@ class Dialect(ABC):
 
     @abstractmethod
     def claim(self, database: "Database", columns: Columns, values: Values, poll: Poll) -> list[Row]:
-        """Lease the next jobs; return the instant and `fast_path.LEASED` of each, or NULL for no job."""
+        """Lease the next jobs; return a row for each, with the instant and the `fast_path.LEASED` columns.
+
+        If no job is ready, a single row has NULL in place of the job.
+        """
 
     @abstractmethod
     def complete(self, database: "Database", columns: Columns, values: Values, held: list[Held]) -> list[Row]:

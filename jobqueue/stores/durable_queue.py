@@ -133,7 +133,7 @@ class DurableQueue(JobQueue):
         return Connection(session, store)
 
     def _another(self) -> Connection:
-        """Return an extra connection for the pool. Only the first one does fair polls and has events."""
+        """Return an extra connection for the pool. Fair scheduling and events stay on the first connection."""
         schedule = self._session.schedule
         if isinstance(schedule, LaneSchedule):
             schedule = self._options.schedule()

@@ -339,13 +339,16 @@ class DurableStore:
             self._session.renew()
 
     def _dead_surplus(self, keep: int, now: int) -> list[Job]:
-        """Return the DEAD jobs but the `keep` that died last and those whose request key is still valid."""
+        """Return the DEAD jobs that can be deleted, oldest first.
+
+        The `keep` jobs that died last are kept, and so is any job whose request key is still valid.
+        """
         by_age = sorted(self.dead(), key=_death)
         older = by_age[: max(0, len(by_age) - keep)]
         return [job for job in older if self._retention.may_forget(job, now)]
 
     def drop(self, job: Job) -> None:
-        """Delete a job that has ended, with its history and its key; its attempts still count."""
+        """Delete a finished job, its history and its request key; the statistics still count its attempts."""
         self._session.write_one(statements.REMEMBER_ATTEMPTS, number=job.number)
         self._session.write_one(statements.DELETE, number=job.number)
         self._session.drop(job.number)
@@ -353,7 +356,7 @@ class DurableStore:
     # -- who is next, and looking ------------------------------------------------------------------------
 
     def pick(self, types: Asked, tenants: Asked, most_attempts: int | None = None) -> Job | None:
-        """Return the next job to hand out, locked, and take its turn."""
+        """Lock and return the next job to hand out, and advance the scheduler."""
         job = self._picker.pick(types, tenants, most_attempts)
         if job is not None:
             self._session.catch_up_with(job)

@@ -216,7 +216,7 @@ def _first_head(where: str) -> str:
 def _of_tenant(row: str) -> str:
     """Return the SQL condition that a job has the same band and tenant as `row`.
 
-    A value without a declared type lets a planner doubt the index's order, and sort the tenant's whole backlog.
+    Without the casts, the query planner can ignore the index's order and sort the tenant's whole backlog.
     """
     return f"jobs.band = CAST({row}.band AS TEXT) AND jobs.tenant = CAST({row}.tenant AS TEXT)"
 
@@ -266,7 +266,7 @@ _OPEN_HEADS = f"FROM {{jobs_of_heads}} AND {_IS_OPEN}"
 def _next_open_tenant(band: str, after: str) -> str:
     """Return the query for a band's next tenant by name that has a ready job which nothing holds back.
 
-    A walk costs much more than one look into the index, so it doesn't begin where there is no job.
+    The recursive search is costly, so one index lookup first checks that a later tenant has a ready job.
     """
     first = _first_head(f"band = '{band}' AND tenant > {after}")
     following = _next_head(1, unless=_IS_OPEN)
@@ -377,8 +377,9 @@ class LanePicker:
     def pick(self, types: Asked, tenants: Asked, most_attempts: int | None = None) -> Job | None:
         """Return the next job that no other transaction has locked.
 
-        With `polls` locked, that other one is a sweep or a cancel. It can be waiting for a job that this poll
-        has already taken, so the poll must not wait for it, or try the same job again.
+        This poll holds the lock `polls`, so a transaction that has locked a job is a sweep or a cancel.
+        It can be waiting for a job that this poll has already taken, so the poll must not wait for it,
+        or try the same job again.
         """
         self._count_running()
         heads, has_all_lanes = self._heads(types, tenants), False
@@ -458,7 +459,7 @@ class LanePicker:
             self._schedule.ended(job, outcome, permanent=permanent)
 
     def left(self, tenant: str, place: Position) -> None:
-        """Reset a tenant's deficit once it has no ready job in a band: idle tenants save nothing up."""
+        """Reset a tenant's credit once it has no ready job in a band: idle tenants don't keep credit."""
         band = place.band
         if self._schedule.keeps_credit and not self._session.read(HAS_READY, band=band, tenant=tenant):
             self._schedule.emptied(str(band), tenant)

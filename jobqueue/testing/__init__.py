@@ -1,20 +1,20 @@
 """The crash test: is your job safe to run twice?
 
-It tries a crash, an error, a lost reply and a zombie at each step of a job, and shows the shortest story that
+It tries a crash, an error, a lost reply and a zombie at each step of a job, and shows the shortest run that
 breaks your assertion. Read it in this order:
 
     story.py        the faults, and the record of one run
     attempt.py      one attempt, in a thread that runs only when it's its turn
     context.py      what a worker inherits; process.py gives it its own signals and logging locks
     garbage.py      collects what an attempt leaves behind, before it can act in a later run
-    delivery.py     a real queue delivers the jobs, and a plan says where the faults strike
-    watching.py     turns calls into steps; connections.py does that for databases, and locks.py waits
+    delivery.py     a real queue delivers the jobs, and a plan says where to inject the faults
+    watching.py     turns calls into steps; connections.py does that for databases, locks.py for their locks
     trial.py        what a test gets
-    player.py       plays one story
+    player.py       plays one run
     search.py       `crash_test`: every plan, shortest first
-    report.py       the result as text and as a picture; advice.py reads the story's shape
+    report.py       the result as text and as a picture; advice.py suggests a fix from the run's steps
 
-`auto=True` needs no wiring. Where it can't see, it warns or refuses:
+`auto=True` needs no wiring. If it can't watch something, it warns or refuses the test:
 
     world.py        what the libraries report to: steps, effects, what to restore, what to refuse
     hooks.py        wraps the libraries' functions; libraries/ has one module for each library
@@ -33,7 +33,7 @@ breaks your assertion. Read it in this order:
     midnight.py     tries a retry on the next day
     doubts.py       other warnings about a run that passed
     error_handling.py  notices an `except` block that breaks
-    judge.py        the verdict on one story; cures.py names the fix
+    judge.py        the verdict on one run; cures.py names the fix
 """
 
 from jobqueue.testing.report import Report, UnsafeJobError

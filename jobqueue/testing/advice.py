@@ -10,10 +10,10 @@ from jobqueue.testing.story import CHECKPOINT, ERROR, LOST_REPLY, NO_RETRY, Line
 
 
 def repeats(story: Story, plain: Story) -> dict[Line, Line]:
-    """Return each effect that happens again, with the line where it first happened.
+    """Map each effect that happens again to its first occurrence; `plain` is the run without faults.
 
-    If `auto` has found differences, only the effects that are wrong in the end count. Then a sub-task that was
-    submitted twice is one job, although it has two numbers.
+    If `auto` has found differences, only the effects that differ when the run ends count. Job numbers are
+    then ignored, so a sub-task that was submitted twice counts as one job.
     """
     wrong = {difference.subject for difference in story.differences if difference.how != "missing"}
 

@@ -1,7 +1,7 @@
 """One attempt at a job, in a thread that runs only when it's its turn.
 
 A thread is how Python freezes a function in the middle. Only one thread runs at a time, so the operating
-system's scheduler decides nothing, and a story is the same on every machine.
+system's scheduler decides nothing, and a run is the same on every machine.
 """
 
 import asyncio
@@ -40,7 +40,10 @@ _PLUMBING = {contextlib.__file__, threading.__file__, finished.__code__.co_filen
 
 
 class Killed(BaseException):
-    """Unwinds a dead worker's thread. It's no `Exception`, so that a job's `except Exception` misses it."""
+    """Raised in a crashed worker's thread to end it.
+
+    It isn't a subclass of `Exception`, so a job's `except Exception` doesn't catch it.
+    """
 
 
 class Attempt:
@@ -177,10 +180,10 @@ class Attempt:
             self._paused.put(None)
 
     def _collect(self, errors: Iterable[BaseException] = ()) -> None:
-        """Collect the job's garbage, which runs its finalizers. A dead worker's stop at their first step.
+        """Collect the job's garbage, which runs finalizers such as `__del__`.
 
-        A live worker's finalizers take effect, but make no steps: a real collector would run them at no fixed
-        place.
+        A crashed worker's finalizers are stopped at their first step. A live worker's take effect, but their
+        calls don't count as steps, because a real collector could run them at any moment.
         """
         owner.set(self)
         current.set(self if self.is_dead else None)
@@ -220,7 +223,10 @@ def users_line(frame: FrameType | None) -> str:
 
 
 def _awaiting_frame(root: FrameType) -> FrameType | None:
-    """Return the frame that waits for a stack. Async SQLAlchemy runs each statement on a stack of its own."""
+    """Return the frame that awaits an async SQLAlchemy statement; None for any other stack.
+
+    Async SQLAlchemy runs each statement in a greenlet, whose stack begins at `root` and lacks the caller.
+    """
     greenlet = sys.modules.get("greenlet")
     is_sqlalchemys = str(root.f_globals.get("__name__")).startswith("sqlalchemy.")
     return getattr(greenlet.getcurrent().parent, "gr_frame", None) if greenlet and is_sqlalchemys else None
@@ -240,7 +246,10 @@ def is_users(path: str) -> bool:
 
 @cache  # each step asks, and parsing a path takes longer than the rest of the step
 def _file_name(path: str) -> str | None:
-    """Return a job's file name; None for the crash test's own plumbing, and "" for the event loop."""
+    """Return the name that a report shows for a source file, such as "tasks.py", or "cell" in a notebook.
+
+    Return None for the crash test's own files and the helpers that it runs a job with, and "" for asyncio's.
+    """
     file = Path(path)
     if Path(__file__).parent in file.parents or path in _PLUMBING:
         return None

@@ -15,7 +15,10 @@ _NO_DATA = (*files.PLUMBING, "tempfile.", "uuid.", "email.", "celery.", "jobqueu
 
 
 def install(hooks: Hooks) -> None:
-    """Hook the two methods that all of a generator's others call. Faker and factory_boy use them too."""
+    """Hook `random` and `getrandbits`, which all other methods of a random generator call.
+
+    Faker and factory_boy use those two methods as well.
+    """
     for kind in (random.Random, random.SystemRandom):
         for method in ("random", "getrandbits"):
             hooks.wrap(kind, method, _draw, any_thread=True)

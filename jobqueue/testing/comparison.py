@@ -1,4 +1,4 @@
-"""The default assertion of `auto`: a story has the same effects as a run without faults.
+"""The default assertion of `auto`: a run with faults has the same effects as a run without faults.
 
 Ids, times and random tokens differ from run to run anyway. So the runs without a fault are compared with each
 other first, word by word, and each effect becomes a pattern in which only those words can vary.
@@ -24,7 +24,7 @@ _UNSET = (None, "")
 
 
 class UnsteadyError(CrashTestError):
-    """The runs without a fault have different effects."""
+    """Raised if the runs without a fault differ in their effects, so there is nothing to compare with."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,7 +32,7 @@ class _Varying:
     """A value that differs between runs without a fault.
 
     Attributes:
-        text: what the whole value matches, with a group for each instant; None if anything that is set does.
+        text: a pattern for the whole value, with a group for each instant; None accepts any non-empty value.
         instants: the instants in the first run, in seconds.
     """
 
@@ -79,14 +79,17 @@ class Reference:
         raise UnsteadyError(f"two runs without a fault have different effects ({words}).")
 
     def limits(self) -> Iterator[str]:
-        """Yield a sentence for each thing in these effects that the comparison can't see."""
+        """Yield notes for the report on what isn't compared: a key's timeout, or a repeated mail's token."""
         if any(TIMEOUT in effect.fields for effect in self._first.effects):
             yield "It compared whether a key has a timeout, but not how long that is."
         if MAIL in self._shared.subjects:
             yield "One mail must hold the token that is stored. A repeated mail can hold one that isn't."
 
     def differences(self, outcome: Outcome, faults: int) -> list[Difference]:
-        """Return how a run's effects differ from the reference; each of its `faults` can repeat one mail."""
+        """Return how a run's effects differ from the expected ones.
+
+        `faults` is the number of faults in the run. One duplicate mail is allowed for each.
+        """
         tries = (self._unmatched(fewer) for fewer in self._without_repeats(outcome, faults))
         extra, missing = min(tries, key=lambda found: len(found[0]) + len(found[1]))
         lost = {effect.subject for effect in missing}
@@ -99,17 +102,20 @@ class Reference:
         )
 
     def unrelated_tokens(self, outcome: Outcome) -> Iterator[tuple[str, str]]:
-        """Yield each pair of subjects whose random values can't be matched, such as a password and its hash."""
+        """Yield each pair of tables or services that got random values with no visible connection.
+
+        Such values can still belong together, as a password and its hash do.
+        """
         return unrelated(_by_field(outcome.effects), self._values, outcome.ids)
 
     def grown(self, outcome: Outcome) -> list[str]:
-        """Return the subjects whose binary data is clearly larger than in every run without a fault."""
+        """Return the tables or services that got clearly more binary data than in any run without a fault."""
         usual = [_binary_sizes(run.effects) for run in self._runs]
         sizes = _binary_sizes([effect for effect in outcome.effects if effect.site not in self._scratch])
         return [name for name, size in sizes.items() if size > max(one[name] for one in usual) + _SLACK_BYTES]
 
     def _without_repeats(self, outcome: Outcome, faults: int) -> Iterator[Outcome]:
-        """Yield the outcome, and each way to take one repeated mail out of it for each fault.
+        """Yield the outcome, then each variant of it with up to `faults` duplicate mails removed.
 
         No order of steps sends a mail exactly once, so that repeat can't be avoided.
         """
@@ -173,12 +179,12 @@ class Reference:
         )
 
     def _is_token(self, key: tuple[str, str]) -> bool:
-        """Return whether a field's varying numbers are codes that another effect holds too, as a mail does."""
+        """Return whether a field's varying numbers also appear in another field, like a code sent by mail."""
         steady = set.intersection(*(set(values[key]) for values in self._values))
         return all(is_shared(one, key, values) for values in self._values for one in values[key] - steady)
 
     def _instant(self, value: object) -> float | None:
-        """Return the seconds since 1970 that a value stands for; None if it's no instant."""
+        """Return a timestamp, given as text or a number, in seconds since 1970; None for any other value."""
         if isinstance(value, str):
             return _seconds(value) if re.fullmatch(_INSTANT, value) else None
         if isinstance(value, int | float):
@@ -195,7 +201,7 @@ class Reference:
         return outcome.started - first.ended - _SLACK_SECONDS, outcome.ended - first.started + _SLACK_SECONDS
 
     def unfitting(self, expected: Effect, found: Effect) -> list[str]:
-        """Return the names of the fields in which an effect doesn't fit one of the first run."""
+        """Return the names of the fields in which `found` doesn't match `expected`, a fault-free effect."""
         pattern, fields = self._pattern(expected), _fields(found)
         return [
             name
@@ -234,7 +240,7 @@ class Reference:
         taken: dict[int, int] = {}
 
         def place(at: int, tried: set[int]) -> bool:
-            """Find an effect for a pattern, if need be by moving another pattern to another effect."""
+            """Match pattern `at` to an effect, reassigning others if needed; return whether it worked."""
             effect, pattern = rest[at]
             for other in sorted(range(len(found)), key=taken.__contains__):
                 candidate, fields = found[other]
@@ -251,7 +257,11 @@ class Reference:
         return [effect for at, (effect, _) in enumerate(found) if at not in taken], missing
 
     def _mixed_up(self, outcome: Outcome) -> Iterator[Difference]:
-        """Yield a difference for each varying field with too few distinct values, as when an id repeats."""
+        """Yield a difference for each field that has fewer distinct values than in any run without a fault.
+
+        Ids and tokens change from run to run, so they can't be compared directly. Counting them still finds two
+        rows that should have different ids but have the same one. Fields that hold times are skipped.
+        """
         found = _by_field(outcome.effects)
         for key in self._steady:
             usual = min(len(values[key]) for values in self._values)
@@ -304,7 +314,7 @@ def _by_field(effects: list[Effect]) -> dict[tuple[str, str], set[object]]:
 
 
 def _binary_sizes(effects: list[Effect]) -> Counter[str]:
-    """Return how many bytes of binary data each subject's effects hold."""
+    """Return how many bytes of binary data the effects hold, for each table or service."""
     sizes = Counter[str]()
     for effect in effects:
         for value in effect.fields.values():
@@ -318,7 +328,10 @@ def _mail_key(effect: Effect) -> tuple[object, object]:
 
 
 def _described(extra: list[Effect], missing: list[Effect], reference: Reference) -> Iterator[Difference]:
-    """Yield a `Difference` per extra or missing effect; a pair with the same label is one "different"."""
+    """Yield a `Difference` for each extra or missing effect.
+
+    An extra and a missing effect on the same row, key or path are reported together, as "different".
+    """
     extra = list(extra)
     for expected in missing:
         near = [

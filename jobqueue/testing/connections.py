@@ -156,7 +156,7 @@ class Session:
         return watched
 
     def commit(self) -> None:
-        """Commit, as a step."""
+        """Commit the transaction. Inside a job that is a step, so a fault can be injected there."""
         if (attempt := self._attempt()) is None:
             self.engine.connection.commit()
             return

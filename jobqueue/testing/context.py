@@ -7,14 +7,14 @@ from typing import Any
 
 
 def inherit(context: Context, cleanup: ExitStack) -> None:
-    """Copy a context's variables into this thread; `cleanup` gets what must close with the attempt."""
+    """Copy a context's variables into this thread, and register any needed clean-up with `cleanup`."""
     for variable, value in context.items():
         is_flasks = variable.name == "flask.app_ctx"
         variable.set(_own_app_context(value, cleanup) if is_flasks else value)
 
 
 def _own_app_context(shared: Any, cleanup: ExitStack) -> Any:
-    """Return a copy of Flask's app context. Workers share no `g`, and no session of Flask-SQLAlchemy."""
+    """Return a copy of Flask's app context, to give a worker its own `g` and Flask-SQLAlchemy session."""
     own = copy.copy(shared)
     own.g = copy.copy(shared.g)
     if (database := shared.app.extensions.get("sqlalchemy")) is not None:

@@ -1,6 +1,6 @@
-"""With `auto`: names the cure for a failing story, in the words of the library that the job uses.
+"""With `auto`: suggests a fix for a failing run, in terms of the library that the job uses.
 
-Each rule needs evidence from both the differences and the steps. A story that fits no rule gets no cure.
+Each rule needs evidence from both the differences and the steps. A run that fits no rule gets no advice.
 """
 
 import re
@@ -41,7 +41,7 @@ _WORDS = {
 
 
 def cures(story: Story, plain: Story) -> list[str]:
-    """Return a sentence or two for each known cause."""
+    """Return advice for each known cause of failure that a run shows; `plain` is the run without faults."""
     again = repeats(story, plain)
     found = _took_a_503(story) or list(_too_early(story)) or _other_arguments(story, plain)
     for difference in [] if found else story.differences:
@@ -225,7 +225,10 @@ def _skipped(story: Story, plain: Story) -> list[str]:
 
 
 def _endpoint(line: Line) -> str:
-    """Return a request's path as a pattern for `ignore`. Its whole host would hide the other requests too."""
+    """Return an `ignore` pattern for a request's method, host and path, with `*` for numeric ids.
+
+    A pattern for the whole host would hide the job's other requests too.
+    """
     return line.subject + re.sub(r"/\d+(?=/|$)", "/*", _path(line))
 
 

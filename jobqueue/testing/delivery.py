@@ -2,7 +2,7 @@
 
 At most two attempts are alive: the lease holder and one zombie. A slow worker takes the zombie's place, but
 keeps its lease. The test's thread decides whose turn it is.
-The attempt's own thread calls `begin` and `end` around each step, so a step without a move costs no switch.
+The attempt's own thread calls `begin` and `end` around each step, so most steps need no thread switch.
 """
 
 from collections import Counter
@@ -44,7 +44,10 @@ _IMPORT_PATIENCE = 5  # times `hang_millis`: moto, for one, imports each service
 
 
 class NeverCompletesError(BaseException):
-    """A job is a dead letter, or waits forever. It's no `Exception`, so that the test can't swallow it."""
+    """Raised if a job becomes a dead letter or waits forever.
+
+    It isn't a subclass of `Exception`, so the test's `except Exception` can't swallow it.
+    """
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,7 +55,7 @@ class Job:
     """What to submit, and the function that runs an attempt at it.
 
     Attributes:
-        name: what a story calls it, beside its id.
+        name: what a report calls it, beside its id.
         retries: whether it's delivered again after an error or a crash.
         call: the function and its arguments. It's equal for two deliveries of the same work.
     """
@@ -68,19 +71,19 @@ class Job:
 
 
 class Delivery:
-    """The queue and the workers of one story.
+    """The queue and the workers of one run.
 
     Args:
         story: holds the plan, and records what happens.
         usual: how often each call occurs without a fault; None while that isn't known yet.
         hang_millis: how long a worker can run without a step.
         explains: whether to keep the event log, and where each step is and whether it changes something.
-            Only a report needs that, and it plays its stories again.
+            Only a report needs that, so the runs that it shows are repeated with this on.
 
     Attributes:
         failures: the errors that ended a job for good.
         failed: the attempts whose failure the queue has accepted.
-        first_steps: the points at which an attempt was about to make its first step.
+        first_steps: the indexes in `story.points` at which an attempt was about to make its first step.
         open_steps: how many steps are in progress.
         profile: a profile function for the workers' threads, or None.
     """
@@ -104,7 +107,11 @@ class Delivery:
         self._lost_workers = self._unfinished = self._progress = self._polled_millis = 0
 
     def now(self) -> int:
-        """Return the story's time. Polling takes time too, but uses up no lease: a live worker renews it."""
+        """Return the simulated time that jobs see, in milliseconds.
+
+        It includes the time that jobs spent sleeping or polling. That time doesn't count against a lease,
+        because a live worker would renew it.
+        """
         return self._clock.now() + self._polled_millis
 
     def sleep(self, millis: int) -> None:
@@ -134,7 +141,7 @@ class Delivery:
         return self._holder is not None and self._zombie is not None
 
     def has_lease(self, attempt: Attempt | None) -> bool:
-        """Return whether the queue will accept an attempt's report: it's no zombie."""
+        """Return whether an attempt still holds its lease, so that the queue will accept its report."""
         return attempt is not None and (attempt is self._holder or attempt.is_slow)
 
     # -- in the test's thread ----------------------------------------------------------------------------
@@ -257,14 +264,15 @@ class Delivery:
     # -- in an attempt's thread --------------------------------------------------------------------------
 
     def begin(self, attempt: Attempt, line: Line, faults: tuple[str, ...] = FAULTS) -> None:
-        """Before a step, apply the plan's fault or switch for this point; leave an error in `line.fault`.
+        """Before a step, inject the fault or switch workers, if the plan says so for this step.
 
-        A lost reply is left there too. A 503 is an error with the tag `UNAVAILABLE`.
+        An error or a lost reply is only stored in `line.fault`, for the caller to raise.
+        A 503 is an error with the tag `UNAVAILABLE`.
 
         Args:
             attempt: the attempt that makes the step.
             line: the step.
-            faults: the faults that can strike a step of this kind.
+            faults: the faults that can be injected at a step of this kind.
         """
         if attempt.is_dead:
             attempt.die()
@@ -326,7 +334,7 @@ class Delivery:
         self.stop(attempt, NeverCompletesError(why))
 
     def stop(self, attempt: Attempt, error: BaseException) -> NoReturn:
-        """End the story with an error, which the test's thread raises: the job can't catch it."""
+        """End the run with an error, which the test's thread raises: the job can't catch it."""
         self._stop = error
         attempt.die()
 
@@ -352,7 +360,7 @@ class Delivery:
         return other if other and other.blocked_at != self._progress else None
 
     def _move(self, what: str, moves: tuple[str, ...]) -> str | None:
-        """Record a point at which the run can branch; return the plan's fault or switch there, or None."""
+        """Record that these faults or worker switches are possible here; return the planned one, or None."""
         move = self._moves.get(len(self.story.points))
         self.story.points.append((what, moves))
         return move if move in moves else None  # the search notices a plan that doesn't fit

@@ -10,7 +10,7 @@ from jobqueue.testing.world import World
 
 
 def check(world: World) -> None:
-    """Add the warnings that a passing run's steps and errors call for."""
+    """Check a passing run for broken error handling, reused keys and extended timeouts, and warn of each."""
     _check_error_handling(world)
     if world.auto:
         (_check_timeouts if world.delivery.story.plan else _check_shared_keys)(world)
@@ -62,7 +62,7 @@ def _check_timeouts(world: World) -> None:
 
 
 def _check_error_handling(world: World) -> None:
-    """Warn of error handling that breaks, in a job that the next attempt has completed."""
+    """Warn if a job's `except` or `finally` block raised an error of its own, although the run passed."""
     for attempt in world.delivery.failed:
         error = attempt.error
         if isinstance(error, PermanentError | RetryAfter):  # it stands for a task's own error

@@ -28,7 +28,7 @@ class Effect:
     Attributes:
         subject: its table or its kind, such as "shop_invoice", "POST bank.test" or "redis".
         label: what identifies it within its subject, such as a key or a path.
-        site: the line that created it, if it could be scratch: a new file, or a key with a timeout.
+        site: the line that created it, if it could be temporary: a new file, or a key with a timeout.
     """
 
     subject: str
@@ -39,13 +39,13 @@ class Effect:
 
 @dataclass(slots=True)
 class Outcome:
-    """All effects of one story.
+    """All effects of one run.
 
     Attributes:
-        ids: the ids of the rows that the story has inserted, those of the test too.
+        ids: the ids of the rows that the run has inserted, those of the test too.
         scratch_sites: the lines that created a file or a key that is gone again.
-        started: the real time at the story's start, in seconds since 1970.
-        ended: the story's time at its end.
+        started: the real time at the run's start, in seconds since 1970.
+        ended: the simulated time at the run's end.
     """
 
     effects: list[Effect] = field(default_factory=list)
@@ -138,7 +138,7 @@ def content(data: bytes) -> list[Fields]:
 
 
 def without(effects: Iterable[Effect], ignore: tuple[str, ...]) -> list[Effect]:
-    """Return the effects and fields that `ignore` doesn't name."""
+    """Return the effects, leaving out each effect or field that an `ignore` pattern matches."""
     if not ignore:
         return list(effects)
     kept = []
@@ -155,5 +155,5 @@ def without(effects: Iterable[Effect], ignore: tuple[str, ...]) -> list[Effect]:
 
 
 def is_named(ignore: tuple[str, ...], *names: str) -> bool:
-    """Return whether a pattern of `ignore` fits one of the names, or a start of it that ends at a dot."""
+    """Return whether an `ignore` pattern matches one of the names; "bank" also matches "bank.charge"."""
     return any(fnmatchcase(name, one) or name.startswith(f"{one}.") for one in ignore for name in names)

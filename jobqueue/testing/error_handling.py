@@ -13,7 +13,10 @@ from jobqueue.testing.garbage import chain
 
 
 class Slip(NamedTuple):
-    """A bug in a job's error handling; not `is_certain` if the user's code raised the error explicitly."""
+    """A description of a bug in a job's `except` or `finally` block.
+
+    `is_certain` is False if the error came from a `raise` in the user's code, which may be deliberate.
+    """
 
     words: str
     is_certain: bool

@@ -34,7 +34,7 @@ class Fakes:
         self._states: dict[str, object] = {}
 
     def effects(self, world: World) -> list[Effect]:
-        """With `auto`, return the calls that changed a fake, unless the test judges them itself."""
+        """With `auto`, return the calls that changed a fake as effects; [] if the test has assertions."""
         calls, uses = _calls(world), FirstUses()
         changing = {line.fake for line in calls if line.changed}
         # A call with a key is meant to change something, even if its fake keeps nothing.
@@ -53,7 +53,10 @@ class Fakes:
         return [] if self._asserts else [Effect(one.name, "", {"call": one.words}) for one in _unique(calls)]
 
     def check(self, world: World) -> None:
-        """Count a fault-free run's calls to fakes; after a fault, warn if a count differs unchecked."""
+        """Warn if a fault changes how often a fake is called, and nothing in the test checks those calls.
+
+        For a run without faults, only record the counts that later runs are compared with.
+        """
         calls = _calls(world)
         self._changing |= {name for line in calls if line.changed for name in (line.name, line.fake)}
         if world.auto:  # only then does every run know which calls changed something
@@ -129,7 +132,7 @@ def unread(fakes: dict[str, object], frames: Iterable[FrameType]) -> set[str]:
 def _reach(start: list[object], names: set[str]) -> set[int] | None:
     """Return the ids of all objects reachable from `start`; None if there are too many to follow.
 
-    Of a module or a class, only the attributes with these names count.
+    In a module or a class, it follows only the attributes listed in `names`.
     """
     found, passed, waiting, names = set[int](), set[int](), deque(start), set(names)
     while waiting:

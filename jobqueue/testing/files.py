@@ -41,7 +41,7 @@ EVENTS = {
 """Python's audit events, and which of their arguments are paths that change."""
 
 PLUMBING = ("logging.", "importlib._bootstrap", "_frozen_importlib", "_pytest.assertion", "warnings.", "pdb.")
-"""Logs and compiled modules are no effects."""
+"""Modules whose file writes, such as logs and compiled modules, don't count as effects."""
 
 FILE = "file"
 _FAULTS = (CRASH, ERROR, ZOMBIE)  # a disk loses no reply
@@ -136,7 +136,10 @@ class _SteppingFile(io.FileIO):
 
 
 def install(hooks: Hooks) -> None:
-    """With `auto`, give jobs files whose writes are steps. `guards` passes the audit events on."""
+    """With `auto`, hook `open` and `flock`, so that a job's file writes become steps.
+
+    Other file operations reach `audit` through the audit hook in guards.py.
+    """
     if hooks.auto:
         tempfile.gettempdir()  # its first call writes a file
         hooks.wrap(builtins, "open", _open, any_thread=True)
@@ -224,7 +227,7 @@ def _lock(world: World, real: Callable[..., Any], file: object, operation: int) 
 
 
 def _open(_world: World, real: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
-    """Open a file as `open` does, but for a job's writing on top of a `_SteppingFile`."""
+    """Stand in for `open`: a file that a job opens for writing uses `_SteppingFile`, so writes are steps."""
     names = ("file", "mode", "buffering", "encoding", "errors", "newline", "closefd", "opener")
     given = {"mode": "r", "buffering": -1, "closefd": True, **dict(zip(names, args, strict=False)), **kwargs}
     mode = given["mode"]

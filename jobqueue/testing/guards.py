@@ -129,7 +129,7 @@ def _as_helper(helpers: set[threading.Thread], work: Callable[..., Any], /, *arg
 
 
 def _set_up(pool: Any) -> None:
-    """Call an executor's initializer. It has no public name, and another one from Python 3.14 on."""
+    """Call a `ThreadPoolExecutor`'s initializer, which is in a private attribute that Python 3.14 changed."""
     if create := getattr(pool, "_create_worker_context", None):
         create().initialize()
     elif initializer := vars(pool)["_initializer"]:

@@ -1,4 +1,4 @@
-"""With `auto`: decides whether a story's effects are right."""
+"""With `auto`: decides whether a run's effects are right."""
 
 from collections.abc import Callable, Iterator
 from contextlib import suppress
@@ -10,7 +10,7 @@ from jobqueue.testing.story import CRASH, ERROR, LOST_REPLY, CrashTestError, Sto
 from jobqueue.testing.world import Findings
 
 Play = Callable[[frozenset[int], int], Outcome]
-"""Plays a story without a fault. It gets the producers to leave out, and the seconds to set the clock ahead."""
+"""Runs the test without a fault, given the producers to leave out and the seconds to set the clock ahead."""
 
 SHIFT_SECONDS = 61
 """How far one fault-free run's clock is set ahead: enough to change both seconds and minutes in a text."""
@@ -19,10 +19,10 @@ _MOST_DIFFERENCES = 8
 
 
 class Judge:
-    """Compares each story with the runs without a fault.
+    """Compares the effects of each run with faults to those of the runs without a fault.
 
-    A producer runs only once, so a fault can make it fail. The run is then also correct if it matches a
-    fault-free run without that producer: all or nothing.
+    A producer is a job that is never retried, so a fault can make it fail. The run is then also correct if it
+    matches a fault-free run without that producer: all or nothing.
     """
 
     def __init__(self, runs: list[Outcome], play: Play, findings: Findings) -> None:
@@ -44,7 +44,7 @@ class Judge:
         """Compare a run's effects with the reference; if they differ, set its `differences` and `failure`.
 
         Args:
-            story: a story with faults.
+            story: a run with faults.
             outcome: its effects.
             producers: the numbers of its jobs that run only once.
         """
@@ -83,7 +83,10 @@ class Judge:
                 )
 
     def _others(self, story: Story, producers: list[int]) -> Iterator[Reference]:
-        """Yield a reference for each way of leaving out producers that were hit by a fault."""
+        """Yield the other acceptable results: those of runs without one or more of the producers that failed.
+
+        A producer is a job that is never retried. After a fault it's allowed to have had no effect.
+        """
         struck = {line.job for line in story.lines if line.fault in {CRASH, ERROR, LOST_REPLY}}
         failed = [at for at, number in enumerate(producers) if number in struck]
         for left_out in (

@@ -46,7 +46,10 @@ def in_savepoint(execute: Callable[[str], object], run: Callable[[], Any]) -> An
 
 
 def is_lock_error(error: BaseException | None) -> bool:
-    """Return whether a statement would have waited. NOWAIT has the same code, but that error is the job's."""
+    """Return whether an error means that a statement would have waited for a lock.
+
+    A job's own NOWAIT fails with the same PostgreSQL code. It doesn't count, since the job must get that error.
+    """
     has_code = False
     while error is not None:  # an ORM wraps the driver's error
         if getattr(error, "sqlite_errorname", "").startswith(("SQLITE_BUSY", "SQLITE_LOCKED")):

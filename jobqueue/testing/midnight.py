@@ -19,7 +19,7 @@ _WELL_BEFORE = 1500
 def check(player: Player, plain: Story) -> None:
     """Warn if a crash causes more effects when midnight passes before the retry.
 
-    That's no failure, because a job can mean to act once on each day.
+    It's only a warning, because the job may be meant to act once a day.
     """
     findings = player.findings
     where = ", ".join(findings.reads_clock_at)
@@ -63,7 +63,7 @@ def _crashes(plain: Story) -> Iterator[Plan]:
 
 
 def _extra(player: Player, midnight: float, plan: Plan, usual: Counter[str]) -> list[str]:
-    """Return the subjects that have more effects than usual under a plan, but only if midnight passes."""
+    """Return the tables or services that get extra effects only if midnight passes before the retry."""
     _, late = player.play_at(midnight - _JUST_BEFORE, plan)
     if late is None or not late - usual:
         return []

@@ -1,4 +1,4 @@
-"""Plays one story: runs the test's body once, in a world of its own."""
+"""Runs the test function once for a given plan of faults, and checks the result."""
 
 import time
 from collections import Counter
@@ -30,20 +30,20 @@ _OUTLIVES = (
 
 
 class Player:
-    """Plays the stories of one test.
+    """Runs one test function repeatedly, each time with a given plan of faults.
 
     Args:
         name: the test's name.
-        body: the test's body.
+        body: the test function.
         hang_millis: how long a worker can run without a step.
         hooks: the libraries' hooks, which are installed.
-        asserts: whether the body has assertions of its own.
+        asserts: whether the test has assertions of its own.
 
     Attributes:
         usual: how often each call occurs without a fault; None while that isn't known yet.
-        steps_unwatched: without `auto`, whether faults also strike at library calls.
-        outcome: with `auto`, the latest story's effects.
-        first_steps: the latest story's points before an attempt's first step.
+        steps_unwatched: without `auto`, whether faults are also injected at library calls.
+        outcome: with `auto`, the latest run's effects.
+        first_steps: the indexes in the latest run's `points` at which an attempt makes its first step.
     """
 
     def __init__(
@@ -65,7 +65,11 @@ class Player:
         chance.install(hooks)
 
     def play(self, plan: Plan, *, explains: bool = False, probes: bool = False) -> Story:
-        """Run the body once. With `probes`, also look at each of the job's calls, which is slow."""
+        """Run the test function once with the faults in `plan`, and return the record of that run.
+
+        With `explains`, also record the details that a report needs, such as each step's source line. With
+        `probes`, inspect every function call of the job to find I/O that the hooks miss, which is slow.
+        """
         garbage.start_run()
         delivery = Delivery(Story(plan), self.usual, self._hang_millis, explains=explains or self.findings.auto)
         delivery.profile = probe if probes or (self.findings.unfit and self.findings.auto) else None
@@ -85,10 +89,10 @@ class Player:
         return story
 
     def play_at(self, start_seconds: float, plan: Plan) -> tuple[Story, Counter[str] | None]:
-        """Run the body with the clock set to an instant. Such a run adds nothing to the verdict.
+        """Run the test function with the clock starting at `start_seconds`, without judging the result.
 
         Returns:
-            The run, and how many effects each subject has; None if the jobs couldn't finish.
+            The run, and its count of effects per table or service, or None if the jobs didn't finish.
         """
         garbage.start_run()
         if self._time is not None:
@@ -134,7 +138,10 @@ class Player:
             raise CrashTestError(f"{words}\n\n{story_text(plain)}") from None
 
     def _without_first_run(self, runs: list[Outcome], first: Story, plain: Story) -> Judge | None:
-        """Return a judge that ignores the first run if that only did extra work, such as fetching a token."""
+        """Return a `Judge` that ignores the first run, if that run only did extra work; otherwise None.
+
+        For example, a job can fetch an access token in the first run and keep it for the later ones.
+        """
         only_first = _only_in(first, plain)
         if not only_first or _only_in(plain, first) or not runs[0].effects:
             return None
@@ -153,7 +160,10 @@ class Player:
         return None
 
     def _check_pid(self, world: World) -> None:
-        """If the job read its process id back, warn, or give no verdict: all workers here share one id."""
+        """Warn if the job read its process id back, as from a lock file; raise instead if the run failed.
+
+        The simulated workers are threads with one process id, so the result of such a run can't be trusted.
+        """
         story = world.delivery.story
         steps = story.steps if self.findings.asks_for_pid else []
         where = world.reads_pid_at or next(
@@ -170,7 +180,7 @@ class Player:
         world.warn(f"The job {words}")
 
     def unwatched(self) -> tuple[str, ...]:
-        """Return the I/O that no fault could reach, each with its line."""
+        """Return a description and source line for each I/O call at which no fault could be injected."""
         return tuple(f"{what} ({where})" for where, what in self.findings.unwatched.items())
 
     def _without_fault(self, left_out: frozenset[int], shift_seconds: int) -> Outcome:

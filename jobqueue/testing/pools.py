@@ -97,7 +97,7 @@ def join(world: World, pool: object) -> None:
 
 
 def check(world: World) -> None:
-    """Refuse a job that has completed without waiting for its pool. Only a run without faults counts."""
+    """Raise `UnwatchedError` if, in a run without faults, a job completed without waiting for its pool."""
     for work in [] if world.delivery.story.plan else _given(world):
         if not work.is_awaited and work.attempt.error is None:
             raise UnwatchedError(

@@ -64,7 +64,10 @@ def _users_call(world: World, caller: FrameType, frame: FrameType, function: Any
 
 
 def _call(world: World, frame: FrameType, module: str) -> None:
-    """Report a call into a library whose hooks don't fit its version, or that sends without hooks."""
+    """Report a call that can't be watched: into an unsupported library version, or to send a message.
+
+    The second case covers queue and mail libraries for which the crash test has no hooks.
+    """
     unfit = [words for name, words in world.findings.unfit.items() if f"{module}.".startswith(f"{name}.")]
     sender = _sender(frame.f_code, module)
     if not (unfit or sender) or is_plumbing(frame, files.PLUMBING):
@@ -91,7 +94,10 @@ def _returns(world: World, frame: FrameType) -> None:
 
 
 def _sending(world: World) -> dict[FrameType, tuple[str, int]]:
-    """Return the running calls that seem to send, by frame: their library, and the line count at entry."""
+    """Return the calls in progress that seem to send a message, by frame.
+
+    Each value is the library's name, and the length of `story.lines` when the call began.
+    """
     return world.once("sending", dict[FrameType, tuple[str, int]])
 
 
@@ -112,7 +118,7 @@ def _sends(function: str) -> bool:
 
 
 def _sender(code: CodeType, module: str) -> str:
-    """Return the library's name, if this is the function of a queue or mail library that sends."""
+    """Return the library's name if this function sends a message for a queue or mail library; else ""."""
     if not _sends(code.co_name):
         return ""
     if known := _SENDERS.match(module):
@@ -121,7 +127,7 @@ def _sender(code: CodeType, module: str) -> str:
 
 
 def _entry(frame: FrameType, library: str) -> str:
-    """Return the user's line that called a library, even if the project has its own copy of that."""
+    """Return the user's line that called a library, even if the library is vendored in the user's project."""
     while frame.f_back and str(frame.f_globals.get("__name__")).startswith(library):
         frame = frame.f_back
     return users_line(frame)

@@ -1,6 +1,6 @@
-"""A real worker is a process, and ours is a thread. This gives it its own signal handlers and logging locks.
+"""Gives each simulated worker, which is a thread, its own signal handlers and logging locks.
 
-It can't have its own process id, so a run that depends on that gets no verdict.
+A real worker is a process. A thread can't have its own process id, so a run that depends on one isn't judged.
 """
 
 import inspect

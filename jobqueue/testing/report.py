@@ -54,15 +54,15 @@ class Report:
     """The result of a search.
 
     Attributes:
-        stories: how many were tried.
-        plain: the story without a fault.
-        story: the shortest story that fails; None if none does.
-        unsafe_with: the faults of that story, and of the shortest failing story of each other kind.
-        stopped_at: if `max_stories` ended the search, how many moves the first untried story has.
+        stories: how many runs were tried.
+        plain: the run without a fault.
+        story: the shortest run that fails; None if none does.
+        unsafe_with: the faults of that run, and of the shortest failing run of each other kind.
+        stopped_at: if `max_stories` ended the search, how many faults and switches the first untried run has.
         replayed: the one plan that was asked for, if there was no search.
         unwatched: without `auto`, the job's I/O that no fault could reach, each with its line.
         notes: with `auto`, what was compared, and what the verdict assumes.
-        counts_unwatched: whether the failing story's plan also counts library calls that aren't watched.
+        counts_unwatched: whether the failing run's plan also counts library calls that aren't watched.
         doubts: why a pass may be wrong. Each names a line, and what to do.
     """
 
@@ -106,7 +106,7 @@ class Report:
 
     @property
     def warning(self) -> str:
-        """The sentences that name the I/O that no fault could reach; empty if there is none."""
+        """A warning that lists the I/O at which no fault could be injected; "" if there is none."""
         if not self.unwatched:
             return ""
         named = [*self.unwatched[:_MOST_UNWATCHED], *["and more"] * (len(self.unwatched) > _MOST_UNWATCHED)]
@@ -124,7 +124,7 @@ class Report:
         return list(filter(None, [self.warning, *(f"Warning: {doubt}" for doubt in self.doubts), *self.notes]))
 
     def _tried(self) -> list[str]:
-        """Return the faults that could strike somewhere. An overlap needs two jobs."""
+        """Return the kinds of fault that were tried, leaving out "overlap" if no two jobs could overlap."""
         overlaps = any(OVERLAP in moves for _, moves in self.plain.points)
         return [fault for fault in self.bounds.faults if fault != OVERLAP or overlaps]
 
@@ -169,7 +169,7 @@ class Report:
         )
 
     def _notes(self, story: Story) -> list[str]:
-        """Return the advice, the verdict on the other faults, and how to replay the story."""
+        """Return the advice, the verdict on the other faults, and how to replay the run."""
         if not story.plan:
             return []
         has_libraries = any(step.subject for step in self.plain.steps)
@@ -190,12 +190,12 @@ class Report:
 
 
 class UnsafeJobError(AssertionError):
-    """A story breaks the test's assertion, or keeps a job from ever completing.
+    """Raised if a run fails the test's assertion, or keeps a job from ever completing.
 
     Attributes:
         report: all that the search found.
-        story: the shortest story that fails.
-        faults: that story's faults, in order.
+        story: the shortest run that fails.
+        faults: that run's faults, in order.
     """
 
     def __init__(self, report: Report) -> None:
@@ -203,7 +203,10 @@ class UnsafeJobError(AssertionError):
         self.report, self.story, self.faults = report, report.story, report.unsafe_with[0]
 
     def _render_traceback_(self) -> list[str]:
-        """Spare a notebook the traceback: the picture is right above it."""
+        """Return the lines that IPython shows for this error.
+
+        A notebook gets only the first line, because the full report is displayed right above it.
+        """
         return [f"UnsafeJobError: {str(self).splitlines()[0]}"] if in_notebook() else str(self).splitlines()
 
 
@@ -214,7 +217,7 @@ def in_notebook() -> bool:
 
 
 def story_text(story: Story, again: Container[Line] = ()) -> str:
-    """Return a story with a column for each worker."""
+    """Format a run as text, with a column for each worker; the lines in `again` are marked as repeats."""
     rows, workers = _rows(story, again), story.workers
     width = min(_WIDEST_LANE, max((len(words) for _, words in rows), default=0)) + 2
     text = ["".join(f"worker {worker}".ljust(width) for worker in workers)]
@@ -226,7 +229,7 @@ def story_text(story: Story, again: Container[Line] = ()) -> str:
 
 
 def _story_html(story: Story, again: Container[Line]) -> str:
-    """Return a story as a table. Its colours are translucent, so they fit a light and a dark page."""
+    """Return a run as a table. Its colours are translucent, so they fit a light and a dark page."""
     from jobqueue.simulation.drawing.columns import Step, worker_columns  # noqa: PLC0415 - as in `Report`
     from jobqueue.simulation.drawing.svg import tag  # noqa: PLC0415
 
@@ -240,7 +243,10 @@ def _story_html(story: Story, again: Container[Line]) -> str:
 
 
 def _rows(story: Story, again: Container[Line]) -> list[tuple[Line, str]]:
-    """Return each line with its words. A long story keeps only what is near a fault, a repeat or its end."""
+    """Return a run's lines, each with the text to show for it.
+
+    A long run is cut down to the lines near its start, its end, a fault or a repeated effect.
+    """
     lines = story.lines
     marked = [at for at, line in enumerate(lines) if line.fault or line in again][:6]
     near = {at + offset for at in (0, *marked, len(lines) - 1) for offset in range(-4, 5)}
@@ -277,5 +283,5 @@ def _cut(words: str) -> str:
 
 
 def _printable(text: str) -> str:
-    """Escape the control characters in a job's own words, which a terminal would obey."""
+    """Escape the control characters in a text, so that a terminal doesn't act on a job's data."""
     return re.sub(r"[\x00-\x09\x0b-\x1f\x7f-\x9f]", lambda match: repr(match[0])[1:-1], text)

@@ -1,4 +1,4 @@
-"""`crash_test`: runs a test's body once for each story, those with the fewest faults and switches first."""
+"""`crash_test`: runs a test once for each plan of faults, starting with the shortest plans."""
 
 import functools
 import inspect
@@ -63,23 +63,23 @@ def crash_test(
 ) -> Any:
     """Turn a test that takes a `trial` into one that tries each fault at each step of its job.
 
-    The new function takes the test's other parameters. It raises `UnsafeJobError` with the shortest story that
+    The new function takes the test's other parameters. It raises `UnsafeJobError` with the shortest run that
     fails, or prints what it has covered. Its attribute `report` runs the same search and returns the `Report`.
 
     Args:
-        test: arranges, calls `trial.run` and asserts. It runs again for each story.
-        auto: watch each supported library, restore what a story writes, and assert the same effects as in a
+        test: arranges, calls `trial.run` and asserts. It's called again for each run.
+        auto: watch each supported library, restore what a run writes, and assert the same effects as in a
             run without faults. The test's own assertions apply too.
         ignore: with `auto`, the tables, columns and calls that can differ: "shop_log", "shop_export.attempts",
             "POST search.test".
         faults: which of "crash", "error", "lost_reply", "zombie" and "overlap" to try. By default the first
             four, and with `auto` all five.
-        max_faults: how many faults one story can have.
+        max_faults: how many faults one run can have.
         max_switches: how often a zombie and the lease holder can interrupt each other. By default 2, and with
             `auto` 0.
-        max_stories: the search stops after this many stories.
+        max_stories: the search stops after this many runs.
         hang_millis: a job that makes no step for this long, in real time, hangs.
-        story: replay only this story, as a report names it.
+        story: replay only this run, as a report names it.
     """
     check_flag("auto", auto)
     ignored = (ignore,) if isinstance(ignore, str) else tuple(ignore)
@@ -168,7 +168,7 @@ def _among_unwatched(player: Player, bounds: Bounds) -> Report | None:
     """Search again, with crashes and zombies at the library calls that the test doesn't watch.
 
     Returns:
-        The report, if a story breaks the test's own assertion: then the first search's pass was wrong.
+        The report, if a run breaks the test's own assertion: then the first search's pass was wrong.
     """
     faults = tuple(fault for fault in bounds.faults if fault in {CRASH, ZOMBIE})
     if not player.findings.has_library_calls or not faults:
@@ -196,7 +196,10 @@ class Search:
         self.player, self.bounds, self.name = player, bounds, player.name
 
     def run(self) -> Report:
-        """Try the stories within the bounds. After a failure, go on with the other kinds of fault."""
+        """Try every plan within the bounds, and return the report.
+
+        After a failure, it skips plans with the same kinds of fault and goes on with the others.
+        """
         plain = self._start()
         if plain.harm:
             plain.failure = AssertionError(plain.harm)
@@ -238,7 +241,7 @@ class Search:
         return replace(self._report(plain, [story] if story.failure else [], 1), replayed=plan)
 
     def _start(self) -> Story:
-        """Play the story without a fault, and check that a search makes sense."""
+        """Run the test without faults and return that run; raise if it fails, has no steps or can't repeat."""
         player = self.player
         plain = self._without_fault()
         first = plain, player.outcome
@@ -277,7 +280,7 @@ class Search:
         return plain
 
     def _moves_left(self, plan: Plan, free_switches: int) -> tuple[str, ...]:
-        """Return the moves that the bounds allow after a plan."""
+        """Return the faults and worker switches that can be added to a plan without exceeding the bounds."""
         faults = faults_of(plan)
         has_two_workers = ZOMBIE in faults or OVERLAP in faults
         can_switch = has_two_workers and len(plan) - len(faults) < self.bounds.max_switches + free_switches
@@ -286,7 +289,10 @@ class Search:
         return moves * (len(faults) < self.bounds.max_faults) + (SWITCH,) * can_switch
 
     def _children(self, plan: Plan, points: list[Point], free: int) -> Iterator[tuple[Plan, list[Point]]]:
-        """Yield each plan with one more move, and the points that must lead up to that move."""
+        """Yield each plan that extends this one by a fault or a worker switch.
+
+        Each comes with the steps that its run must repeat up to there, to check that the test is deterministic.
+        """
         start = plan[-1][0] + 1 if plan else 0
         for move in self._moves_left(plan, free):
             for at, (_, possible) in enumerate(points[start:], start):

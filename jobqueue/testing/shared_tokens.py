@@ -27,10 +27,10 @@ class SharedTokens:
     Args:
         runs: those runs.
         varying: the fields whose values differ between them.
-        ids: each run's new row ids. Two counters can agree by chance, so those are no tokens.
+        ids: each run's new row ids. Two counters can agree by chance, so ids don't count as tokens.
 
     Attributes:
-        subjects: the subjects of the fields in those pairs.
+        subjects: the tables or services that those fields belong to.
     """
 
     def __init__(self, runs: Sequence[Values], varying: set[Field], ids: list[set[object]]) -> None:
@@ -42,7 +42,7 @@ class SharedTokens:
         self.subjects = {subject for pair in self._pairs for subject, _ in pair}
 
     def differences(self, run: Values) -> Iterator[Difference]:
-        """Yield the first pair of fields that shares fewer tokens in this run."""
+        """Yield a `Difference` for the first pair of fields that shares fewer tokens than without a fault."""
         for (one, other), count in self._pairs.items():
             if self._shared(run, one, other) < count:
                 names = " and ".join(".".join(filter(None, field)) for field in (one, other))
@@ -58,7 +58,7 @@ class SharedTokens:
 
 
 def unrelated(run: Values, usual: Sequence[Values], ids: set[object]) -> Iterator[tuple[str, str]]:
-    """Yield each pair of subjects that both hold a new random value, but visibly share none.
+    """Yield each pair of tables or services that both got new random values, but have none in common.
 
     Args:
         run: the values of the run to look at.
@@ -75,12 +75,12 @@ def unrelated(run: Values, usual: Sequence[Values], ids: set[object]) -> Iterato
 
 
 def _is_in(code: str, word: str) -> bool:
-    """Return whether a word holds a code, or is its usual hash."""
+    """Return whether `word` contains `code`, or is its SHA-256 hash."""
     return code in word or hashlib.sha256(code.encode()).hexdigest() == word
 
 
 def is_shared(value: object, field: Field, run: Values) -> bool:
-    """Return whether a value is long enough for a token, and is a word of another field too."""
+    """Return whether a value is long enough to be a random token, and also appears in another field."""
     return any(str(value) in _words(values) for other, values in run.items() if other != field)
 
 

@@ -32,7 +32,7 @@ def update_tags(sql: str) -> Iterator[str]:
 
 
 def words(sql: str, parameters: Any) -> str:
-    """Return a statement with its values, and without what an ORM adds for the database's sake."""
+    """Format a statement for a report: fill in its parameters, and drop clutter such as quotes and casts."""
     values = iter(parameters if isinstance(parameters, list | tuple) else ())
 
     def fill_in(match: re.Match[str]) -> str:

@@ -207,7 +207,7 @@ class Link:
         return self.world.auto and self.attempt is not None and self.database.vendor == SQLITE
 
     def _control(self, verb: str, sql: str, run: Callable[[], Any]) -> Any:
-        """Run a statement that reads and writes nothing, so it's no step."""
+        """Run a control statement such as BEGIN or SAVEPOINT. It touches no rows, so it isn't a step."""
         if self.attempt and self.attempt.is_dead and self.world.auto:
             self.attempt.die()
         if verb == "ROLLBACK" and not re.search(r"(?i)\bTO\b", sql):
@@ -258,7 +258,7 @@ class Link:
             return cursor.fetchone() if cursor.description else None
 
     def _patiently(self, run: Callable[[], Any], table: str = "") -> Any:
-        """Run a statement, and again after each wait for the other worker's lock."""
+        """Run a statement. While the other worker holds a lock that it needs, let that worker run and retry."""
         attempt, vendor = self.attempt, self.database.vendor
         if attempt is None or vendor not in NO_WAIT:
             return run()
@@ -292,7 +292,11 @@ class Link:
             self._execute(end)
 
     def _waits(self, attempt: Attempt, table: str) -> None:
-        """Record a wait for a lock; fail a sub-task that only SQLite's lock delays until its parent commits."""
+        """Handle a wait for SQLite's write lock: note it in the report, and check for an early sub-task.
+
+        The run fails if a sub-task waits for a table in which its parent job has uncommitted rows. PostgreSQL
+        wouldn't wait, and would show the table without those rows.
+        """
         if self._is_emulated:
             self.world.note(_ON_SQLITE)
         parent = early_sub_tasks(self.world).get(attempt.job)
@@ -310,7 +314,7 @@ class TooEarlyError(AssertionError):
 
 
 def links(world: World) -> list[Link]:
-    """Return the connections that this story has used."""
+    """Return the connections that this run has used."""
     return world.once("links", list[Link])
 
 

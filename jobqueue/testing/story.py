@@ -1,4 +1,4 @@
-"""The faults, the plan that says where they strike, and the story that records what happened."""
+"""The kinds of fault, the plan that says where to inject them, and `Story`, the record of one run."""
 
 import re
 from dataclasses import astuple, dataclass, field
@@ -33,7 +33,7 @@ Plan = tuple[tuple[int, str], ...]
 """The faults and switches to inject in one run, as (index of the point, move) pairs in order."""
 
 Point = tuple[str, tuple[str, ...]]
-"""Where a story can branch: the name of the next step, or "report", and the moves that are possible there."""
+"""A place for a fault: the next step's name, or "report", and the faults and switches possible there."""
 
 
 class CrashTestError(ValueError):
@@ -41,23 +41,23 @@ class CrashTestError(ValueError):
 
 
 class UnwatchedError(CrashTestError):
-    """With `auto`: the job did I/O that no fault can reach, or that can't be reset. It names the line."""
+    """With `auto`: the job did I/O that the crash test can't watch or undo. The message names the line."""
 
 
 @dataclass(slots=True, eq=False)
 class Line:
-    """One line of a story: a step, or something that happens to a worker.
+    """One entry in the record of a run: a step (a watched call), or something that happens to a worker.
 
     Attributes:
         name: what the step calls, such as "bank.charge"; empty if the line isn't a step.
         where: the file and line of the call.
         outcome: what the call returned or raised, in words.
-        changed: whether the step changed the outside world. Without `auto`, only a report's stories have this
+        changed: whether the step changed the outside world. Without `auto`, only a report's runs have this
             and `where`.
         subject: what a library's step reads or changes, as `ignore` names it: a table, "POST bank.test".
         tags: what advice needs to know about a library's step, such as "django", "read" or "keyed".
         fake: the name of the fake that the step calls, if the test watches it by hand.
-        key: the idempotency key of that call, or of an accepted request. It's known where `changed` is.
+        key: the idempotency key of that call, or of an accepted request. Set in the same runs as `changed`.
     """
 
     words: str
@@ -92,7 +92,7 @@ class Difference:
 
     Attributes:
         how: "extra", "missing", "different", or "disagrees" with another effect.
-        subject: as in `Line`.
+        subject: the table or service that the effect belongs to.
         values: for each field that is different, its value with and without the fault.
     """
 
@@ -155,7 +155,7 @@ def plan_text(plan: Plan) -> str:
 
 
 def read_plan(text: str) -> Plan:
-    """Return the plan that `plan_text` wrote."""
+    """Parse a text such as "zombie@2 switch@4" into a plan; the inverse of `plan_text`."""
     words = text.removeprefix(UNWATCHED).split()
     found = [
         re.fullmatch(rf"({'|'.join((*ALL_FAULTS, UNAVAILABLE, SWITCH))})@([1-9]\d*)", word) for word in words

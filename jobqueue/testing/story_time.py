@@ -1,4 +1,4 @@
-"""With `auto`, the clocks that a job reads follow the story, so its locks expire without a wait."""
+"""With `auto`: makes the clocks that a job reads follow simulated time, so its locks expire without a wait."""
 
 import asyncio
 import datetime

@@ -1,4 +1,4 @@
-"""Reads all rows of a test's database, and restores the ones that a story has changed.
+"""Reads all rows of a test's database, and restores the ones that a run has changed.
 
 It reads every table, because triggers and cascades change tables that no statement names. It has a connection
 and a thread of its own, so it sees only what is committed, and works beside an event loop.
@@ -135,7 +135,10 @@ class Tables(ABC):
         return flat(fields)
 
     def _updated(self, table: Table, old: Row, new: Row) -> Fields:
-        """Return the columns that changed, and all times: `updated_at` stays the same within one second."""
+        """Return a row's changed columns, plus all its timestamp columns.
+
+        Otherwise `updated_at` would be left out whenever two writes fall within the same second.
+        """
         was, now = self._fields(table, old), self._fields(table, new)
         return flat({name: one for name, one in now.items() if one != was.get(name) or _TIME.match(str(one))})
 
@@ -302,7 +305,10 @@ class PostgresTables(Tables):
             self._restore_in_place([_unpaired(*change) for change in changes])
 
     def _restore_in_place(self, changes: list[Change]) -> None:
-        """Restore in one statement: foreign keys are checked at its end, and no cascade finds an old row."""
+        """Restore the changed rows in a single statement.
+
+        Foreign keys are checked only at the statement's end, so a cascade can't delete a row that should stay.
+        """
         deletes, updates, inserts = [], [], []
         for table, old, now in changes:
             if new := [_text(row.address) for key, row in now.items() if key not in old]:

@@ -1,4 +1,4 @@
-"""What a crash test's body gets: a `Trial`, to watch the outside world and run jobs."""
+"""`Trial`, the object that a crash test's function uses to watch the outside world and run jobs."""
 
 import inspect
 import tempfile
@@ -31,7 +31,10 @@ T = TypeVar("T")
 
 
 class Trial:
-    """One run of a test's body. Each story gets a new trial, so build the fakes inside the body."""
+    """What a test function uses to watch the outside world and run jobs.
+
+    The function is called with a new trial for each run, so build the fakes inside it.
+    """
 
     def __init__(self, delivery: Delivery, cleanup: ExitStack) -> None:
         self._delivery, self._cleanup = delivery, cleanup
@@ -41,7 +44,10 @@ class Trial:
         self._folders = cleanup
 
     def _join(self, world: World, hooks: Hooks, folders: ExitStack) -> None:
-        """Attach the trial to a search. `folders` closes after `cleanup`: Windows can't delete open files."""
+        """Attach the trial to a run's world and the search's hooks.
+
+        `folders` deletes the temporary folders after the other clean-up, since Windows can't delete open files.
+        """
         self._world, self._hooks, self._folders = world, hooks, folders
 
     def watch(self, thing: T, name: str | None = None, *, raises: Raises = None) -> T:
@@ -49,7 +55,7 @@ class Trial:
 
         Args:
             thing: a part of the outside world, usually a fake.
-            name: what stories call it; by default its own name or its class's.
+            name: what reports call it; by default its own name or its class's.
             raises: the real client's exception, as a class or an instance. By default an error raises
                 `ConnectionError`, and a lost reply `TimeoutError`; requests, httpx, redis and boto3 raise
                 their own.
@@ -64,7 +70,7 @@ class Trial:
         return cast("T", watched(thing, name, watcher))
 
     def patch(self, target: str, thing: T, name: str | None = None, *, raises: Raises = None) -> T:
-        """Watch a thing, and put it in place of `target`, such as "shop.tasks.bank", until the story ends."""
+        """Watch a thing, and put it in place of `target`, such as "shop.tasks.bank", until the run ends."""
         name = name or target.rpartition(".")[2]
         stand_in = self.watch(thing, name, raises=raises)
         self._world.patched.add(name)
@@ -76,7 +82,7 @@ class Trial:
         """Return a function that opens a database connection for the worker that calls it.
 
         Statements and commits are steps. When the attempt ends, the connection is closed without a commit.
-        The test can call the function too; its own connections are closed when the story ends.
+        The test can call the function too; its own connections are closed when the run ends.
         """
         watcher = self._watcher(raises, None)
 
@@ -126,7 +132,7 @@ class Trial:
             raise CrashTestError(f"the job fails without any fault: {error_text(failures[0])}") from failures[0]
 
     def now(self) -> int:
-        """Return the story's time in milliseconds, for a fake whose locks or keys expire."""
+        """Return the run's simulated time in milliseconds, for a fake whose locks or keys expire."""
         if (attempt := owner.get()) is not None and attempt.call is not None:
             attempt.call.tags |= {TIMED}
         return self._delivery.now()
@@ -138,7 +144,7 @@ class Trial:
 
     @cached_property
     def folder(self) -> Path:
-        """An empty folder for this story, such as for a SQLite file. It's deleted when the story ends."""
+        """An empty folder for this run, such as for a SQLite file. It's deleted when the run ends."""
         with muted():
             return Path(self._folders.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True)))
 
@@ -194,7 +200,7 @@ class _Context(Context):
 
 
 def _tests_frames() -> list[FrameType]:
-    """Return the frames of the test's body that are running, and of the functions that it has called."""
+    """Return the current stack's frames from the test function down to its call into the crash test."""
     frames = [frame for frame, _ in traceback.walk_stack(inspect.currentframe())]
     return list(takewhile(_is_outside, dropwhile(lambda frame: not _is_outside(frame), frames)))
 
@@ -209,7 +215,7 @@ def _types_of(job: object) -> list[str]:
 
 
 def _library_of(thing: object) -> str:
-    """Return the package that a module, a function or an object comes from. A model comes from Django."""
+    """Return the top-level package of a module, a function or an object; "django" for a model class."""
     is_function = type(thing) in {FunctionType, MethodType}
     name = (
         thing.__name__ if isinstance(thing, ModuleType) else (thing if is_function else type(thing)).__module__
@@ -236,7 +242,7 @@ def _is_payload(value: object) -> bool:
 
 
 def _needs_arguments(job: Callable[..., object]) -> bool:
-    """Return whether a plain function can't be called without arguments. Of other callables that's unknown."""
+    """Return whether a job is a plain function with required arguments; False for any other callable."""
     if type(job) is not FunctionType:
         return False
     try:

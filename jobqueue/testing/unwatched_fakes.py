@@ -1,4 +1,4 @@
-"""Warns of a fake that `monkeypatch` or `mock.patch` has put in place: it does no I/O, so it makes no step."""
+"""Warns of fakes installed with `monkeypatch` or `mock.patch`, whose calls the crash test doesn't watch."""
 
 import linecache
 import re
@@ -17,7 +17,7 @@ _TEST_NAME = re.compile(r"(?i)_?(test|fake|stub|dummy|mock|spy)")
 
 
 def entered(world: World, frame: FrameType, caller: FrameType) -> None:
-    """If a job's own code calls a function of the test, remember the data that this function can reach."""
+    """When a job calls what looks like a fake, copy the fake's data so that `left` can detect a change."""
     code, calling = frame.f_code, caller.f_code
     if not is_users(code.co_filename) or code.co_name in {"__init__", "__post_init__", "<module>"}:
         return
@@ -30,7 +30,10 @@ def entered(world: World, frame: FrameType, caller: FrameType) -> None:
 
 
 def left(world: World, frame: FrameType) -> None:
-    """When such a function returns without a step, warn if it changed its data, or is named like an action."""
+    """When an unwatched fake returns, warn if it changed its data or has a name such as `send`.
+
+    There is no warning if the fake made a watched call.
+    """
     if (call := _running(world).pop(frame, None)) is None or (caller := frame.f_back) is None:
         return
     data, before, lines = call
@@ -71,5 +74,8 @@ def _is_in_tests(code: CodeType) -> bool:
 
 
 def _running(world: World) -> dict[FrameType, tuple[object, object, int]]:
-    """Return the fakes' running calls, by frame: their data, its copy at entry, and the line count then."""
+    """Return the calls to unwatched fakes that are in progress, by frame.
+
+    Each value is the fake's data, plus a copy of that data and the length of `story.lines` when the call began.
+    """
     return world.once("unwatched fakes", dict[FrameType, tuple[object, object, int]])

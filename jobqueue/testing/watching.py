@@ -25,7 +25,7 @@ COMPARED = "compared"
 """The tag of a watched call that goes on into a hooked library."""
 
 TIMED = "timed"
-"""The tag of a watched call that reads the story's clock, as a lock with a timeout does."""
+"""The tag of a watched call that reads the simulated clock, as a lock with a timeout does."""
 
 _ROUTINES = {FunctionType, MethodType, BuiltinMethodType}
 _LOST = "goes through; the reply is lost"
@@ -52,7 +52,10 @@ class Watcher:
     fake: str = ""
 
     def step(self, attempt: Attempt, name: str, words: str, key: str = "") -> AbstractContextManager[Line]:
-        """Make the body of the `with` a step: skip it for an error, and raise after it for a lost reply."""
+        """Return a context manager that records its block as a step, and injects the planned fault.
+
+        An injected error is raised instead of running the block. A lost reply is raised after the block.
+        """
         where = place(inspect.currentframe()) if self.delivery.explains else ""
         return self.making(attempt, Line(words, name, where, tags=self.tags, fake=self.fake, key=key))
 
@@ -87,7 +90,7 @@ class Watcher:
             raise self._inject(line)
 
     def call(self, name: str, words: Callable[[], str], function: Callable[[], Any], key: str = "") -> Any:
-        """Call a function: as a step in a job, and plainly anywhere else."""
+        """Call a function and return its result. Inside a job the call is a step, and can get a fault."""
         if (attempt := current.get()) is None:
             return function()
         with self.step(attempt, name, words(), key) as line:
@@ -252,7 +255,7 @@ class WatchedLock(Proxy):
     """A lock of `threading`. A worker that finds it taken lets the other one run; a crash releases it."""
 
     def acquire(self, blocking: bool = True, timeout: float | None = -1) -> bool:  # noqa: FBT001, FBT002
-        """Take the lock, as a step that can't raise."""
+        """Take the lock. In a job this is a step at which the worker can crash or freeze, but gets no error."""
         lock, delivery, attempt = self._proxy_target, self._proxy_watcher.delivery, current.get()
         if attempt is None:
             return bool(lock.acquire(blocking) if timeout in {-1, None} else lock.acquire(blocking, timeout))
@@ -289,7 +292,7 @@ def watched(thing: object, name: str, watcher: Watcher) -> Any:
 
 
 def _key(function: Any, args: tuple[object, ...], kwargs: dict[str, object]) -> str:
-    """Return a call's idempotency key: an argument with such a name, or an item of one, as in `headers`."""
+    """Return a call's idempotency key, found by name in its arguments or in a dict like `headers`; else ""."""
     names: Iterable[object] = range(len(args))
     if type(function) in {FunctionType, MethodType}:
         names = inspect.signature(function).parameters
@@ -318,7 +321,7 @@ def _is_async(function: object) -> bool:
 
 
 def _is_data(value: object) -> bool:
-    """Return whether a value is used rather than called: a number, a list, a record, an exception class."""
+    """Return whether a value is plain data that needs no proxy: a number, list, record or exception class."""
     if isinstance(value, type):
         return issubclass(value, BaseException | Enum)
     if callable(value) or isinstance(value, ModuleType):

@@ -1,6 +1,6 @@
-"""The outside world of one story: what the libraries' hooks report to.
+"""The outside world of one run: what the libraries' hooks report to.
 
-With `auto`, a library's call is a step, its effect is recorded, and what it changed is restored when the story
+With `auto`, a library's call is a step, its effect is recorded, and what it changed is restored when the run
 ends. Without `auto`, the call goes through and is only noticed.
 """
 
@@ -43,12 +43,12 @@ class Findings:
         notes: what a verdict assumes.
         warnings: why a pass may be wrong, each by what it's about.
         kept: connections that last for the search; `cleanup` closes them.
-        unfit: for each library whose version lacks a hook, words that say so.
+        unfit: for each library whose version lacks a hook, a message that says so.
         failing: without `auto`, why each task that fails even without a fault does so.
-        lines_run: the user's lines that made a call while the probe watched.
+        lines_run: the user's lines that made a call while probe.py's profile function was on.
         asks_for_pid: whether the job asks for its process id.
         chance: where the test or a job draws random data, if one does.
-        has_random_data: whether the test does. A job's random data is usually only a token.
+        has_random_data: whether the test itself draws it. A job's random data is usually only a token.
         pool_at: the line at which the job uses a thread pool, if it does.
         reads_clock_at: the lines at which the job reads the date or the time.
         draws_token_at: the first line at which the job makes a random value, if it does.
@@ -75,7 +75,7 @@ class Findings:
 
 @contextmanager
 def muted(host: str = "") -> Iterator[None]:
-    """Turn the hooks off: what a library calls in turn belongs to the call that is in progress."""
+    """Turn the hooks off during the block, so that a library's inner calls don't become separate steps."""
     token = inside.set(host)
     try:
         yield
@@ -87,13 +87,13 @@ class World:
     """The outside world of one run: the libraries' hooks report steps and effects here.
 
     Args:
-        delivery: runs the story's jobs.
-        findings: what all stories share.
-        steps_unwatched: without `auto`, let a crash or a zombie strike at library calls too.
-        left_out: which producers do nothing in this story, by their places in `producers`.
+        delivery: the queue and the workers of this run.
+        findings: what all runs share.
+        steps_unwatched: without `auto`, inject crashes and zombies at library calls too.
+        left_out: which producers do nothing in this run, by their places in `producers`.
 
     Attributes:
-        active: the world of the story that is being played.
+        active: the world of the run that is being played.
         before_run: functions that `trial.run` calls first.
         readers: functions that add effects to an outcome when `trial.run` ends.
         outcome: the effects so far.
@@ -210,12 +210,12 @@ class World:
         """Make a library's call a step, if a job makes it.
 
         Args:
-            name: the kind of call. It's the same in every story, so it has no ids.
-            words: the call as a story shows it.
+            name: the kind of call. It's the same in every run, so it has no ids.
+            words: the call as a report shows it.
             errors: what an error raises, and what a lost reply raises.
-            subject: as in `Line`.
-            tags: as in `Line`.
-            faults: the faults that can strike here.
+            subject: the table or service that the call reads or changes.
+            tags: facts about the call that advice is based on, such as "read".
+            faults: the faults that can be injected here.
             host: where the call goes, unless a mock answers.
         """
         line = Line(words, name, subject=subject, tags=frozenset(tags))
@@ -230,7 +230,10 @@ class World:
             yield line
 
     def _stepping(self, name: str) -> Attempt | None:
-        """Return the attempt for which a library's call is a step. Without `auto`, notice the call."""
+        """Return the running attempt if this library call should be a step of it; otherwise None.
+
+        Without `auto`, also record the call as unwatched I/O for the report.
+        """
         attempt = owner.get()
         if attempt is None or is_plumbing(inspect.currentframe(), ("logging.",)):
             return None
@@ -258,7 +261,7 @@ class World:
 
     @contextmanager
     def changing(self, line: Line, entries: Iterable[Entry]) -> Iterator[None]:
-        """Save the entries that a call can change, and record those that a job's call does change."""
+        """Around a call, save the keys that it can change for restoring, and record a job's changes to them."""
         before = []
         for entry in entries if self.auto else ():
             self.remember((entry.store, entry.label), entry.save)
@@ -282,7 +285,7 @@ class World:
         self._calls[key] = [Effect(entry.subject, entry.label, part, site) for part in parts]
 
     def remember(self, key: Hashable, save: Callable[[], Callable[[], object]]) -> None:
-        """Call `save` once in this story, and the function that it returns when the story ends."""
+        """Call `save` once per `key` in this run, and call the undo function that it returns at the end."""
         self.once(("saved", key), lambda: self._undo.callback(save()))
 
     def once(self, key: Hashable, make: Callable[[], T]) -> T:
@@ -304,11 +307,11 @@ class World:
         self.findings.warnings.setdefault(about or doubt, doubt)
 
     def condemn(self, harm: str) -> None:
-        """Make this run unsafe, whatever its effects are."""
+        """Mark this run as unsafe whatever its effects are; `harm` is the reason to report."""
         self.delivery.story.harm = self.delivery.story.harm or harm
 
     def unwatched(self, what: str, cure: str = WATCH_IT) -> None:
-        """Refuse I/O that no fault can reach. Without `auto`, only name it in the report."""
+        """Handle I/O that can't be watched: with `auto` end the search, otherwise list it in the report."""
         frame = inspect.currentframe()
         where = users_line(frame) or place(frame) or "an unknown line"
         if self.auto:
@@ -316,7 +319,7 @@ class World:
         self.findings.unwatched.setdefault(where, what)
 
     def unsupported(self, what: str, cure: str = WATCH_IT) -> None:
-        """With `auto`, refuse a library's call that can't be followed or reset."""
+        """Report a library call that can't be compared or undone; with `auto`, that ends the search."""
         if self.auto:
             where = users_line(inspect.currentframe())
             self.refuse(UnwatchedError(f"{what}{f' at {where}' * bool(where)}. {cure}"))
@@ -332,7 +335,7 @@ class World:
 
 
 def is_plumbing(frame: FrameType | None, modules: tuple[str, ...]) -> bool:
-    """Return whether one of these modules is at work between a frame and the user's innermost line."""
+    """Return whether the call at `frame` came through one of these modules since it left the user's code."""
     while frame is not None and (name := _library_function(frame)):
         if name.startswith(modules):
             return True
@@ -341,7 +344,10 @@ def is_plumbing(frame: FrameType | None, modules: tuple[str, ...]) -> bool:
 
 
 def _library_function(frame: FrameType) -> str:
-    """Return a frame's function as "module.name"; nothing if it's the user's. Every step asks for a stack."""
+    """Return a frame's function as "module.name"; "" if it's in the user's code.
+
+    The result is cached, because this is called for several stack frames at every step.
+    """
     key = frame.f_code.co_filename, frame.f_code.co_name
     if (name := _FUNCTIONS.get(key)) is None:
         name = _FUNCTIONS[key] = "" if is_users(key[0]) else f"{frame.f_globals.get('__name__')}.{key[1]}"

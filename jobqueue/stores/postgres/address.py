@@ -69,7 +69,10 @@ def _parts(url: str) -> dict[str, str] | None:
 
 
 def _can_show_password(given: dict[str, str]) -> bool:
-    """Return whether a password can have slipped into another part. Such names are legal, but rare."""
+    """Return whether part of a password may have been parsed as the URL's user, host or another part.
+
+    The sign is a separator such as `@` in that part, which is legal but rare.
+    """
     others = {name: value for name, value in given.items() if not name.endswith("password")}
     user = others.pop("user", "")  # it can be an email address
     has_separator = re.search(r"[:;=]", user + others.get("dbname", "")) is not None

@@ -267,7 +267,10 @@ class PostgresDatabase:
             raise
 
     def _is_ours(self, identity: Row) -> bool:
-        """Return whether an `IDENTITY` row is this database's; a mismatch is rechecked, for restarts."""
+        """Return whether an `IDENTITY` row is this database's.
+
+        On a mismatch it reads its own identity again, because a server restart changes it.
+        """
         if identity != self._identity:
             with closing(self.again()) as own:
                 own.begin_reading()

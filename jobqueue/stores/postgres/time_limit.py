@@ -21,7 +21,10 @@ class LimitedConnection(psycopg.Connection[Row]):
     limit_millis = 10_000
 
     def wait(self, gen: Any, *args: Any, **options: Any) -> Any:
-        """Wait for the server. The driver waits only here, and since 3.3 resumes `gen` every 0.1 s."""
+        """Wait for the server's answer; after `limit_millis`, close the connection and raise.
+
+        psycopg does all its waiting here. Since 3.3 it resumes `gen` every 0.1 s, so the limit can be checked.
+        """
         try:
             return super().wait(self._limited(gen), *args, **options)
         except TimeoutError:

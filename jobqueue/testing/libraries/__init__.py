@@ -7,7 +7,7 @@ A module is imported only if the user's program has imported its library, so `jo
     django_cache.py   the in-memory cache. Other backends go through Redis, the ORM or files
     sqlalchemy.py     statements and commits, also with an async engine
     psycopg.py        notices statements that bypass the ORM
-    requests.py       requests, above any mock
+    requests.py       each request, before a mock can answer it
     httpx.py          the same, also async; http.py has what the two share
     redis.py          commands, pipelines and scripts, also async
     boto3.py          calls to AWS; restores S3's objects and DynamoDB's items

@@ -93,7 +93,10 @@ def _call(world: World, real: Callable[..., Any], client: Any, operation: str, g
 
 
 def _is_safe(client: Any) -> bool:
-    """Return whether moto or a local server can answer this client. If moto doesn't, its socket is refused."""
+    """Return whether moto is active, or the client's endpoint is on this machine.
+
+    If moto is active but lets a call through, sockets.py refuses the connection.
+    """
     moto = sys.modules.get("moto.core.models")
     is_mocked = moto is not None and moto.botocore_stubber.enabled
     return is_mocked or is_local(_host(client))

@@ -1,4 +1,4 @@
-"""Celery: a task runs through Celery's own tracer, as in a worker, and its messages go to the story's queue.
+"""Celery: a task runs through Celery's own tracer, as in a worker, and its messages go to the run's queue.
 
 The tracer calls the task's class, its hooks and signals, and sends the next task of a chain. Nothing reaches a
 broker or a result backend.
@@ -82,7 +82,7 @@ class _Message:
         )
 
     def _deliver(self) -> object:
-        """Run one delivery. Only a retry or a requeue leads to another one."""
+        """Run the task once, as a Celery worker would. It's delivered again only after a retry or a requeue."""
         task, world, this = self.task, self.world, replace(self, retry=None)
         self.deliveries.append(owner.get())
         lacking = [name for name in ("acks_late", "reject_on_worker_lost") if not getattr(task, name)]
@@ -196,7 +196,7 @@ def _build_tracer(
 
 
 def _task_hook(name: str, world: World, real: Callable[..., Any], task: Any, *args: Any, **kwargs: Any) -> Any:
-    """Run a task hook such as `on_success`; if it raises by its own fault, warn or fail the run."""
+    """Run a task hook such as `on_success`; warn or fail the run if it raises without an injected error."""
     story, attempt = world.delivery.story, owner.get()
     start = len(story.lines)
     try:

@@ -41,7 +41,7 @@ def install(hooks: Hooks) -> None:
 
 
 def _find_transactions(world: World) -> None:
-    """Note the databases on which the test has a transaction open. A job that uses none of them can run."""
+    """Record the databases on which the test has a transaction open, since jobs must not use those."""
     mine = connections.all(initialized_only=True) if settings.configured else []
     aliases = world.once("in a transaction", set[str])
     aliases.clear()

@@ -30,7 +30,7 @@ class Exchange(NamedTuple):
     """A request that is in progress.
 
     Attributes:
-        gets_503: whether to make up that reply, instead of sending the request.
+        gets_503: whether to return a simulated 503 response instead of sending the request.
         replied: to be called with the reply's status, and its body if the client has read that already.
     """
 
@@ -115,7 +115,11 @@ def _doubt_method(world: World, line: Line, method: str, url: str, names: list[s
 
 
 def _doubt_mock(world: World, line: Line, method: str, url: str, data: object) -> None:
-    """Warn if a retry writes again after a GET that didn't show its first write, as a real server's would."""
+    """Warn if a static HTTP mock may hide a double update.
+
+    The sign is a retry that writes again after a GET returned the same data as before the first write. A real
+    server would have returned the updated data.
+    """
     parts = urlsplit(url)
     path = f"{parts.path.rstrip('/')}/"
     # The job's successful requests to this host, with what each has read or written.

@@ -1,4 +1,4 @@
-"""httpx: `send` is a step. It's above the transports, so respx and `MockTransport` answer inside the step."""
+"""httpx: each `send` is a step. respx and `MockTransport` still work, because `send` calls them."""
 
 import datetime
 from collections.abc import Callable

@@ -1,4 +1,4 @@
-"""psycopg: a statement that bypasses the ORM and `trial.connect` is noticed. libpq has no audit events."""
+"""psycopg: detects statements that bypass the ORM and `trial.connect`, which Python's audit events miss."""
 
 from collections.abc import Callable
 from typing import Any

@@ -1,7 +1,7 @@
 """redis-py, also with fakeredis: a command, a script or a whole pipeline is one step.
 
 Any argument could be a key. So each is read before and after the command, on a connection of our own, and
-restored when the story ends. No other key is touched.
+restored when the run ends. No other key is touched.
 """
 
 import inspect

@@ -1,4 +1,4 @@
-"""requests: `Session.send` is a step. It's above the adapters, so `responses` answers inside the step."""
+"""requests: each `Session.send` is a step. The `responses` mock still works, because `send` calls it."""
 
 import io
 from collections.abc import Callable
@@ -38,7 +38,7 @@ def _send(world: World, real: Callable[..., Any], session: Any, request: Any, **
 
 
 def _retries_503(session: Any, request: Any) -> bool:
-    """Return whether the session's adapter has a `Retry` for this status."""
+    """Return whether the session's adapter is configured to retry this request after a 503."""
     # Not `get_adapter`: a mock replaces that, and its own adapter would hide the job's.
     mounted = (one for start, one in session.adapters.items() if request.url.lower().startswith(start.lower()))
     retry = getattr(next(mounted, None), "max_retries", None)
@@ -46,7 +46,7 @@ def _retries_503(session: Any, request: Any) -> bool:
 
 
 def _unavailable(request: Any, options: dict[str, Any]) -> Any:
-    """Return a 503 that has gone through the request's hooks: one of them can raise for it."""
+    """Return a simulated 503 response, after calling the request's response hooks, which can raise."""
     response, status = requests.Response(), HTTPStatus.SERVICE_UNAVAILABLE
     response.status_code, response.reason, response.raw = (
         status.value,

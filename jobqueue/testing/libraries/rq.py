@@ -1,4 +1,4 @@
-"""RQ: `get_current_job()` works, and with `auto` a job that another job enqueues goes to the story's queue."""
+"""RQ: `get_current_job()` works, and with `auto` a job that another job enqueues goes to the run's queue."""
 
 import copy
 import inspect

@@ -1,4 +1,4 @@
-"""What Celery and RQ share: submitting a job from inside another one, and what a final error means."""
+"""What the Celery and RQ hooks share: submitting sub-tasks, and handling errors that aren't retried."""
 
 from typing import NoReturn
 

@@ -1,4 +1,4 @@
-"""The `ThreadPool` of `multiprocessing`: with `auto`, one that a job creates has no threads. See pools.py."""
+"""With `auto`: runs the work of a job's `multiprocessing` `ThreadPool` in the job's thread. See pools.py."""
 
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import wait
