@@ -22,7 +22,7 @@ _ACTION = re.compile(
 )
 """Matches a URL that ends in a verb, as those of SMS gateways do: /send, /sendsms.php, ?action=send."""
 
-_RELATIVE = re.compile(r"(?i)(^|[._$])(delta|inc|(in|de)cr(ement)?|add|append|adjust(ment)?)([._]|$)")
+_RELATIVE = re.compile(r"(?i)(^|[._$])(delta|inc|(in|de)cr(ement)?|add|append|adjust|adjustment)([._]|$)")
 """Matches the name of a field that changes a value, instead of replacing it."""
 
 
