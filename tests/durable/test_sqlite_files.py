@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import gc
 import os
 import shutil
+import sqlite3
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -146,3 +148,10 @@ def test_a_child_forked_beside_a_listener_outlives_its_parents_connections(sqlit
     queue.close()
     os.write(to_child, b".")
     assert os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) == 0
+
+
+def test_a_queue_that_nobody_closed_closes_its_file_when_it_is_collected(tmp_path):
+    connection = open_queue(f"sqlite:///{tmp_path}/jobs.db")._database._connected()
+    gc.collect()
+    with pytest.raises(sqlite3.ProgrammingError, match="closed database"):
+        connection.execute("SELECT 1")

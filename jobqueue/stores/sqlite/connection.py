@@ -16,6 +16,7 @@ import logging
 import os
 import sqlite3
 import threading
+import weakref
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import AbstractContextManager, closing, nullcontext, suppress
 from functools import cache
@@ -78,6 +79,7 @@ class SqliteDatabase:
         self._synchronous = synchronous
         self._busy_timeout_millis = busy_timeout_millis
         self._connection: sqlite3.Connection | None = None
+        self._finalizer: weakref.finalize[[], SqliteDatabase] | None = None
         self._files = SqliteFiles(self._place)
         self._writes = False
         self._version: int | None = None  # of the file's content, when a change was waited for last
@@ -101,9 +103,8 @@ class SqliteDatabase:
     def begin_in_child(self) -> None:
         """Leave the parent's connection alone after a fork, and connect again."""
         release_all(_GLANCING)
-        if self._connection is not None:
-            _INHERITED.append(self._connection)
-        self._connection = None
+        if (connection := self._detach()) is not None:
+            _INHERITED.append(connection)
 
     # -- transactions ------------------------------------------------------------------------------------
 
@@ -177,9 +178,8 @@ class SqliteDatabase:
             if connection.in_transaction:
                 connection.execute("ROLLBACK")
         except sqlite3.Error:
-            self._connection = None
             with suppress(sqlite3.Error):
-                connection.close()
+                self.close()
 
     def read(self, sql: str, values: Mapping[str, Any]) -> list[Row]:
         """Run a statement and fetch all its rows, as a RETURNING clause requires before the commit."""
@@ -226,9 +226,15 @@ class SqliteDatabase:
 
     def close(self) -> None:
         """Close the connection."""
-        connection, self._connection = self._connection, None
-        if connection is not None:
+        if (connection := self._detach()) is not None:
             connection.close()
+
+    def _detach(self) -> sqlite3.Connection | None:
+        """Forget the connection without closing it, and return it."""
+        if self._finalizer is not None:
+            self._finalizer.detach()
+        connection, self._connection = self._connection, None
+        return connection
 
     # -- changes by others -------------------------------------------------------------------------------
 
@@ -258,6 +264,9 @@ class SqliteDatabase:
         """Return this process's connection."""
         if self._connection is None:
             self._connection = self._connect()
+            # From Python 3.13 on, a connection that is collected while open warns, in whatever code runs then.
+            self._finalizer = weakref.finalize(self, self._connection.close)
+            self._finalizer.atexit = False  # another exit handler can still use the queue
         return self._connection
 
     def _connect(self) -> sqlite3.Connection:
