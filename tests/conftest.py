@@ -94,8 +94,9 @@ def rewrite() -> bool:
 
 
 @pytest.fixture(scope="session", autouse=True)
-def no_real_queue() -> None:
-    """A command without --db must not reach the store that a developer has exported."""
+def no_developers_settings() -> None:
+    """A test's commands must not use the store, or pytest's flags, that a developer has exported."""
+    os.environ.pop("PYTEST_ADDOPTS", None)
     os.environ.pop("JOBKIT_DB", None)
 
 
