@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import socket
@@ -45,6 +46,10 @@ def jupyter(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     """Return the address of a JupyterLab below /user/ada/, whose proxy finds the board among its packages."""
     pytest.importorskip("jupyter_server_proxy")
     folder = tmp_path_factory.mktemp("jupyter")
+    # As `jobkit lab` does: Jupyter's question about its news covers the board's buttons.
+    (folder / "labconfig").mkdir()
+    no_news = {"disabledExtensions": {"@jupyterlab/apputils-extension:announcements": True}}
+    (folder / "labconfig" / "page_config.json").write_text(json.dumps(no_news))
     with socket.socket() as free:
         free.bind(("127.0.0.1", 0))
         port = free.getsockname()[1]

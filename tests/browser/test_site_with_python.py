@@ -153,4 +153,4 @@ def test_a_move_starts_python_and_so_does_a_shared_play(visitor, top, new_contex
     press(visitor, "A polls")
     friend = new_context().new_page()
     friend.goto(visitor.url)
-    expect(friend.locator("#after")).to_contain_text("A polls", **STARTED)
+    expect(friend.get_by_role("navigation", name="Your moves")).to_contain_text("A polls", **STARTED)

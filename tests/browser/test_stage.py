@@ -98,7 +98,8 @@ def test_a_stranger_sees_who_wins_and_why(page: Page, site: str) -> None:
 def test_step_back_seek_and_address_show_the_same_picture(page: Page, site: str, name: str) -> None:
     """A drawing depends on the position alone, not on the way to it; states are the server's."""
     story = animation_of(Recipe(name))
-    position = max(n for n in range(1, 10) if not story.is_quiet(n) and not story.is_quiet(n - 1))
+    early = range(1, min(10, len(story.steps)))
+    position = max(n for n in early if not story.is_quiet(n) and not story.is_quiet(n - 1))
     page.emulate_media(reduced_motion="reduce")
     visit(page, f"{site}/scenarios/{name}?position={position}")
     opened = drawn(page)
