@@ -101,9 +101,6 @@ class Lanes:
         # By band, all groups as one: in the lane of a tenant are its groups, each at the place of its best job.
         self._summaries: dict[str, Group] | None = None
 
-    def __len__(self) -> int:
-        return len(self.tickets)
-
     def add(self, ticket: Ticket) -> None:
         """Add a ready job to its lane."""
         self.tickets[ticket.number] = ticket

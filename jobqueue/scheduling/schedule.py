@@ -119,9 +119,6 @@ class LaneSchedule:
         self._handed_out = Counter[str]()
         self._promised = scheduler.promised_share()
 
-    def __len__(self) -> int:
-        return len(self._lanes)
-
     def add(self, job: Job, now: int) -> None:
         """Add a ready job to its lane, or move it if aging has changed its band by `now`."""
         moved, ticket = self._lanes.remove(job.number), ticket_for(job, now, self.aging_millis)

@@ -70,9 +70,6 @@ class PlainSchedule:
         self._by_tenant: StrictLines[Line] | None = None
         self.handed_out = dict.fromkeys(BANDS, 0)
 
-    def __len__(self) -> int:
-        return len(self._ready)
-
     def add(self, job: Job, now: int) -> None:  # noqa: ARG002
         """Add a ready job: highest priority first, then earliest run_at, then submission order."""
         key = (*rank(job.priority, job.run_at, job.number), job)  # ranks differ, so jobs are never compared
@@ -226,9 +223,6 @@ class StrictLines(Generic[Name]):
         self._lines: dict[Name, IndexedHeap[int]] = {}
         self._heads: IndexedHeap[Name] = IndexedHeap()
 
-    def __len__(self) -> int:
-        return sum(len(line) for line in self._lines.values())
-
     def add(self, number: int, name: Name, key: Key) -> None:
         """Add a job that became ready."""
         line = self._lines.setdefault(name, IndexedHeap())
@@ -245,10 +239,6 @@ class StrictLines(Generic[Name]):
     def names(self) -> Iterable[Name]:
         """Return the names of the lines in which a job is ready."""
         return self._lines.keys()
-
-    def items(self) -> Iterable[tuple[Name, Key, int]]:
-        """Return all ready jobs with their lines and keys, in no order."""
-        return ((name, key, number) for name, line in self._lines.items() for key, number in line.items())
 
     def pick(self, names: Iterable[Name] | None = None) -> int | None:
         """Return the number of the best ready job, left in place; None if no job of these lines is ready."""
