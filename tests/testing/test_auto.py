@@ -1,6 +1,7 @@
 """`auto=True` with nothing but the standard library: files, guards, fakes and options."""
 
 import builtins
+import datetime
 import json
 import os
 import shutil
@@ -14,6 +15,8 @@ import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
+from multiprocessing.pool import ThreadPool
+from types import SimpleNamespace
 from unittest import mock
 
 import pytest
@@ -350,3 +353,68 @@ def test_a_version_without_its_hook_is_refused(is_imported_by_the_job, tmp_path,
 def test_a_wrong_option_is_refused_by_name(options):
     with pytest.raises((ValueError, TypeError), match=next(iter(options))):
         crash_test(**options)
+
+
+# -- stand-ins behave like what they replace -----------------------------------------------------------------
+
+
+def use_a_thread_pool():
+    with ThreadPool(1) as pool:
+        numbers, late = pool.imap(int, "1x3"), []
+        first = next(numbers)
+        with suppress(ValueError):
+            next(numbers)
+        results = first, list(numbers), pool.apply(int, ["11"], {"base": 2}), pool.starmap(pow, [(2, 3)], 1)
+        pool.apply_async(late.append, ["joined"])
+        pool.close()
+        pool.join()
+        return *results, *late
+
+
+def use_datetime():
+    now = datetime.datetime.now(datetime.UTC)
+    return [
+        isinstance(one, kind) for one in (now, now.date(), 1) for kind in (datetime.datetime, datetime.date)
+    ]
+
+
+@pytest.mark.parametrize("use", [use_a_thread_pool, use_datetime])
+def test_a_job_gets_the_same_results_as_outside_a_crash_test(use):
+    results = []
+
+    def body(trial):
+        note = trial.watch(lambda **_: None, "note")
+        trial.run(lambda: (note(idempotency_key="k"), results.append(use())))
+
+    crash_test(body, auto=True)()
+    assert results[0] == use()
+
+
+def test_assigning_to_a_watched_object_is_a_step():
+    def body(trial):
+        account = SimpleNamespace(cents=0)
+        watched = trial.watch(account, "account")
+        assert (bool(watched), str(watched)) == (True, str(account))
+        trial.run(lambda: setattr(watched, "cents", account.cents + 5))
+        assert account.cents == 5
+
+    with pytest.raises(UnsafeJobError, match=r"account\.cents = 10"):
+        crash_test(body)()
+
+
+def test_what_a_job_rolls_back_is_no_effect():
+    @crash_test(auto=True, faults=["crash"])
+    def body(trial):
+        connect = trial.connect(lambda: sqlite3.connect(trial.folder / "shop.db"))
+        connect().executescript("CREATE TABLE paid (cents)")
+
+        def job():
+            database = connect()
+            database.execute("INSERT INTO paid VALUES (1)")
+            database.rollback()
+            database.execute("REPLACE INTO paid (rowid, cents) VALUES (7, 100)").connection.commit()
+
+        trial.run(job)
+        assert next(connect().execute("SELECT sum(cents) FROM paid")) == (100,)
+
+    body()

@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import wait
 from functools import partial
 from multiprocessing.pool import ThreadPool
+from operator import methodcaller
 from types import SimpleNamespace
 from typing import Any, cast
 
@@ -75,7 +76,7 @@ class _Pool:
 
     def imap(self, func: Function, iterable: Iterable[Any], chunksize: object = None) -> Iterator[Any]:  # noqa: ARG002
         results = [self.apply_async(func, args) for args in zip(iterable)]
-        return (result.get() for result in results)
+        return map(methodcaller("get"), results)  # a generator would end at the first error
 
     imap_unordered = imap
 
