@@ -8,6 +8,7 @@ import pytest
 
 from jobqueue import AdmissionError, JobQueue, Limits, ManualClock, RetryPolicy, StoreError
 from tests.http.api_calls import Api
+from webui.api.problems import problem_of
 
 # -- submitting ------------------------------------------------------------------------------------------
 
@@ -248,3 +249,10 @@ def test_workers_are_remembered(api: Api) -> None:
     api.claim(workerId="one")
     api.claim(workerId="two")
     assert list(api.service.workers.seen()) == ["two", "one"]
+
+
+def test_an_unexpected_error_is_told_only_to_the_log(caplog: pytest.LogCaptureFixture) -> None:
+    answer = problem_of(RuntimeError("a secret"))
+    assert (answer.status_code, answer.mimetype) == (500, "application/problem+json")
+    assert b"a secret" not in answer.data
+    assert "a secret" in caplog.text

@@ -268,3 +268,34 @@ def test_a_call_to_loopback_goes_past_a_proxy(api, monkeypatch):
         proxy.setblocking(False)
         with pytest.raises(BlockingIOError):
             proxy.accept()
+
+
+def test_an_operator_reads_and_redrives_dead_letters(clock: ManualClock) -> None:
+    store = JobQueue(clock, RetryPolicy(1, 0, 0))
+    for _ in range(3):
+        store.submit("mail")
+        lease = store.poll("w", 1000)
+        store.fail(lease.job_id, lease.token, "no address", traceback="line 7")
+    operator = Api(store, clock).client_of("operator")
+    assert (operator.traceback("J1"), operator.traceback(store.submit("mail", "", 0, 9000))) == ("line 7", None)
+    redrive = operator.redrive("J1", note="corrected", payload="to bo", deadline_millis=9000)
+    assert [redrive] == operator.redrives("J1") == store.redrives("J1")
+    assert (redrive.note, store.view("J1").deadline, store.poll("w", 1000).payload) == (
+        "corrected",
+        9000,
+        "to bo",
+    )
+    rows = operator.redrive_many(iter(["J2", "J3", "J9"]), note="it's back", spread_millis=500)
+    assert [row.outcome for row in rows] == ["done", "done", "skipped"]
+    assert (store.poll("w", 1000).job_id, store.poll("w", 1000)) == ("J2", None)
+    clock.advance(500)
+    assert store.poll("w", 1000).job_id == "J3"
+
+
+def test_statistics_are_the_same_as_at_home(api: Api, store: JobQueue) -> None:
+    store.submit("mail")
+    store.submit("mail")
+    store.poll("w", 1000)
+    store.pause("mail")
+    operator = api.client_of("operator")
+    assert (operator.paused(), operator.stats()) == (["mail"], store.stats())

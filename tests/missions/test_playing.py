@@ -49,6 +49,11 @@ def test_the_right_queue_refuses_the_zombie() -> None:
     assert tried.jobs()[0].status is JobStatus.PENDING
 
 
+def test_the_timeline_shows_who_held_the_job() -> None:
+    bars = play("zombie", "A polls", "A reports success").timeline().bars
+    assert [(bar.worker, bar.job_id, bar.outcome) for bar in bars] == [("A", "J1", "succeeded")]
+
+
 def test_a_restarted_queue_knows_what_its_log_says() -> None:
     """After a crash the right queue still has the job and its lease; the flawed log has lost the newest."""
     again = play("fresh_start", "A polls", "The queue crashes and restarts", right=True)

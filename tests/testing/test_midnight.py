@@ -31,6 +31,7 @@ def paying(key, is_due=lambda: True, **options):
         lambda: date.today().isoformat(),  # noqa: DTZ011
         lambda: datetime.date.today().isocalendar().week,  # noqa: DTZ011
         lambda: f"{datetime.datetime.now(UTC):%Y-%m}",
+        lambda: datetime.datetime.utcnow().date(),  # noqa: DTZ003
         lambda: time.time() // 3600,
         lambda: time.strftime("%Y"),
         lambda: time.gmtime().tm_year,

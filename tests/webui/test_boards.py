@@ -156,6 +156,7 @@ def test_a_fork_is_the_same_up_to_now_and_stands_beside(app: Flask) -> None:
     assert board.beside == 1
     assert board.story.parts is not None
     assert board.story.at(board.story.parts + 1) == client.at
+    assert [client.do("compare", target=number).beside for number in "01"] == [0, 1]
     assert client.do("switch", target="1").recipes[0].interventions == ()
     assert len(client.do("drop", target="1").recipes) == 1
 

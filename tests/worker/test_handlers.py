@@ -24,6 +24,7 @@ from jobqueue.worker import Worker
 from tests.worker.boards import COMMAND, ROOT, ends_with, says
 from webui.cli import main
 from webui.handlers import handlers, own_handlers
+from webui.handlers.behaviour import misbehaving
 from webui.live.service import POLICY, default_url
 from webui.user_folder import own_folder
 
@@ -257,3 +258,11 @@ def test_the_demo_outage_ends_with_a_redrive(monkeypatch: pytest.MonkeyPatch, tm
     while worker.run_once():
         pass
     assert {store.view(job_id).status for job_id in exhausted} == {"SUCCEEDED"}
+
+
+def test_a_flaky_worker_fails_every_third_job_of_any_type() -> None:
+    flaky, _ = misbehaving("flaky", {"mail": str.upper, "invoice": str.title}, None, 1000, print)
+    for _ in range(2):
+        assert (flaky["mail"]("sent"), flaky["invoice"]("paid")) == ("SENT", "Paid")
+        with pytest.raises(ConnectionError):
+            flaky["mail"]("lost")

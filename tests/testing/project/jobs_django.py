@@ -668,3 +668,16 @@ def pay_in(pk):
 @unsafe(r"Each attempt gave submit credit \S+ other arguments")
 def test_a_sub_task_gets_a_new_id_from_each_attempt(trial):
     trial.run(pay_in.s(account()))
+
+
+@pytest.mark.skipif(connection.vendor != "postgresql", reason="SQLite has no procedures")
+@unsafe(r"CALL abs")
+def test_callproc_is_a_step(trial):
+    pk = account()
+
+    def job():
+        with connection.cursor() as cursor:
+            cursor.callproc("abs", [-5])
+            Account.objects.filter(pk=pk).update(balance=F("balance") + cursor.fetchone()[0])
+
+    trial.run(job)

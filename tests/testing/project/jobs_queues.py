@@ -15,6 +15,8 @@ from dramatiq.brokers.stub import StubBroker
 from shop import app, task
 from verdicts import refused, safe, unsafe
 
+from jobqueue.testing import UnwatchedError
+
 store = fakeredis.FakeRedis(decode_responses=True)
 queue = rq.Queue(connection=fakeredis.FakeRedis())
 both_modes = pytest.mark.parametrize("auto", [False, True])
@@ -235,6 +237,20 @@ def test_workers_see_flasks_context_but_share_no_g():
         safe()(lambda trial: trial.run(job))()
 
 
+def test_each_worker_removes_its_flask_sqlalchemy_session():
+    def job():
+        flask.g.session = session = {"open": True}
+        sessions.append(session)
+        store.set("done", 1)
+
+    shop, sessions = flask.Flask("shop"), []
+    scoped = SimpleNamespace(remove=lambda: flask.g.session.update(open=False))
+    shop.extensions["sqlalchemy"] = SimpleNamespace(session=scoped)
+    with shop.app_context():
+        safe()(lambda trial: trial.run(job))()
+    assert {session["open"] for session in sessions} == {False}
+
+
 # -- RQ ------------------------------------------------------------------------------------------------------
 
 
@@ -257,6 +273,24 @@ def count_once():
 @safe()
 def test_get_current_job_in_a_function(trial):
     trial.run(keyed_by_id)
+
+
+@safe()
+def test_get_meta_returns_what_was_saved(trial):
+    def work():
+        job = rq.get_current_job()
+        job.meta["row"] = 1
+        job.save()
+        job.meta["row"] = 2
+        store.mset({"own": job.get_meta(refresh=False)["row"], "saved": job.get_meta()["row"]})
+
+    trial.run(work)
+    assert store.mget("own", "saved") == ["2", "1"]
+
+
+@refused(r"calls enqueue_many", UnwatchedError)
+def test_enqueue_many_in_a_job(trial):
+    trial.run(lambda: queue.enqueue_many([queue.prepare_data(count_once)]))
 
 
 @safe(r"RQ wouldn't retry")

@@ -352,17 +352,27 @@ def test_a_lock_expires_in_the_storys_time(trial, client):
     trial.run(job)
 
 
+def async_twin(client):
+    options = client.connection_pool.connection_kwargs
+    if "path" in options:
+        return redis.asyncio.Redis(unix_socket_path=options["path"])
+    return fakeredis.FakeAsyncRedis(host=options["host"])
+
+
+@pytest.mark.parametrize(
+    "push",
+    [
+        lambda mine: mine.rpush("events", json.dumps({"paid": 1})),
+        lambda mine: mine.pipeline().set("paid", 1).rpush("events", "paid").execute(),
+        lambda mine: mine.register_script("redis.call('rpush', KEYS[1], 'paid')")(["events"]),
+    ],
+    ids=["command", "pipeline", "script"],
+)
 @unsafe(r"extra: redis events")
-def test_an_async_client(trial, client):
+def test_an_async_client(trial, client, push):
     async def job():
-        options = client.connection_pool.connection_kwargs
-        is_real = "path" in options
-        async with (
-            redis.asyncio.Redis(unix_socket_path=options["path"])
-            if is_real
-            else fakeredis.FakeAsyncRedis(host=options["host"]) as mine
-        ):
-            await mine.rpush("events", json.dumps({"paid": 1}))
+        async with async_twin(client) as mine:
+            await push(mine)
 
     trial.run(job)
 
