@@ -324,7 +324,7 @@ class MemoryStore:
         return "budget" if self._lifecycle.is_ready(job, now) and self.schedule.blocked_by_budget(job) else None
 
     def paused(self) -> list[str]:
-        """Return the paused types by name."""
+        """Return the names of the paused job types, sorted."""
         return sorted(self.schedule.paused)
 
     def set_paused(self, type_: str, *, paused: bool) -> bool:

@@ -887,7 +887,7 @@ class JobQueue:
         self._set_paused(type, paused=False)
 
     def paused(self) -> list[str]:
-        """Return the paused types by name."""
+        """Return the names of the paused job types, sorted."""
         with self._store.transaction(READING):
             self._expire_due()
             return self._store.paused()

@@ -294,7 +294,7 @@ class Store(Protocol):
         ...
 
     def paused(self) -> list[str]:
-        """Return the paused types by name."""
+        """Return the names of the paused job types, sorted."""
         ...
 
     def set_paused(self, type_: str, *, paused: bool) -> bool:

@@ -29,7 +29,7 @@ def instant(value: object, otherwise: int) -> int:
 class _Held:
     """What is known about a job's latest lease. `is_open` stays True until the lease's end is recorded.
 
-    `attempt` is the number that the answer reports, and `count` the number counted here. `failed_at` is set
+    `attempt` is what the learner's queue reports, and `count` our own count of attempts. `failed_at` is set
     from a failure until it becomes known whether the job is retried or dead.
     """
 

@@ -379,7 +379,7 @@ class DurableStore:
         return "budget" if self._lifecycle.is_ready(job, now) and self._picker.blocked_by_budget(job) else None
 
     def paused(self) -> list[str]:
-        """Return the paused types by name."""
+        """Return the names of the paused job types, sorted."""
         return [row[0] for row in self._session.read(statements.PAUSED)]
 
     def set_paused(self, type_: str, *, paused: bool) -> bool:

@@ -156,7 +156,7 @@ class Session:
         return watched
 
     def commit(self) -> None:
-        """Commit the transaction. Inside a job that is a step, so a fault can be injected there."""
+        """Commit the transaction. If a job does it, the crash test can inject a fault here."""
         if (attempt := self._attempt()) is None:
             self.engine.connection.commit()
             return

@@ -38,7 +38,7 @@ class JobDetail:
 
 @dataclass(frozen=True, slots=True)
 class HandedOut(Lease):
-    """A lease, with where the payload is if it is elsewhere."""
+    """A lease, and the reference to its payload if that is stored outside the queue."""
 
     payload_ref: str | None = None
 
@@ -80,21 +80,21 @@ class BatchRows:
 
 @dataclass(frozen=True, slots=True)
 class JobAnswer:
-    """The job as it is after what was done to it."""
+    """The response to an action on a job: the job's new state."""
 
     job: JobView
 
 
 @dataclass(frozen=True, slots=True)
 class RedriveAnswer:
-    """The record of one redrive."""
+    """The response to a redrive: who redrove the job, when, and with which note."""
 
     redrive: Redrive
 
 
 @dataclass(frozen=True, slots=True)
 class RedriveRows:
-    """What became of each id."""
+    """The response to a batch redrive: for each job id, whether it was redriven or why it was skipped."""
 
     rows: list[RedriveRow]
 
@@ -108,7 +108,7 @@ class PausedTypes:
 
 @dataclass(frozen=True, slots=True)
 class Figures:
-    """The queue at one instant."""
+    """The queue's statistics and its paused job types, at one instant."""
 
     stats: Stats
     paused: list[str]

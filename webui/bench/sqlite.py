@@ -84,7 +84,7 @@ class LiteQueue:
         self._queue = queue
 
     def submit(self, payloads: Sequence[str], batch: int) -> None:  # noqa: ARG002 - one by one
-        """Put a message for each payload."""
+        """Add one message to the queue for each payload."""
         for payload in payloads:
             self._queue.put(payload)
 

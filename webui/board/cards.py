@@ -105,7 +105,7 @@ def _address(name: str) -> str:
 
 
 def _answer_of(name: str) -> str:
-    """Return the address of a story's answer."""
+    """Return the URL that opens a story at its last picture, which answers the story's question."""
     position, at = placed_guide_of(name).end
     return f"{_address(name)}?position={position}&at={at}"
 

@@ -2,6 +2,7 @@
 
 import re
 import textwrap
+from collections import deque
 from collections import Counter
 from collections.abc import Callable, Iterator
 from functools import cache, lru_cache
@@ -114,12 +115,25 @@ def sections(text: str) -> tuple[Section, ...]:
 
     >>> sections("Read on.\n\n## The `poll`\n\nIt **leases** a job.")[1]
     Section(level=2, anchor='the-poll', heading='The poll', text='It leases a job.')
+
+    A table's cell gets its column's title if that negates it: a search result shows the row alone.
+
+    >>> sections("| Promised | Not promised |\n|-|-|\n| at least once | exactly once |")[0].text.split("\n")[1]
+    'at least once · Not promised: exactly once'
     """
     tokens = _reader().parse(text)
     _add_anchors(tokens)
     found, before = [Section(0, "", "", "")], Token("", "", 0)
+    titles = deque[str]()  # of the current table's columns, the next cell's first
     for token in tokens:
         words = "".join(" " if one.type == "softbreak" else one.content for one in token.children or [])
+        if token.type == "table_open":
+            titles.clear()
+        elif before.type == "th_open":
+            titles.append(words)
+        elif before.type == "td_open":
+            words = f"{titles[0]}: {words}" if re.search(r"(?i)\bnot\b|n't", titles[0]) else words
+            titles.rotate(-1)
         if before.type == "heading_open":
             found.append(Section(int(before.tag[1:]), str(before.attrs["id"]), words, ""))
         elif token.info != "mermaid":  # a paragraph, a listing's line or a table's row is one line

@@ -74,7 +74,7 @@ class Subjects:
         return tuple(map(tuple, together.values()))
 
     def drawn(self, family: str, chance: random.Random) -> tuple[Flaw, ...]:
-        """Return a random variant of each hidden flaw in a family."""
+        """Pick the bugs that a learner's tests must catch: a random variant of each hidden one in a group."""
         return tuple(chance.choice(variants) for variants in self.hidden(family))
 
 

@@ -138,7 +138,10 @@ def _database(engine: Any) -> Database:
 
 
 def _execute(method: str, cursor: Any, sql: str, *rest: Any) -> bool:
-    """Handle SQLAlchemy's execute event: run the statement as a step and return True, or else False."""
+    """Handle SQLAlchemy's execute event: run the statement, so that a fault can be injected there.
+
+    Return False if the statement is neither the test's nor a job's. SQLAlchemy then runs it itself.
+    """
     world, context = World.active, rest[-1]
     if world is None or inside.get() is not None or context is None or not world.is_mine("SQLAlchemy"):
         return False

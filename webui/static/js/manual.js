@@ -79,10 +79,12 @@ function element(name, properties, ...children) {
   return made;
 }
 
-/** Return the sentence with the most words that were searched for, as nodes with those words marked. */
+/** Return the sentence with the most and rarest words that were searched for, as nodes with those words marked. */
 function excerpt({ text, terms }) {
   const isHit = (word) => terms.includes(stem(word)),
-    hits = (sentence) => new Set(wordsOf(sentence).filter(isHit).map(stem)).size,
+    found = wordsOf(text).filter(isHit).map(stem),
+    rarity = (term) => 1 / Math.sqrt(found.filter((one) => one === term).length),
+    hits = (sentence) => [...new Set(wordsOf(sentence).filter(isHit).map(stem))].reduce((sum, term) => sum + rarity(term), 0),
     best = text.split(/(?<=[.?!]) |\n/).reduce((one, other) => (hits(other) > hits(one) ? other : one)),
     first = best.indexOf(wordsOf(best).find(isHit)),
     from = first > EXCERPT_LETTERS * 0.7 ? best.indexOf(" ", first - 40) + 1 : 0,
