@@ -12,7 +12,8 @@ from jobqueue.testing.attempt import current, is_users
 from jobqueue.testing.hooks import Hooks
 from jobqueue.testing.world import World
 
-_DATE, _DATETIME = datetime.date, datetime.datetime
+_DATE = datetime.date
+_DATETIME = datetime.datetime
 
 
 class _LikeItsBase(type):

@@ -2,8 +2,7 @@
 
 import re
 import textwrap
-from collections import deque
-from collections import Counter
+from collections import Counter, deque
 from collections.abc import Callable, Iterator
 from functools import cache, lru_cache
 from itertools import pairwise

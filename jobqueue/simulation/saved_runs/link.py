@@ -127,7 +127,9 @@ def _values(content: bytes) -> object:
         ValueError,
         RecursionError,
     ) as wrong:  # not JSON, not UTF-8, a number without end, nested without end
-        raise BadLinkError("It isn't the JSON of a saved simulation. Get a link or a file from Share.") from wrong
+        raise BadLinkError(
+            "It isn't the JSON of a saved simulation. Get a link or a file from Share."
+        ) from wrong
 
 
 # -- recipes as plain values -------------------------------------------------------------------------------
