@@ -1,6 +1,7 @@
 // The manual's search, and the mark on the heading that is being read.
 
 const MOST_RESULTS = 10,
+  QUERY_LETTERS = 200, // a pasted traceback would stall the page
   EXCERPT_LETTERS = 150;
 // Left out, so that a whole question finds the same as its nouns and verbs.
 const FILLERS = new Set(
@@ -23,6 +24,7 @@ const OTHER_WORDS = {
   limit: "maximum largest size",
   performance: "fast speed throughput",
   plan: "syllabus curriculum semester",
+  priority: "urgent",
   recurring: "cron periodic hourly daily night nightly weekly",
   redrive: "rerun requeue",
   submit: "enqueue",
@@ -119,7 +121,7 @@ async function update() {
   if (!loaded) note.textContent = "Loading the search ...";
   try {
     const index = await (loaded ??= load());
-    list.replaceChildren(...search(index, field.value).map(option));
+    list.replaceChildren(...search(index, field.value.slice(0, QUERY_LETTERS)).map(option));
     note.textContent = list.children.length ? "" : "Nothing in the manual, lessons, stories or exercises matches. Try another word.";
   } catch {
     loaded = null; // the next key tries again
