@@ -1,11 +1,14 @@
 """What requests and httpx share: which requests are effects, and when two of them count as one."""
 
+import inspect
 import re
+import traceback
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import NamedTuple
 from urllib.parse import parse_qs, urlsplit
 
+from jobqueue.testing.attempt import is_users
 from jobqueue.testing.effects import Effect, flat, is_named, parsed, without
 from jobqueue.testing.keys import FirstUses, key_in
 from jobqueue.testing.statements import check_key
@@ -72,6 +75,8 @@ def request(
                 if not key:
                     _doubt_method(world, line, method, url, [*query, *fields])
                 _doubt_mock(world, line, method, url, content if reads else body)
+                if method == "DELETE":
+                    _doubt_delete(world, line, url)
             if reads:
                 return
             effect = Effect(subject, parts.path, (flat(query, "query") if query else {}) | fields)
@@ -122,8 +127,8 @@ def _doubt_mock(world: World, line: Line, method: str, url: str, data: object) -
     """
     parts = urlsplit(url)
     path = f"{parts.path.rstrip('/')}/"
-    # The job's successful requests to this host, with what each has read or written.
-    seen = world.once(("requests", line.job, parts.netloc), list[tuple[str, str, object]])
+    # This run's successful requests to the host, with what each has read or written.
+    seen = world.once(("requests", parts.netloc), list[tuple[str, str, object]])
     first = next((at for at, one in enumerate(seen) if one[:2] == (method, path)), len(seen))
     stale = [one for one in seen[first:] if one[0] == "GET" and one in seen[:first]]
     seen.append((method, path, data))
@@ -143,6 +148,21 @@ def _doubt_mock(world: World, line: Line, method: str, url: str, data: object) -
                 f"what the {method} left, and start it from a value that the job changes.",
                 about=line.where,
             )
+
+
+def _doubt_delete(world: World, line: Line, url: str) -> None:
+    """Warn if a retry's DELETE succeeds again, and the code that sends it doesn't mention the status 404."""
+    first = world.once(("deleted", url), lambda: line)
+    if first is line or not world.delivery.story.plan:
+        return
+    stack = [frame.f_code for frame, _ in traceback.walk_stack(inspect.currentframe())]
+    used = [(code.co_consts, code.co_names) for code in stack if is_users(code.co_filename)]
+    if not re.search(r"(?i)(?<!line )\b404\b|not_?found", repr(used)):
+        world.warn(
+            f"After a fault, {line.name} ({line.where}) is repeated, and succeeds again. A real server may "
+            "answer 404, and then every retry fails. Treat a 404 as success.",
+            about=line.where,
+        )
 
 
 def _by_last_name(data: object) -> dict[str, object]:

@@ -187,6 +187,16 @@ def test_the_suggested_ignore_hides_no_other_request_to_the_host():
     unsafe(words, ignore=["POST bank.test/apps/*/token"])(lambda trial: trial.run(job))()
 
 
+def test_a_second_delete_that_a_real_server_would_refuse():
+    def careful():
+        if (reply := through("httpx").delete(PERSON)).status_code not in {404, 410}:
+            reply.raise_for_status()
+
+    safe()(lambda trial: trial.run(careful))()
+    warns = safe(r"Warning: After a fault, DELETE crm.test \(jobs_services.py:\d+\) is repeated, and succeeds")
+    warns(lambda trial: trial.run(lambda: through("httpx").delete(PERSON).raise_for_status()))()
+
+
 def test_one_key_in_a_loop_but_not_in_two_deliveries():
     def charge():
         through("httpx").post(CHARGES, headers={"Idempotency-Key": "order"}).raise_for_status()
