@@ -50,7 +50,7 @@ plan-test:
 plan-check:
 	@echo "Form, lint, types, notebooks, exercises, then all tests but the heavy runs: about 45 minutes on two processors."
 plan-check-long:
-	@echo "The heavy runs: about 45 minutes on two processors. Each is named with its rule."
+	@echo "The heavy runs: about 90 minutes on two processors. Each is named with its rule."
 
 format: $(READY) ## put the code in its usual form
 	@$(BIN)/ruff format .
