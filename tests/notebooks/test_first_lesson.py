@@ -4,6 +4,7 @@ import json
 import re
 import select
 import socket
+from types import SimpleNamespace
 
 import lesson
 import pytest
@@ -11,6 +12,7 @@ from lesson.props import l00_recording
 from nbclient import NotebookClient
 from nbformat.v4 import new_code_cell, new_notebook
 
+from jobqueue import open_queue
 from tests.notebooks.conftest import NOTEBOOKS, code_cells, prose, run
 
 NAME = "00_start_here"
@@ -18,6 +20,7 @@ CELLS = code_cells(NAME)
 IDS = list(CELLS)
 LIVE = [one for one in IDS[IDS.index("folder") : IDS.index("reading")] if "predict(" not in CELLS[one]]
 EMAIL = re.search(r"    with open.*\n.*\n", CELLS["handler"])[0]
+(ROUTES,) = re.findall(r"```python\n(.*?)```", prose(NAME), re.DOTALL)
 
 
 class Learner:
@@ -107,10 +110,9 @@ def test_the_recording_is_what_a_real_worker_does_and_your_turn_sends_one_email(
     said = learner.run(moved, "worker.restart()", "kill-run")
     assert ("lease expired" in said, said.count("Dear Cy")) == (True, 1)
 
-    (routes,) = re.findall(r"```python\n(.*?)```", prose(NAME), re.DOTALL)
-    assert learner.run("worker.kill()", routes) == "Still working ...\n"
+    assert learner.run("worker.kill()", ROUTES) == "Still working ...\n"
     learner.run("worker.start()", "lesson.follow(queue, page.request.path.rpartition('/')[2])")
-    assert learner.run("print(site.test_client().get(page.request.path).text)") == "Ready: Di.txt\n"
+    assert learner.run("print(site.test_client().get(page.request.path).text)") == "Ready: report-J6.txt\n"
 
 
 @pytest.mark.slow
@@ -150,6 +152,39 @@ def test_without_a_kernel_the_run_is_recorded_and_says_so_once():
     assert "Sorry, that failed. PermanentError: a report needs a name" in session.text("permanent")
     assert "attempt 1 failed: lease expired." in session.text("kill-run")
     assert session.text("kill-answer").startswith("The answer is “1 report, 2 emails”.")
+
+
+@pytest.fixture
+def web_page(tmp_path, monkeypatch):
+    """The names of the lesson's handler and routes, run as printed in an empty folder, without the wait."""
+    (tmp_path / "site").mkdir()
+    monkeypatch.chdir(tmp_path / "site")
+    (tmp_path / "site/sales.csv").write_text("tea,12\n")
+    handler = CELLS["handler"].partition("\n")[2].replace("sleep(2)", "sleep(0)")
+    with open_queue("sqlite:///jobs.db") as queue:
+        names = {"queue": queue, "job": queue.submit("other")}
+        exec("\n".join([handler, CELLS["status"], ROUTES]), names)  # noqa: S102 - the lesson's blocks
+        yield names
+
+
+@pytest.mark.parametrize("name", ["mails", "../outside", "a/b", "<b>", "x" * 300])
+def test_a_visitors_name_never_names_a_file(name, web_page, tmp_path):
+    queue, browser = web_page["queue"], web_page["site"].test_client()
+    job = browser.post("/reports", data={"name": name}).location.rpartition("/")[2]
+    context = SimpleNamespace(json=lambda: json.loads(queue.payload(job)), lease=SimpleNamespace(job_id=job))
+    assert web_page["make_report"](context) == "report-J3.txt"
+    written = {path.relative_to(tmp_path).as_posix() for path in tmp_path.rglob("*.txt")}
+    assert written == {"site/mails.txt", "site/report-J3.txt"}
+    assert (tmp_path / "site/mails.txt").read_text().startswith("Dear ")
+
+
+def test_the_web_page_refuses_what_it_cannot_answer(web_page):
+    browser = web_page["site"].test_client()
+    for unknown in ("J99", "x", "J" + "9" * 5000, "J%00", "J%C2%B2"):
+        assert browser.get(f"/reports/{unknown}").status_code == 404
+    assert browser.post("/reports").status_code == 400
+    assert browser.post("/reports", data={"name": "\0"}).status_code == 400
+    assert browser.post("/reports", data={"name": "x" * 1000}).status_code == 413
 
 
 def test_only_a_worker_can_be_started():

@@ -60,8 +60,10 @@ def test_the_recorded_run_is_what_a_server_says(rewrite: bool, monkeypatch: pyte
         sessions.begin()
         sessions.say("A", "BEGIN")
         claim = session.names["mine"].replace(removed, "")
-        assert [sessions.say(who, claim, if_it_waits=("A", "COMMIT")) for who in "ABC"] == expected
+        assert [sessions.say(who, claim, [who], if_it_waits=("A", "COMMIT")) for who in "ABC"] == expected
     assert sessions.say("A", "SELECT '--' -- a comment\n, 2") == "-- 2"
+    assert sessions.say("A", "SELECT %s::text", ["O'Neil -- %s"]) == "O'Neil -- %s"
+    assert sessions.say("A", "SELECT 7 % 4") == "3"
     sessions.close()
 
 

@@ -20,6 +20,7 @@ from lesson.workplace import folder
 
 _LONGEST_START_SECONDS = 120
 _MADE_BY_CELLS = ("jobs.db", "jobs.db-wal", "jobs.db-shm", "mails.txt", "Ada.txt", "Bo.txt", "Cy.txt")
+"""What a fresh start deletes, beside the reports. Learners' older copies name a report after its person."""
 _TIME_AND_NAME = re.compile(r"^\d{4}-\d\d-\d\dT\S+ (\S+: )?")
 
 # The worker exits when the pipe from the kernel closes. The system closes it however the kernel ends.
@@ -164,8 +165,8 @@ def fresh_folder() -> Shown:
     try:
         own.mkdir(parents=True, exist_ok=True)
         os.chdir(own)
-        for name in _MADE_BY_CELLS:
-            Path(name).unlink(missing_ok=True)
+        for file in (*map(Path, _MADE_BY_CELLS), *Path().glob("report-J*.txt")):
+            file.unlink(missing_ok=True)
     except OSError as problem:
         raise LessonError(
             "The lesson can't prepare its folder. If you started a worker there yourself, stop it. "

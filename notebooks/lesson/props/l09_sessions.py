@@ -42,6 +42,12 @@ def _server() -> str:
         return ""
 
 
+def _with_values(sql: str, values: Sequence[object]) -> str:
+    """Return a statement as pictures show it, with its values in place. This text is never executed."""
+    unused = [repr(value) for value in values]
+    return re.sub("%s", lambda place: unused.pop(0) if unused else place[0], sql)
+
+
 def recorded_claims() -> dict[str, dict[int, int]]:
     """Return the recorded benchmark: for each way to lock, the claims per second by number of workers."""
     found = json.loads(CLAIMS.read_text(encoding="utf-8"))
@@ -88,19 +94,25 @@ class Sessions:
         for who in sorted(self._sessions, key="setup".__eq__):  # which ends the others, and so comes last
             self._end(who)
 
-    def say(self, who: str, sql: str, *, if_it_waits: tuple[str, str] | None = None) -> str:
+    def say(
+        self, who: str, sql: str, values: Sequence[object] = (), *, if_it_waits: tuple[str, str] | None = None
+    ) -> str:
         """Execute a statement in the session `who`, and return its result as text. With `echo`, print both.
 
+        `values` are the parameters, one for each `%s`.
         `if_it_waits` is another session and a statement, which that session executes to unblock this one.
         """
         sql = " ".join(re.sub(r"('[^']*')|--.*", r"\1", sql).split())  # one line, so without its comments
+        shown = _with_values(sql, values)
         if self._recording is not None:
-            answer = self._recorded(who, sql)
+            answer = self._recorded(who, shown)
+        elif if_it_waits:
+            answer = self._run_waiting(who, sql, values, *if_it_waits)
         else:
-            answer = self._run_waiting(who, sql, *if_it_waits) if if_it_waits else self._run(who, sql)
-        self.steps.append([who, sql, answer])
+            answer = self._run(who, sql, values)
+        self.steps.append([who, shown, answer])
         if self._echo:
-            print(fill(f"{who}  {sql}", 72, subsequent_indent="     "), f"   -> {answer}", sep="\n")
+            print(fill(f"{who}  {shown}", 72, subsequent_indent="     "), f"   -> {answer}", sep="\n")
         return answer
 
     def table(self) -> Shown:
@@ -209,12 +221,12 @@ class Sessions:
         begun = max((place for place, step in enumerate(steps) if step[0] == "begin"), default=-1)
         return [list(step[:2]) for step in steps[begun + 1 :] if step[0] != _TABLE]
 
-    def _run_waiting(self, who: str, sql: str, other: str, says: str) -> str:
+    def _run_waiting(self, who: str, sql: str, values: Sequence[object], other: str, says: str) -> str:
         waiter, holder = (self._session(name).info.backend_pid for name in (who, other))
         self._run(who, "SET lock_timeout = '5s'")
         waited = ""
         with ThreadPoolExecutor(1) as thread:
-            answer = thread.submit(self._run, who, sql)
+            answer = thread.submit(self._run, who, sql, values)
             try:
                 while not wait([answer], 0.01).done:
                     blocked = self._run("setup", f"SELECT {holder} = ANY(pg_blocking_pids({waiter}))")
@@ -227,11 +239,11 @@ class Sessions:
         self._run(who, "RESET lock_timeout")
         return waited + answer.result()
 
-    def _run(self, who: str, sql: str) -> str:
+    def _run(self, who: str, sql: str, values: Sequence[object] = ()) -> str:
         import psycopg  # noqa: PLC0415 - an extra
 
         try:
-            done = self._session(who).execute(sql)
+            done = self._session(who).execute(sql, values or None)  # with None, a % is just a character
         except psycopg.errors.LockNotAvailable as problem:
             return str(problem) if "NOWAIT" in sql.upper() else "waits"
         except psycopg.Error as problem:
