@@ -22,12 +22,13 @@ TITLES = {
     "sweep": "Leases",
     "complete": "Generations fence off a zombie",
     "forget the index": "An outage",
+    "redrive": "Poison jobs and an audited redrive",
     "clean": "What breaks first",
 }
 PAST, FUTURE = datetime(2020, 1, 1, tzinfo=UTC), datetime(2999, 1, 1, tzinfo=UTC)
 USUAL = {"tenant": "acme", "type": "mail", "pool": "short", "priority": 0, "payload": "{}", "run_at": PAST}
 USUAL |= {"worker": "A", "last_tenant": "", "paused_types": [], "batch": 1, "result": "{}", "id": 1, "mine": 1}
-USUAL |= {"hash": "a", "payload_ref": None, "deadline": None, "wake": 1000}
+USUAL |= {"hash": "a", "payload_ref": None, "deadline": None, "wake": 1000, "actor": "Ada", "note": "fixed"}
 
 
 class Partition:
@@ -116,7 +117,9 @@ def test_a_job_that_misses_its_deadline_is_never_claimed_and_dies(db):
     )
     assert [(lease[0], lease[-1]) for lease in db.claim(batch=10)] == [(2, "s3://a/b")]
     db.run("sweep")
-    assert db.execute("SELECT status FROM jobs ORDER BY id").fetchall() == [("DEAD",), ("RUNNING",)]
+    jobs = db.execute("SELECT status, dead_reason FROM jobs ORDER BY id").fetchall()
+    assert jobs == [("DEAD", "deadline"), ("RUNNING", None)]
+    assert db.run("redrive")[0].rowcount == 0
 
 
 def test_the_ready_index_is_rebuilt_from_the_jobs_one_batch_at_a_time(db):
@@ -165,7 +168,31 @@ def test_a_zombie_changes_no_row(db):
     assert history == [("A", "expired"), ("B", "succeeded")]
 
 
-def test_a_poison_job_backs_off_as_the_answer_computes_and_dies(db):
+def test_leases_that_expire_together_come_back_spread_out(db):
+    for number in range(50):
+        db.submit(str(number))
+    db.claim(batch=50)
+    db.execute("UPDATE jobs SET lease_until = now() - interval '1 hour'")
+    db.run("sweep")
+    waits = [wait for (wait,) in db.execute("SELECT extract(epoch FROM run_at - lease_until) FROM jobs")]
+    assert 0 <= min(waits) < 0.5 < max(waits) <= 1
+
+
+def test_a_redrive_keeps_the_job_and_is_recorded_with_its_own_generation(db):
+    db.submit("k", payload='{"payment": 17}'), db.claim()
+    assert db.run("redrive")[0].rowcount == 0
+    db.execute("UPDATE jobs SET attempts = 8, lease_until = now() - interval '1 hour'")
+    db.run("sweep")
+    assert db.one("SELECT status, dead_reason FROM jobs") == ("DEAD", "out of attempts")
+    assert [db.run("redrive")[0].rowcount for _ in range(2)] == [1, 0]
+    assert db.one("SELECT job_id, generation, actor, note FROM redrives") == (1, 2, "Ada", "fixed")
+    assert db.claim() == [(1, 3, "acme", "mail", {"payment": 17}, None)]
+    assert db.one("SELECT attempts, dead_reason FROM jobs") == (1, None)
+
+
+def test_a_poison_job_backs_off_as_the_answer_computes_and_dies(db, monkeypatch):
+    """With the longest waits that the jitter allows."""
+    monkeypatch.setitem(LISTINGS, "Leases", LISTINGS["Leases"].replace("random()", "1"))
     db.submit("k")
     waits = []
     while db.claim():
