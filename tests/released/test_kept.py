@@ -18,6 +18,7 @@ from exercises.grader.progress.progress_file import Progress
 from jobqueue import JobQueue, ManualClock, RetryPolicy
 from jobqueue.simulation import SCENARIOS, World
 from tests.notebooks.conftest import NOTEBOOKS, Session, one_address  # noqa: F401 - a fixture
+from tests.notebooks.test_first_lesson import learner as kernel  # noqa: F401 - a fixture
 from webui import create_app
 from webui.cli import main
 from webui.live.service import serving_queue
@@ -44,7 +45,18 @@ def run(release, name):
     return session
 
 
-@pytest.mark.parametrize(("release", "name"), [(one, name) for one in RELEASES for name in lessons(one)])
+WITH_A_WORKER = ("232a99b3", "00_start_here")
+COPIES = [(release, name) for release in RELEASES for name in lessons(release)]
+
+
+def test_a_copy_of_the_lesson_with_a_real_worker_runs_in_a_kernel(kernel):  # noqa: F811 - the fixture
+    release, name = WITH_A_WORKER
+    said = "\n".join(kernel.run(cell) for cell in lessons(release)[name])
+    assert "Ready: Ada.txt" in said
+    assert "The answer is “1 report, 2 emails”" in said
+
+
+@pytest.mark.parametrize(("release", "name"), [copy for copy in COPIES if copy != WITH_A_WORKER])
 def test_a_copy_of_a_lesson_runs_to_its_end(release, name, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     session = run(release, name)
@@ -84,7 +96,7 @@ def test_a_saved_test_passes_and_can_fail(release, story):
         run_saved(source.replace("world.effects == {", 'world.effects == {"J99": 1, '))
 
 
-@pytest.mark.parametrize("release", ["5184304e", "94d66229"])
+@pytest.mark.parametrize("release", ["5184304e", "94d66229", "232a99b3"])
 def test_a_saved_mission_fails_on_the_flawed_queue_and_passes_on_the_right_one(release):
     names = {}
     exec(read(release, "saved_mission.txt"), names)  # noqa: S102 - a test that a mission wrote
@@ -108,9 +120,9 @@ print(shell.run_cell_magic("exercise", "ex01", "class WaitingRoom: pass").text)
 
 
 def test_a_notebook_of_ones_own_loads_the_exercise_magic(tmp_path):
-    kernel = os.environ | {"PYTHONPATH": str(NOTEBOOKS), "IPYTHONDIR": str(tmp_path), "PYTHONUTF8": "1"}
+    variables = os.environ | {"PYTHONPATH": str(NOTEBOOKS), "IPYTHONDIR": str(tmp_path), "PYTHONUTF8": "1"}
     command = [sys.executable, "-c", LOAD_EXTENSION]
-    assert "ex01" in subprocess.check_output(command, cwd=tmp_path, env=kernel, encoding="utf-8")
+    assert "ex01" in subprocess.check_output(command, cwd=tmp_path, env=variables, encoding="utf-8")
     assert (tmp_path / "answers/ex01_who_is_next.py").read_text(encoding="utf-8") == "class WaitingRoom: pass"
 
 
@@ -203,7 +215,7 @@ def test_what_has_passed_stays_passed_when_there_are_new_checks(learner):
     assert Progress.read(Path()).next_open(catalogue(), find("ex01")).short == "ex03"
 
 
-@pytest.mark.parametrize("release", ["056418b", "94d66229"])
+@pytest.mark.parametrize("release", ["056418b", "94d66229", "232a99b3"])
 def test_a_grade_record_opens_whole(release):
     saved = json.loads(read(release, "grade_record.json"))
     record = Record.read(saved)
