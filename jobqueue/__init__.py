@@ -2,12 +2,14 @@
 
 Nothing but the standard library is imported here. Read these three first:
 
-    queue.py            `JobQueue`: every operation, under one lock
+    core.py             the eight operations, such as `poll` and `complete`, under one lock
     lifecycle.py        the rules: what may happen to a job, and the bug that each rule prevents
     memory.py           the store in memory: jobs by id, and one index for each state
 
 The rest of the queue:
 
+    queue.py            `JobQueue`: the core with its options, and with the calls of the next four files
+    key_calls.py, batch_calls.py, operator_calls.py, dead_letter_calls.py
     model.py            `Job`, and what callers see of it: `JobView`, `Lease`, `Attempt`
     transitions.py      the state diagram, as a table
     tokens.py           why a token is refused

@@ -118,7 +118,7 @@ def test_a_call_takes_at_most_two_round_trips(postgres: Place, monkeypatch: Any,
         "complete_many, mixed",
     )
     assert {trips[name] for name in usual} == {1 + is_idle}
-    public = {name for name in vars(JobQueue) if not name.startswith("_")}
+    public = {name for name in dir(JobQueue) if not name.startswith("_")}
     assert public - {name.partition(",")[0] for name in trips} == {
         "prune",
         "subscribe",

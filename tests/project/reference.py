@@ -8,6 +8,7 @@ import inspect
 import re
 from functools import cache
 from importlib import import_module
+from itertools import chain
 from pathlib import Path
 from textwrap import indent
 
@@ -114,7 +115,9 @@ def _entry(module: str, name: str) -> str:
     head = _joined(f"### {name}", "" if module == "jobqueue" else f"In `{module}`.")
     if isinstance(node, ast.FunctionDef):
         return _joined(head, _code(_signature(name, node)), _prose(node))
-    methods = {one.name: one for one in node.body if isinstance(one, ast.FunctionDef)}
+    parts = reversed(thing.__mro__[:-1]) if name == "JobQueue" else [thing]
+    bodies = [_definitions(part.__module__)[part.__name__].body for part in parts]
+    methods = {method.name: method for method in chain(*bodies) if isinstance(method, ast.FunctionDef)}
     shown = [one for key, one in methods.items() if key[0] != "_" and key not in FOR_THE_QUEUE]
     return _joined(
         head,

@@ -53,6 +53,8 @@ LAYERS = (
         "jobqueue.redrive",
         "jobqueue.replay",
     ),
+    ("jobqueue.core",),
+    ("jobqueue.key_calls", "jobqueue.batch_calls", "jobqueue.operator_calls", "jobqueue.dead_letter_calls"),
     ("jobqueue.queue", "jobqueue.stores"),
     (
         "jobqueue.wire",

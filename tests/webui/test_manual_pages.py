@@ -21,7 +21,7 @@ def test_the_readme_has_its_picture_and_leads_to_the_code(client):
     page = Parsed(client.get("/manual/README").text)
     (picture,) = page.all("img")
     assert client.get(picture["src"]).data.startswith(b"GIF89a")
-    assert "/code/jobqueue/queue.py" in {a.get("href") for a in page.all("a")}
+    assert "/code/jobqueue/core.py" in {a.get("href") for a in page.all("a")}
 
 
 def test_a_page_needs_only_a_row_in_the_readme(client, monkeypatch, tmp_path):

@@ -1,0 +1,210 @@
+"""The queue's calls for dead letters: list them, and redrive them."""
+
+from collections.abc import Iterable
+from operator import attrgetter
+
+from jobqueue.arguments import (
+    LARGEST_INTEGER,
+    Document,
+    check_document,
+    check_flag,
+    check_integer,
+    check_name,
+    check_string,
+    check_text,
+)
+from jobqueue.core import CoreQueue
+from jobqueue.errors import StoreError
+from jobqueue.events import EventKind
+from jobqueue.model import (
+    DEAD,
+    Job,
+    JobView,
+    Redrivable,
+    Redrive,
+    RedriveRow,
+    view_of,
+)
+from jobqueue.redrive import by_place, check_redrive, each_once, partly_done, planned
+from jobqueue.store import (
+    LISTING,
+    Access,
+)
+from jobqueue.submission import check_deadline
+
+
+class DeadLetterCalls(CoreQueue):
+    """The part of `JobQueue` that deals with DEAD jobs. `redrive.py` has the rules."""
+
+    def dead_letters(self) -> list[JobView]:
+        """Return all DEAD jobs in submission order; `retry_dead` and `redrive` give them another try."""
+        with self._store.transaction(LISTING):
+            self._expire_due()
+            return [view_of(job, self._store.blocked_by(job, self._now)) for job in self._store.dead()]
+
+    def retry_dead(self, job_id: str) -> None:
+        """Redrive a DEAD job: PENDING and ready now, with a new set of attempts; its history stays."""
+        job_id = check_string("job_id", job_id)
+        with self._store.transaction(Access(job_id, "redrive")):
+            self._expire_due()
+            now = self._now
+            job = self._find(job_id)
+            check_redrive(job, now, is_corrected=False, deadline=None, operation="retry_dead")
+            self._redrive(job, now)
+
+    def redrive(
+        self,
+        job_id: str,
+        *,
+        actor: str,
+        note: str,
+        payload: Document | None = None,
+        deadline_millis: int | None = None,
+        unchanged: bool = False,
+    ) -> Redrive:
+        """Redrive a DEAD job, with a record of who did it and why.
+
+        Args:
+            job_id: which job; it keeps its id and its request key.
+            actor: who redrives it.
+            note: the reason, for the audit.
+            payload: a corrected payload; None keeps the old one.
+            deadline_millis: a new deadline; one that has passed must be replaced.
+            unchanged: redrive a job after a permanent failure although nothing was corrected.
+        """
+        job_id = check_string("job_id", job_id)
+        actor = check_name("actor", actor)
+        note = check_text("note", note)
+        check_flag("unchanged", unchanged)
+        if payload is not None:
+            payload = check_document("payload", payload)
+        if deadline_millis is not None:
+            deadline_millis = check_integer("deadline_millis", deadline_millis)
+        with self._store.transaction(Access(job_id, "redrive")):
+            self._expire_due()
+            now = self._now
+            job = self._find(job_id)
+            if deadline_millis is not None and job.status is DEAD:
+                check_deadline(deadline_millis, now, now)
+            corrected = unchanged or payload is not None
+            check_redrive(job, now, is_corrected=corrected, deadline=deadline_millis)
+            return self._redrive(job, now, actor, note, payload=payload, deadline=deadline_millis)
+
+    def redrive_many(
+        self, ids: Iterable[str], *, actor: str, note: str, spread_millis: int = 0
+    ) -> list[RedriveRow]:
+        """Redrive the given jobs, each once, in submission order; one row for each id has the outcome.
+
+        Args:
+            ids: which jobs. In a database, jobs that another transaction has locked come last.
+            actor: who redrives them.
+            note: the reason, for the audit.
+            spread_millis: how much later each starts than the one before, to spread the load.
+        """
+        asked = each_once(ids)
+        actor = check_name("actor", actor)
+        note = check_text("note", note)
+        spread_millis = check_integer("spread_millis", spread_millis, low=0)
+        # Jobs that others have locked come in a second transaction, so that the free ones needn't wait.
+        rows, locked_ids = self._redrive_several(asked, actor, note, spread_millis, after=None)
+        if locked_ids:
+            done = [row.redrive for row in rows if row.redrive is not None]
+            try:
+                later_rows, _ = self._redrive_several(locked_ids, actor, note, spread_millis, after=done)
+            except StoreError as error:
+                raise partly_done(len(done), len(asked), locked_ids, error) from error
+            rows += later_rows
+        return sorted(rows, key=by_place)
+
+    def redrivable(self, ids: Iterable[str], *, spread_millis: int = 0) -> list[Redrivable]:
+        """Say which of these jobs `redrive_many` would redrive at this instant; it changes nothing.
+
+        Returns:
+            One row for each id, as `redrive_many` orders them: `(job_id, reason)`. The reason is None if the
+            job can be redriven, else the one for which it would be skipped.
+        """
+        asked = each_once(ids)
+        spread_millis = check_integer("spread_millis", spread_millis, low=0)
+        with self._store.transaction(Access(operation="redrivable", reads=True)):
+            self._expire_due()
+            plan = planned(asked, self._store.find(asked), self._now, spread_millis)
+            return [Redrivable(job_id, reason) for job_id, _, _, reason in plan]
+
+    def redrives(self, job_id: str) -> list[Redrive]:
+        """Return the job's redrives, oldest first."""
+        job_id = check_string("job_id", job_id)
+        with self._store.transaction(Access(job_id, "redrives", reads=True)):
+            self._expire_due()
+            return self._store.redrives(self._find(job_id))
+
+    def _redrive_several(
+        self,
+        ids: Iterable[str],
+        actor: str,
+        note: str,
+        spread_millis: int,
+        *,
+        after: list[Redrive] | None,
+    ) -> tuple[list[RedriveRow], list[str]]:
+        """Redrive jobs in one transaction; return their rows, and the ids of those that others have locked.
+
+        With `after`, the redrives that this batch has done so far, it waits for those locks.
+        """
+        skips_locked = after is None
+        with self._store.transaction(Access(operation="redrive", job_ids=set(ids), redrives=skips_locked)):
+            self._expire_due()
+            store = self._store  # only inside the transaction: each connection has its own store
+            now = self._now
+            jobs = sorted(filter(None, map(store.get, ids)), key=attrgetter("number"))
+
+            # A job that exists, but that this transaction didn't get, is locked by another one.
+            missing_ids = set(ids) - {job.id for job in jobs}
+            locked_ids = [job.id for job in store.find(missing_ids)] if missing_ids and skips_locked else []
+            skipped_ids = set(locked_ids)
+            free_ids = [job_id for job_id in ids if job_id not in skipped_ids]
+
+            if after:  # go on with the same batch, where it stopped
+                batch = after[0].batch
+                first_run_at = max(now, min(after[-1].run_at + spread_millis, LARGEST_INTEGER))
+            else:
+                batch = store.last_batch + 1 if jobs else None
+                first_run_at = now
+
+            rows = []
+            for job_id, job, run_at, reason in planned(free_ids, jobs, first_run_at, spread_millis):
+                if job is None or reason is not None:
+                    rows.append(RedriveRow(job_id, "skipped", reason, None))
+                else:
+                    record = self._redrive(job, now, actor, note, run_at=run_at, batch=batch)
+                    rows.append(RedriveRow(job_id, "done", None, record))
+        return rows, locked_ids
+
+    def _redrive(
+        self,
+        job: Job,
+        now: int,
+        actor: str | None = None,
+        note: str | None = None,
+        *,
+        payload: str | None = None,
+        deadline: int | None = None,
+        run_at: int | None = None,
+        batch: int | None = None,
+    ) -> Redrive:
+        """Redrive a job that passed its checks, and return the record for the audit."""
+        changes = self._lifecycle.redriven(job, now, payload=payload, deadline=deadline, run_at=run_at)
+        record = Redrive(
+            job_id=job.id,
+            redrive_generation=changes["redrive_count"],
+            at=now,
+            run_at=changes["run_at"],
+            actor=actor,
+            note=note,
+            has_new_payload=payload is not None,
+            deadline=changes["deadline"],
+            batch=batch,
+        )
+        self._store.record(record)
+        details = {"actor": actor, "note": note, "payload": payload, "batch": batch}
+        self._put(job, changes, now, EventKind.REDRIVEN, lambda: details)
+        return record

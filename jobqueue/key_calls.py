@@ -1,0 +1,57 @@
+"""The queue's `submit_once`: a request key (idempotency key) makes a repeated submit harmless."""
+
+from jobqueue.arguments import (
+    Document,
+    check_name,
+)
+from jobqueue.core import CoreQueue
+from jobqueue.store import (
+    access_of_submits,
+)
+from jobqueue.submission import JobRequest, Submission, check_same, job_request
+
+
+class KeyCalls(CoreQueue):
+    """The part of `JobQueue` that submits with a request key."""
+
+    def submit_once(
+        self,
+        request_key: str,
+        type: str,
+        payload: Document | None = "",
+        priority: int = 0,
+        run_at_millis: int | None = None,
+        *,
+        tenant: str = "default",
+        deadline_millis: int | None = None,
+        cost: int = 1,
+        connection: object = None,
+    ) -> Submission:
+        """Submit a job, or find the one that the same request already made.
+
+        The key belongs to the tenant and is bound to the content. It's kept as long as its job. The other
+        arguments are those of `submit`.
+
+        Raises:
+            RequestKeyConflictError: the key was used with other content.
+        """
+        request_key = check_name("request_key", request_key)
+        request = job_request(
+            type, payload, priority, run_at_millis, tenant, deadline_millis, cost, request_key
+        )
+        if run_at_millis is not None:
+            self._check_unit(run_at_millis)
+        if connection is not None:
+            return self._submit_joined(connection, request)
+        with self._store.transaction(access_of_submits(request)):
+            self._expire_due()
+            return self._accept_once(request, self._now)
+
+    def _accept_once(self, request: JobRequest, now: int) -> Submission:
+        """Return the job that already has the request's key, or add one."""
+        job_id = self._store.find_key(request.tenant, request.request_key or "")
+        job = None if job_id is None else self._store.get(job_id)
+        if job is None:
+            return Submission(self._accept(request, now), replayed=False)
+        check_same(job, request.content_hash())
+        return Submission(job.id, replayed=True)

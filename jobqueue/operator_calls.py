@@ -1,0 +1,195 @@
+"""The queue's calls for operators: look at jobs, pause a type, and clean up."""
+
+from jobqueue.arguments import (
+    check_flag,
+    check_integer,
+    check_job_id,
+    check_name,
+    check_status,
+    check_string,
+    check_text,
+)
+from jobqueue.core import CoreQueue
+from jobqueue.events import EventKind
+from jobqueue.ids import id_of
+from jobqueue.model import (
+    CANCELLED,
+    DEAD,
+    PENDING,
+    RUNNING,
+    SUCCEEDED,
+    Attempt,
+    Job,
+    JobView,
+    view_of,
+)
+from jobqueue.statistics import Stats
+from jobqueue.store import (
+    CHANGING,
+    COUNTING,
+    LISTING,
+    READING,
+    Access,
+    Search,
+)
+
+
+class OperatorCalls(CoreQueue):
+    """The part of `JobQueue` that an operator or a dashboard uses, apart from dead letters."""
+
+    # -- looking at jobs -----------------------------------------------------------------------------------
+
+    def payload(self, job_id: str) -> str:
+        """Return the job's payload."""
+        job_id = check_string("job_id", job_id)
+        with self._store.transaction(Access(job_id, "payload", reads=True)):
+            self._expire_due()
+            return self._find(job_id).payload
+
+    def traceback(self, job_id: str) -> str | None:
+        """Return the traceback of the job's last reported failure; None if that report had none."""
+        job_id = check_string("job_id", job_id)
+        with self._store.transaction(Access(job_id, "traceback", reads=True)):
+            self._expire_due()
+            return self._find(job_id).traceback
+
+    @property
+    def max_attempts(self) -> int:
+        """How many attempts this queue's retry policy gives a job."""
+        return self._lifecycle.retry.policy.max_attempts
+
+    def history(self, job_id: str) -> list[Attempt]:
+        """Return one record for each time the job was handed out, oldest first."""
+        job_id = check_string("job_id", job_id)
+        with self._store.transaction(Access(job_id, "history", reads=True)):
+            self._expire_due()
+            return self._store.attempts(self._find(job_id))
+
+    def list_jobs(
+        self,
+        *,
+        status: str | None = None,
+        type: str | None = None,
+        tenant: str | None = None,
+        q: str | None = None,
+        after: str | None = None,
+        limit: int = 50,
+    ) -> list[JobView]:
+        """Return one page of the matching jobs, newest first, without their payloads.
+
+        Args:
+            status: only jobs in this state.
+            type: only jobs of this type.
+            tenant: only jobs of this tenant.
+            q: only jobs with this text in their id, type, tenant, request key, or the first 1,000 characters
+                of their last error, ignoring the case of ASCII letters. Only the newest 10,000 jobs that match
+                the other filters are searched. A whole id finds that job alone, however old it is.
+            after: the id of the last job of the page before; that job need not exist any more.
+            limit: how many jobs at most, 1 to 1,000.
+        """
+        wanted = Search(
+            status=None if status is None else check_status(status),
+            type=None if type is None else check_name("type", type),
+            tenant=None if tenant is None else check_name("tenant", tenant),
+            text=None if q is None else check_text("q", q),
+            before=None if after is None else check_job_id("after", after),
+            limit=check_integer("limit", limit, low=1, high=1000),
+        )
+        with self._store.transaction(LISTING):
+            self._expire_due()
+            return [view_of(job, self._store.blocked_by(job, self._now)) for job in self._store.search(wanted)]
+
+    def stats(self) -> Stats:
+        """Return statistics, all from the same instant. In memory it looks at every job."""
+        with self._store.transaction(COUNTING):
+            self._expire_due()
+            return self._store.stats(self._recorder.counts, self._now)
+
+    def next_up(self, n: int) -> list[str]:
+        """Return the ids that n polls of all types at this instant would hand out; it changes nothing."""
+        n = check_integer("n", n, low=0)
+        with self._store.transaction(READING):
+            self._expire_due()
+            return [id_of(number) for number in self._store.next_up(n, self.max_attempts)]
+
+    def waiting_until(self, n: int) -> list[int]:
+        """Return the instants at which the next n jobs become ready: delayed ones, and those that back off.
+
+        A database looks only at the next 2000 instants at which time changes something.
+        """
+        n = check_integer("n", n, low=0)
+        with self._store.transaction(READING):
+            self._expire_due()
+            return self._store.waiting_until(n, self._now)
+
+    def why_not(self, job_id: str) -> str:
+        """Return in one sentence why a job is not being handed out, or that it is next."""
+        job_id = check_string("job_id", job_id)
+        with self._store.transaction(Access(job_id, "why_not", reads=True, needs="types")):
+            self._expire_due()
+            now = self._now
+            job = self._find(job_id)
+            if job.status is not PENDING:
+                return f"it is {job.status}: {_state_in_words(job)}"
+            if job.run_at > now:
+                return f"due in {job.run_at - now} ms"
+            maximum = self.max_attempts
+            if job.attempts >= maximum:
+                attempts = f"{job.attempts} of {maximum} attempts"
+                return f"it has had {attempts}, and will die instead of being handed out"
+            return self._store.why_not(job, now, maximum) or "it is next"
+
+    # -- pausing and cleaning up ---------------------------------------------------------------------------
+
+    def pause(self, type: str) -> None:
+        """Stop handing out jobs of a type until it is resumed; everything else continues."""
+        self._set_paused(type, paused=True)
+
+    def resume(self, type: str) -> None:
+        """Hand out jobs of a type again."""
+        self._set_paused(type, paused=False)
+
+    def paused(self) -> list[str]:
+        """Return the names of the paused job types, sorted."""
+        with self._store.transaction(READING):
+            self._expire_due()
+            return self._store.paused()
+
+    def sweep(self) -> int:
+        """Expire what is due and do nothing else; return how many leases and deadlines expired."""
+        with self._store.transaction(CHANGING):
+            return self._expire_due()
+
+    def prune(self, *, keep: int, dead: bool = False) -> int:
+        """Delete finished jobs beyond the newest `keep`, oldest first; return how many.
+
+        Args:
+            keep: how many finished jobs to keep.
+            dead: also delete DEAD jobs beyond the newest `keep`.
+        """
+        keep = check_integer("keep", keep, low=0)
+        check_flag("dead", dead)
+        with self._store.transaction(Access(operation="prune", needs="finished")):
+            self._expire_due()
+            removed = 0
+            for job in self._store.prunable(keep, self._now, dead=dead):
+                self._drop(job, self._now)  # a store lets others in between: by then time may have gone on
+                removed += 1
+            return removed
+
+    def _set_paused(self, type_: str, *, paused: bool) -> None:
+        type_ = check_name("type", type_)
+        with self._store.transaction(Access(needs="types")):
+            self._expire_due()
+            if self._store.set_paused(type_, paused=paused):
+                self._recorder.paused(type_, self._now, EventKind.PAUSED if paused else EventKind.RESUMED)
+
+
+def _state_in_words(job: Job) -> str:
+    """Return what `why_not` says about a job that isn't PENDING."""
+    return {
+        RUNNING: f"held by {job.worker_id} until {job.lease_until}",
+        SUCCEEDED: f"done at {job.finished_at}",
+        CANCELLED: f"cancelled at {job.finished_at}",
+        DEAD: f"given up at {job.failed_at}, {job.dead_reason}",
+    }[job.status]
