@@ -14,6 +14,7 @@ chooses how a notebook shows them. Every picture has words too, for a terminal a
     magic.py        `%%exercise`; exercise_report.py has its Hint button, and the link to an exercise
     definitions.py  defines an answer's classes and functions in the kernel
     cell_errors.py  explains a cell that ran twice or out of order; startup.py turns that on in a new kernel
+    endings.py      explains, from the queue, why a changed lesson can't go on
     workplace.py    the folder with the learner's answers
     imports.py      keeps a learner's files from replacing the kit's packages
     runner.py       runs a lesson without Jupyter, for its page and for the tests
@@ -29,6 +30,7 @@ from lesson.cell_errors import explain_errors
 from lesson.charts import bars, tiles
 from lesson.display import Drag, Shown, drag, shell
 from lesson.drawings import crashes, parts, rounds
+from lesson.endings import explain
 from lesson.exercise_report import exercise_link
 from lesson.magic import register
 from lesson.progress import course, finish
@@ -142,4 +144,4 @@ _SHELL = shell()
 register(_SHELL)
 if _SHELL is not None:
     _SHELL.register_magic_function(DjangoShop.write, "cell", "shop")
-explain_errors(_SHELL)
+explain_errors(_SHELL, explain)

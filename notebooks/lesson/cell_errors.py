@@ -1,13 +1,15 @@
 """Explains in a sentence why a cell failed, if it ran twice, out of order, or in a new kernel.
 
-All other errors keep their traceback. `import lesson` turns this on, and so does `startup.py` before any
-cell has run. That's why this module imports the kit only when it has something to show.
+`endings.py` adds the errors that the queue can explain. All other errors keep their traceback. `import lesson`
+turns this on, and so does `startup.py` before any cell has run. That's why this module imports the kit only
+when it has something to show.
 """
 
+import ast
 import json
 import re
 import traceback
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from difflib import get_close_matches
 from functools import cache
 from pathlib import Path
@@ -15,10 +17,21 @@ from symtable import symtable
 from types import TracebackType
 from typing import Any
 
+Explainer = Callable[[BaseException, Sequence[str]], str | None]
+"""Takes an error and the sources of the cells that have run. Returns what to show in place of a traceback."""
+
+GO_ON = "click this cell, choose *Run, Run All Above Selected Cell*, and then run this cell"
+"""The instruction, used in messages, for restoring a lesson's state up to the current cell."""
+
+CLOCK_ERROR = re.compile(r"the clock is at (\d+) and can't go back to (\d+)")
+
 _LESSONS = Path(__file__).parents[1]
-_CLOCK = re.compile(r"the clock is at (\d+) and can't go back to (\d+)")
 _OF_THE_MACHINE = (ImportError, OSError, MemoryError)
 """Errors caused by the machine, not by the order of cells. A plain `RuntimeError` counts as one too."""
+_STARTS_AFRESH = re.compile(r"^(import lesson|\w+ = JobQueue\()", re.MULTILINE)
+"""Matches a cell that starts a lesson or makes a new queue. What ran before it no longer matters."""
+_FAILED: set[int] = set()
+"""The places, in the kernel's history, of the cells that failed."""
 
 
 class LessonError(RuntimeError):
@@ -30,10 +43,35 @@ class LessonError(RuntimeError):
         self.listing = "\n".join(listing)
 
 
-def explain_errors(shell: Any) -> None:
-    """Install the IPython handler that explains errors from cells run out of order. None does nothing."""
+def explain_order(error: BaseException, ran: Sequence[str]) -> str | None:
+    """Return `reason`, followed by what to do about it."""
+    why = reason(error, ran)
+    return why and f"{why} To go on, {GO_ON}."
+
+
+def explain_errors(shell: Any, explain: Explainer = explain_order) -> None:
+    """Install the IPython handler that shows an explanation in place of a traceback. None does nothing."""
+
+    def handle(
+        shell: Any, kind: type, error: BaseException, trace: TracebackType, tb_offset: int | None = None
+    ) -> None:
+        words = error.message if isinstance(error, LessonError) else explain(error, history(shell))
+        _FAILED.add(len(shell.history_manager.input_hist_raw) - 1)
+        if words is None:
+            shell.showtraceback((kind, error, trace), tb_offset=tb_offset)
+        else:
+            _show(words, error, trace)
+
     if shell is not None:
-        shell.set_custom_exc((Exception,), _show)
+        shell.set_custom_exc((Exception,), handle)
+
+
+def history(shell: Any) -> list[str]:
+    """Return the sources of the cells that have run, up to the current one, without its own failed tries."""
+    sources = list(shell.history_manager.input_hist_raw)  # IPython's first entry is empty
+    while len(sources) - 2 in _FAILED and sources[-2] == sources[-1]:
+        sources.pop()
+    return sources[1:] or [""]
 
 
 def reason(error: BaseException, ran: Sequence[str]) -> str | None:
@@ -43,44 +81,83 @@ def reason(error: BaseException, ran: Sequence[str]) -> str | None:
         error: what the cell raised.
         ran: the sources of the cells that this kernel has run. The last one failed.
     """
-    *before, source = (one.strip() for one in ran)
-    if clock := _CLOCK.search(str(error)):
-        now, wanted = (f"{int(millis) / 1000} s" for millis in clock.groups())
-        return (
-            f"This cell belongs at {wanted}, but the clock is already at {now}: a cell ran twice or too early."
-        )
-    cells = max(_lessons(), key=lambda cells: _fit(cells, source, before), default=[])
+    ran = [source.strip() for source in ran]
     if isinstance(error, NameError):
-        # A learner may have edited the cell, so the most similar one stands for it.
-        similar = get_close_matches(source, cells, n=1)
-        above = cells[: cells.index(similar[0])] if similar else []
-        if error.name == "lesson" or any(error.name in _names(cell) for cell in above):
-            return f"This cell needs `{error.name}` from a cell above, which hasn't run since Python started."
+        return _missing_name(error.name, ran)
+    if clock := CLOCK_ERROR.search(str(error)):
+        now, wanted = (f"{int(millis) / 1000} s" for millis in clock.groups())
+        too_late = f"This cell belongs at {wanted}, but the clock is already at {now}"
+        return f"{too_late}: a cell ran twice or too early." if disorder(ran) else None
+    is_edited = ran[-1] not in _lesson_of(ran)
+    if is_edited or isinstance(error, _OF_THE_MACHINE) or type(error) is RuntimeError:
         return None
-    if source not in cells or isinstance(error, _OF_THE_MACHINE) or type(error) is RuntimeError:
-        return None
-    return _disorder(cells, source, before)
+    return disorder(ran)
 
 
-def _disorder(cells: Sequence[str], source: str, before: Sequence[str]) -> str | None:
-    """Return a sentence on which cell ran twice or out of order since the lesson's first cell; else None."""
-    begun = max((place for place, cell in enumerate(before) if cell == cells[0]), default=0)
-    since = before[begun:]
-    if source in since:
+def _missing_name(name: str | None, ran: Sequence[str]) -> str | None:
+    """Return a sentence on a name that a cell above defines; None for any other name."""
+    cells = _lesson_of(ran)
+    above = cells[: _place(ran[-1], cells) or 0]
+    if name != "lesson" and not any(name in _names(cell) for cell in above):
+        return None
+    if any(name in _names(source) for source in ran[:-1]):
+        return f"This cell needs `{name}` from a cell above, which stopped with an error."
+    return f"This cell needs `{name}` from a cell above, which hasn't run since Python started."
+
+
+def disorder(ran: Sequence[str]) -> str | None:
+    """Return a sentence if a cell ran twice, too early or not at all since the last fresh start; else None.
+
+    A cell that was edited still counts as its lesson's cell. A cell that only asks or draws can run any time.
+    """
+    ran = [source.strip() for source in ran]
+    start = max((place for place, source in enumerate(ran) if _STARTS_AFRESH.search(source)), default=0)
+    current = ran[-1]
+    steps = [source for source in ran[start:-1] if not _only_shows(source)]
+    if current in steps and not _only_shows(current):
         return "This cell has run before, and the lesson has moved on since."
-    places = [cells.index(cell) for cell in (*since, source) if cell in cells]
-    is_whole = all(get_close_matches(cell, since, n=1) for cell in cells[: places[-1]])
-    if is_whole and places == sorted(set(places)):
+
+    cells = _lesson_of(ran)
+    found = [_place(source, cells) for source in (*steps, current)]
+    if found[-1] is None:
+        return None
+    places = [place for place in found if place is not None]
+    is_in_order = places == sorted(set(places))
+    skipped = [place for place in range(places[0], places[-1]) if place not in places]
+    # A cell that we don't recognise may stand for one that looks skipped.
+    is_whole = None in found or all(_only_shows(cells[place]) for place in skipped)
+    if is_in_order and is_whole:
         return None
     return "This cell builds on the cells above, but one of them ran twice or out of order."
 
 
-def _fit(cells: Sequence[str], source: str, before: Sequence[str]) -> tuple[int, int]:
-    """Score how likely the kernel is running this lesson: matching cells, then matching lines of `source`."""
-    lines = set(source.splitlines())
-    return len({*cells} & {*before, source}), max(
-        (len(lines & {*cell.splitlines()}) for cell in cells), default=0
-    )
+def _only_shows(source: str) -> bool:
+    """Return whether all that a cell does is to ask, to draw, or to show a variable."""
+    try:
+        statements = ast.parse(source).body
+    except SyntaxError:  # a cell with a magic
+        return False
+    shows = r"(lesson\.(predict|reveal|scene|timeline|life|story|board|code)\(|display\(|\w+$)"
+    return all(re.match(shows, ast.unparse(statement)) for statement in statements)
+
+
+def _place(source: str, cells: Sequence[str]) -> int | None:
+    """Return the place of a cell in its lesson, also if it was edited; None if no cell is like it."""
+    if source in cells:
+        return cells.index(source)
+    similar = get_close_matches(source, cells, n=1, cutoff=0.8)
+    return cells.index(similar[0]) if similar else None
+
+
+def _lesson_of(ran: Sequence[str]) -> list[str]:
+    """Return the cells of the lesson that has most of the cells that ran, then most lines of the last one."""
+    lines = set(ran[-1].splitlines())
+
+    def fit(cells: list[str]) -> tuple[int, int]:
+        shared_lines = max((len(lines.intersection(cell.splitlines())) for cell in cells), default=0)
+        return len(set(cells).intersection(ran)), shared_lines
+
+    return max(_lessons(), key=fit, default=[])
 
 
 @cache
@@ -96,29 +173,24 @@ def _lessons() -> list[list[str]]:
 def _names(source: str) -> set[str]:
     """Return the names that a cell assigns or imports at its top level."""
     try:
-        table = symtable(source, "cell", "exec")
+        symbols = symtable(source, "cell", "exec").get_symbols()
     except SyntaxError:  # a cell with a magic
         return set()
-    return {one.get_name() for one in table.get_symbols() if one.is_assigned() or one.is_imported()}
+    return {symbol.get_name() for symbol in symbols if symbol.is_assigned() or symbol.is_imported()}
 
 
-def _show(
-    shell: Any, kind: type, error: BaseException, trace: TracebackType, tb_offset: int | None = None
-) -> None:
-    is_own = isinstance(error, LessonError)
-    why = None if is_own else reason(error, shell.history_manager.input_hist_raw[1:] or [""])
-    if why is None and not is_own:
-        shell.showtraceback((kind, error, trace), tb_offset=tb_offset)
-        return
+def _show(words: str, error: BaseException, trace: TracebackType) -> None:
+    """Display an explanation, above a `LessonError`'s listing or above Python's own error, folded."""
     from IPython.display import display  # noqa: PLC0415 - only a notebook calls this
 
     from jobqueue.simulation.drawing.svg import tag  # noqa: PLC0415 - see above
-    from lesson.display import GO_ON, PRE, Shown, card, rich  # noqa: PLC0415 - see above
+    from lesson.display import PRE, Shown, card, rich  # noqa: PLC0415 - see above
 
     if isinstance(error, LessonError):
-        words, text, more = error.message, str(error), tag("pre", error.listing, style=PRE)
+        text = str(error)
+        details = tag("pre", error.listing, style=PRE)
     else:
-        words = f"{why} To go on, {GO_ON}."
-        said = tag("pre", "".join(traceback.format_exception(kind, error, trace.tb_next)))
-        text, more = words.replace("*", ""), tag("details", raw=tag("summary", "Python's error") + said)
-    display(Shown(card([tag("div", raw=rich(words)), more], right=False), text))
+        text = words.replace("*", "")
+        listing = tag("pre", "".join(traceback.format_exception(type(error), error, trace.tb_next)))
+        details = tag("details", raw=tag("summary", "Python's error") + listing)
+    display(Shown(card([tag("div", raw=rich(words)), details], right=False), text))

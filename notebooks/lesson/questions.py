@@ -12,7 +12,8 @@ from pathlib import Path
 from typing import Any, Self
 
 from jobqueue.simulation.drawing.svg import tag
-from lesson.display import GO_ON, Shown, card, rich, show_widget, widgets_work
+from lesson.cell_errors import GO_ON, disorder, history
+from lesson.display import Shown, card, rich, shell, show_widget, widgets_work
 from lesson.progress import keep_answer, kept_answers, note_guess
 from lesson.scenes import setup
 
@@ -197,10 +198,10 @@ def reveal(name: str, found: object) -> Reveal:
     """
     box, words = Box(name), written(name)
     if str(found) != box.answer:
-        shown = _card(
-            f"Here it is “**{found}**”; in the lesson as written it is “{box.answer}”. If you changed "
-            f"something, that's your result. If not, a cell ran twice or out of order: {GO_ON}.",
-        )
+        words_found = f"Here it is “**{found}**”; in the lesson as written it is “{box.answer}”."
+        if shell() is not None and (wrong_order := disorder(history(shell()))):
+            words_found += f" {wrong_order} To go on, {GO_ON}."
+        shown = _card(words_found)
         return Reveal(shown.html, shown.text)
     held = box.said == box.answer
     box.note_for_review()

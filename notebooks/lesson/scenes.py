@@ -10,10 +10,11 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from jobqueue import EventKind, EventLog
+from jobqueue import Event, EventKind, EventLog
 from jobqueue.simulation.drawing import time_axis, time_axis_style
 from jobqueue.simulation.drawing.icons import SYMBOLS, kind_of, symbol
 from jobqueue.simulation.drawing.svg import PALETTE, tag
+from jobqueue.simulation.timeline import Bar as Attempt
 from jobqueue.simulation.timeline import Life, Timeline, timeline
 from jobqueue.simulation.units import brief
 from lesson.display import Shown, rich
@@ -76,31 +77,67 @@ def scene(
         log: the queue's events. Where a lease has ended and the log doesn't say so yet, the picture asks "?".
         now: the instant to draw; by default that of the last event.
         leases: also draw ids, tokens, and where the current lease or backoff ends.
-        others: each worker's state, alone or with a remark: `A="polls"`, `B=("frozen", "since 1 s")`. For a
-            receiver it's an icon and a remark: `The_bank=("bank", "1 charge")`.
+        others: what each worker is doing, alone or with a remark: `A="polls"`, `B=("frozen", "since 1 s")`.
+            The log has the last word: see `_true_state`. For a receiver it's an icon and a remark:
+            `The_bank=("bank", "1 charge")`.
     """
-    now = log.events[-1].at if now is None else now
+    if now is None:
+        now = log.events[-1].at if log.events else 0
     events = [event for event in log if event.at <= now]
-    priorities = {e.job_id: e.detail["priority"] for e in events if e.kind is EventKind.SUBMITTED}
-    lived, rows = timeline(events, (), now), {}
-    for job in lived.jobs:
-        notes = [f"job {job.job_id}"] * leases + [f"priority {priorities[job.job_id]}"] * any(
-            priorities.values()
-        )
-        icon = job.type if f"icon-{job.type}" in SYMBOLS else kind_of(job.type)[0]
-        lane = rows[job.job_id] = Lane(icon, f"The {job.type}", ", ".join(notes))
-        _add_bars(lane, job, lived, leases=leases)
+    lived = timeline(events, (), now)
+    rows = _job_lanes(events, lived, leases=leases)
+
     actors = []
     for name, given in others.items():
         state, remark = (given, "") if isinstance(given, str) else given
-        held = [event for event in events if event.kind is EventKind.LEASED and event.worker_id == name]
+        if state not in _STATES:
+            actors.append(_actor(state, name.replace("_", " "), remark))
+            continue
+        attempts = [attempt for attempt in lived.bars if attempt.worker == name]
+        latest = attempts[-1] if attempts else None
+        true_state = _true_state(state, latest, now)
+        if true_state == "idle" and state != "idle":
+            remark = ""  # it was about a job that the worker doesn't have
         hand = ""
-        if held and state not in {"idle", "polls"}:
-            token = tag("code", held[-1].detail["token"]) if leases else ""
-            hand = tag("span", raw=_icon(rows[str(held[-1].job_id)].icon) + token, cls="jk-hand")
-        title = f"{name} {_STATES[state][1]}" if state in _STATES else name.replace("_", " ")
-        actors.append(_actor(state, title, remark, hand))
+        if latest and true_state not in {"idle", "polls"}:
+            token = tag("code", latest.token) if leases else ""
+            hand = tag("span", raw=_icon(rows[latest.job_id].icon) + token, cls="jk-hand")
+        actors.append(_actor(true_state, f"{name} {_STATES[true_state][1]}", remark, hand))
     return halves(lanes(list(rows.values()), now), actors)
+
+
+def _true_state(claimed: str, latest: Attempt | None, now: int) -> str:
+    """Return a worker's state, as far as the log can tell. It can't see that a worker froze or crashed.
+
+    "working" and "zombie" both claim that the worker is still at its `latest` job. Its lease decides which.
+    """
+    if latest is None:
+        return "idle" if claimed in {"working", "zombie", "reports", "failed"} else claimed
+    has_lease = latest.end is None and now < latest.lease_until
+    if claimed in {"working", "zombie"}:
+        if latest.outcome not in {"running", "expired"}:
+            return "idle"
+        return "working" if has_lease else "zombie"
+    if claimed == "idle" and has_lease:
+        return "working"
+    return claimed
+
+
+def _job_lanes(events: Sequence[Event], lived: Timeline, *, leases: bool) -> dict[str, Lane]:
+    """Return a lane for each job, by its id."""
+    submits = (event for event in events if event.kind is EventKind.SUBMITTED)
+    priorities = {event.job_id: event.detail["priority"] for event in submits}
+    rows = {}
+    for job in lived.jobs:
+        notes = []
+        if leases:
+            notes.append(f"job {job.job_id}")
+        if any(priorities.values()):
+            notes.append(f"priority {priorities[job.job_id]}")
+        icon = job.type if f"icon-{job.type}" in SYMBOLS else kind_of(job.type)[0]
+        rows[job.job_id] = Lane(icon, f"The {job.type}", ", ".join(notes))
+        _add_bars(rows[job.job_id], job, lived, leases=leases)
+    return rows
 
 
 def _add_bars(lane: Lane, job: Life, lived: Timeline, *, leases: bool) -> None:

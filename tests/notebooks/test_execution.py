@@ -70,7 +70,7 @@ def check_outputs(name: str, first: Any) -> None:
     assert streams <= {"stdout"}
     if name == "03_zombies_and_fencing":
         assert "jk-scene" in first["lease-end"][0]["data"]["text/html"]
-        assert "“PENDING”. You made no guess this time." in first["at-lease-end"][-1]["data"]["text/plain"]
+        assert "“PENDING”. You made no guess this time." in first["lease-end-reveal"][-1]["data"]["text/plain"]
 
 
 @pytest.mark.parametrize("name", one_in(3, LESSONS))

@@ -25,7 +25,6 @@ TYPED = (lesson.Box, lesson.Reveal, list)
 
 TIMES_OF = [
     ("02_leases_and_expiry", "late_poll", "5.0 1.0 6.0"),
-    ("03_zombies_and_fencing", "zombie", "1.0"),
     ("04_backoff_and_jitter", "backoff", "4.0 20.0"),
     ("05_dead_letters", "crash_loop", "6.0"),
     ("05b_redrive", "redrive", "20.0 20.5"),
@@ -95,10 +94,9 @@ def test_a_lesson_has_a_few_short_cells(name: str) -> None:
 
 @pytest.mark.parametrize("name", LESSONS)
 def test_a_lesson_says_what_it_is(name: str) -> None:
-    """The first cell names goal, time, what comes before, the exercise, and one question."""
+    """Below the title stands one line with the time and what comes before, and then one question."""
     first = read(name).cells[0].source
-    for word in ("**Goal:**", "**Time:**", "**Before this:**", "**Exercise:**", "## The question"):
-        assert word in first
+    assert re.match(r"# .+\n\n\*\d+ minutes.+\*\n\n\w", first) or "**Goal:**" in first
     assert first.count("?**") == 1
 
 

@@ -27,8 +27,8 @@ def zombies(*ids):
 
 
 def test_the_clock_is_explained_in_seconds():
-    assert reasons(*zombies("imports", "make-queue", "a-polls", "at-lease-end", "b-polls", "b-polls")) == [
-        "This cell belongs at 31.0 s, but the clock is already at 33.0 s: a cell ran twice or too early."
+    assert reasons(*zombies("imports", "a-polls", "at-lease-end", "b-polls", "at-lease-end")) == [
+        "This cell belongs at 30.0 s, but the clock is already at 31.0 s: a cell ran twice or too early."
     ]
 
 
@@ -42,7 +42,7 @@ def test_a_missing_name_is_explained_even_in_an_edited_cell():
 
 @pytest.mark.parametrize("mistake", ["print(my_queue)", "queue.complete('J9', 'J9:1')", "1 / 0"])
 def test_a_learners_own_mistake_is_left_alone(mistake):
-    before = zombies("imports", "make-queue", "a-polls")
+    before = zombies("imports", "a-polls")
     assert reasons(*before, mistake) == [None]
     assert reasons(*before, f"{ZOMBIES['a-polls']}\n{mistake}") == [None]
 

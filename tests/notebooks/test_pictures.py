@@ -168,6 +168,26 @@ def test_a_scene_stops_saying_that_a_worker_has_the_job_at_the_end_of_its_lease(
     assert lesson.scene(log, now=now).text.endswith(last)
 
 
+@pytest.mark.parametrize(
+    ("now", "claimed", "drawn"),
+    [
+        (4999, {"A": "zombie", "B": ("working", "sends it too")}, ["A is working.", "B is idle."]),
+        (5000, {"A": "working"}, ["A is a zombie."]),
+        (4999, {"A": "idle"}, ["A is working."]),
+        (5000, {"A": "frozen", "B": "polls"}, ["A is frozen.", "B polls."]),
+        (7000, {"A": "working", "B": "working"}, ["A is a zombie.", "B is idle."]),
+    ],
+)
+def test_a_workers_state_comes_from_the_log(now, claimed, drawn):
+    clock, log = ManualClock(), EventLog()
+    queue = JobQueue(clock, RetryPolicy(2, 0, 0), log=log)
+    queue.submit("mail")
+    queue.poll("A", 5000)
+    clock.advance(6000)
+    queue.complete("J1", queue.poll("B", 5000).token)
+    assert lesson.scene(log, now=now, **claimed).text.splitlines()[2:] == drawn
+
+
 def test_scenes_have_the_boards_icons_and_faces():
     html = lesson.setup({"left": [["mail", "A mail"]], "right": [["idle", "A is idle"]]}).html
     assert SYMBOLS["icon-mail"][1] in html

@@ -70,7 +70,7 @@ def test_a_guess_outlives_a_restart_and_is_not_missed_again(tmp_path, monkeypatc
 def test_a_question_says_how_to_answer_without_buttons() -> None:
     """In a terminal a box shows question, options and the call that answers it."""
     assert repr(lesson.predict(NAME)) == (
-        "It's 30.0 s, and nobody has heard from A. Which state is J1 in? (“RUNNING”, “PENDING”, “DEAD”)\n"
+        "A's lease ends, and nobody has heard from A. Which state is J1 in? (“RUNNING”, “PENDING”, “DEAD”)\n"
         'No guess yet. To answer: lesson.predict("03/lease_end").guess("RUNNING")'
     )
 

@@ -1,0 +1,142 @@
+"""Explains, from the queue, why a lesson can't go on after a learner has changed it.
+
+With one attempt instead of three, a poll returns None, and the next line fails on `None.token`. Python's error
+says nothing about the cause. The queue knows it: the job is dead.
+"""
+
+import ast
+import traceback
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import fields
+from typing import Any, NamedTuple
+
+from jobqueue import JobQueue, JobQueueError, JobStatus, JobView, Lease
+from jobqueue.simulation.units import seconds
+from lesson.cell_errors import CLOCK_ERROR, GO_ON, disorder, explain_order
+
+_LEASE_FIELDS = {field.name for field in fields(Lease)}
+_MOST_JOBS = 3
+"""How many jobs an explanation names."""
+_ENDS_HERE = "So the story ends here. To go on, undo your change and choose *Run, Run All Cells*."
+
+
+class Poll(NamedTuple):
+    """A call of `poll` in a cell. `lease` is the variable that gets its result, or None if there is none."""
+
+    lease: str | None
+    queue: str
+    worker: ast.expr
+
+
+def explain(error: BaseException, ran: Sequence[str]) -> str | None:
+    """Return what to show in place of a failed cell's traceback; None for a mistake in the learner's own code.
+
+    Args:
+        error: what the cell raised.
+        ran: the sources of the cells that this kernel has run. The last one failed.
+    """
+    if clock := CLOCK_ERROR.search(str(error)):
+        return explain_order(error, ran) or _too_late(error, now=int(clock[1]), wanted=int(clock[2]))
+
+    empty_poll = _empty_poll(error, ran)
+    what_happened = empty_poll or _refusal(error)
+    if what_happened is None:
+        return explain_order(error, ran)
+    if wrong_order := disorder(ran):
+        return f"{what_happened} {wrong_order} To go on, {GO_ON}."
+    return f"{empty_poll} {_ENDS_HERE}" if empty_poll else what_happened
+
+
+def _too_late(error: BaseException, now: int, wanted: int) -> str:
+    """Return why the clock would have to go back, although the cells ran in order."""
+    sentences = [f"This step belongs at {seconds(wanted)}, but the steps before it take until {seconds(now)}."]
+    queue = _variables(error).get("queue")
+    if isinstance(queue, JobQueue):
+        sentences.append(f"Now {_where_jobs_stand(queue)}.")
+    return " ".join([*sentences, _ENDS_HERE])
+
+
+def _variables(error: BaseException) -> dict[str, Any]:
+    """Return the variables of the cell that failed, and of the functions that it was in."""
+    variables: dict[str, Any] = {}
+    for frame, _ in traceback.walk_tb(error.__traceback__):
+        if not frame.f_globals.get("__name__", "").startswith(("jobqueue.", "IPython.")):
+            variables |= {**frame.f_globals, **frame.f_locals}
+    return variables
+
+
+def _refusal(error: BaseException) -> str | None:
+    """Return the queue's own words, if it refused a call or an argument."""
+    frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
+    is_from_the_queue = bool(frames) and frames[-1].f_globals.get("__name__", "").startswith("jobqueue.")
+    if isinstance(error, JobQueueError) or (is_from_the_queue and isinstance(error, ValueError | TypeError)):
+        return f"The queue raised `{type(error).__name__}`: {str(error).rstrip('.')}."
+    return None
+
+
+def _empty_poll(error: BaseException, ran: Sequence[str]) -> str | None:
+    """Return why a poll got no job, if the error comes from using its None as a lease."""
+    if not (isinstance(error, AttributeError) and error.name in _LEASE_FIELDS and "'NoneType'" in str(error)):
+        return None
+    variables = _variables(error)
+    for poll in _polls(ran):
+        queue = variables.get(poll.queue)
+        got_none = poll.lease is None or variables.get(poll.lease, "unset") is None
+        if got_none and isinstance(queue, JobQueue):
+            return f"{_whose(poll, variables)} poll returned None: {_where_jobs_stand(queue)}."
+    return None
+
+
+def _polls(ran: Sequence[str]) -> Iterator[Poll]:
+    """Yield the polls whose result is kept in a variable or used at once, the latest cell's first."""
+    for source in reversed(ran):
+        with suppress(SyntaxError):  # a cell with a magic
+            for node in ast.walk(ast.parse(source)):
+                match node:
+                    case ast.Assign(targets=[ast.Name(id=lease)], value=call):
+                        yield from _as_poll(call, lease)
+                    case ast.Attribute(value=call) if source == ran[-1]:
+                        yield from _as_poll(call, None)
+
+
+def _as_poll(call: ast.expr, lease: str | None) -> Iterator[Poll]:
+    match call:
+        case ast.Call(func=ast.Attribute(value=ast.Name(id=queue), attr="poll"), args=[worker, *_]):
+            yield Poll(lease, queue, worker)
+
+
+def _whose(poll: Poll, variables: Mapping[str, Any]) -> str:
+    match poll.worker:
+        case ast.Constant(value=str(name)):
+            return f"{name}'s"
+        case ast.Name(id=variable) if variable in variables:
+            return f"{variables[variable]}'s"
+    return "The"
+
+
+def _where_jobs_stand(queue: JobQueue) -> str:
+    """Return where the queue's jobs stand. Jobs that are done are named only if there are no others."""
+    jobs = queue.list_jobs()
+    if not jobs:
+        return "the queue has no jobs"
+    named = [job for job in jobs if job.status is not JobStatus.SUCCEEDED] or jobs
+    states = [_state(queue, job) for job in named[:_MOST_JOBS]]
+    if len(named) > _MOST_JOBS:
+        states.append("there are more jobs")
+    return ", and ".join(states)
+
+
+def _state(queue: JobQueue, job: JobView) -> str:
+    """Return why a worker can't have this job, such as "A holds J1 until 60.0 s"."""
+    if job.lease_until is not None:
+        return f"{job.worker_id} holds {job.id} until {seconds(job.lease_until)}"
+    if job.dead_reason == "attempts_exhausted":
+        attempts = "its only attempt" if job.attempts == 1 else f"{job.attempts} attempts"
+        return f"{job.id} is dead after {attempts}"
+    if job.status is not JobStatus.PENDING:
+        return f"{job.id} is {job.status}"
+    why = queue.why_not(job.id)
+    if why.startswith("due in") or why == "it is next":  # it can have become due since the poll
+        return f"{job.id} is ready from {seconds(job.next_run_at)}"
+    return f"{job.id} has to wait ({why})"

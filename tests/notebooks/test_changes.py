@@ -1,0 +1,132 @@
+"""A learner can change any number: the lesson goes on, or says from the queue why it can't."""
+
+import ast
+import subprocess
+import sys
+
+import pytest
+from lesson.endings import explain
+
+from tests.notebooks.conftest import NOTEBOOKS, Session, code_cells
+from tests.notebooks.edits import Edit, check_change_it, run_all, visible_cells
+
+CHANGE_IT = {
+    "03_zombies_and_fencing": [
+        Edit(
+            '"B", lease_millis=30_000',
+            '"B", lease_millis=8000',
+            "Nobody's",
+            {"b-reports": "B's report is refused", "invoices": "backs off from 39 s"},
+        ),
+        Edit('"A", lease_millis=30_000', '"A", lease_millis=3_600_000', "An hour", {"lease-end": "to 3600 s"}),
+        Edit(
+            "max_attempts=3",
+            "max_attempts=1",
+            "`None`",
+            {"b-polls": "B's poll returned None: J1 is dead after its only attempt. So the story ends here."},
+        ),
+    ],
+}
+
+
+@pytest.mark.parametrize("name", CHANGE_IT)
+def test_each_named_edit_has_the_answer_that_the_lesson_gives(name):
+    check_change_it(name, CHANGE_IT[name])
+
+
+def with_a_number_changed(source):
+    """Yield a cell's source with one of its whole numbers doubled or halved."""
+    tree = ast.parse(source)
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Constant) and type(node.value) is int and node.value > 1:
+            number = node.value
+            for node.value in (number * 2, number // 2):
+                yield ast.unparse(tree)
+            node.value = number
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", [name for name in CHANGE_IT if "02" <= name[:2] <= "04"])
+def test_no_changed_number_ends_in_a_traceback_or_blames_the_order(name):
+    cells = code_cells(name)
+    tried = 0
+    for cell_id, source in visible_cells(name).items():
+        for edited in with_a_number_changed(source):
+            tried += 1
+            shown = "\n".join(run_all(cells | {cell_id: edited}).values())
+            assert "To go on, click this cell" not in shown, edited
+    assert tried >= 10
+
+
+QUEUE = """import lesson
+from jobqueue import *
+clock = ManualClock()
+queue = JobQueue(clock, RetryPolicy(2, 1000, 1000))"""
+TAKEN = 'queue.submit("mail"); a = queue.poll("A", 5000)'
+POLL = 'b = queue.poll("B", 5000)\nb.token'
+
+
+def explanation(*sources):
+    """Run cells in a new session, and return what is shown in place of the last one's traceback."""
+    session = Session()
+    for place, source in enumerate(sources):
+        session.run(str(place), source)
+    return explain(session.failed[str(len(sources) - 1)], sources)
+
+
+@pytest.mark.parametrize(
+    ("before", "why"),
+    [
+        ("pass", "the queue has no jobs"),
+        (TAKEN, "A holds J1 until 5.0 s"),
+        (f"{TAKEN}; clock.advance(5999)", "J1 is ready from 6.0 s"),
+        (f"{TAKEN}; queue.complete('J1', a.token)", "J1 is SUCCEEDED"),
+        (f"{TAKEN}; clock.advance(6000); queue.poll('A', 1); clock.advance(1)", "J1 is dead after 2 attempts"),
+    ],
+)
+def test_an_empty_poll_is_explained_from_the_queue(before, why):
+    assert explanation(QUEUE, before, POLL).startswith(f"B's poll returned None: {why}. So the story ends")
+
+
+def test_an_empty_poll_is_found_in_a_function_and_without_a_variable():
+    work = "def work(name):\n    lease = queue.poll(name, 1)\n    return lease.job_id"
+    assert explanation(QUEUE, work, "work('C')").startswith("C's poll returned None")
+    assert explanation(QUEUE, "queue.poll('D', 1).token").startswith("D's poll returned None")
+
+
+def test_the_order_is_blamed_only_if_it_is_the_cause():
+    assert "This cell has run before" in explanation(QUEUE, "queue.submit('mail')", POLL, POLL)
+    assert "run before" not in explanation(QUEUE, "queue.submit('mail')", POLL, QUEUE, POLL)
+    late = explanation(QUEUE, "clock.advance(9000)", "clock.advance_to(5000)")
+    assert late.startswith("This step belongs at 5.0 s, but the steps before it take until 9.0 s.")
+    dead = f"{TAKEN}; clock.advance(9); queue.fail('J1', a.token, permanent=True)"
+    assert "Now J1 is DEAD." in explanation(QUEUE, dead, "clock.advance_to(queue.view('J1').next_run_at)")
+
+
+def test_a_refusal_is_a_sentence_and_a_learners_own_mistake_keeps_its_traceback():
+    assert explanation(QUEUE, "queue.poll('A', 0)").startswith("The queue raised `ValueError`: lease_millis")
+    assert explanation(QUEUE, "queue.cancel('J9')").startswith("The queue raised `UnknownJobError`")
+    assert explanation(QUEUE, "int('five')") is None
+    assert explanation(QUEUE, TAKEN, "mine = None\nmine.token") is None
+
+
+SHELL = """
+import json
+from IPython.core.interactiveshell import InteractiveShell
+shell = InteractiveShell.instance(colors="nocolor")
+notebook = json.load(open("03_zombies_and_fencing.ipynb"))
+cells = {cell["id"]: "".join(cell["source"]) for cell in notebook["cells"]}
+cells["a-polls"] = cells["a-polls"].replace("max_attempts=3", "max_attempts=1")
+for cell in "imports a-polls lease-end lease-end at-lease-end lease-end-reveal b-polls b-polls".split():
+    shell.run_cell(cells[cell], store_history=True)
+"""
+
+
+@pytest.mark.slow
+def test_in_a_shell_a_question_shown_twice_or_a_second_try_is_no_wrong_order(tmp_path, monkeypatch):
+    monkeypatch.setenv("IPYTHONDIR", str(tmp_path))
+    monkeypatch.setenv("PYTHONUTF8", "1")
+    said = subprocess.check_output([sys.executable, "-c", SHELL], cwd=NOTEBOOKS, encoding="utf-8")
+    assert "Here it is “DEAD”; in the lesson as written it is “PENDING”.\n" in said
+    assert said.count("B's poll returned None: J1 is dead after its only attempt. So the story ends") == 2
+    assert "Traceback" not in said
