@@ -14,7 +14,7 @@ def test_one_switch_ends_the_storm_and_the_address_keeps_the_moment(page):
     expect(page.locator("[data-text=useful]").first).to_have_text("0")
     page.get_by_role("switch", name="Retry budget").check()
     expect(page.locator("#verdict")).to_contain_text("Recovers")
-    expect(page.locator(".curve.before")).to_have_count(3)
+    expect(page.locator(".ch-curve.ch-before")).to_have_count(3)
     done = page.locator("[data-text=done]").inner_text()
     page.reload()
     expect(page.locator("[data-text=clock]")).to_have_text("100 s")
@@ -31,8 +31,16 @@ def test_bo_stands_behind_the_burst_and_a_projector_shows_all_three_charts(page)
     bo, line = (page.locator(f"path[fill='url(#{name})']").bounding_box() for name in ("bo", "new"))
     assert bo["x"] == pytest.approx(line["x"])
     assert 0 < bo["width"] < line["width"] / 4
-    last = page.locator(".plot").last.bounding_box()
+    last = page.locator(".ch-plot").last.bounding_box()
     assert last["y"] + last["height"] <= 720
+
+
+@pytest.mark.parametrize("preset", ["storm", "noisy"])
+def test_a_phones_first_screen_has_a_whole_chart(page, preset):
+    page.set_viewport_size({"width": 390, "height": 720})
+    page.goto(f"/load?preset={preset}")
+    first = page.locator(".ch-plot").first.bounding_box()
+    assert first["y"] + first["height"] <= 720
 
 
 @pytest.mark.pages("waiting.html")

@@ -133,12 +133,6 @@ def test_threads_are_shown_with_whole_lines_and_a_verdict():
     assert page.count("if job not in self.owner), None)") >= 2
 
 
-def test_a_chart_has_its_threshold_and_no_row_of_zeros():
-    shown = lesson.bars({"age": [1, 2], "rings": [0, 0]}, "ab", title="Night", limit=("threshold", 5))
-    assert {"threshold", "none"} <= set(words(shown))
-    assert "0" not in words(shown)
-
-
 def test_admission_control_does_what_the_lesson_says():
     day = run("10_capacity_and_overload", ["imports", "day"]).names["day"]
     assert day(lambda _: True).text.endswith("At most 70 jobs wait, and 0 are refused.")

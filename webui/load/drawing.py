@@ -1,44 +1,47 @@
 """What the load lab draws: three charts of a run, and a frame of numbers and shapes for each second."""
 
 import math
-from collections.abc import Sequence
-from dataclasses import dataclass
+from functools import partial
 
-from jobqueue.simulation.load import LoadRun, Sample, verdict_of
+from markupsafe import Markup
+
+from jobqueue.simulation.drawing.svg import tag
+from jobqueue.simulation.load import LoadRun, Sample, curves, verdict_of
 from jobqueue.simulation.load.run import slowdown
 from jobqueue.simulation.load.settings import BANK_CAPACITY, SECONDS, TIMEOUT_MILLIS
 from jobqueue.simulation.load.verdict import STUCK, UNFAIR
 from jobqueue.wording import plural
 
-WIDTH, HEIGHT = 900, 90
-"""The size of a chart in SVG units; the page stretches it to fit."""
 COLUMNS, READY_ROWS, SHELF_ROWS = 70, 18, 5
 """The sizes of the dot grids: their columns, and the rows for ready jobs and for jobs that back off."""
 WORKER_ROWS = 10
-_SMOOTHING_SECONDS = 2
 
 
-@dataclass(frozen=True, slots=True)
-class Chart:
-    """One chart: the top of its scale, and the paths of its curves by CSS class, from back to front."""
+def charts_of(run: LoadRun, ghost: LoadRun | None, second: int) -> dict[str, Markup]:
+    """Return the charts of backlog, work and wait, and their time axis, with the playhead at `second`.
 
-    top: int
-    paths: dict[str, str]
-
-
-def charts_of(run: LoadRun, ghost: LoadRun | None) -> dict[str, Chart]:
-    """Return the charts of backlog, work and wait. `ghost` is an earlier run, drawn on the same scales."""
-    curves = _curves(run)
+    `ghost` is an earlier run, which is drawn on the same scales.
+    """
+    backlog, work, wait = curves.backlog(run), curves.attempts(run), curves.waits(run)
     if ghost:
-        before = _curves(ghost)
-        curves["backlog"]["before"] = before["backlog"]["backlog"]
-        curves["work"]["before"] = before["work"]["wasted" if is_stuck(ghost) else "useful"]
-        curves["wait"]["before"] = before["wait"]["slowest"]
-    charts = {}
-    for name, lines in curves.items():
-        top = _round_top(max(max(values) for values in lines.values()))
-        charts[name] = Chart(top, {kind: _path(values, top) for kind, values in lines.items()})
-    return charts
+        backlog["before"] = curves.backlog(ghost)["plain"]
+        work["before"] = curves.attempts(ghost)["wasted" if is_stuck(ghost) else "good"]
+        wait["before"] = curves.waits(ghost)["slowest"]
+    follows = {"x": _playhead(second), "data-set": "x playhead"}
+    playhead = tag("rect", cls="playhead", width=2, y="-8%", height="116%", **follows)
+    draw = partial(curves.draw, run, front=playhead)
+    last = run.samples[-1]
+    charts = {
+        "backlog": draw(backlog, f"Backlog over time. It ends at {last.backlog:,} jobs."),
+        "work": draw(work, f"Attempts over time: {last.done:,} useful, {last.wasted:,} wasted."),
+        "wait": draw(wait, "Waiting time from submit to hand-out, over time.", unit=" s"),
+        "axis": curves.time_axis(run),
+    }
+    return {name: Markup(html) for name, html in charts.items()}  # noqa: S704 - `tag` escapes
+
+
+def _playhead(second: int) -> str:
+    return f"{second * 100 / SECONDS:.2f}%"
 
 
 def is_stuck(run: LoadRun) -> bool:
@@ -49,32 +52,6 @@ def is_stuck(run: LoadRun) -> bool:
 def is_good(run: LoadRun) -> bool:
     """Return whether a run's verdict gets a green tick."""
     return verdict_of(run).word not in {STUCK, UNFAIR}
-
-
-def _curves(run: LoadRun) -> dict[str, dict[str, Sequence[float]]]:
-    useful, wasted = (
-        [run.rate(total, max(1, second), _SMOOTHING_SECONDS) for second in range(SECONDS + 1)]
-        for total in ("done", "wasted")
-    )
-    return {
-        "backlog": {"backlog": [sample.backlog for sample in run.samples]},
-        "work": {"wasted": [sum(both) for both in zip(useful, wasted, strict=True)], "useful": useful},
-        "wait": {
-            "slowest": [sample.slowest_wait_millis / 1000 for sample in run.samples],
-            "typical": [sample.typical_wait_millis / 1000 for sample in run.samples],
-        },
-    }
-
-
-def _round_top(highest: float) -> int:
-    """Return a round, even number that is at least `highest`: the chart labels it and its half."""
-    unit: int = 10 ** max(0, len(str(math.ceil(highest))) - 2)
-    return next(top * unit for top in (2, 4, 10, 16, 20, 30, 40, 60, 80, 100) if top * unit >= highest)
-
-
-def _path(values: Sequence[float], top: int) -> str:
-    points = (f"{x * WIDTH / SECONDS:g},{HEIGHT - value * HEIGHT / top:.1f}" for x, value in enumerate(values))
-    return "M" + " ".join(points)
 
 
 def jobs_per_dot(run: LoadRun) -> int:
@@ -96,7 +73,7 @@ def frames_of(run: LoadRun) -> list[dict[str, str]]:
         frames.append(
             {
                 "clock": f"{second} s",
-                "playhead": f"{second * 100 / SECONDS:.2f}%",
+                "playhead": _playhead(second),
                 "backing_off": f"{sample.backing_off:,}",
                 "ready": f"{sample.new + sample.retries:,}",
                 "backlog": f"{sample.backlog:,}",

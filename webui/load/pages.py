@@ -4,6 +4,7 @@ from urllib.parse import parse_qsl, urlencode
 
 from flask import Blueprint, Response, abort, current_app, make_response, render_template, request
 
+from jobqueue.simulation.drawing import plot_style
 from jobqueue.simulation.load import PRESETS, LoadRun, LoadSettings, settings, verdict_of
 from webui.board.boards import number_of
 from webui.load import drawing
@@ -35,6 +36,12 @@ def lab() -> Response | str:
     return _page(preset, runs[0], None if earlier == chosen else runs[1], second)
 
 
+@load.get("/plot.css")
+def plot_sheet() -> Response:
+    """Return the style sheet of the charts. Python holds it, because notebooks need it too."""
+    return Response(plot_style.STYLE, mimetype="text/css")
+
+
 def _page(preset: str, run: LoadRun, ghost: LoadRun | None, second: int) -> str:
     def address(shown: LoadSettings, before: LoadSettings | None) -> str:
         return f"?{query_of(preset, shown)}" + (
@@ -51,7 +58,7 @@ def _page(preset: str, run: LoadRun, ghost: LoadRun | None, second: int) -> str:
         switches=[each for each in SWITCHES if each.name != "turns" or run.settings.neighbour],
         sliders=SLIDERS,
         verdict=verdict_of(run),
-        charts=drawing.charts_of(run, ghost),
+        charts=drawing.charts_of(run, ghost, second),
         frames=drawing.frames_of(run),
         second=second,
         query=query_of(preset, run.settings),

@@ -6,6 +6,7 @@ time_axis.py      the one renderer of lanes on a time axis; time_axis_style.py h
 lanes.py          a timeline as such lanes
 timeline_svg.py   a timeline with its description, for lessons and files
 state_diagram.py  a job's states, and its path through them
+plot.py           the one renderer of bars and curves on a scale; plot_style.py has its looks
 bar_chart.py      shares and ages
 columns.py        as HTML: the steps of several workers, side by side
 """

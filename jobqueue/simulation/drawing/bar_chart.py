@@ -8,7 +8,7 @@ _WIDTH, _ROW, _BAR, _LEFT, _RIGHT = 440, 30, 14, 76, 144
 
 STYLE = style_sheet("""
 .ch-rail{fill:var(--sunk)}.ch-bar{fill:var(--ready)}.ch-promise{stroke:var(--ink);stroke-width:2}
-.tl-text{font:12px ui-monospace,"DejaVu Sans Mono",monospace;fill:var(--ink-2)}
+.tl-text{font:13px system-ui,"DejaVu Sans",sans-serif;fill:var(--ink-2)}
 .tl-name{font-weight:700;fill:var(--ink)}
 """)
 """The style sheet of a chart that stands alone."""

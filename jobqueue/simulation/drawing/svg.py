@@ -51,6 +51,15 @@ def style_sheet(rules: str) -> str:
     return re.sub(r"var\(--([\w-]+)\)", lambda found: PALETTE[found[1]], rules + _CAPS) + _AT_NIGHT
 
 
+def themed(rules: str) -> str:
+    """Return CSS on one line that takes the board's colours, or the light ones in a notebook or a file."""
+
+    def with_fallback(found: re.Match[str]) -> str:
+        return f"var(--{found[1]},{PALETTE[found[1]]})" if found[1] in PALETTE else found[0]
+
+    return re.sub(r"var\(--([\w-]+)\)", with_fallback, " ".join(rules.split()))
+
+
 def frame(shapes: Iterable[str], width: float, height: float, title: str, style: str = "") -> str:
     """Wrap shapes in a complete `<svg>` element with a title, and return its markup.
 

@@ -3,7 +3,8 @@
     run = simulate(replace(PRESETS["storm"].settings, budget=True))
     verdict_of(run)   # Recovers: The backlog is gone ...
 
-`settings` has what can be changed, `run` the simulation and its samples, `verdict` the sentence about a run.
+`settings` has what can be changed, `run` the simulation and its samples, `verdict` the sentence about a run,
+and `curves` its charts.
 """
 
 from jobqueue.simulation.load.run import LoadRun, Sample, simulate

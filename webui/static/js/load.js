@@ -87,9 +87,9 @@ document.addEventListener("change", ({ target }) => target.id === "at" && pause(
 document.addEventListener("click", ({ target }) => target.id === "play" && (playing ? pause() : play()));
 for (const kind of ["pointerdown", "pointermove"]) {
   document.addEventListener(kind, (event) => {
-    const box = event.buttons && event.target.closest?.(".plot") && document.querySelector(".axis").getBoundingClientRect();
+    const box = event.buttons && event.target.closest?.(".ch-plot") && document.querySelector(".ch-axis").getBoundingClientRect();
     if (!box) return;
     show(Math.round(Math.min(1, Math.max(0, (event.clientX - box.left) / box.width)) * (frames.length - 1)));
   });
 }
-document.addEventListener("pointerup", ({ target }) => target.closest?.(".plot") && pause());
+document.addEventListener("pointerup", ({ target }) => target.closest?.(".ch-plot") && pause());

@@ -1,0 +1,163 @@
+"""The one renderer of numbers on a vertical scale, as bars or curves, for the lessons and the load lab.
+
+Places are percentages and the SVG has no view box, so a plot fits any width and its words keep their size.
+`plot_style.py` has the looks.
+"""
+
+import math
+from collections.abc import Callable, Iterable, Sequence
+
+from jobqueue.simulation.drawing.svg import tag
+
+_WIDTHS = {"ch-narrow": 240, "ch-medium": 420, "ch-wide": 620}
+"""Labels are chosen once for each of these least widths, in pixels. The style sheet shows one choice."""
+_LETTER_PIXELS = 8
+_GAP_PIXELS = 6
+_ROUND_STEPS = (1, 2, 5, 10, 20, 30, 50, 100, 200, 500)
+_BAR_SHARE = 0.8
+_WIDEST_BAR_PERCENT = 16
+
+
+def round_top(highest: float) -> int:
+    """Return a round, even number that is at least `highest`: a plot labels it and its half.
+
+    >>> [round_top(highest) for highest in (0, 2, 2.1, 60, 61, 1700)]
+    [2, 2, 4, 60, 80, 2000]
+    """
+    unit: int = 10 ** max(0, len(str(math.ceil(highest))) - 2)
+    return next(top * unit for top in (2, 4, 10, 16, 20, 30, 40, 60, 80, 100) if top * unit >= highest)
+
+
+def plot(marks: Iterable[str], top: int, words: Callable[[int], str], summary: str) -> str:
+    """Return marks, such as `bars` or `curve`, in front of a scale from 0 to `top`, as HTML.
+
+    Args:
+        marks: from back to front.
+        top: the number at the upper edge.
+        words: how the scale's numbers are written.
+        summary: what the plot shows, for screen readers.
+    """
+    scale = []
+    for number in (0, top // 2, top):
+        y = _y(number, top)
+        scale.append(tag("line", cls="ch-grid", x2="100%", y1=y, y2=y))
+        scale.append(tag("text", words(number), cls="ch-scale", x=-8, y=y, dy=4))
+    svg = tag("svg", raw="".join([*scale, *marks]))
+    return tag("div", raw=svg, cls="ch-plot", role="img", **{"aria-label": summary})
+
+
+def bars(numbers: Sequence[int], top: int, looks: Sequence[str], tooltips: Sequence[str]) -> str:
+    """Return a bar for each number that isn't 0, with its look and its tooltip."""
+    shapes = []
+    for place, number in enumerate(numbers):
+        if number:
+            width = min(_BAR_SHARE * 100 / len(numbers), _WIDEST_BAR_PERCENT)
+            shape = tag(
+                "rect",
+                raw=tag("title", tooltips[place]),
+                cls=f"ch-column ch-{looks[place]}",
+                x=_percent(_middle(place, len(numbers)) - width / 2),
+                y=_y(number, top),
+                width=_percent(width),
+                height=_percent(100 * number / top),
+            )
+            shapes.append(shape)
+    return "".join(shapes)
+
+
+def numbers_on_bars(numbers: Sequence[int], top: int, words: Callable[[int], str]) -> str:
+    """Return each bar's number above it; where they don't all fit, only the first of the highest."""
+    if not any(numbers):
+        return tag("text", "none", cls="ch-label", x="50%", y="100%", dy=-6)
+    texts = [
+        tag("text", words(number), cls="ch-number", x=_x(place, len(numbers)), y=_y(number, top), dy=-5)
+        for place, number in enumerate(numbers)
+    ]
+    highest = texts[numbers.index(max(numbers))]
+    choices = []
+    for size, pixels in _WIDTHS.items():
+        all_fit = _step([words(number) for number in numbers], pixels) == 1
+        choices.append(tag("g", raw="".join(texts) if all_fit else highest, cls=size))
+    return "".join(choices)
+
+
+def curve(numbers: Sequence[float], top: int, look: str) -> str:
+    """Return a curve from the left edge to the right one, and the area below it."""
+    step = 1000 / (len(numbers) - 1)
+    points = (f"{place * step:.1f},{100 - 100 * number / top:.1f}" for place, number in enumerate(numbers))
+    path = "M" + " ".join(points)
+    area = tag("path", cls=f"ch-area ch-{look}", d=f"{path}V100H0Z")
+    line = tag("path", cls=f"ch-curve ch-{look}", d=path)
+    return tag("svg", raw=area + line, viewBox="0 0 1000 100", preserveAspectRatio="none")
+
+
+def threshold(name: str, number: int, top: int) -> str:
+    """Return a dashed line across the plot, with its name."""
+    y = _y(number, top)
+    line = tag("line", cls="ch-threshold", x2="100%", y1=y, y2=y)
+    return line + tag("text", name, cls="ch-alarm", x="100%", y=y, dy=-5)
+
+
+def shade(start: float, stop: float) -> str:
+    """Return a shaded stretch between two shares of the width, such as an outage."""
+    return tag(
+        "rect", cls="ch-shade", x=_percent(100 * start), width=_percent(100 * (stop - start)), height="100%"
+    )
+
+
+def interval(start: float, stop: float) -> str:
+    """Return a line for `axis` between two shares of the width, with a filled start and a hollow end."""
+    left, right = _percent(100 * start), _percent(100 * stop)
+    line = tag("line", cls="ch-curve ch-plain", x1=left, x2=right, y1=12, y2=12)
+    filled = tag("circle", cls="ch-start", cx=left, cy=12, r=6)
+    return line + filled + tag("circle", cls="ch-column ch-plain", cx=right, cy=12, r=6)
+
+
+def key(look: str) -> str:
+    """Return a sample of a look, to stand beside its name."""
+    return tag("i", cls=f"ch-key ch-{look}")
+
+
+def axis(labels: Iterable[str]) -> str:
+    """Return the strip below a plot, with labels made by `label`."""
+    return tag("div", raw=tag("svg", raw="".join(labels)), cls="ch-axis", **{"aria-hidden": "true"})
+
+
+def label(words: str, share: float) -> str:
+    """Return a label for `axis`, centred at a share of the width."""
+    return tag("text", words, cls="ch-label", x=_percent(100 * share), y=14)
+
+
+def axis_of_bars(labels: Sequence[str]) -> str:
+    """Return the strip below bars. Where the labels would touch, it has every second one, or fewer."""
+    texts = [label(words, _middle(place, len(labels)) / 100) for place, words in enumerate(labels)]
+    return axis(
+        tag("g", raw="".join(texts[:: _step(labels, pixels)]), cls=size) for size, pixels in _WIDTHS.items()
+    )
+
+
+def names_of_bars(names: Sequence[str]) -> str:
+    """Return the strip below a few bars that all need their names. A long name wraps."""
+    return tag("div", raw="".join(tag("span", name) for name in names), cls="ch-names")
+
+
+def _step(labels: Sequence[str], pixels: int) -> int:
+    """Return the smallest round n for which every n-th label fits into this width."""
+    needed = len(labels) * (_LETTER_PIXELS * max(map(len, labels), default=0) + _GAP_PIXELS)
+    return next((step for step in _ROUND_STEPS if needed <= step * pixels), len(labels))
+
+
+def _middle(place: int, count: int) -> float:
+    return 100 * (place + 0.5) / count
+
+
+def _x(place: int, count: int) -> str:
+    return _percent(_middle(place, count))
+
+
+def _y(number: float, top: int) -> str:
+    return _percent(100 - 100 * number / top)
+
+
+def _percent(percent: float) -> str:
+    return f"{round(percent, 2):g}%"

@@ -1,0 +1,61 @@
+"""A run's backlog, attempts and waits as curves over time, for the load lab's page and for lesson 10."""
+
+from collections.abc import Sequence
+
+from jobqueue.simulation.drawing import plot
+from jobqueue.simulation.load.run import LoadRun
+from jobqueue.simulation.load.settings import SECONDS
+
+Curves = dict[str, Sequence[float]]
+"""A number for each second, by the curve's look, from back to front."""
+
+_SMOOTHING_SECONDS = 2
+
+
+def backlog(run: LoadRun) -> Curves:
+    """Return how many jobs wait."""
+    return {"plain": [sample.backlog for sample in run.samples]}
+
+
+def attempts(run: LoadRun) -> Curves:
+    """Return the useful attempts per second, and the wasted ones stacked on top of them."""
+    useful, total = [], []
+    for second in range(SECONDS + 1):
+        until = max(1, second)  # at 0 s there is no rate yet
+        useful.append(run.rate("done", until, _SMOOTHING_SECONDS))
+        total.append(useful[-1] + run.rate("wasted", until, _SMOOTHING_SECONDS))
+    return {"wasted": total, "good": useful}
+
+
+def waits(run: LoadRun) -> Curves:
+    """Return the slowest and the typical wait, in seconds."""
+    return {
+        "slowest": [sample.slowest_wait_millis / 1000 for sample in run.samples],
+        "typical": [sample.typical_wait_millis / 1000 for sample in run.samples],
+    }
+
+
+def draw(run: LoadRun, curves: Curves, summary: str, *, unit: str = "", full: int = 0, front: str = "") -> str:
+    """Return curves as HTML, with the run's outage shaded.
+
+    Args:
+        run: the run that they belong to.
+        curves: what to draw.
+        summary: what they show, for screen readers.
+        unit: what follows each number of the scale.
+        full: the scale reaches at least this high, so that runs can be compared.
+        front: SVG to draw over the curves.
+    """
+    top = plot.round_top(max(full, *(max(numbers) for numbers in curves.values())))
+    marks = [plot.curve(numbers, top, look) for look, numbers in curves.items()]
+    if outage := run.settings.outage:
+        marks.insert(0, plot.shade(outage.start / 1000 / SECONDS, outage.stop / 1000 / SECONDS))
+    return plot.plot([*marks, front], top, lambda number: f"{number:,}{unit}", summary)
+
+
+def time_axis(run: LoadRun) -> str:
+    """Return the strip of seconds that stands below the curves. A second line names the outage."""
+    html = plot.axis(plot.label(f"{second} s", second / SECONDS) for second in range(0, SECONDS + 1, 30))
+    if outage := run.settings.outage:
+        html += plot.axis([plot.label("bank down", (outage.start + outage.stop) / 2000 / SECONDS)])
+    return html
