@@ -37,7 +37,7 @@ test: | plan-test $(READY) ## the quicker tests, in about 4 minutes (browser tes
 check: | plan-check $(OTHER_QUEUES) ## what continuous integration runs: all but the heavy runs
 	@$(MAKE) --no-print-directory -j2 lint types notebooks-clean
 	@$(BIN)/jobkit verify
-	@$(PYTEST) $(ALL_PLUGINS) $(SIDE_BY_SIDE) --durations=25
+	@$(PYTEST) $(ALL_PLUGINS) $(SIDE_BY_SIDE) -m "not long" --durations=25
 
 check-long: | plan-check-long $(OTHER_QUEUES) ## the heavy runs: soaks, long walks, many seeds
 	@$(PYTEST) $(ALL_PLUGINS) -n auto -vv -m long --timeout=0 --durations=0 --durations-min=1

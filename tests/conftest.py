@@ -28,6 +28,21 @@ for _name in ("no_proxy", "NO_PROXY"):
 gc.set_threshold(50_000)
 
 
+@pytest.hookimpl(tryfirst=True)  # before xdist reads its options
+def pytest_cmdline_main(config: pytest.Config) -> None:
+    """Let plain `pytest` run what `make test` runs. A path, `-m`, `-k` or `--rewrite` also gets slow tests."""
+    arguments = config.invocation_params.args
+    has_path = config.args_source is pytest.Config.ArgsSource.ARGS
+    has_filter = any(argument.startswith(("-m", "-k", "--rewrite")) for argument in arguments)
+    if not has_path and not has_filter and config.option.markexpr == "not long":
+        config.option.markexpr = "not long and not slow"
+    is_xdist_worker = hasattr(config, "workerinput")
+    if not arguments and config.pluginmanager.hasplugin("xdist") and not is_xdist_worker:
+        config.option.numprocesses = "auto"
+        config.option.dist = "loadfile"
+        config.option.loadscopereorder = False
+
+
 @pytest.hookimpl(tryfirst=True)  # before `-m` looks at the marks
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """Mark the slow folders' tests, and start with the workers' tests.

@@ -12,8 +12,7 @@ from exercises.grader.judging.catalogue import Exercise, find
 from exercises.grader.judging.records import CheckResult, Diagnosis, Verdict
 from exercises.grader.judging.records import Result as Found
 from exercises.grader.progress.progress_file import Progress
-from webui.cli import exercises as exercise_commands
-from webui.cli import main
+from webui.cli import checking, main
 
 JOBKIT = main
 EX07 = find("ex07")
@@ -49,7 +48,7 @@ def clock(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Clock:
     """A folder of one's own, and a clock that stands still."""
     monkeypatch.chdir(tmp_path)
     shown = Clock()
-    monkeypatch.setattr(exercise_commands, "time", shown)
+    monkeypatch.setattr(checking, "time", shown)
     monkeypatch.setattr(runner, "run", found)
     return shown
 

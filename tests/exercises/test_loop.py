@@ -210,7 +210,7 @@ def test_answers_of_a_folders_own_win_and_a_strangers_are_left_alone(own_folder,
     Path("ada/answers").mkdir(parents=True)
     monkeypatch.chdir("ada")
     jobkit("start", "ex04")
-    found = sorted(path.relative_to(own_folder).as_posix() for path in own_folder.rglob("*.py"))
+    found = sorted(path.relative_to(own_folder).as_posix() for path in own_folder.rglob("ex*.py"))
     assert found == ["queues/ada/answers/ex04_backoff.py", "queues/answers/ex03_tokens.py"]
 
 

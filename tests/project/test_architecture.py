@@ -72,7 +72,7 @@ LAYERS = (
     ("jobqueue.testing",),
     ("exercises", "exercises.escaping", "exercises.files", "exercises.postgres_server"),
     ("exercises.course",),
-    ("exercises.grader",),
+    ("exercises.grader", "exercises.conftest"),
     ("exercises.harness",),
     ("exercises.playback",),
     ("webui",),

@@ -1,7 +1,6 @@
 """The exercise commands of `jobkit`: they read the arguments, ask the grader, and print. No rule lives here."""
 
 import json
-import time
 from collections.abc import Callable
 from functools import wraps
 from typing import ParamSpec, TypeVar
@@ -21,7 +20,9 @@ from exercises.grader.progress.outlook import outlook
 from exercises.grader.progress.progress_file import Progress, mark
 from exercises.grader.reports import interview, report
 from exercises.grader.reports.hints import shown_hints
+from webui.cli.checking import check_answer, is_rehearsed, now, save
 from webui.cli.own_exercises import own_exercises
+from webui.cli.pytest_setup import pytest_advice, write_conftest
 from webui.cli.terminal import beside, examples, say, say_lines, show
 
 NO_SANDBOX = (
@@ -54,12 +55,9 @@ def explained(command: Callable[P, R]) -> Callable[P, R]:
 
 
 def keep(progress: Progress) -> None:
-    """Save the progress. A failure only prints a warning, so that it doesn't hide the check's result."""
-    try:
-        progress.write()
-    except (ExerciseError, OSError) as problem:
-        warn(f"Your progress was not saved: {problem}")
-    warn(progress.warning)
+    """Save the progress, and print what went wrong."""
+    for warning in save(progress):
+        warn(warning)
 
 
 def warn(words: str | None) -> None:
@@ -121,14 +119,16 @@ def begin(exercise: Exercise, *, clock: bool = False, no_hints: bool = False, mi
     """Create the answer file from the starter unless it exists, and print how to begin."""
     progress = Progress.read(workplace())
     if clock:
-        challenge.start(
-            progress.of(exercise.id), exercise, int(time.time()), no_hints=no_hints, minutes=minutes
-        )
+        challenge.start(progress.of(exercise.id), exercise, now(), no_hints=no_hints, minutes=minutes)
     answer = AnswerFile.of(exercise, workplace())
     fresh = answer.start(exercise)
+    write_conftest(answer.path.parent)
     progress.note_started(exercise.id)
     keep(progress)
-    show(report.opening(exercise, answer, fresh=fresh))
+    *introduction, next_command = report.opening(exercise, answer, fresh=fresh)
+    show(introduction)
+    say(pytest_advice(answer.path))
+    show([next_command])
     if no_hints and not fresh:
         say(f"To rehearse from a blank file: jobkit reset {exercise.short}")
     tell_time(progress, exercise)
@@ -137,14 +137,8 @@ def begin(exercise: Exercise, *, clock: bool = False, no_hints: bool = False, mi
 
 def tell_time(progress: Progress, exercise: Exercise) -> None:
     """Print the state of a timed exercise's clock, if one was started."""
-    if said := challenge.words(progress.of(exercise.id), exercise, int(time.time())):
+    if said := challenge.words(progress.of(exercise.id), exercise, now()):
         say(said)
-
-
-def is_rehearsed(progress: Progress, exercise: Exercise) -> bool:
-    """Return whether the learner is doing this exercise against the clock with --no-hints right now."""
-    state = progress.exercises.get(exercise.id)
-    return state is not None and challenge.is_rehearsal(state, exercise, int(time.time()))
 
 
 def refuse_in_rehearsal(progress: Progress, exercise: Exercise, what: str) -> None:
@@ -232,25 +226,16 @@ def graded(
 
     The progress is saved first, so a pipe that closes early, as with `head`, loses only the output.
     """
-    result = runner.run(exercise, text, answer.path, helpers=answer.helpers(text))
-    progress = Progress.read(workplace())  # only now: the board or a notebook may have written it meanwhile
-    progress.note_result(result, text)
-    challenge.note(progress.of(exercise.id), exercise, result, int(time.time()))
-    keep(progress)
-    hints = not is_rehearsed(progress, exercise)
-    if not hints:  # the progress keeps the diagnosis, for `jobkit hint` afterwards
-        result = challenge.without_hints(result)
+    write_conftest(answer.path.parent)
+    checked = check_answer(exercise, answer, text)
+    for warning in checked.warnings:
+        warn(warning)
     if tell:
-        watch = None
-        if hints and not result.passed:
-            from webui.cli.board_link import watch_line  # noqa: PLC0415 - a right answer needs no HTTP client
-
-            watch = watch_line(exercise, result, workplace())
-        show(report.lines(result, exercise, watch, every=every, hints=hints, commands=commands))
-        tell_time(progress, exercise)
-        if result.passed:
+        show(checked.report(every=every, commands=commands))
+        tell_time(checked.progress, exercise)
+        if checked.result.passed:
             show(interview.lines(exercise, text, answer.path, answer.helpers(text)))
-    return result, progress
+    return checked.result, checked.progress
 
 
 @click.command(epilog=examples("jobkit hint", "jobkit hint ex03"))

@@ -1,0 +1,29 @@
+"""Tells somebody who runs pytest on an exercise's folder how to start that exercise."""
+
+from pathlib import Path
+
+import pytest
+
+from exercises.grader.judging.catalogue import EXERCISES, folders
+
+
+def pytest_collection(session: pytest.Session) -> None:
+    """End the run with the two commands to type, in place of "no tests ran"."""
+    config = session.config
+    if config.getoption("doctestmodules", default=False):
+        return
+    for argument in config.args:
+        path = (config.invocation_params.dir / argument.partition("::")[0]).resolve()
+        if (exercise := _exercise_at(path)) is not None:
+            raise pytest.UsageError(
+                "The tests run on your own answer, in answers/. Begin with:\n\n"
+                f"    jobkit start {exercise.partition('_')[0]}\n"
+                f"    pytest answers/{exercise}.py"
+            )
+
+
+def _exercise_at(path: Path) -> str | None:
+    """Return the id of the exercise whose folder has this path; for the folder of all, the first one's."""
+    if path == EXERCISES:
+        return folders(EXERCISES)[0].name
+    return next((folder.name for folder in folders(EXERCISES) if path.is_relative_to(folder)), None)

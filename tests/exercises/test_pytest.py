@@ -1,0 +1,174 @@
+"""`pytest answers`, run as a learner runs it: in a process of its own, after `jobkit start`."""
+
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+from xml.etree import ElementTree
+
+import pytest
+from click.testing import CliRunner
+
+from exercises.grader.judging import catalogue
+from exercises.grader.progress.progress_file import Progress
+from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
+from webui.cli import main
+
+ROOT = Path(__file__).parents[2]
+ANSWER = Path("answers", "ex03_tokens.py")
+TRUSTS_ZOMBIES = OWN_ANSWER.replace(" or token != job.token", "")
+
+
+@pytest.fixture(autouse=True)
+def learners_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+
+
+def jobkit(*words: str) -> str:
+    return CliRunner().invoke(main, words, catch_exceptions=False).output
+
+
+def start(answer: str, *flags: str) -> None:
+    jobkit("start", "ex03", *flags)
+    ANSWER.write_text(answer, encoding="utf-8")
+
+
+def run_pytest(*words: str, typed: str = "", cwd: Path = Path()) -> subprocess.CompletedProcess[str]:
+    return subprocess.run(
+        [sys.executable, "-P", "-m", "pytest", "--disable-plugin-autoload", *words],
+        cwd=cwd,
+        env=os.environ | {"COLUMNS": "200", "PYTHONUTF8": "1"},
+        input=typed,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        encoding="utf-8",
+        check=False,
+    )
+
+
+def outcomes(*words: str) -> dict[str, str]:
+    """Run pytest, and return each test's outcome as its JUnit file has it."""
+    run_pytest(*words, "--junitxml=report.xml")
+    cases = ElementTree.parse("report.xml").iter("testcase")  # noqa: S314  pytest wrote it
+    return {case.attrib["name"]: case[0].tag if len(case) else "passed" for case in cases}
+
+
+def test_a_right_answer_passes_each_check_and_counts_as_progress():
+    start(OWN_ANSWER)
+    assert outcomes("answers") == {check.name: "passed" for check in EXERCISE.checks}
+    assert Progress.read(Path()).of(EXERCISE.id).has_passed
+
+
+def test_a_failure_shows_the_report_of_jobkit_check_and_no_traceback():
+    start(TRUSTS_ZOMBIES)
+    done = run_pytest(str(ANSWER), "-rsf")
+    assert done.returncode == 1
+    assert jobkit("check", "ex03") in done.stdout
+    assert "pytest_plugin" not in done.stdout
+    assert "ex03_tokens.py: It waits for zombie_fails.\n" in done.stdout
+    assert "::made_up_token - Complete with a made-up token is refused." in done.stdout
+    assert "Start with the check zombie_completes. It shows the mistake: Somebody is running it" in done.stdout
+
+
+def test_checks_are_chosen_like_other_tests():
+    start(TRUSTS_ZOMBIES)
+    assert outcomes(f"{ANSWER}::zombie_completes") == {"zombie_completes": "failure"}
+    assert outcomes("answers", "--lf") == {"zombie_completes": "failure"}
+    assert list(outcomes("-k", "task1")) == [check.name for check in EXERCISE.checks if check.task == 1]
+
+
+def test_the_answer_runs_in_one_process_that_is_not_pytests(tmp_path: Path):
+    log = tmp_path / "processes"
+    start(
+        f"{OWN_ANSWER}\nimport os\nwith open({str(log)!r}, 'a') as log:\n    log.write(f'{{os.getpid()}} ')\n"
+    )
+    assert run_pytest(str(ANSWER), "--collect-only").returncode == 0
+    assert not log.exists()
+    assert run_pytest(str(ANSWER)).returncode == 0
+    assert len(set(log.read_text(encoding="utf-8").split())) == 1
+
+
+def test_a_rehearsal_shows_no_diagnosis():
+    start(TRUSTS_ZOMBIES, "--minutes", "20", "--no-hints")
+    said = run_pytest("answers").stdout
+    assert "<-- here" in said
+    assert "mistake" not in said
+    assert "Hint" not in said
+    assert "No hints until the time is over." in said
+
+
+def test_an_unchanged_answer_doesnt_become_the_one_worked_on_last():
+    start(TRUSTS_ZOMBIES)
+    jobkit("check")
+    jobkit("start", "ex01")
+    run_pytest("answers")
+    assert Progress.read(Path()).last == "ex01_who_is_next"
+
+
+def test_an_answer_that_cant_be_read_is_explained():
+    start(OWN_ANSWER + "def (")
+    assert "Python cannot read the file: SyntaxError" in run_pytest("answers", "-x").stdout
+
+
+@pytest.mark.parametrize(
+    "settings", [[], ["-c", str(ROOT / "pyproject.toml"), "--rootdir=."]], ids=["none", "ours"]
+)
+def test_the_learners_own_tests_run(settings: list[str]):
+    """Also with the repository's settings: another import mode, warnings as errors, and a plugin's option."""
+    start(OWN_ANSWER)
+    Path("answers/test_mine.py").write_text(
+        "from ex03_tokens import TokenQueue\nfrom jobqueue import ManualClock\n"
+        "def test_beside(): assert TokenQueue(ManualClock()).submit('mail') == 'J1'\n",
+        encoding="utf-8",
+    )
+    jobkit("start", "ex13")
+    Path("answers/ex13_break_the_queue.py").write_text(
+        "def test_right(make_queue): assert make_queue()[0].submit('mail') == 'J1'\n"
+        "def test_wrong(make_queue): assert make_queue()[0].submit('mail') == 'J2'\n",
+        encoding="utf-8",
+    )
+    found = outcomes("answers", *settings, "-k", "test_beside or test_right or test_wrong or one_sound_test")
+    assert found == {
+        "test_beside": "passed",
+        "test_right": "passed",
+        "test_wrong": "failure",
+        "one_sound_test": "passed",
+    }
+    assert "assert 'J1' == 'J2'" in Path("report.xml").read_text(encoding="utf-8")
+
+
+def test_a_learners_conftest_stays_and_one_line_makes_it_work():
+    conftest = Path("answers/conftest.py")
+    conftest.parent.mkdir()
+    conftest.write_text("MINE = 1\n", encoding="utf-8")
+    advice = jobkit("start", "ex03").splitlines()[-2]
+    jobkit("check")
+    assert conftest.read_text(encoding="utf-8") == "MINE = 1\n"
+    conftest.write_text(f"MINE = 1\n{advice.rpartition(': ')[2]}\n", encoding="utf-8")
+    assert f"{len(EXERCISE.checks)} tests collected" in run_pytest("answers", "--collect-only").stdout
+
+
+def test_answers_of_an_earlier_release_work_after_a_check():
+    ANSWER.parent.mkdir()
+    ANSWER.write_text(OWN_ANSWER, encoding="utf-8")
+    jobkit("check", "ex03")
+    assert run_pytest("answers").returncode == 0
+
+
+def test_start_names_its_own_python_if_the_path_has_another_pytest(monkeypatch: pytest.MonkeyPatch):
+    monkeypatch.setattr(shutil, "which", lambda _: "/elsewhere/pytest")
+    assert sys.executable in jobkit("start", "ex03").splitlines()[-2]
+
+
+def test_a_pytest_without_jobkit_says_what_to_do():
+    start(OWN_ANSWER)
+    Path("without_jobkit.py").write_text("import sys\nsys.modules['webui'] = None\n", encoding="utf-8")
+    done = run_pytest("answers", "-o", "pythonpath=.", "-p", "without_jobkit")
+    assert done.returncode == pytest.ExitCode.USAGE_ERROR
+    assert "Activate jobkit's virtual environment" in done.stdout
+
+
+def test_an_exercises_own_folder_says_how_to_start():
+    said = run_pytest(str(catalogue.find("ex03").folder), cwd=ROOT).stdout
+    assert "jobkit start ex03\n    pytest answers/ex03_tokens.py" in said

@@ -1,0 +1,95 @@
+"""Checks an answer and saves the progress, for `jobkit check`, `jobkit watch` and pytest. It prints nothing."""
+
+import time
+from dataclasses import dataclass
+
+from exercises.grader import ExerciseError
+from exercises.grader.judging import runner
+from exercises.grader.judging.answers import AnswerFile
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.records import Result
+from exercises.grader.lines import Line
+from exercises.grader.progress import challenge
+from exercises.grader.progress.progress_file import Progress, mark
+from exercises.grader.reports import report
+
+
+@dataclass(frozen=True, slots=True)
+class Checked:
+    """An answer that was checked.
+
+    Attributes:
+        result: What the learner can see of the result: in a rehearsal, it has no diagnosis.
+        hints: False in a rehearsal.
+        warnings: What went wrong with the progress file.
+    """
+
+    exercise: Exercise
+    answer: AnswerFile
+    result: Result
+    progress: Progress
+    hints: bool
+    warnings: list[str]
+
+    @property
+    def notes(self) -> list[str]:
+        """The lines that belong below any report: the clock, if one was started, and the warnings."""
+        clock = challenge.words(self.progress.of(self.exercise.id), self.exercise, now())
+        return [clock, *(f"Warning: {warning}" for warning in self.warnings)]
+
+    def report(self, *, every: bool = False, commands: bool = True) -> list[Line]:
+        """Return the report, with a link to the board. `report.lines` explains the arguments."""
+        watch = None
+        if self.hints and not self.result.passed:
+            from webui.cli.board_link import watch_line  # noqa: PLC0415 - a right answer needs no HTTP client
+
+            watch = watch_line(self.exercise, self.result, self.answer.path.parent.parent)
+        return report.lines(self.result, self.exercise, watch, every=every, hints=self.hints, commands=commands)
+
+
+def check_answer(
+    exercise: Exercise, answer: AnswerFile, text: bytes, *, only_changes_count: bool = False
+) -> Checked:
+    """Check an answer's text, and save the result as progress.
+
+    The exercise becomes the one that the learner worked on last. With `only_changes_count`, that happens only
+    if the text has changed since its last check.
+    """
+    result = runner.run(exercise, text, answer.path, helpers=answer.helpers(text))
+    # Read only now: the board or a notebook may have written it meanwhile.
+    progress = Progress.read(answer.path.parent.parent)
+    last = progress.last
+    is_unchanged = progress.of(exercise.id).answer == mark(text)
+    progress.note_result(result, text)
+    if only_changes_count and is_unchanged:
+        progress.last = last
+    challenge.note(progress.of(exercise.id), exercise, result, now())
+    warnings = save(progress)
+
+    hints = not is_rehearsed(progress, exercise)
+    if not hints:  # the progress keeps the diagnosis, for `jobkit hint` afterwards
+        result = challenge.without_hints(result)
+    return Checked(exercise, answer, result, progress, hints, warnings)
+
+
+def save(progress: Progress) -> list[str]:
+    """Save the progress, and return warnings. A failure only warns, so it can't hide a check's result."""
+    warnings = []
+    try:
+        progress.write()
+    except (ExerciseError, OSError) as problem:
+        warnings.append(f"Your progress was not saved: {problem}")
+    if progress.warning:
+        warnings.append(progress.warning)
+    return warnings
+
+
+def is_rehearsed(progress: Progress, exercise: Exercise) -> bool:
+    """Return whether the learner is doing this exercise against the clock with --no-hints right now."""
+    state = progress.exercises.get(exercise.id)
+    return state is not None and challenge.is_rehearsal(state, exercise, now())
+
+
+def now() -> int:
+    """Return the time as a challenge's clock counts it: whole seconds since the epoch."""
+    return int(time.time())

@@ -1,0 +1,54 @@
+"""Prepares a learner's `answers/` for pytest: writes its conftest.py, and finds the command to type."""
+
+import shutil
+import sys
+import sysconfig
+from contextlib import suppress
+from pathlib import Path
+
+from exercises.files import write_new
+
+PLUGIN = "webui.pytest_plugin"
+IMPORT = f"from {PLUGIN} import *"
+CONFTEST = f'''\
+# Written by jobkit, so that pytest checks the answers in this folder.
+"""Shows each check of an exercise as a test. You can add your own fixtures: jobkit never rewrites this file."""
+
+import pytest
+
+try:
+    {IMPORT}  # noqa: F403
+except ModuleNotFoundError as missing:
+    pytest.exit(
+        f"This pytest runs in a Python without jobkit ({{missing}}). "
+        "Activate jobkit's virtual environment, or use the command that `jobkit start` prints.",
+        returncode=pytest.ExitCode.USAGE_ERROR,
+    )
+'''
+
+
+def write_conftest(answers: Path) -> None:
+    """Write the folder's conftest.py, unless it has one."""
+    with suppress(OSError):  # a read-only folder can still be checked with `jobkit check`
+        write_new(answers / "conftest.py", CONFTEST)
+
+
+def pytest_advice(answer: Path) -> str:
+    """Return one line on how to check this answer with pytest."""
+    conftest = answer.with_name("conftest.py")
+    try:
+        loads_plugin = PLUGIN.encode() in conftest.read_bytes()
+    except OSError:
+        loads_plugin = False
+    if not loads_plugin:
+        return f"To check it with pytest, add this line to {conftest}: {IMPORT}"
+    return f"To check it with pytest: {_pytest_command()} {answer}"
+
+
+def _pytest_command() -> str:
+    """Return `pytest` if the one on the PATH belongs to this Python. Another one couldn't import jobkit."""
+    on_path = shutil.which("pytest")
+    if on_path is not None and Path(on_path).parent == Path(sysconfig.get_path("scripts")):
+        return "pytest"
+    python = f'"{sys.executable}"' if " " in sys.executable else sys.executable
+    return f"{python} -m pytest"
