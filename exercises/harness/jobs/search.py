@@ -67,6 +67,7 @@ def search(
     judge: str,
     inputs: list[Any],
     bounds: dict[str, Any],
+    before_run: Callable[[], object] = lambda: None,
 ) -> Finding | None:
     """Crash-test the learner's job, and return the shortest failing run; None if every run passes.
 
@@ -78,8 +79,9 @@ def search(
         judge: the name of the world's method that checks the outcome.
         inputs: the data that the world is built from.
         bounds: options for `crash_test`; empty to run only once, without a fault.
+        before_run: called at the start of each run.
     """
-    test = _Test(load, function, WORLDS[world], judge, inputs)
+    test = _Test(load, function, WORLDS[world], judge, inputs, before_run)
     try:
         crash_test(test.play if bounds else test.play_once, hang_millis=NEVER_MILLIS, **bounds).report()
     except _Passed:
@@ -104,6 +106,7 @@ class _Test:
     world: type[World]
     judge: str
     inputs: list[Any]
+    before_run: Callable[[], object]
     story: Story = field(default_factory=lambda: Story(()))
     harm: Harm | None = None
     error: BaseException | None = None
@@ -112,6 +115,7 @@ class _Test:
 
     def play(self, trial: Trial) -> None:
         """Deliver the jobs, and judge the outcome."""
+        self.before_run()
         world = self.world(trial, self.inputs)
         self.story, self.harm, self.error, self.printed = world.story, None, None, io.StringIO()
         self.attempts = []
