@@ -48,7 +48,8 @@ def check_same(job: Job, asked: str) -> None:
     if job.content_hash != asked:
         raise RequestKeyConflictError(
             f"cannot submit with request key {job.request_key!a}: {job.id} already has it, with other "
-            f"content: {job.content_hash} instead of {asked}; use a new key for a new request",
+            f"content: {job.content_hash} instead of {asked}. If this repeats the first request, send the "
+            "same arguments, with no new UUID or time in them; use a new key only for a new request",
             job_id=job.id,
             operation="submit_once",
             status=job.status,

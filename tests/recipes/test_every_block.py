@@ -12,7 +12,8 @@ README, APPLICATION = "tests/worker/test_handlers.py", "tests/worker/test_in_an_
 RUN_BY = {
     "README.md": dict.fromkeys(['@handler("greet")', '.submit("greet"', "python producer.py"], README),
     "docs/before-you-ship.md": dict.fromkeys(
-        ["# reports.py", "# app.py", "flask run", "curl -X POST"], "tests/recipes/test_slow_report.py"
+        ["# reports.py", "# app.py", "# api.py", "flask run", "curl -X POST"],
+        "tests/recipes/test_slow_report.py",
     ),
     "docs/crash-test.md": {r"\A# [\w/]+\.py\n": "tests/testing/conftest.py"},
     "docs/for-teachers.md": dict.fromkeys(["--dry-run", "jobkit new-exercise", "jobkit site"], COMMANDS)

@@ -1,16 +1,18 @@
 """The recipe and the starting values of docs/before-you-ship.md, as they're printed."""
 
+import asyncio
 import json
 import re
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from importlib import import_module
 
 import pytest
 
-from jobqueue import JobQueue, ManualClock, RetryPolicy, Worker
+from jobqueue import ManualClock, RetryPolicy, Worker, open_queue
 from tests.recipes.blocks import page, printed
 from tests.recipes.processes import PATIENCE, free_ports
-from tests.systems import need_program
+from tests.systems import need_library, need_program
 from tests.worker.boards import until
 
 PAGE = page("docs/before-you-ship.md")
@@ -20,7 +22,7 @@ MINUTE = 60_000
 
 @pytest.fixture
 def copied(tmp_path):
-    for name in ("reports.py", "app.py"):
+    for name in ("reports.py", "app.py", "api.py"):
         (tmp_path / name).write_text(printed(PAGE, f"# {name}"), encoding="utf-8")
 
 
@@ -35,11 +37,20 @@ def app(copied, clock, tmp_path, monkeypatch):  # noqa: ARG001 - the files have 
     monkeypatch.chdir(tmp_path)
     monkeypatch.syspath_prepend(tmp_path)
     module = import_module("app")
-    module.queue.close()
-    module.queue = JobQueue(clock, POLICY)
-    module.reports, module.client = sys.modules.pop("reports"), module.app.test_client()
-    module.worker = Worker(module.queue, {"report": module.reports.report}, worker_id="w", lease_millis=30_000)
-    return sys.modules.pop("app")
+    module.reports.queue.close()
+    with open_queue("sqlite:///app.db", clock, POLICY) as queue:
+        module.reports.queue = module.queue = queue
+        module.client = module.app.test_client()
+        handlers = {"report": module.reports.make_report}
+        module.worker = Worker(queue, handlers, worker_id="w", lease_millis=30_000)
+        yield module
+    for name in ("app", "api", "reports"):
+        sys.modules.pop(name, None)
+
+
+def click(app, year=2025, key="form-1"):
+    """Ask for a report, and return the address of its status."""
+    return app.app.test_client().post(f"/years/{year}/reports", query_string={"key": key}).json["status"]
 
 
 @pytest.mark.slow
@@ -55,21 +66,59 @@ def test_the_commands_make_a_report_and_download_it(processes):
 
     processes.wait_for(processes.start("sh", "-c", flask), "Running on")
     assert json.loads(ask(start)) == {"status": "/reports/J1"}
-    assert json.loads(ask(status)) == {"state": "waiting", "download": None}
+    assert json.loads(ask(status)) == {"state": "waiting", "percent": 0}
     processes.start("sh", "-c", worker)
-    until(lambda: json.loads(ask(status)) == {"state": "done", "download": "/reports/J1/file"}, PATIENCE)
+    until(lambda: json.loads(ask(status)) == {"state": "done", "percent": 100}, PATIENCE)
     assert ask(download).split()[::11] == ["2025-01,100", "2025-12,1200"]
 
 
-def test_a_permanent_error_fails_at_once(app):
-    status = app.client.post("/years/1999/reports").json["status"]
+def test_many_clicks_at_once_make_one_report(app):
+    with ThreadPoolExecutor(8) as pool:
+        statuses = list(pool.map(lambda _: click(app), range(8)))
+    assert statuses == ["/reports/J1"] * 8
+    assert [job.id for job in app.queue.list_jobs()] == ["J1"]
+
+
+def test_another_form_year_or_user_gets_another_report(app):
+    statuses = [click(app), click(app, key="form-2"), click(app, year=2024)]
+    app.user = lambda: "other"
+    assert [*statuses, click(app)] == ["/reports/J1", "/reports/J2", "/reports/J3", "/reports/J4"]
+    assert app.client.post("/years/2025/reports?key=").status_code == 400
+
+
+def test_a_key_never_names_a_file(app):
+    click(app, key="../app.py\x00'")
     app.worker.run_once()
-    assert app.client.get(status).json == {"state": "failed", "download": None}
+    assert [path.name for path in app.reports.FOLDER.iterdir()] == ["1.csv"]
+
+
+@pytest.mark.parametrize(("last_month", "percent"), [(4, 33), (12, 100)])
+def test_a_running_report_shows_its_progress_and_can_be_stopped(app, last_month, percent):
+    status, seen = click(app), []
+
+    def sales(_year, month):
+        seen.append(app.client.get(status).json)
+        if month == last_month:
+            app.client.post(f"{status}/stop")
+        return month, 0
+
+    app.reports.sales = sales
+    app.worker.run_once()
+    assert (len(seen), seen[3]) == (last_month, {"state": "running", "percent": 25})
+    assert app.client.get(status).json == {"state": "stopped", "percent": percent}
+    assert app.client.get(f"{status}/file").status_code == 404
+    assert app.queue.dead_letters() == []
+
+
+def test_a_permanent_error_fails_at_once(app):
+    status = click(app, year=1999)
+    app.worker.run_once()
+    assert app.client.get(status).json == {"state": "failed", "percent": 0}
     assert app.client.get(f"{status}/file").status_code == 404
 
 
 def test_crashes_in_every_attempt_end_as_failed(app, clock):
-    status, states = app.client.post("/years/2025/reports").json["status"], []
+    status, states = click(app), []
     while app.queue.poll("crashes", 30_000):
         clock.advance(11 * MINUTE)
         states.append(app.client.get(status).json["state"])
@@ -77,27 +126,43 @@ def test_crashes_in_every_attempt_end_as_failed(app, clock):
 
 
 def test_a_failed_attempt_leaves_no_half_of_a_report(app, clock, monkeypatch):
-    def broken(_year):
-        yield "2025-01", 100
-        raise ConnectionError
-
-    status = app.client.post("/years/2025/reports").json["status"]
+    status = click(app)
     with monkeypatch.context() as patch:
-        patch.setattr(app.reports, "rows", broken)
-        app.worker.run_once()
-    assert [path.suffix for path in app.FOLDER.iterdir()] == [".draft"]
+        patch.setattr(app.reports, "sales", lambda _year, month: None if month == 7 else (month, 0))
+        app.worker.run_once()  # the writer fails at the seventh row
+    assert [path.suffix for path in app.reports.FOLDER.iterdir()] == [".draft"]
     clock.advance(10_000)
     app.worker.run_once()
     with app.client.get(f"{status}/file") as answer:
         assert len(answer.text.split()) == 12
 
 
-def test_only_the_owner_gets_a_report(app):
-    status = app.client.post("/years/2025/reports").json["status"]
-    app.worker.run_once()
+def test_only_the_owner_gets_or_stops_a_report(app):
+    status = click(app)
     app.user = lambda: "other"
+    assert app.client.post(f"{status}/stop").status_code == 404
+    app.worker.run_once()
     addresses = [status, f"{status}/file", "/reports/J2", "/reports/nonsense"]
     assert [app.client.get(address).status_code for address in addresses] == [404] * 4
+    assert app.reports.find("demo", "J1")["file"] == "1.csv"
+
+
+@pytest.mark.slow
+def test_the_route_for_fastapi_starts_one_report(app):
+    httpx = need_library("httpx")
+    need_library("fastapi")
+
+    async def post(*addresses):
+        transport = httpx.ASGITransport(import_module("api").api)
+        async with httpx.AsyncClient(transport=transport, base_url="http://localhost") as client:
+            return [await client.post(address) for address in addresses]
+
+    good = "/years/2025/reports?key=form-1"
+    answers = asyncio.run(post(good, good, "/years/2025/reports?key=", "/years/10000/reports?key=form-1"))
+    assert [answer.status_code for answer in answers] == [202, 202, 422, 422]
+    assert answers[0].json() == answers[1].json() == {"status": "/reports/J1"}
+    app.worker.run_once()
+    assert app.client.get("/reports/J1").json == {"state": "done", "percent": 100}
 
 
 def test_the_starting_values_survive_the_outage_that_they_name():
