@@ -89,7 +89,7 @@ def exercise(name: str) -> str:
     if path is None:
         abort(404, "There is no such exercise.")
     title, task = split_title(path.read_text(encoding="utf-8"))
-    html = prose(task, resolve_link)
+    html = prose(task, resolve_link, has_anchors=True)
     return render_template(
         "exercise.html",
         jupyter="" if learner.is_shared() else running_lesson(path.parent.name),

@@ -10,7 +10,7 @@ from typing import TypedDict
 
 from flask import url_for
 
-from exercises.course import IDEAS
+from exercises.course import IDEAS, Idea
 from exercises.grader.judging.catalogue import folders
 from jobqueue.simulation import SCENARIOS
 from webui.jupyter.copies import NOTEBOOKS
@@ -18,7 +18,7 @@ from webui.reading.contents import Entry
 from webui.reading.essay import without_jupyter
 from webui.reading.prose import sections, split_title
 
-_SOLUTION_OR_TAG = re.compile(r"<details>.*?</details>|</?(?:small|sup)>", re.DOTALL)
+_TAG = re.compile(r"</?(?:details|summary|small|sup)>")
 
 
 class Passage(TypedDict):
@@ -37,24 +37,34 @@ def passages(manual: Iterable[tuple[Entry, str]]) -> Iterator[Passage]:
             href = url_for("manual.page", name=entry.name, _anchor=part.anchor or None)
             yield Passage(page=entry.title, heading=part.heading, text=part.text or entry.about, href=href)
     for idea in IDEAS.values():
-        cells = json.loads((NOTEBOOKS / f"{idea.lesson}.ipynb").read_text(encoding="utf-8"))["cells"]
-        written = "\n\n".join("".join(cell["source"]) for cell in cells if cell["cell_type"] == "markdown")
-        _, text = split_title(_SOLUTION_OR_TAG.sub("", without_jupyter(written)))
-        yield from _parts(
-            f"Lesson {idea.number}: {idea.title}", text, url_for("texts.lesson", name=idea.lesson)
-        )
+        yield from _lesson_passages(idea)
     for name, story in SCENARIOS.items():
         href = url_for("pages.scenario", name=name)
-        yield Passage(
-            page=f"Story: {story.title}", heading="", text=f"{story.story} {story.question}", href=href
-        )
+        text = f"{story.story} {story.question}"
+        yield Passage(page=f"Story: {story.title}", heading="", text=text, href=href)
     for folder in folders():
         name = folder.name.partition("_")[0]
-        title, text = split_title((folder / "task.md").read_text(encoding="utf-8"))
-        yield from _parts(f"Exercise {title}", text, url_for("texts.exercise", name=name))
+        title, task = split_title((folder / "task.md").read_text(encoding="utf-8"))
+        for part in sections(task):
+            href = url_for("texts.exercise", name=name, _anchor=part.anchor or None)
+            yield Passage(page=f"Exercise {title}", heading=part.heading, text=part.text, href=href)
 
 
-def _parts(page: str, text: str, href: str) -> Iterator[Passage]:
-    """Yield the sections of a page that has no anchors. The search shows only the best of them."""
-    for part in sections(text):
-        yield Passage(page=page, heading=part.heading, text=part.text, href=href)
+def _lesson_passages(idea: Idea) -> Iterator[Passage]:
+    """Yield a lesson's text cells, folded parts included. Each leads to its place on the lesson's page."""
+    notebook = json.loads((NOTEBOOKS / f"{idea.lesson}.ipynb").read_text(encoding="utf-8"))
+    page = f"Lesson {idea.number}: {idea.title}"
+    heading = ""
+    for cell in notebook["cells"]:
+        if cell["cell_type"] != "markdown":
+            continue
+        text = _TAG.sub("", without_jupyter("".join(cell["source"])))
+        if cell is notebook["cells"][0]:
+            _, text = split_title(text)
+            href = url_for("texts.lesson", name=idea.lesson)
+        else:
+            href = url_for("texts.lesson", name=idea.lesson, _anchor=f"at-{cell['id']}")
+        for part in sections(text):
+            heading = part.heading or heading  # a cell without a heading goes on with the one above it
+            if part.text:
+                yield Passage(page=page, heading=heading, text=part.text, href=href)

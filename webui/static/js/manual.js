@@ -26,6 +26,7 @@ const OTHER_WORDS = {
   plan: "syllabus curriculum semester",
   priority: "urgent",
   recurring: "cron periodic hourly daily night nightly weekly",
+  rate: "throttle throttling 429",
   redrive: "rerun requeue",
   submit: "enqueue",
   tenant: "customer",
@@ -63,7 +64,7 @@ function weight(query, { href, heading, text }) {
   return (isExact ? 3 : 1) * (/reference\/|CHANGELOG|CONTRIBUTING|exercises\//.test(href) ? 0.6 : 1);
 }
 
-/** Return the best passages, one for each address. Typos are forgiven only in words that match nothing. */
+/** Return the best passages, one for each section of the manual and each other page. Typos are forgiven only in words that match nothing. */
 function search(index, query) {
   const unfinished = query.toLowerCase().match(/[\p{L}\p{N}]*$/u)[0],
     // A short word counts as a prefix only while it's being typed: otherwise "job" would find every "jobkit".
@@ -71,7 +72,11 @@ function search(index, query) {
     fuzzy = (term) => term.length > 3 && !OUR_TERMS.has(term) && !index.search(term, { prefix }).length && 0.25,
     boostDocument = (id, term, passage) => weight(query.trim().toLowerCase(), passage),
     best = new Map();
-  for (const result of index.search(query, { prefix, fuzzy, boostDocument })) if (!best.has(result.href)) best.set(result.href, result);
+  for (const result of index.search(query, { prefix, fuzzy, boostDocument })) {
+    // A lesson has dozens of passages, which would crowd out every other result.
+    const place = /^(Lesson|Exercise) /.test(result.page) ? result.page : result.href;
+    if (!best.has(place)) best.set(place, result);
+  }
   return [...best.values()].slice(0, MOST_RESULTS);
 }
 
