@@ -16,7 +16,7 @@ from exercises.grader.classroom import class_run
 from exercises.grader.classroom.class_run import NOT_REACHED, Run, WorkerPool
 from exercises.grader.classroom.download import files_below
 from exercises.grader.classroom.results import Results, file_names
-from exercises.grader.classroom.similarity import Answer, similar
+from exercises.grader.classroom.similarity import Answer, Group, similar
 from exercises.grader.classroom.submissions import sort_out
 from exercises.grader.judging import catalogue
 from tests.exercises.classes import EX01, RIGHT, table_in
@@ -322,21 +322,24 @@ def test_a_disguised_copy_of_the_kits_solution_is_noticed_and_a_starter_is_not(e
         Answer(("ada",), disguised(exercise.text("solution.py"))),
         *(Answer((n,), starter) for n in "bc"),
     ]
-    assert similar(exercise, answers) == {"ada": "the kit's solution"}
+    assert similar(exercise, answers).whose == {"ada": "the kit's solution"}
 
 
 def test_a_disguised_copy_of_a_classmate_is_noticed_and_a_group_is_no_copy():
     mine = [Answer(("ada", "al"), RIGHT), Answer(("cy",), EX01.text("solution.py"))]
-    assert similar(EX01, mine) == {"cy": "the kit's solution"}
+    assert similar(EX01, mine).whose == {"cy": "the kit's solution"}
+    assert similar(EX01, mine).groups == [Group(("cy",), has_the_kits=True)]
     found = similar(EX01, [*mine, Answer(("bo",), disguised(RIGHT))])
-    assert found == {"ada": "bo", "al": "bo", "bo": "ada, al", "cy": "the kit's solution"}
+    assert found.whose == {"ada": "bo", "al": "bo", "bo": "ada, al", "cy": "the kit's solution"}
+    assert found.groups == [Group(("ada", "al", "bo"), has_the_kits=False), Group(("cy",), has_the_kits=True)]
 
 
 def test_a_similar_answer_keeps_its_points_and_only_the_teacher_reads_of_it(folder):
     for name in ("ada", "bo"):
         (folder / f"{name}_ex01.py").write_text(RIGHT, encoding="utf-8")
     said, out = jobkit_grade(folder), folder.with_name("handed in-grades")
-    assert (said.exit_code, "Similar: ada, ex01: bo" in said.output) == (0, True)
+    assert (said.exit_code, re.findall("Similar.*", said.output)) == (0, ["Similar: ex01: ada, bo"])
+    assert (out / "class.html").read_text(encoding="utf-8").count("each other") == 1
     assert [(row["points"], row["similar to"]) for row in table_in(out / "grades.csv")] == [
         ("27", "ex01: bo"),
         ("27", "ex01: ada"),

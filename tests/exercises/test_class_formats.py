@@ -28,6 +28,7 @@ from exercises.grader.classroom.notebook import (
     points,
 )
 from exercises.grader.classroom.record import CheckMark, Course, Grade, Record, graded
+from exercises.grader.classroom.similarity import Group
 from exercises.grader.judging.catalogue import Exercise, catalogue
 from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Verdict
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
@@ -159,9 +160,9 @@ def test_the_class_page_says_what_is_common_and_who_needs_help() -> None:
     stuck = replace(GOOD, misconception="Late by one", likeness="ab12")
     records = (Record("ada", (stuck,), late=("ex03 by 2 h",)), Record("Bob & Co", (stuck,)), RECORD)
     others = (Record("eve", ()), replace(OTHER, learner="zoe"))
-    similar = {"ada": {GOOD.exercise: "Bob & Co"}}
+    groups = {GOOD.exercise: [Group(("ada", "zoe"), has_the_kits=False)]}
     text = class_page(
-        Course((*records, *others), 4711, {"Bob & Co": "learners/B #1.html"}, similar, doubts=(EVIL,))
+        Course((*records, *others), 4711, {"Bob & Co": "learners/B #1.html"}, doubts=(EVIL,), groups=groups)
     )
     for words in (
         "<p>1 of 4 have passed it.</p>",
@@ -173,7 +174,7 @@ def test_the_class_page_says_what_is_common_and_who_needs_help() -> None:
         '<td>ada</td><td class="number">3 of 13</td><td>Task 2: Late is late &lt;/script&gt;',
         '<td>The first comes first.</td><td class="number">4 of 4</td><td>1</td>',
         '<td>It ends.</td><td class="number">0 of 3</td>',
-        "<td>ada</td><td>Bob &amp; Co</td></tr>",  # alike
+        "<td>ada, zoe</td><td>each other</td></tr>",
         "<td>unknown</td><td>&lt;/script&gt;",
         "jobkit grade FOLDER --seed 4711",
         "<td>Not graded: The grader failed",

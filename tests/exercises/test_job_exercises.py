@@ -102,7 +102,7 @@ def test_the_obvious_first_try_is_like_nobodys_work():
         pos += len(rows)
         db.commit()
 """
-    assert similar(find("ex15"), [Answer(("ada",), first_try), Answer(("bo",), first_try)]) == {}
+    assert similar(find("ex15"), [Answer(("ada",), first_try), Answer(("bo",), first_try)]).whose == {}
 
 
 @pytest.mark.parametrize(

@@ -13,7 +13,7 @@ from exercises.grader.classroom.single import grade
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.reports import report
-from tests.exercises.classes import EX01, RIGHT, STARTER, WRONG
+from tests.exercises.classes import EX01, RIGHT, STARTER, WRONG, sorted_out
 from webui.jupyter.exercise_notebooks import write_exercise_notebooks
 
 MAGIC = "%%exercise ex01\n"
@@ -126,6 +126,27 @@ def test_a_class_in_a_cell_of_its_own_gets_what_it_needs_and_no_try_out():
 )
 def test_work_beside_the_untouched_starter_needs_a_look(cell):
     assert graded(MAGIC + STARTER, cell).flag == "It's the untouched starter. The answer may be in cell 2."
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "defined"),
+    [
+        ("ex01", MAGIC + RIGHT, "WaitingRoom"),
+        ("ex01", f"```python\n{RIGHT}```", "WaitingRoom"),
+        ("ex13", "def test_order(make_queue): ...", "test_order"),
+    ],
+    ids=["answer cell", "fenced", "tests"],
+)
+def test_an_answer_in_a_markdown_cell_is_named_as_that(name, text, defined):
+    problem = graded("import heapq", heading(text), exercise=find(name)).problem
+    assert problem.startswith(f"{defined} is in cell 2, which is a Markdown cell and not code.")
+
+
+def test_a_markdown_answer_is_named_beside_the_starter_and_in_a_notebook_without_a_name(tmp_path):
+    words = "in cell 2, which is a Markdown cell and not code."
+    assert graded(MAGIC + STARTER, heading(RIGHT)).flag.endswith(words)
+    found = sorted_out(tmp_path, {"ada/Untitled.ipynb": saved("1", heading(RIGHT)), "bo/ex01.py": RIGHT})
+    assert found.learners["ada"].flags == [f"Handed in, not graded: ada/Untitled.ipynb: WaitingRoom is {words}"]
 
 
 def test_no_notebook_that_the_kit_hands_out_looks_like_work(tmp_path):

@@ -649,6 +649,39 @@ def test_a_maximum_can_have_an_exponent(rows):
     assert [one.maximum for one in export_of(rows).assignments] == [100]
 
 
+@pytest.mark.parametrize("most", ["1,000.00", "1.000,00", "1 000,00", "1\u202f000,00", "1'000.00"])
+def test_a_maximum_can_have_a_thousands_separator(most):
+    exports = (
+        [["Student", "ID", "ex01 (7)"], ["Points Possible", "", most]],
+        [["Last Name", f"ex01 [Total Pts: {most} Score] |7"]],
+        [["ID", "Name", "Status", "Bewertung", "Bestwertung"], ["Teilnehmer/in1", "Ada", "", "", most]],
+    )
+    assert [export_of(rows).assignments[0].maximum for rows in exports] == [1000] * 3
+
+
+@pytest.mark.usefixtures("asked_for")
+@pytest.mark.parametrize(
+    ("most", "options", "points"),
+    [
+        ("1,000.00", [], "333.33"),
+        ("1.000,00", [], "333,33"),
+        ("1,000", ["--max-points", "1000"], "333.33"),
+        ("1.000", ["--max-points", "1000"], "333,33"),
+        ("1,000", ["--max-points", "1"], "0,33"),
+    ],
+)
+def test_points_out_of_a_thousand_keep_the_files_decimal_mark(tmp_path, most, options, points):
+    _, lines = filled(tmp_path, one_column("ex01", most=most), *options, delimiter=";")
+    assert lines[2] == f"Ada Quill;1;A;{points}"
+
+
+@pytest.mark.parametrize("options", [[], ["--max-points", "10"]])
+def test_an_ambiguous_separator_is_named_and_not_guessed(tmp_path, options):
+    said, lines = filled(tmp_path, one_column("ex01", most="1,000"), *options)
+    assert (said.exit_code, lines) == (2, None)
+    assert "Its separator is ambiguous: that can be 1000 or 1. Say which with --max-points." in said.output
+
+
 def one_column(title, *grades, most=27):
     """Return a Canvas export with one assignment, and the grades of Ada, Bo and Cy in it."""
     people = zip(("Ada Quill", "Bo Tern", "Cy Lark"), (*grades, "", "", ""), strict=False)

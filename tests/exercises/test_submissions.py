@@ -157,6 +157,9 @@ def test_an_answer_is_found_by_its_name_or_its_class(tmp_path, name):
     ("counts", "other", "text", "why"),
     [
         ("ada/ex01.py", "ada/test_ex01.py", "from ex01 import WaitingRoom", "it's a test file"),
+        ("ada/ex01.py", "ada/test_ex01_final.py", WRONG, "it's a test file"),
+        ("ada/ex01.py", "ada/conftest.py", WRONG, "it configures pytest"),
+        ("a_1_91_ex01.py", "a_1_95_conftest-1.py", "import pytest", "it configures pytest"),
         ("ada/ex01_old.py", "ada/ex01.py", f"# mine\n{STARTER}", "it's the untouched starter"),
         ("ada/ex01_final.py", "ada/ex01.py", WRONG, "ada/ex01_final.py counts for ex01"),
         ("ada/ex01_v10.py", "ada/ex01_v9.py", WRONG, "ada/ex01_v10.py counts for ex01"),
@@ -393,3 +396,35 @@ def test_every_learner_gets_a_file_name_that_every_system_takes():
 def test_a_later_upload_that_may_replace_an_answer_needs_a_look(tmp_path, later, content, words):
     found = sorted_out(tmp_path, {"larkwei_11_901_ex01.py": RIGHT, f"larkwei_11_902_{later}": content})
     assert [words in flag for flag in flags(found)] == [True] * bool(words)
+
+
+OWN_TEST = "def test_order(make_queue):\n    assert make_queue()\n"
+EX13_STARTER = EXERCISES[12].text("starter.py")
+
+
+@pytest.mark.parametrize(
+    ("files", "graded"),
+    [
+        ({"ada/ex01.py": RIGHT, "ada/test_mine.py": OWN_TEST}, ["ada/ex01.py"]),
+        ({"ada/ex01.py": RIGHT, "ada/mine_test.py": EX04}, ["ada/ex01.py"]),
+        ({"ada/ex01.py": RIGHT, "ada/test_ex13.py": OWN_TEST}, ["ada/ex01.py", "ada/test_ex13.py"]),
+        ({"ada/ex13.py": EX13_STARTER, "ada/test_queue.py": OWN_TEST}, ["ada/test_queue.py"]),
+        ({"ada/test_queue.py": OWN_TEST}, ["ada/test_queue.py"]),
+        (
+            {"ada/ex01.py": RIGHT, "ada/test_queue.py": OWN_TEST, "bo/ex13.py": OWN_TEST},
+            ["ada/ex01.py", "ada/test_queue.py", "bo/ex13.py"],
+        ),
+        ({"ada_ex01.py": RIGHT, "bo_ex01.py": RIGHT, "conftest.py": "x = 1"}, ["ada_ex01.py", "bo_ex01.py"]),
+    ],
+)
+def test_a_learners_own_tests_are_no_answer_unless_tests_are_the_task(tmp_path, files, graded):
+    found = sorted_out(tmp_path, files)
+    assert ([str(submission.path) for submission in found.submissions], flags(found)) == (graded, [])
+
+
+@pytest.mark.parametrize("name", ["test_ex01.py", "conftest.py"])
+def test_a_class_in_a_test_file_beside_the_starter_is_not_graded_but_needs_a_look(tmp_path, name):
+    found = sorted_out(tmp_path, {"ada/ex01.py": STARTER, f"ada/{name}": RIGHT})
+    assert [str(submission.path) for submission in found.submissions] == ["ada/ex01.py"]
+    [flag] = flags(found)
+    assert f"ada/{name}" in flag

@@ -21,6 +21,7 @@ from exercises.grader.classroom.matching import Matches, enrol, enrolled_in, fla
 from exercises.grader.classroom.notebook import write_notebook
 from exercises.grader.classroom.results import FORMATS, Results, file_names
 from exercises.grader.classroom.roster import read_roster
+from exercises.grader.classroom.similarity import KIT
 from exercises.grader.classroom.submissions import Sorted, in_order, sort_out
 from exercises.grader.classroom.teams import share_with_members
 from exercises.grader.judging.catalogue import Exercise, catalogue, find
@@ -310,16 +311,23 @@ def _summary(run: Run) -> Iterator[Line]:
         late = f"  late: {', '.join(record.late)}" if record.late else ""
         yield Line(f"{record.label:<{width}}  {points}{late}")
     notes = [f"{one.file}: {one.note}" for record in records for one in record.grades if one.note]
-    alike = [
-        f"{label}, {name[:4]}: {whose}" for label, mine in run.similar.items() for name, whose in mine.items()
-    ]
     flags = [f"{record.label}: {flag}" for record in records for flag in record.all_flags]
     yield from _listed("Note", notes, "quiet")
-    yield from _listed("Similar", alike, "plain")
+    yield from _listed("Similar", list(_similar_groups(run)), "plain")
     yield from _listed("No grade", [f"{one.file}: {one.problem}" for _, one in run.ungraded])
     yield from _listed("Undecided", [f"{one.file}: {one.undecided}" for one in run.undecided])
     yield from _listed("Needs a look", run.found.doubts, whole=True)  # grades.csv has no row for these
     yield from _listed("Needs a look", flags)
+
+
+def _similar_groups(run: Run) -> Iterator[str]:
+    for exercise_id, groups in run.groups.items():
+        for group in groups:
+            names = ", ".join(group.learners[:MOST_SHOWN])
+            if len(group.learners) > MOST_SHOWN:
+                names += f" and {len(group.learners) - MOST_SHOWN} more"
+            kit = f", like {KIT}" if group.has_the_kits else ""
+            yield f"{exercise_id[:4]}: {names}{kit}"
 
 
 def _fill(book: Gradebook, run: Run, matches: Matches) -> Iterator[Line]:

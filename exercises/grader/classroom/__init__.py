@@ -5,7 +5,7 @@ Whose file is which:
     download.py      reads a folder or zip file
     layouts.py       how course systems pack submissions; plain_layout.py is for folders that people arranged
     file_names.py    the exercise, person and version in a name
-    answer_files.py  which of a learner's files count
+    answer_files.py  which of a learner's files count; own_tests.py sets the learner's own tests aside
     submissions.py   puts those together
     roster.py        reads the class list; tables.py reads CSV and Excel, exports.py each system's columns
     matching.py      matches the learners with that list

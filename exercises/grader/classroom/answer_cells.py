@@ -19,6 +19,7 @@ from exercises.grader.classroom.cells import (
     Cell,
     as_python,
     cells_in,
+    definition_in_text,
     label_of,
     python_cells,
     run_last,
@@ -86,10 +87,18 @@ class Notebook:
         self._written = [one for one in defining if one not in self._starters]
         found = self._whole() or self._from_parts() or self._without_the_class() or self._starters[-1:]
         if not found:
-            raise BadNotebookError(f"No cell of the notebook defines {what_to_define(exercise)}.")
+            raise BadNotebookError(self._why_no_answer())
         self.answers = sorted(found, key=lambda one: (not one.is_marked, -one.cell.number))
 
     # -- the evidence ------------------------------------------------------------------------------------
+
+    def _why_no_answer(self) -> str:
+        names = self._wanted
+        if self._exercise.kind == "tests":
+            names = set(A_TEST.findall("\n".join(cell.text for cell in self._all)))
+        if misplaced := definition_in_text(self._all, names):
+            return f"{misplaced}. Make it a code cell, and grade again."
+        return f"No cell of the notebook defines {what_to_define(self._exercise)}."
 
     def _with_answer_cell_joined(self, cells: list[Cell]) -> list[Cell]:
         """Join the pieces of nbgrader's answer cell. Splitting a cell in Jupyter gives each piece its mark."""

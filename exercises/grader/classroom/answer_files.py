@@ -2,12 +2,13 @@
 
 import re
 from collections.abc import Collection, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import PurePosixPath
 
 from exercises.grader.classroom.answer_cells import A_TEST, answer_text, defined, is_untouched
-from exercises.grader.classroom.cells import BadNotebookError, code_in
+from exercises.grader.classroom.cells import DEFINITION, BadNotebookError, cells_in, code_in, definition_in_text
 from exercises.grader.classroom.download import is_notebook
 from exercises.grader.classroom.file_names import ENDINGS, NameReader
 from exercises.grader.classroom.layouts import Upload
@@ -22,7 +23,8 @@ OF_THE_KIT = re.compile(
 )
 PYTHON = re.compile(r"(?i)\.py(\.txt)?$")
 ARCHIVE = re.compile(r"(?i)\.(rar|7z|tar|tgz|gz)$")
-DEFINITION = re.compile(r"(?m)^[ \t]*(?:class|def) +(\w+)")
+CONFTEST = re.compile(rf"(?i)(?:.*[ _-])?conftest{UPLOADED_AGAIN}?\.py(?:\.txt)?")
+A_TEST_FILE = "it's a test file"
 SAME_TIME_SECONDS = 5  # files that were copied together differ by less
 
 
@@ -34,7 +36,7 @@ class Finding:
         exercises: The ids of the exercises that it answers.
         why_not: Why it isn't graded, if it answers none.
         could_be_work: Whether it may hold an answer although it isn't graded.
-        is_generated: Whether jobkit or the course system wrote it.
+        is_generated: Whether it only comes along with answers: jobkit's files, a receipt, any conftest.py.
         has_the_class: Whether it defines the exercise's class, and isn't only named after the exercise.
         spare_for: The exercises that a generated file, such as a backup, holds the learner's work on.
     """
@@ -53,6 +55,12 @@ def text_of(path: PurePosixPath, content: bytes) -> str:
         return code_in(content) if is_notebook(path.name) else source_of(content)
     except (BadNotebookError, ValueError):
         return ""
+
+
+def has_work(exercise: Exercise, path: PurePosixPath, content: bytes) -> bool:
+    """Return whether a file holds more of an answer than the starter does."""
+    answer = answer_text(exercise, path.name, content)
+    return bool(answer.strip()) and not is_untouched(exercise, answer)
 
 
 class Recogniser:
@@ -78,15 +86,15 @@ class Recogniser:
             one for same in alike.values() for one in [each for each in same if each[:4] in text] or same[:1]
         ]
 
-    def _has_work(self, exercise: Exercise, path: PurePosixPath, content: bytes) -> bool:
-        text = answer_text(exercise, path.name, content)
-        return bool(text.strip()) and not is_untouched(exercise, text)
-
     def finding(self, path: PurePosixPath, content: bytes) -> Finding:  # noqa: PLR0911  one for each kind of file
         """Return which exercises a file answers, or why it isn't graded. `path` is as the learner named it."""
         if OF_THE_KIT.fullmatch(path.as_posix()):
-            spare_for = [one for one in self.named(path) if self._has_work(self.exercises[one], path, content)]
+            spare_for = [one for one in self.named(path) if has_work(self.exercises[one], path, content)]
             return Finding(why_not="jobkit wrote it", is_generated=True, spare_for=tuple(spare_for))
+        if CONFTEST.fullmatch(path.name):
+            definitions = set(DEFINITION.findall(text_of(path, content)))
+            spare_for = [exercise for exercise, classes in self._classes.items() if classes & definitions]
+            return Finding(why_not="it configures pytest", is_generated=True, spare_for=tuple(spare_for))
         if ARCHIVE.search(path.name):
             return Finding(why_not="only zip files are opened", could_be_work=True)
         name, named, text = self.names.file(path.name), self.named(path), text_of(path, content)
@@ -103,10 +111,14 @@ class Recogniser:
         if not is_notebook(path.name) and not PYTHON.search(path.name):
             return Finding(why_not="no Python file and no notebook")
         if name.is_test and not {*named} & {*self._of_tests}:
-            return Finding(why_not="it's a test file")
+            return Finding(why_not=A_TEST_FILE)
         if named:
             return Finding(named[:1])
         why_not = "its name says no exercise, and it defines no exercise's class"
+        if is_notebook(path.name):
+            with suppress(BadNotebookError):
+                class_names = set[str]().union(*self._classes.values())
+                why_not = definition_in_text(cells_in(content), class_names) or why_not
         return Finding(why_not=why_not, could_be_work=name.is_numbered or (is_notebook(path.name) and not text))
 
 

@@ -6,7 +6,7 @@ Source: the notebook format 4.5; nbgrader's cell metadata; the times that Jupyte
 import importlib
 import json
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime
@@ -22,6 +22,7 @@ MAGIC = re.compile(
 MAGIC_LINE = re.compile(r"(?m)^[ \t]*(\w+ *= *)?[%!]\w")
 EXERCISE_LINE = re.compile(r"(?m)^[ \t]*%%exercise\b(.*)$")
 TIMED = re.compile(r"^([ \t]*(?:[\w, ]+= *)?)%time +(?:--[\w-]+ +)?", re.MULTILINE)  # Python follows, and stays
+DEFINITION = re.compile(r"(?m)^[ \t]*(?:class|def) +(\w+)")
 NOT_PYTHON = re.compile(r"\s*%%(script|bash|sh|markdown|html|latex|javascript|js)\b")
 REPORT = re.compile(r"(?m)^ex\d\d .* (\d+) of \d+ points$")  # the first line of what `%%exercise` shows
 GOES_ON = re.compile(r"(?:[ \t]*(?:#.*)?\n)*[ \t]+(?:def \w+\( *self\b|@(?!dataclass))")  # an indented method
@@ -38,7 +39,7 @@ class Cell:
     Args:
         number: Its position, from 1. Text cells count too.
         text: Its source, as it was typed.
-        is_code: False for a Markdown or raw cell.
+        kind: "code", "markdown" or "raw".
         grade_id: Its name in nbgrader's metadata, if it has one.
         count: Its execution count; None if it wasn't run, or the outputs were cleared.
         ran_at: When it was last run, in milliseconds since the epoch; None if the file doesn't record that.
@@ -47,11 +48,16 @@ class Cell:
 
     number: int
     text: str
-    is_code: bool = True
+    kind: str = "code"
     grade_id: str = ""
     count: int | None = None
     ran_at: int | None = None
     shown_points: int | None = None
+
+    @property
+    def is_code(self) -> bool:
+        """Whether Jupyter runs it."""
+        return self.kind == "code"
 
 
 def cells_in(content: bytes) -> list[Cell]:
@@ -68,7 +74,7 @@ def cells_in(content: bytes) -> list[Cell]:
 
 def _cell(number: int, saved: dict[str, Any]) -> Cell:
     if saved["cell_type"] != "code":
-        return Cell(number, "".join(saved.get("source", "")), is_code=False)
+        return Cell(number, "".join(saved.get("source", "")), kind=saved["cell_type"])
     count = saved.get("execution_count")
     return Cell(
         number,
@@ -105,6 +111,22 @@ def code_in(content: bytes) -> str:
         BadNotebookError: The file isn't a notebook.
     """
     return "\n".join(cell.text for cell in cells_in(content) if cell.is_code)
+
+
+def definition_in_text(cells: Sequence[Cell], names: Collection[str]) -> str:
+    """Say which Markdown or raw cell defines one of these names; "" if none does.
+
+    One key press in Jupyter turns a code cell into Markdown, and the answer is then only text.
+
+    >>> definition_in_text([Cell(1, "class Room: ...", kind="markdown")], ["Room"])
+    'Room is in cell 1, which is a Markdown cell and not code'
+    """
+    for cell in cells:
+        found = [name for name in DEFINITION.findall(cell.text) if name in names]
+        if found and not cell.is_code:
+            kind = "Markdown" if cell.kind == "markdown" else "raw"
+            return f"{found[0]} is in cell {cell.number}, which is a {kind} cell and not code"
+    return ""
 
 
 def python_cells(cells: Sequence[Cell]) -> list[Cell]:

@@ -23,7 +23,7 @@ from exercises.grader.classroom import isolation
 from exercises.grader.classroom.answer_cells import answer_text
 from exercises.grader.classroom.record import Course, Grade, Record, ungraded
 from exercises.grader.classroom.results import Results
-from exercises.grader.classroom.similarity import Answer, similar
+from exercises.grader.classroom.similarity import Answer, Group, similar
 from exercises.grader.classroom.single import READY
 from exercises.grader.classroom.submissions import Sorted, Submission, in_order
 from exercises.grader.judging import runner
@@ -233,6 +233,7 @@ class Run:
     results: Results
     grades: dict[Submission, Grade] = field(default_factory=dict)
     similar: dict[str, dict[str, str]] = field(default_factory=dict)  # by learner and exercise
+    groups: dict[str, list[Group]] = field(default_factory=dict)  # of similar answers, by exercise
     maximum: float | None = None  # what full marks are scaled to
     stopped: bool = False
     _of: dict[str, list[Submission]] = field(init=False, default_factory=dict)
@@ -271,6 +272,7 @@ class Run:
             exercises=tuple(self.found.assigned),
             doubts=tuple(self.found.doubts),
             maximum=self.maximum,
+            groups=self.groups,
         )
         self.results.write_class(course)
 
@@ -285,7 +287,9 @@ class Run:
                 Answer(tuple(one.learner for one in group), _source(self.exercises[exercise], group[0]))
                 for group in by_file.values()
             )
-            for learner, whose in similar(self.exercises[exercise], answers).items():
+            similarities = similar(self.exercises[exercise], answers)
+            self.groups[exercise] = similarities.groups
+            for learner, whose in similarities.whose.items():
                 self.similar.setdefault(learner, {})[exercise] = whose
 
     @property

@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 
 from exercises.grader import ExerciseError
 from exercises.grader.classroom import exports
-from exercises.grader.classroom.exports import NUMBER, Column, cell, is_grade, number_in
+from exercises.grader.classroom.exports import AMBIGUOUS, NUMBER, Column, cell, is_grade, number_in
 from exercises.grader.classroom.file_names import EXERCISE, KITS_ID, NameReader, spaced
 from exercises.grader.classroom.roster import Roster
 
@@ -272,6 +272,8 @@ class _Chooser:
             )
         if column.most and not NUMBER.fullmatch(column.most):
             raise ExerciseError(f"The maximum of {where} is {column.most!r}, not a number.")
+        if AMBIGUOUS.fullmatch(column.most):
+            return _with_separator_settled(column, given, where)
         if column.most and not column.maximum and not given:
             raise ExerciseError(f"The maximum of {where} is 0. Say what full marks are with --max-points.")
         if column.maximum and given and column.maximum != given:
@@ -286,6 +288,20 @@ class _Chooser:
     def _which(self, columns: Sequence[Column]) -> ExerciseError:
         advice = self._ask(columns) if columns else "It has none besides the learners' own; add one."
         return ExerciseError(f"Which column of {self._roster.path} gets the points? {advice}")
+
+
+def _with_separator_settled(column: Column, given: float | None, where: str) -> Column:
+    """Read a maximum like 1,000 in the way that `--max-points` confirms, or else refuse to guess."""
+    digits = re.sub(r"[.,]", "", column.most)
+    if given == column.maximum:
+        return column
+    if given == int(digits):
+        # The points are written with the maximum's decimal mark, which is then the other one.
+        return replace(column, most=f"{digits},0" if "." in column.most else digits)
+    raise ExerciseError(
+        f"The maximum of {where} is {column.most!r}. Its separator is ambiguous: that can be {digits} or "
+        f"{column.maximum:g}. Say which with --max-points."
+    )
 
 
 def _words(title: str) -> str:

@@ -21,6 +21,16 @@ PARTICIPANT = re.compile(r"(?P<word>[^\W\d][^\d@]*?) ?(?P<id>\d+)")
 NO_GRADE = {"", "-", "--", "\u2013", "\u2014", "N/A", "n/a", "NA"}
 EXCUSED = re.compile(r"(?i)ex$|exe[mn]|excus|befreit|entschuldigt|vrijgest|dispens|isent|esonerat")
 
+AMBIGUOUS = re.compile(r"[1-9]\d{0,2}[.,]\d{3}")
+"""A number like 1,000, which is a thousand in English and one in German."""
+
+_GROUPED = re.compile(
+    r"""[1-9]\d{0,2}
+    (?P<separator>[., '\u2019])\d{3} (?:(?P=separator)\d{3})*  # the thousands
+    (?:(?!(?P=separator))[.,]\d+)?                             # the decimals, behind another mark
+    """,
+    re.VERBOSE,
+)
 _POINTS = re.compile(rf"(?:(?<![\w.,])(?:-?[.,](?=\d)|-))?{NUMBER.pattern}")  # also -2 and .5
 _THOUSANDS = re.compile(r"(?<=\d)(?:[.,](?=\d{3}[.,]\d)|[ '](?=\d{3}(?!\d)))")
 _LETTER_GRADE = re.compile(r"[A-F][+-]?")
@@ -32,7 +42,8 @@ _ASSIGNMENTS = {
     ),
     # ex01 [Total Pts: 10 Score] |500100; a total says "up to 110".
     BLACKBOARD: re.compile(
-        rf"(?P<title>.+?) ?\[[^][]*?(?P<most>\d+(?:[.,]\d+)*{_EXPONENT}) ?(?P<shown_as>[^][\d]*)\] ?\| ?\d+"
+        rf"(?P<title>.+?) ?\[[^][]*?(?P<most>\d+(?:[.,]\d+|[ ']\d{{3}})*{_EXPONENT}) ?"
+        r"(?P<shown_as>[^][\d]*)\] ?\| ?\d+"
     ),
     MOODLE_GRADEBOOK: re.compile(r"(?P<title>.+) \((?P<shown_as>[^()\d]+)\)"),
 }
@@ -47,7 +58,7 @@ class Column:
     Args:
         place: Its index in a row.
         title: The assignment's name.
-        most: Its maximum as written, if the file has one.
+        most: Its maximum as written, but without thousands separators; empty if the file has none.
         is_points: False if it shows a percentage or a letter, so that a number there would be misread.
         exercises: The ids of the exercises whose points go into it.
     """
@@ -101,6 +112,18 @@ def number_in(grade: str) -> float | None:
     return float(found[0].replace(",", ".")) if found and "%" not in grade else None
 
 
+def _without_thousands(number: str) -> str:
+    """Drop the separators between a number's thousands, unless one could be its decimal mark.
+
+    >>> [_without_thousands(text) for text in ("1,000.00", "1.000,00", "1 000", "1,000")]
+    ['1000.00', '1000,00', '1000', '1,000']
+    """
+    grouped = _GROUPED.fullmatch(number)
+    if not grouped or AMBIGUOUS.fullmatch(number):
+        return number
+    return number.replace(grouped["separator"], "")
+
+
 def points_possible(rows: Sequence[list[str]]) -> list[str]:
     """Return the row in which Canvas has each assignment's maximum; empty if there is none."""
     return next((row for row in rows if "pointspossible" in map(letters, row)), [])
@@ -122,11 +145,11 @@ def export_of(rows: Sequence[list[str]]) -> Export:
 
 def _assignments(system: str, headings: Sequence[str], possible: Sequence[str] = ()) -> Iterator[Column]:
     for place, heading in enumerate(headings):
-        most = cell(possible, place)
+        most = _without_thousands(cell(possible, place))
         if found := _ASSIGNMENTS[system].fullmatch(heading):
             parts = found.groupdict()
             is_points = not _NOT_POINTS.search(parts.get("shown_as", "")) and not _TOTAL.search(heading)
-            most = parts.get("most") or most
+            most = _without_thousands(parts.get("most") or most)
             most = re.sub(r"[.,](?=\d{3}(?!\d))", "", most) if system == BLACKBOARD else most  # 1,000
             yield Column(place, found["title"], most, is_points)
         elif letters(most) == "readonly":
@@ -150,9 +173,11 @@ def _worksheet(headings: Sequence[str], body: Sequence[list[str]]) -> Export | N
         return None
     body = [row for _, row in people_rows]
     for place in range(1, len(headings)):
-        values = {cell(row, place) for row in body}
+        values = {_without_thousands(cell(row, place)) for row in body}
         is_alike = len(values) == 1 and re.fullmatch(r"\d+[.,]\d\d", min(values))
-        is_followed = {cell(row, place + 1) for row in body} == values  # everybody has full marks already
+        is_followed = {
+            _without_thousands(cell(row, place + 1)) for row in body
+        } == values  # all have full marks
         if known[place] == "maximumgrade" or ("maximumgrade" not in known and is_alike and not is_followed):
             grade = known.index("grade") if "grade" in known else place - 1
             names = [cell(row, 1) for row in body]

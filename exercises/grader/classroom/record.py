@@ -3,10 +3,11 @@
 Learners see their records, so a hidden check's inputs are left out: only its name, verdict and points stay.
 """
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any, Self
 
+from exercises.grader.classroom.similarity import Group
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Result, SourceLine, Verdict
 from exercises.grader.lines import Line
@@ -177,6 +178,7 @@ class Course:
     exercises: tuple[str, ...] = ()  # the ids of those that were assigned
     doubts: tuple[str, ...] = ()  # what the teacher has to decide that belongs to no learner
     maximum: float | None = None  # what full marks are scaled to
+    groups: Mapping[str, Sequence[Group]] = field(default_factory=dict)  # of similar answers, by exercise
 
 
 def scaled(points: int, possible: int, maximum: float) -> str:

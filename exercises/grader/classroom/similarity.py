@@ -6,7 +6,7 @@ starter's statements don't count. A match is no proof, and changes no points.
 
 import ast
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from itertools import islice
 
@@ -33,32 +33,101 @@ class Answer:
     source: str
 
 
-def similar(exercise: Exercise, answers: Iterable[Answer]) -> dict[str, str]:
-    """Return whose work each learner's answer resembles: classmates' or the kit's. Others have no entry."""
-    given = _statements(exercise.text("starter.py"))
+@dataclass(frozen=True, slots=True)
+class Group:
+    """Learners whose answers are similar, directly or through another answer of the group."""
 
-    def written(source: str) -> Bag:
-        counted = _statements(source) - given
-        return frozenset((statement, number) for statement, count in counted.items() for number in range(count))
+    learners: tuple[str, ...]
+    has_the_kits: bool  # whether one of the kit's solutions is among them
 
+
+@dataclass(frozen=True, slots=True)
+class Similarities:
+    """The similar answers to one exercise.
+
+    Args:
+        whose: For each learner with a similar answer, whose work it resembles, in words.
+        groups: The same learners, in groups.
+    """
+
+    whose: dict[str, str]
+    groups: list[Group]
+
+
+def similar(exercise: Exercise, answers: Iterable[Answer]) -> Similarities:
+    """Find the answers that resemble a classmate's or the kit's."""
+    starter = _statements(exercise.text("starter.py"))
     paths = (exercise.folder / "solution.py", *exercise.alternatives())
-    kits = [written(path.read_text(encoding="utf-8")) for path in paths]
-    smallest = max(SMALLEST * min(map(_weight, kits)), FEWEST_TOKENS)
+    kits = {_bag(path.read_text(encoding="utf-8"), starter) for path in paths}
+    least_weight = max(SMALLEST * min(map(_weight, kits)), FEWEST_TOKENS)
+
     by_bag: dict[Bag, list[Answer]] = {}
     for answer in answers:
-        if _weight(bag := written(answer.source)) >= smallest:
+        bag = _bag(answer.source, starter)
+        if _weight(bag) >= least_weight:
             by_bag.setdefault(bag, []).append(answer)
+
     alike = _alike({*by_bag, *kits})
-    found: dict[str, str] = {}
-    for bag, same in by_bag.items():
-        others = sorted(name for other in alike[bag] for one in by_bag.get(other, ()) for name in one.learners)
-        kit = [KIT] if alike[bag] & {*kits} else []
-        for answer in same:
-            first = islice((name for name in others if name not in answer.learners), MOST_NAMED)
-            more = len(others) - len(answer.learners) - MOST_NAMED
-            if names := ", ".join([*kit, *first]):
-                found |= dict.fromkeys(answer.learners, f"{names} and {more} more" if more > 0 else names)
-    return found
+    return Similarities(_whose(by_bag, alike, kits), _groups(by_bag, alike, kits))
+
+
+def _bag(source: str, starter: Counter[Statement]) -> Bag:
+    """Return the statements that an answer adds to the starter's."""
+    numbered: list[tuple[Statement, int]] = []
+    for statement, count in (_statements(source) - starter).items():
+        numbered += [(statement, number) for number in range(count)]
+    return frozenset(numbered)
+
+
+def _whose(by_bag: Mapping[Bag, list[Answer]], alike: Mapping[Bag, set[Bag]], kits: set[Bag]) -> dict[str, str]:
+    whose: dict[str, str] = {}
+    for bag, answers in by_bag.items():
+        everybody = _learners(alike[bag], by_bag)
+        kit = [KIT] if alike[bag] & kits else []
+        for answer in answers:
+            classmates = (name for name in everybody if name not in answer.learners)
+            names = ", ".join([*kit, *islice(classmates, MOST_NAMED)])
+            unnamed = len(everybody) - len(answer.learners) - MOST_NAMED
+            if unnamed > 0:
+                names += f" and {unnamed} more"
+            if names:
+                whose |= dict.fromkeys(answer.learners, names)
+    return whose
+
+
+def _groups(by_bag: Mapping[Bag, list[Answer]], alike: Mapping[Bag, set[Bag]], kits: set[Bag]) -> list[Group]:
+    groups = []
+    grouped: set[Bag] = set()
+    for bag in by_bag:
+        if bag in grouped:
+            continue
+        members = _connected(bag, alike)
+        grouped |= members
+
+        # A team's members share one answer, and that alone is no copy.
+        answer_count = sum(len(by_bag.get(member, ())) for member in members)
+        if answer_count > 1 or members & kits:
+            groups.append(Group(tuple(_learners(members, by_bag)), has_the_kits=bool(members & kits)))
+    return sorted(groups, key=lambda group: group.learners)
+
+
+def _connected(first: Bag, alike: Mapping[Bag, set[Bag]]) -> set[Bag]:
+    """Return a bag, the bags that are similar to it, those that are similar to them, and so on."""
+    reached = {first}
+    to_visit = [first]
+    while to_visit:
+        new = alike[to_visit.pop()] - reached
+        reached |= new
+        to_visit += new
+    return reached
+
+
+def _learners(bags: Iterable[Bag], by_bag: Mapping[Bag, list[Answer]]) -> list[str]:
+    learners: list[str] = []
+    for bag in bags:
+        for answer in by_bag.get(bag, ()):
+            learners += answer.learners
+    return sorted(learners)
 
 
 def _alike(bags: Collection[Bag]) -> dict[Bag, set[Bag]]:

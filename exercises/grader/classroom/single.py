@@ -75,7 +75,8 @@ class _Grader:
         choice = notebook.choose({answer: one.points for answer, one in grades.items()}, never_ran)
         made = grades[choice.answer]
         if made.note == UNTOUCHED and (cell := notebook.stray_work()):
-            return replace(made, flag=f"{UNTOUCHED} The answer may be in cell {cell.number}.")
+            kind = ", which is a Markdown cell and not code" if cell.kind == "markdown" else ""
+            return replace(made, flag=f"{UNTOUCHED} The answer may be in cell {cell.number}{kind}.")
         return replace(made, note=f"{choice.note} {made.note}".strip(), flag=choice.flag or made.flag)
 
     def _with_later_cells(self, notebook: Notebook, answer: Answer) -> Grade:

@@ -11,6 +11,7 @@ from exercises.grader.classroom.answer_files import PYTHON, Candidate, Finding, 
 from exercises.grader.classroom.download import GRADESCOPE_METADATA, Listing, is_notebook
 from exercises.grader.classroom.file_names import KITS_ID, folded, letters
 from exercises.grader.classroom.layouts import PLAIN, Upload, recognise_layout
+from exercises.grader.classroom.own_tests import own_tests
 from exercises.grader.classroom.plain_layout import plain
 from exercises.grader.judging.catalogue import Exercise
 
@@ -147,6 +148,7 @@ def sort_out(
         if not uploads and any(rest.values()):  # no name says whose: it's one learner's own folder
             uploads = [Upload(path, listing.name, "", path, home=path.parts) for path in rest]
     people = _by_learner(uploads)
+    findings |= own_tests(people, findings, listing.files, recogniser, only)
     titles = {one.assignment for one in uploads}
     found = Sorted(layout, title=min(titles) if len(titles) == 1 and layout == "Blackboard" else "")
     owned = {one.path for one in uploads}

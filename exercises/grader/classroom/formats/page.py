@@ -75,7 +75,7 @@ def _exercise(course: Course, name: str) -> dict[str, object]:
         "mistakes": list(_mistakes(course, answers)),
         "stuck": list(_stuck(course, answers)),
         "checks": list(_checks(answers)),
-        "alike": list(_alike(course, answers)),
+        "alike": list(_alike(course, name)),
     }
 
 
@@ -119,11 +119,11 @@ def _checks(answers: Answers) -> Iterator[Row]:
         yield same[0].promise, f"{passed} of {len(same)}", str(same[0].task)
 
 
-def _alike(course: Course, answers: Answers) -> Iterator[Row]:
-    """Yield a table row for each learner whose answer resembles another, with whose it resembles."""
-    for record, grade in answers:
-        if whose := course.similar.get(record.label, {}).get(grade.exercise):
-            yield _links(course, [record]), whose
+def _alike(course: Course, exercise_id: str) -> Iterator[Row]:
+    """Yield a table row for each group of similar answers."""
+    for group in course.groups.get(exercise_id, ()):
+        links = [(label, course.pages.get(label, "")) for label in group.learners]
+        yield links, "the kit's solution" if group.has_the_kits else "each other"
 
 
 def _to_decide(course: Course) -> Iterator[Row]:
