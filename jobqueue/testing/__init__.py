@@ -27,7 +27,9 @@ breaks your assertion. Read it in this order:
     chance.py       notices random test data
     effects.py      what a job leaves behind; comparison.py compares that with a run without faults
     shared_tokens.py  notices when two effects should hold one random value, and don't
-    keys.py         finds idempotency keys, and one that is used for two requests
+    keys.py         finds an idempotency key that is used for two requests; key_names.py knows their names
+    mails.py        warns of a repeated mail that the job could avoid
+    tracebacks.py   cuts the libraries' frames out of what is printed above a verdict
     fakes.py        compares what the test watches by hand, or warns
     unwatched_fakes.py  warns of a fake that the test doesn't watch
     midnight.py     tries a retry on the next day

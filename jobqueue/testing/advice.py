@@ -3,6 +3,7 @@
 An effect is a step that changed a fake, or a committed row. A run that fits no known pattern gets no advice.
 """
 
+import json
 from collections import Counter
 from collections.abc import Iterable
 
@@ -60,7 +61,28 @@ def advice(story: Story, plain: Story) -> list[str]:
             f"{_names(other)} took effect again, with a different argument. "
             "If that is an idempotency key, derive it from the job, so that each attempt sends the same one."
         )
-    return found or _missing(story, plain) or _overtaken(story) or given_up(story)
+    return found or _missing(story, plain) or _overtaken(story) or given_up(story) or caught(story)
+
+
+def caught(story: Story) -> list[str]:
+    """Return advice if an attempt completed although one of its calls raised; otherwise an empty list."""
+    completed = {(line.job, line.attempt) for line in story.lines if line.words == "completes"}
+    for line in story.steps:
+        if line.fault in {ERROR, LOST_REPLY} and (line.job, line.attempt) in completed:
+            cause = f"The job caught the error of {_names([line])} and completed, so no retry made up for it."
+            return [f"{cause} Raise it, to get a retry. {if_intended(story)}"]
+    return []
+
+
+def if_intended(story: Story) -> str:
+    """Return a sentence on how to accept a run in which the job fell back on another result."""
+    patterns: list[str] = []
+    for difference in story.differences:
+        patterns += difference.patterns
+    if not patterns:
+        return "If that fallback is intended, let your assertions accept its result."
+    ignore = json.dumps(list(dict.fromkeys(patterns)), ensure_ascii=False)
+    return f"If that fallback is intended, pass ignore={ignore}, and assert the results that you accept."
 
 
 def given_up(story: Story) -> list[str]:

@@ -10,7 +10,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from jobqueue.testing.effects import MAIL, TIMEOUT, Effect, Fields, Outcome
+from jobqueue.testing.effects import MAIL, TIMEOUT, Effect, Fields, Outcome, ignore_patterns
 from jobqueue.testing.shared_tokens import SharedTokens, is_shared, unrelated
 from jobqueue.testing.story import CrashTestError, Difference
 
@@ -73,7 +73,7 @@ class Reference:
                 if key[0] == effect.subject
             }
             if not any(extra or missing for extra, missing in found):
-                self._shared = SharedTokens(self._values, set(self._steady), [run.ids for run in runs])
+                self._shared = SharedTokens(self._values, set(self._steady), [set(run.ids) for run in runs])
                 return
         words = next(one.words for extra, missing in found for one in _described(extra, missing, self))
         raise UnsteadyError(f"two runs without a fault have different effects ({words}).")
@@ -106,7 +106,7 @@ class Reference:
 
         Such values can still belong together, as a password and its hash do.
         """
-        return unrelated(_by_field(outcome.effects), self._values, outcome.ids)
+        return unrelated(_by_field(outcome.effects), self._values, set(outcome.ids))
 
     def grown(self, outcome: Outcome) -> list[str]:
         """Return the tables or services that got clearly more binary data than in any run without a fault."""
@@ -172,11 +172,16 @@ class Reference:
         return _Varying() if is_number or key in self._loose else _with_gaps(str(value), self._steady[key])
 
     def _is_id(self, key: tuple[str, str]) -> bool:
-        steady = set.intersection(*(set(values[key]) for values in self._values))
-        runs = zip(self._runs, self._values, strict=True)
-        return bool(_ID_NAME.search(key[1])) or all(
-            set(values[key]) - steady <= run.ids for run, values in runs
-        )
+        """Return whether a field's name says that it's an id, or its varying numbers are all new rows' ids."""
+        if _ID_NAME.search(key[1]):
+            return True
+        steady = set.intersection(*(values[key] for values in self._values))
+        for run, values in zip(self._runs, self._values, strict=True):
+            # All keys of a store share one field, so it can hold tokens and times too.
+            numbers = [value for value in values[key] - steady if isinstance(value, int | float)]
+            if any(number not in run.ids and self._instant(number) is None for number in numbers):
+                return False
+        return True
 
     def _is_token(self, key: tuple[str, str]) -> bool:
         """Return whether a field's varying numbers also appear in another field, like a code sent by mail."""
@@ -266,7 +271,9 @@ class Reference:
         for key in self._steady:
             usual = min(len(values[key]) for values in self._values)
             has_clock = any(self._instant(one) or re.search(r"\d:\d\d", str(one)) for one in found[key])
-            if len(found[key]) < usual and not has_clock:
+            # Two tables can hand out the same id, and then one value stands for two rows.
+            distinct = sum(max(1, outcome.ids[value]) for value in found[key])
+            if distinct < usual and not has_clock:
                 name = ".".join(filter(None, key))
                 yield Difference(
                     "different",
@@ -339,15 +346,23 @@ def _described(extra: list[Effect], missing: list[Effect], reference: Reference)
         ]
         near = [(names, one) for names, one in near if _LABEL not in names]
         if not near:
-            yield Difference("missing", expected.subject, f"missing: {_words(expected)}")
+            yield Difference(
+                "missing", expected.subject, f"missing: {_words(expected)}", (), ignore_patterns(expected)
+            )
             continue
         names, found = min(near, key=lambda pair: len(pair[0]))
         extra.remove(found)
         changes = [f"{name} is {_value(found, name)}, not {_value(expected, name)}" for name in names]
         values = tuple((found.fields.get(name), expected.fields.get(name)) for name in names)
-        yield Difference("different", found.subject, f"different: {_name(found)}: {'; '.join(changes)}", values)
+        yield Difference(
+            "different",
+            found.subject,
+            f"different: {_name(found)}: {'; '.join(changes)}",
+            values,
+            ignore_patterns(found, names),
+        )
     for found in extra:
-        yield Difference("extra", found.subject, f"extra: {_words(found)}")
+        yield Difference("extra", found.subject, f"extra: {_words(found)}", (), ignore_patterns(found))
 
 
 def _name(effect: Effect) -> str:

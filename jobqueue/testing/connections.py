@@ -21,12 +21,17 @@ _STATEMENTS = {"execute", "executemany", "executescript"}
 
 
 class Engine:
-    """Wraps one open connection of any DB-API driver. This base class can't prevent waits for locks."""
+    """Wraps one open connection of any DB-API driver. This base class can't prevent waits for locks.
+
+    Attributes:
+        rewrite: if set, it's given each statement's text, and returns the text to run.
+    """
 
     def __init__(self, connection: Any) -> None:
         self.connection = connection
         self.cursors: WeakSet[Any] = WeakSet()
         self.uncommitted: list[Line] = []
+        self.rewrite: Callable[[str], str] | None = None
 
     def in_transaction(self) -> bool:
         """Return whether a transaction is open."""
@@ -138,6 +143,8 @@ class Session:
         """Call `execute`, `executemany` or `executescript` on a connection or cursor, as a step in a job."""
         if method == "executemany":  # an iterator would be used up when the statement is tried again
             args = tuple(list(arg) if isinstance(arg, Iterator) else arg for arg in args)
+        if self.engine.rewrite and args and isinstance(args[0], str):
+            args = (self.engine.rewrite(args[0]), *args[1:])
         run = partial(getattr(target, method), *args, **kwargs)
         if (attempt := self._attempt()) is None:
             return self.watched_cursor(run())

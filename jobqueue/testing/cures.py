@@ -6,7 +6,8 @@ Each rule needs evidence from both the differences and the steps. A run that fit
 import re
 from collections.abc import Iterator
 
-from jobqueue.testing.advice import repeats
+from jobqueue.testing import mails
+from jobqueue.testing.advice import caught, if_intended, repeats
 from jobqueue.testing.effects import MAIL, TIMEOUT
 from jobqueue.testing.shared_tokens import DISAGREES
 from jobqueue.testing.story import (
@@ -52,22 +53,22 @@ def cures(story: Story, plain: Story) -> list[str]:
         found += (
             _half_done(difference)
             or _lost_update(story, difference, lines)
+            or _mail_race(story, difference, repeated)
             or _duplicate(difference, repeated, again)
         )
-    return list(dict.fromkeys(found or _skipped(story, plain)))
+    return list(dict.fromkeys(found or _skipped(story, plain) or caught(story)))
 
 
 def _took_a_503(story: Story) -> list[str]:
     """Return advice if an attempt completed although a request got a 503; otherwise []."""
     for reply in (line for line in story.steps if UNAVAILABLE in line.tags):
         if any(line.words == "completes" and _is_one_attempt(line, reply) for line in story.lines):
-            return [
-                (
-                    f"The job completed although {_named(reply)} got a 503. Call raise_for_status() on the "
-                    "reply, and let that error lead to a retry. "
-                    f'If the request can be lost, pass ignore=["{_endpoint(reply)}"].'
-                )
-            ]
+            if "read" in reply.tags:  # a read isn't compared, so ignoring it would change nothing
+                way_out = if_intended(story)
+            else:
+                way_out = f'If the request can be lost, pass ignore=["{_endpoint(reply)}"].'
+            cure = "Call raise_for_status() on the reply, and let that error lead to a retry."
+            return [f"The job completed although {_named(reply)} got a 503. {cure} {way_out}"]
     return []
 
 
@@ -146,6 +147,13 @@ def _lost_update(story: Story, difference: Difference, lines: list[Line]) -> lis
     return []
 
 
+def _mail_race(story: Story, difference: Difference, repeated: list[Line]) -> list[str]:
+    """Return advice if two jobs that overlap both sent a mail; otherwise []."""
+    if difference.subject == MAIL and repeated and mails.is_only_overlap(story):
+        return [f"Two jobs that overlap both sent {_named(repeated[0])}. {mails.LOCK_IT}"]
+    return []
+
+
 def _duplicate(difference: Difference, repeated: list[Line], again: dict[Line, Line]) -> list[str]:
     """Return advice if a difference comes from an effect that happened twice; otherwise []."""
     if not repeated or difference.how == "missing":
@@ -162,8 +170,8 @@ def _duplicate(difference: Difference, repeated: list[Line], again: dict[Line, L
         )
     elif line.subject == MAIL:
         cure = (
-            f"{start}. Record each mail right after it's sent, and skip those that are recorded. "
-            "Then a fault repeats only the one in flight."
+            f"{start}. {mails.RECORD_IT} Then a fault repeats only the one in flight. "
+            "If two such jobs can overlap, they need a lock too: pass both to trial.run."
         )
     elif "INSERT" in line.tags and difference.how == "extra":
         cure = (
@@ -221,6 +229,7 @@ def _skipped(story: Story, plain: Story) -> list[str]:
         )
     elif not later and struck.fault != CRASH and own[-1].words == "completes":
         cure = f"The job caught the error and completed without {what}. Raise it, to get a retry."
+        cure += f" {if_intended(story)}"
     return [cure] if cure else []
 
 

@@ -22,6 +22,7 @@ from jobqueue.testing.story import (
     ERROR,
     FAULTS,
     OVERLAP,
+    REPORT,
     SWITCH,
     UNAVAILABLE,
     ZOMBIE,
@@ -226,7 +227,7 @@ class Delivery:
         self._progress += 1
         is_holder, lease, error = attempt is self._holder, attempt.lease, attempt.error
         has_lease, (_, job) = self.has_lease(attempt), self._jobs[lease.job_id]
-        if has_lease and not attempt.is_dead and self._move("report", (CRASH,)) == CRASH:
+        if has_lease and not attempt.is_dead and self._move(REPORT, (CRASH,)) == CRASH:
             attempt.is_dead = True
             self._say(attempt, "crashes before it reports", CRASH)
         if is_holder:

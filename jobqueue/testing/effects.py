@@ -7,10 +7,12 @@ import json
 import re
 import zipfile
 import zlib
+from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from fnmatch import fnmatchcase
+from pathlib import PurePath
 
 from jobqueue.testing.watching import shown
 
@@ -42,14 +44,14 @@ class Outcome:
     """All effects of one run.
 
     Attributes:
-        ids: the ids of the rows that the run has inserted, those of the test too.
+        ids: the ids of the rows that the jobs and the test have inserted, and how many tables have each.
         scratch_sites: the lines that created a file or a key that is gone again.
         started: the real time at the run's start, in seconds since 1970.
         ended: the simulated time at the run's end.
     """
 
     effects: list[Effect] = field(default_factory=list)
-    ids: set[object] = field(default_factory=set)
+    ids: Counter[object] = field(default_factory=Counter)
     scratch_sites: set[str] = field(default_factory=set)
     started: float = 0
     ended: float = 0
@@ -152,6 +154,23 @@ def without(effects: Iterable[Effect], ignore: tuple[str, ...]) -> list[Effect]:
         if fields or not effect.fields:
             kept.append(replace(effect, fields=fields))
     return kept
+
+
+def ignore_patterns(effect: Effect, field_names: Iterable[str] = ()) -> tuple[str, ...]:
+    """Return narrow `ignore` patterns for an effect, or for some of its fields. `*` stands for a number."""
+    subject = effect.subject
+    if subject == "file":  # its folder is usually a temporary one
+        return ("file *" + _without_numbers(PurePath(effect.label).name),)
+    if subject in {"redis", "cache", "s3", "dynamodb"}:
+        return (f"{subject} {_without_numbers(effect.label)}",)
+    if field_names:
+        return tuple(f"{subject}.{name}" for name in field_names)
+    is_request = effect.label.startswith("/")
+    return (subject + _without_numbers(effect.label),) if is_request else (subject,)
+
+
+def _without_numbers(label: str) -> str:
+    return re.sub(r"[\d\[\]]+", "*", label)  # in a pattern, brackets have a meaning of their own
 
 
 def is_named(ignore: tuple[str, ...], *names: str) -> bool:

@@ -10,7 +10,7 @@ from typing import Any
 
 from jobqueue.testing.attempt import is_users
 from jobqueue.testing.effects import Effect, is_named
-from jobqueue.testing.keys import FirstUses
+from jobqueue.testing.keys import FirstUses, doubt_reuse
 from jobqueue.testing.story import ERROR, Line
 from jobqueue.testing.watching import COMPARED, TIMED, parts_of, state_of
 from jobqueue.testing.world import World
@@ -35,22 +35,44 @@ class Fakes:
 
     def effects(self, world: World) -> list[Effect]:
         """With `auto`, return the calls that changed a fake as effects; [] if the test has assertions."""
-        calls, uses = _calls(world), FirstUses()
+        calls = _calls(world)
         changing = {line.fake for line in calls if line.changed}
         # A call with a key is meant to change something, even if its fake keeps nothing.
         calls = [line for line in calls if line.changed or (line.key and line.fake not in changing)]
+
+        uses = FirstUses()
+        effects: dict[object, Effect] = {}
         for line in calls:
             if self._asserts:
                 world.note(f"Only your own assertions judge {line.name}.")
             elif line.key:
                 world.note(f"It assumes that {line.name} honours its idempotency key.")
-            if line.key and not is_named(world.findings.ignore, line.name):
-                conflict = uses.conflict(line.name, line.key, line.words, f"{line.words} ({line.where})")
-                if conflict and self._asserts:
-                    world.warn(conflict, about=line.name)
-                elif conflict:
-                    world.condemn(conflict)
-        return [] if self._asserts else [Effect(one.name, "", {"call": one.words}) for one in _unique(calls)]
+
+            is_own_effect = self._check_key(world, line, uses)
+            effect = Effect(line.name, "", {"call": line.words})
+            if line.doubtful_key_name and not line.changed:
+                # Only a guess says that this call changes anything. If it's repeated, `check` warns.
+                effects[line.name] = Effect(line.name, "", {})
+            elif line.key:
+                effects.setdefault((line.name, line.words if is_own_effect else line.key), effect)
+            else:
+                effects[line] = effect
+        return [] if self._asserts else list(effects.values())
+
+    def _check_key(self, world: World, line: Line, uses: FirstUses) -> bool:
+        """Warn, or fail the run, if a call reuses a key. Return whether the call counts in spite of its key."""
+        if not line.key or is_named(world.findings.ignore, line.name):
+            return False
+        conflict = uses.conflict(line.name, line.key, line.words, f"{line.words} ({line.where})")
+        if not conflict:
+            return False
+        if line.doubtful_key_name:
+            return doubt_reuse(world, line.name, line.doubtful_key_name, conflict)
+        if self._asserts:
+            world.warn(conflict, about=line.name)
+        else:
+            world.condemn(conflict)
+        return False
 
     def check(self, world: World) -> None:
         """Warn if a fault changes how often a fake is called, and nothing in the test checks those calls.

@@ -1,21 +1,28 @@
 """With `auto`: decides whether a run's effects are right."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import suppress
+from functools import cached_property
 from itertools import combinations
+from typing import Protocol
 
+from jobqueue.testing import mails
 from jobqueue.testing.comparison import Reference
 from jobqueue.testing.effects import MAIL, Outcome
 from jobqueue.testing.story import CRASH, ERROR, LOST_REPLY, CrashTestError, Story, faults_of
 from jobqueue.testing.world import Findings
 
-Play = Callable[[frozenset[int], int], Outcome]
-"""Runs the test without a fault, given the producers to leave out and the seconds to set the clock ahead."""
-
 SHIFT_SECONDS = 61
 """How far one fault-free run's clock is set ahead: enough to change both seconds and minutes in a text."""
 
 _MOST_DIFFERENCES = 8
+
+
+class Play(Protocol):
+    """Runs the test without a fault."""
+
+    def __call__(self, left_out: frozenset[int], shift_seconds: int, *, skips_ids: bool = False) -> Outcome:
+        """Return the run's effects. The clock is `shift_seconds` ahead; `World` explains the rest."""
 
 
 class Judge:
@@ -27,6 +34,7 @@ class Judge:
 
     def __init__(self, runs: list[Outcome], play: Play, findings: Findings) -> None:
         self._play, self._findings = play, findings
+        self._runs = runs
         self._usual = Reference(runs)
         self._without: dict[frozenset[int], Reference | None] = {}
         self.subjects = list(dict.fromkeys(effect.subject for effect in runs[0].effects))
@@ -53,6 +61,9 @@ class Judge:
         if not differences:
             self._doubt(story, outcome)
             return
+        if self._with_other_ids and not self._with_other_ids.differences(outcome, faults):
+            self._doubt(story, outcome)
+            return
         if any(not one.differences(outcome, faults) for one in self._others(story, producers)):
             return
         story.differences = differences
@@ -61,8 +72,24 @@ class Judge:
             words += [f"and {len(differences) - len(words)} more"] * (len(differences) > len(words))
             story.failure = AssertionError("\n  ".join(["Compared with a run without faults:", *words]))
 
+    @cached_property
+    def _with_other_ids(self) -> Reference | None:
+        """A reference in which the new rows' ids vary, if they are the same in all the usual runs.
+
+        SQLite can hand out the same ids in each run without a fault, and others when a fault reorders the jobs.
+        One run with other ids shows which values are ids.
+        """
+        ids_in_all_runs = set.intersection(*(set(run.ids) for run in self._runs))
+        if not any(isinstance(row_id, int) for row_id in ids_in_all_runs):
+            return None
+        with suppress(CrashTestError):  # more than the ids has changed
+            return Reference([self._play(frozenset(), 0, skips_ids=True), *self._runs])
+        return None
+
     def _doubt(self, story: Story, outcome: Outcome) -> None:
-        """Warn if the values that vary from run to run, and so aren't compared, may hide harm in this run."""
+        """Warn if a run that passed repeats a mail, or if the values that aren't compared may hide harm."""
+        if _count_mails(outcome) > _count_mails(self._runs[0]):
+            mails.warn_if_avoidable(story, self._findings)
         warnings, drawn_at = self._findings.warnings, self._findings.draws_token_at
         last = {line.subject or line.name: line for line in story.steps if line.changed}
         for subject in self._usual.grown(outcome):
@@ -100,3 +127,7 @@ class Judge:
                     )
             if reference := self._without[left_out]:
                 yield reference
+
+
+def _count_mails(outcome: Outcome) -> int:
+    return sum(effect.subject == MAIL for effect in outcome.effects)

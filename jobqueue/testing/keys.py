@@ -1,31 +1,8 @@
-"""Finds the idempotency key in a call, and detects a key that is reused for a different request."""
+"""Detects an idempotency key that is used for two different requests."""
 
-import re
-from collections.abc import Hashable, Iterable
-from functools import lru_cache
+from collections.abc import Hashable
 
-_NAME = re.compile(
-    r".*idempoten(cy|ce|t)(key|token|id)|idempotency|.*(dedupe?|deduplication)(key|id)"
-    r"|(paypal|repeatability)requestid|client(request)?token"
-)
-"""Matches the names of idempotency keys. X-Request-Id isn't one: it usually only traces a request."""
-
-
-def key_in(named: Iterable[tuple[object, object]]) -> tuple[str, str] | None:
-    """Return the name and the value of the first idempotency key among headers, fields or arguments."""
-    return next(
-        (
-            (name, value.decode(errors="replace") if isinstance(value, bytes) else str(value))
-            for name, value in named
-            if isinstance(name, str) and _is_key(name) and value is not None and value not in ("", b"")
-        ),
-        None,
-    )
-
-
-@lru_cache(maxsize=1000)
-def _is_key(name: str) -> bool:
-    return _NAME.fullmatch(re.sub(r"[-_]", "", name.lower())) is not None
+from jobqueue.testing.world import World
 
 
 class FirstUses:
@@ -44,3 +21,19 @@ class FirstUses:
             "A receiver refuses or ignores the second one. Give each request its own key, and send the same "
             "content in each attempt."
         )
+
+
+def doubt_reuse(world: World, receiver: str, name: str, conflict: str) -> bool:
+    """Warn that a value which may be no idempotency key, such as a `client_token`, came with another request.
+
+    Returns:
+        Whether to count that request as an effect of its own. That's so if a run without faults reuses the
+        value too, as it would a credential. Otherwise the request is taken for a retry of the first one.
+    """
+    world.warn(
+        f'{conflict} If {name} is no idempotency key, pass ignore=["{name}"].', about=f"{receiver} {name}"
+    )
+    credentials = world.shared("keys that are reused without a fault", set[tuple[str, str]])
+    if not world.delivery.story.plan:
+        credentials.add((receiver, name))
+    return (receiver, name) in credentials

@@ -183,10 +183,12 @@ class Player:
         """Return a description and source line for each I/O call at which no fault could be injected."""
         return tuple(f"{what} ({where})" for where, what in self.findings.unwatched.items())
 
-    def _without_fault(self, left_out: frozenset[int], shift_seconds: int) -> Outcome:
+    def _without_fault(
+        self, left_out: frozenset[int], shift_seconds: int, *, skips_ids: bool = False
+    ) -> Outcome:
         garbage.start_run()
         delivery = Delivery(Story(()), self.usual, self._hang_millis, explains=True)
-        self._play(World(delivery, self.findings, left_out=left_out), shift_seconds)
+        self._play(World(delivery, self.findings, left_out=left_out, skips_ids=skips_ids), shift_seconds)
         return self.outcome
 
     def _play(self, world: World, shift_seconds: int = 0) -> None:

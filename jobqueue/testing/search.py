@@ -36,6 +36,7 @@ from jobqueue.testing.story import (
     faults_of,
     read_plan,
 )
+from jobqueue.testing.tracebacks import keep_users_frames
 from jobqueue.testing.trial import Trial
 from jobqueue.testing.world import Findings
 
@@ -132,11 +133,18 @@ def crash_test(
 
         @functools.wraps(test)
         def run(*args: object, **kwargs: object) -> None:
-            found = report(*args, **kwargs)
+            try:
+                found = report(*args, **kwargs)
+            except CrashTestError as error:
+                keep_users_frames(error)
+                raise
             _show(found)
             if found.story is not None:
                 failure = found.story.failure
-                raise UnsafeJobError(found) from (failure if failure and failure.__traceback__ else None)
+                if failure is None or failure.__traceback__ is None:
+                    raise UnsafeJobError(found) from None
+                keep_users_frames(failure)
+                raise UnsafeJobError(found) from failure
             for warning in found.warnings:  # pytest hides what a passing test prints
                 warnings.warn(f"{name}: {warning}", stacklevel=2)
             if auto and found.stopped_at:

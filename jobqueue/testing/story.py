@@ -26,6 +26,9 @@ UNWATCHED = "unwatched"
 NO_RETRY = "doesn't retry"
 """The words in the error of a task that Celery or RQ gives up on; advice looks for them."""
 
+REPORT = "report"
+"""The name of the point between an attempt's last step and its report to the queue."""
+
 CHECKPOINT = "context.checkpoint"
 """The name of the step that stores a checkpoint."""
 
@@ -58,6 +61,7 @@ class Line:
         tags: what advice needs to know about a library's step, such as "django", "read" or "keyed".
         fake: the name of the fake that the step calls, if the test watches it by hand.
         key: the idempotency key of that call, or of an accepted request. Set in the same runs as `changed`.
+        doubtful_key_name: the name of a fake's `key`, if that name has other uses too, as `client_token` has.
     """
 
     words: str
@@ -73,6 +77,7 @@ class Line:
     tags: frozenset[str] = frozenset()
     fake: str = ""
     key: str = ""
+    doubtful_key_name: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,12 +99,14 @@ class Difference:
         how: "extra", "missing", "different", or "disagrees" with another effect.
         subject: the table or service that the effect belongs to.
         values: for each field that is different, its value with and without the fault.
+        patterns: what to put in `ignore` if this difference does no harm.
     """
 
     how: str
     subject: str
     words: str
     values: tuple[tuple[object, object], ...] = ()
+    patterns: tuple[str, ...] = ()
 
 
 @dataclass(slots=True)

@@ -23,6 +23,15 @@ from jobqueue.testing.world import muted
 T = TypeVar("T")
 
 _TIME = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d")
+_INSERT = re.compile(
+    r"""
+    \s* (?:INSERT (?:\s+OR\s+\w+)? | REPLACE) \s+ INTO \s+ "?(?P<table>\w+)"?
+    \s* \( (?P<columns>[^()]*) \)
+    \s* VALUES \s* \( (?P<rest>.*)
+    """,
+    re.VERBOSE | re.IGNORECASE | re.DOTALL,
+)
+_SKIPPED_IDS = 1000
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,9 +119,8 @@ class Tables(ABC):
         added = {name: rows.keys() - before.get(name, {}).keys() for name, rows in now.items()}
         for name, rows in now.items():
             table, old = self.tables[name], before.get(name, {})
-            outcome.ids.update(
-                key[0] for key in rows.keys() - original.get(name, {}).keys() if isinstance(key, tuple)
-            )
+            new_keys = rows.keys() - original.get(name, {}).keys()
+            outcome.ids.update({key[0] for key in new_keys if isinstance(key, tuple)})
             for key, row in rows.items():
                 if key not in old:
                     outcome.effects.append(Effect(name, "", self._inserted(table, row, added)))
@@ -123,6 +131,10 @@ class Tables(ABC):
             for key in old.keys() - rows.keys():
                 fields = {} if table.key else flat(self._fields(table, old[key]))
                 outcome.effects.append(Effect(name, _label(table, key), {"deleted": True, **fields}))
+
+    def skipping_ids(self, sql: str) -> str:
+        """Return a statement that gives its new row another id than usual. A sequence does that by itself."""
+        return sql
 
     def _inserted(self, table: Table, row: Row, added: dict[str, set[object]]) -> Fields:
         """Return a new row without the ids that the database chose: they depend on the order of inserts."""
@@ -200,6 +212,21 @@ class Tables(ABC):
 
 class SqliteTables(Tables):
     """Reads and restores SQLite's tables. A row's value is a tuple, and its address is its rowid."""
+
+    def skipping_ids(self, sql: str) -> str:
+        """Return an INSERT of one row with an id far above the last one; any other statement as it is."""
+        insert = _INSERT.fullmatch(sql)
+        if insert is None or (table := self.tables.get(insert["table"])) is None:
+            return sql
+
+        named_columns = set(re.findall(r"\w+", insert["columns"].lower()))
+        sets_id = any(column.lower() in named_columns for column in (*table.key, "rowid"))
+        has_several_rows = re.search(r"\)\s*,\s*\(", insert["rest"])
+        if sets_id or has_several_rows or table.name in self._without_rowid:
+            return sql
+
+        new_id = f"(SELECT ifnull(max(rowid), 0) + {_SKIPPED_IDS} FROM {table.sql})"
+        return f"{sql[: insert.start('columns')]}rowid, {insert['columns']}) VALUES ({new_id}, {insert['rest']}"
 
     def _tables(self) -> Iterator[Table]:
         found = self._run(

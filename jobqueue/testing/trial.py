@@ -92,7 +92,10 @@ class Trial:
             if self._world.auto:
                 with muted():
                     database = database_of(engine, partial(factory, *args, **kwargs))
-                restore_later(self._world, database).changes_unseen = True
+                tables = restore_later(self._world, database)
+                tables.changes_unseen = True
+                if self._world.skips_ids and attempt:
+                    engine.rewrite = tables.skipping_ids
             (attempt.cleanup if attempt else self._cleanup).callback(engine.close)
             if attempt:
                 engine.prepare()
@@ -158,7 +161,7 @@ class Trial:
         if library in self._hooks.errors:  # a real client: its own data says nothing about its effects
             error, lost = self._hooks.errors[library] if raises is None else (raises, None)
             return Watcher(self._delivery, error, lost=lost)
-        return Watcher(self._delivery, raises, root)
+        return Watcher(self._delivery, raises, root, ignore=self._world.findings.ignore)
 
     def _jobs(self, job: Any, number: int) -> list[Job]:
         match job:
@@ -175,9 +178,11 @@ class Trial:
                     return [Job("job", "", lambda *_: job())]
         if inspect.iscoroutine(job):
             job.close()  # or Python warns that it was never awaited
+        advice = "Pass the job without calling it: trial.run(lambda: charge(17))."
+        if any(base.__module__ == "huey.api" for base in type(job).__mro__):
+            advice = "Calling a huey task only enqueues it. To run it, write: trial.run(charge.s(17).execute)."
         raise TypeError(
-            f"run: expected a callable without arguments or (handler, payload), got {job!r}. "
-            "Pass the job without calling it: trial.run(lambda: charge(17))."
+            f"run: expected a callable without arguments or (handler, payload), got {job!r}. {advice}"
         )
 
 

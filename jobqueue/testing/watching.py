@@ -15,7 +15,7 @@ from typing import Any
 from jobqueue.arguments import error_text
 from jobqueue.testing.attempt import Attempt, current, owner, place
 from jobqueue.testing.delivery import Delivery
-from jobqueue.testing.keys import key_in
+from jobqueue.testing.key_names import Key, key_in
 from jobqueue.testing.story import CRASH, ERROR, FAULTS, LOST_REPLY, UNAVAILABLE, ZOMBIE, Line
 
 Raises = type[BaseException] | BaseException | None
@@ -42,6 +42,7 @@ class Watcher:
         lost: what a lost reply raises, if that isn't `raises`.
         tags: the tags of its steps.
         fake: the name of `root`, if that is a fake.
+        ignore: the test's `ignore`, which can say that an argument is no idempotency key.
     """
 
     delivery: Delivery
@@ -50,14 +51,21 @@ class Watcher:
     lost: Raises = None
     tags: frozenset[str] = frozenset()
     fake: str = ""
+    ignore: tuple[str, ...] = ()
 
-    def step(self, attempt: Attempt, name: str, words: str, key: str = "") -> AbstractContextManager[Line]:
+    def step(
+        self, attempt: Attempt, name: str, words: str, key: Key | None = None
+    ) -> AbstractContextManager[Line]:
         """Return a context manager that records its block as a step, and injects the planned fault.
 
         An injected error is raised instead of running the block. A lost reply is raised after the block.
         """
         where = place(inspect.currentframe()) if self.delivery.explains else ""
-        return self.making(attempt, Line(words, name, where, tags=self.tags, fake=self.fake, key=key))
+        line = Line(words, name, where, tags=self.tags, fake=self.fake)
+        if key is not None:
+            line.key = key.value
+            line.doubtful_key_name = "" if key.is_certain else key.name
+        return self.making(attempt, line)
 
     @contextmanager
     def making(self, attempt: Attempt, line: Line, faults: tuple[str, ...] = FAULTS) -> Iterator[Line]:
@@ -89,7 +97,9 @@ class Watcher:
         if line.fault == LOST_REPLY:
             raise self._inject(line)
 
-    def call(self, name: str, words: Callable[[], str], function: Callable[[], Any], key: str = "") -> Any:
+    def call(
+        self, name: str, words: Callable[[], str], function: Callable[[], Any], key: Key | None = None
+    ) -> Any:
         """Call a function and return its result. Inside a job the call is a step, and can get a fault."""
         if (attempt := current.get()) is None:
             return function()
@@ -103,7 +113,7 @@ class Watcher:
         return result
 
     async def call_async(
-        self, name: str, words: Callable[[], str], function: Callable[[], Any], key: str = ""
+        self, name: str, words: Callable[[], str], function: Callable[[], Any], key: Key | None = None
     ) -> Any:
         """Like `call`, for an `async` function: the step happens when the job awaits it."""
         if (attempt := current.get()) is None:
@@ -218,7 +228,9 @@ class Watched(Proxy):
         name, target, watcher = self._proxy_name, self._proxy_target, self._proxy_watcher
         words = partial(call_words, name, args, kwargs)
         function = partial(target, *map(_passed, args), **{key: _passed(one) for key, one in kwargs.items()})
-        key = _key(target, args, kwargs) if watcher.delivery.explains and current.get() else ""
+        key = None
+        if watcher.delivery.explains and current.get():
+            key = key_in(_named_values(target, args, kwargs), watcher.ignore)
         if _is_async(target):
             return watcher.call_async(name, words, function, key)
         result = watcher.call(name, words, function, key)
@@ -291,14 +303,16 @@ def watched(thing: object, name: str, watcher: Watcher) -> Any:
     return (WatchedLock if isinstance(thing, LOCKS) else Watched)(thing, name, watcher)
 
 
-def _key(function: Any, args: tuple[object, ...], kwargs: dict[str, object]) -> str:
-    """Return a call's idempotency key, found by name in its arguments or in a dict like `headers`; else ""."""
+def _named_values(
+    function: Any, args: tuple[object, ...], kwargs: dict[str, object]
+) -> list[tuple[object, object]]:
+    """Return a call's arguments with their names, then the items of each dict among them, like `headers`."""
     names: Iterable[object] = range(len(args))
     if type(function) in {FunctionType, MethodType}:
         names = inspect.signature(function).parameters
     named = [*zip(names, args, strict=False), *kwargs.items()]
     items = [item for one in (*args, *kwargs.values()) if type(one) is dict for item in one.items()]
-    return found[1] if (found := key_in([*named, *items])) else ""
+    return [*named, *items]
 
 
 def _passed(argument: object) -> object:

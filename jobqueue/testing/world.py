@@ -91,6 +91,7 @@ class World:
         findings: what all runs share.
         steps_unwatched: without `auto`, inject crashes and zombies at library calls too.
         left_out: which producers do nothing in this run, by their places in `producers`.
+        skips_ids: whether SQLite gives the jobs' new rows other ids than usual, to show where those ids go.
 
     Attributes:
         active: the world of the run that is being played.
@@ -114,7 +115,9 @@ class World:
         *,
         steps_unwatched: bool = False,
         left_out: frozenset[int] = frozenset(),
+        skips_ids: bool = False,
     ) -> None:
+        self.skips_ids = skips_ids
         self.delivery, self.findings, self.auto = delivery, findings, findings.auto
         self.before_run: list[Callable[[], object]] = []
         self.readers: list[Callable[[Outcome], object]] = []

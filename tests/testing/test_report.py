@@ -1,13 +1,15 @@
 """What a report says, and that the manual's examples give what the manual shows."""
 
+import json
 import re
 import runpy
 import subprocess
 import sys
+import traceback
 
 import pytest
 
-from jobqueue.testing import crash_test, sql
+from jobqueue.testing import CrashTestError, UnsafeJobError, crash_test, sql
 from jobqueue.testing.advice import advice
 from tests.testing import jobs
 
@@ -118,3 +120,35 @@ def test_a_half_written_file_is_cured_by_a_rename():
         trial.run(lambda: path.exists() or path.write_text("rows"))
 
     assert "Write to a temporary file" in " ".join(str(crash_test(body, auto=True).report()).split())
+
+
+@pytest.mark.parametrize("auto", [False, True])
+def test_a_fallback_after_a_caught_error_is_explained(auto):
+    def body(trial):
+        fetch, titles = trial.watch(lambda: "News", "fetch"), trial.watch(set(), "titles")
+
+        def job():
+            try:
+                title = fetch()
+            except ConnectionError:
+                title = ""
+            titles.add(title)
+
+        trial.run(job)
+        assert titles == {"News"}
+
+    text = " ".join(str(crash_test(body, auto=auto, faults=["error"]).report()).split())
+    assert re.search(r"caught the error of fetch \(test_report.py:\d+\).*If that fallback is intended", text)
+
+
+@pytest.mark.parametrize("is_broken_from_the_start", [False, True])
+def test_no_librarys_traceback_stands_above_the_verdict(is_broken_from_the_start):
+    def body(trial):
+        texts = trial.watch(["{"] if is_broken_from_the_start else ["{}"], "texts")
+        trial.run(lambda: (json.loads(texts[-1]), texts.append("{")))
+
+    with pytest.raises((UnsafeJobError, CrashTestError)) as caught:
+        crash_test(body, faults=["crash"])()
+    printed = "".join(traceback.format_exception(caught.value.__cause__))
+    assert set(re.findall(r'File ".*?(\w+\.py)"', printed)) == {"test_report.py"}
+    assert "JSONDecodeError" in printed

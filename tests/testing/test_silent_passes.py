@@ -119,6 +119,34 @@ def test_one_key_for_two_calls():
         crash_test(body, auto=True)()
 
 
+def test_two_receivers_can_get_the_same_key():
+    def body(trial):
+        pay, ship = trial.watch(mock.Mock(), "pay"), trial.watch(mock.Mock(), "ship")
+        trial.run(lambda: (pay(100, idempotency_key="17"), ship("book", idempotency_key="17")))
+
+    report = crash_test(body, auto=True).report()
+    assert (report.story, report.warnings) == (None, [])
+
+
+def test_a_client_token_for_two_calls_only_warns():
+    def body(trial):
+        pay = trial.watch(mock.Mock(), "pay")
+        trial.run(partial(pay, 1, client_token="ours"), partial(pay, 2, client_token="ours"))  # noqa: S106
+
+    with pytest.warns(UserWarning, match=r'no idempotency key, pass ignore=\["client_token"\]'):
+        crash_test(body, auto=True)()
+    assert crash_test(body, auto=True, ignore=["client_token"]).report().story is not None
+
+
+def test_a_fresh_client_token_for_a_fake_that_keeps_nothing_only_warns():
+    def body(trial):
+        look_up = trial.watch(lambda client_token: client_token[:4], "look_up")
+        trial.run(lambda: (look_up(uuid.uuid4().hex), mark(trial)))
+
+    with pytest.warns(UserWarning, match="Its fake keeps nothing"):
+        crash_test(body, auto=True)()
+
+
 def test_one_key_for_two_equal_calls():
     def body(trial):
         pay = trial.watch(lambda _cents, **_: None, "pay")

@@ -10,7 +10,8 @@ from urllib.parse import parse_qs, urlsplit
 
 from jobqueue.testing.attempt import is_users
 from jobqueue.testing.effects import Effect, flat, is_named, parsed, without
-from jobqueue.testing.keys import FirstUses, key_in
+from jobqueue.testing.key_names import Key, key_in
+from jobqueue.testing.keys import FirstUses, doubt_reuse
 from jobqueue.testing.statements import check_key
 from jobqueue.testing.story import FAULTS, UNAVAILABLE, Line
 from jobqueue.testing.watching import Raises, call_words
@@ -58,7 +59,8 @@ def request(
     query, fields = _form(parts.query), _body(headers, body)
     # A field of a nested object, such as "metadata.idempotency_key", is only data.
     named = [*headers.items(), *query.items(), *(item for item in fields.items() if "." not in item[0])]
-    key_name, key = key_in(named) or ("", "")
+    found = key_in(named, world.findings.ignore)
+    key_name, key, _ = found or ("", "", False)
     subject = f"{method} {host}"
     words = f"{subject}{parts.path}{'?' * bool(parts.query)}{parts.query}{f' with key {key!r}' if key else ''}"
     tags = {"http", "read" if reads else "replaces" if replaces else "keyed" if key else "unkeyed"}
@@ -80,8 +82,11 @@ def request(
             if reads:
                 return
             effect = Effect(subject, parts.path, (flat(query, "query") if query else {}) | fields)
-            if key and world.auto and line.where:
-                _check(world, line, parts.netloc, key, effect)
+            own_content = (
+                _check(world, line, parts.netloc, found, effect)
+                if found and world.auto and line.where
+                else None
+            )
             if replaces:
                 world.note(f"It assumes that repeating a {method} to {host} does no harm.")
                 world.record(line, effect, ("url", url), replaces=True)
@@ -89,17 +94,26 @@ def request(
             if key:
                 world.note(f"It assumes that {host} honours {key_name}.")
                 line.key = key
-            world.record(line, effect, (parts.netloc, parts.path, key) if key else None)
+            world.record(line, effect, (parts.netloc, parts.path, key, own_content) if key else None)
 
         yield Exchange(UNAVAILABLE in line.tags, replied)
 
 
-def _check(world: World, line: Line, receiver: str, key: str, effect: Effect) -> None:
-    """Check an idempotency key that a job has sent: for an uncommitted row id in it, and for reuse."""
-    check_key(world, key, line.where)
+def _check(world: World, line: Line, receiver: str, key: Key, effect: Effect) -> str | None:
+    """Check an idempotency key that a job has sent: for an uncommitted row id in it, and for reuse.
+
+    Returns:
+        The request's content, if the key seems to be a credential and only the content tells requests apart.
+    """
+    check_key(world, key.value, line.where)
     for kept in without([effect], world.findings.ignore):
         words = f"{call_words(f'{kept.subject}{kept.label} ', (), kept.fields)[:150]} at {line.where}"
-        world.condemn(world.once("keys", FirstUses).conflict(receiver, key, kept, words))
+        conflict = world.once("keys", FirstUses).conflict(receiver, key.value, kept, words)
+        if key.is_certain:
+            world.condemn(conflict)
+        elif conflict and doubt_reuse(world, receiver, key.name, conflict):
+            return repr(kept.fields)
+    return None
 
 
 def _doubt_method(world: World, line: Line, method: str, url: str, names: list[str]) -> None:

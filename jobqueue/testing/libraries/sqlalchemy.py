@@ -16,7 +16,7 @@ from sqlalchemy.util import greenlet_spawn
 from jobqueue.testing.attempt import owner
 from jobqueue.testing.hooks import Hooks
 from jobqueue.testing.locks import SQLITE
-from jobqueue.testing.statements import Database, Link, links, scratch_problem
+from jobqueue.testing.statements import Database, Link, links, restore_later, scratch_problem
 from jobqueue.testing.story import CrashTestError
 from jobqueue.testing.tables import Tables
 from jobqueue.testing.world import World, inside, muted
@@ -153,6 +153,8 @@ def _execute(method: str, cursor: Any, sql: str, *rest: Any) -> bool:
         link = _by_connection(world)[raw] = _new_link(world, connection)
     query = getattr(context.compiled, "statement", None)
     locks = getattr(query, "_for_update_arg", None) is not None  # SQLite's SQL leaves it out
+    if world.skips_ids and link.attempt:
+        sql = restore_later(world, link.database).skipping_ids(sql)
     run = partial(getattr(context.dialect, method), cursor, sql, *rest)
     link.statement(sql, rest[0] if len(rest) > 1 else (), run, cursor, locks=locks)
     return True

@@ -146,6 +146,15 @@ def test_new_rows_can_get_other_ids(trial):
     trial.run(book.s("Ada"), book.s("Bob"))
 
 
+@safe(faults=["crash"])
+def test_an_id_in_a_store_beside_a_token(trial):
+    def job():
+        cache.set("account", Account.objects.get_or_create(name="Ada")[0].pk)
+        cache.set("token", secrets.token_hex())
+
+    trial.run(job)
+
+
 @task
 def two_transactions(pk):
     if first_time("p1"):
@@ -346,6 +355,70 @@ def test_only_the_mail_in_flight_is_repeated(trial):
 def test_fail_silently(trial):
     account()
     trial.run(digest.s("silently"))
+
+
+def greet(name):
+    mail.send_mail("Hello", "", "shop@x.test", [f"{name}@x.test"])
+
+
+@task
+def greet_later(name):
+    greet(name)
+
+
+@pytest.mark.parametrize("job", [lambda: greet("ada"), lambda: greet_later.delay("ada")])
+@safe(r"Warning: If a job is delivered again after its last step, the mail at jobs_django.py:\d+.*Record each")
+def test_a_mail_without_a_guard(trial, job):
+    trial.run(job)
+
+
+@safe(ignore=["mail"])
+def test_a_second_mail_that_does_no_harm(trial):
+    trial.run(lambda: greet("ada"))
+    assert mail.outbox
+
+
+def greet_new_accounts(rows=Account.objects):
+    for row in rows.filter(status="new"):
+        greet(row.name)
+        Account.objects.filter(pk=row.pk).update(status="sent")
+
+
+@pytest.mark.parametrize(
+    ("names", "expect"),
+    [
+        (
+            ["ada"],
+            safe(r"Warning: Two jobs that overlap both send the mail at jobs_django.py:\d+.*Hold a lock"),
+        ),
+        (["ada", "bob"], unsafe(r"Two jobs that overlap both sent mail.*Hold a lock", faults=["overlap"])),
+    ],
+)
+def test_two_jobs_that_overlap_both_mail(names, expect):
+    for name in names:
+        account(name=name)
+    expect(lambda trial: trial.run(greet_new_accounts, greet_new_accounts))()
+
+
+@transaction.atomic
+def greet_under_a_row_lock():
+    greet_new_accounts(Account.objects.select_for_update())
+
+
+def greet_under_a_lock_with_a_timeout():
+    if not cache.add("greeting", True, 300):
+        raise RuntimeError("busy")
+    try:
+        greet_new_accounts()
+    finally:
+        cache.delete("greeting")
+
+
+@pytest.mark.parametrize("job", [greet_under_a_row_lock, greet_under_a_lock_with_a_timeout])
+@safe()
+def test_a_lock_cures_the_race_for_a_mail(trial, job):
+    account(name="ada")
+    trial.run(job, job)
 
 
 @task
@@ -579,7 +652,7 @@ def test_a_mailed_code_that_was_never_stored(trial):
     trial.run(invite.s(account(), False))
 
 
-@safe(r"A repeated mail can hold one that isn't")
+@safe(r"Warning: If a job is delivered again.*A repeated mail can hold one that isn't")
 def test_a_mailed_code_that_is_read_back(trial):
     trial.run(invite.s(account(), True))
 

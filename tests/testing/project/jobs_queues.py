@@ -1,6 +1,8 @@
 """Celery's and RQ's jobs run as their workers run them."""
 
 import datetime
+import re
+from pathlib import Path
 from types import SimpleNamespace
 
 import dramatiq
@@ -225,6 +227,30 @@ def test_a_queue_without_a_hook(trial, make):
 @safe(faults=["crash"])
 def test_a_job_of_such_a_queue_needs_no_warning(trial):
     trial.run(dramatiq.actor(store_one, broker=StubBroker()), hueys_send().call_local)
+
+
+@pytest.mark.parametrize("library", ["huey", "dramatiq"])
+def test_the_manuals_line_runs_the_task(library):
+    def charge_order(order):
+        store.rpush("charges", order)
+
+    manual = (Path(__file__).parents[3] / "docs/crash-test.md").read_text(encoding="utf-8")
+    row = re.search(r"\| a huey task.*`(?P<huey>trial.*?)`; `(?P<dramatiq>trial.*?)`", manual)
+    tasks = {
+        "huey": huey.MemoryHuey().task()(charge_order),
+        "dramatiq": dramatiq.actor(charge_order, broker=StubBroker()),
+    }
+
+    @unsafe(r"extra: redis charges \(member=17\)")
+    def body(trial):
+        exec(row[library], {"trial": trial, "charge_order": tasks[library]})  # noqa: S102
+
+    body()
+
+
+@refused(r"trial.run\(charge.s\(17\).execute\)", TypeError)
+def test_a_huey_signature_gets_advice_that_runs_it(trial):
+    trial.run(hueys_send().s())
 
 
 def test_workers_see_flasks_context_but_share_no_g():

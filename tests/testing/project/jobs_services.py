@@ -250,6 +250,54 @@ def test_what_only_looks_like_a_key(trial, api, no_key):
     trial.run(lambda: requests.post(CHARGES, timeout=5, **no_key))
 
 
+def send_item(number, method, name="client_token", **options):
+    url = f"http://shop.test/items/{number}" if method == "PUT" else "http://shop.test/items"
+    through("httpx").request(
+        method, url, params={name: "ours"}, json={"n": number}, **options
+    ).raise_for_status()
+
+
+@pytest.mark.parametrize("method", ["PUT", "POST"])
+@pytest.mark.parametrize("name", ["client_token", "dedup_key"])
+@safe(r'Warning: .* If (\w+) is no idempotency key, pass ignore=\["\1"\]')
+def test_a_name_that_is_only_sometimes_a_key_never_fails(trial, method, name):
+    trial.run(partial(send_item, 1, method, name), partial(send_item, 2, method, name))
+
+
+@pytest.mark.parametrize(("method", "expect"), [("PUT", safe), ("POST", unsafe)])
+def test_a_credential_that_the_test_names(method, expect):
+    expect(ignore=["client_token"])(lambda trial: trial.run(lambda: [send_item(n, method) for n in (1, 2)]))()
+
+
+@safe(r"honours idempotency-key")
+def test_a_certain_key_wins_over_a_credential(trial):
+    def send(number):
+        through("httpx").post(
+            CHARGES, headers={"Client-Token": "ours", "Idempotency-Key": str(number)}, json={"n": number}
+        ).raise_for_status()
+
+    trial.run(lambda: (send(1), send(2)))
+
+
+@pytest.mark.parametrize("story", ["error@1", "error_503@1"])
+def test_a_fallback_is_explained_and_its_advice_works(story):
+    store = fakeredis.FakeRedis()
+
+    def job():
+        try:
+            status = through("httpx").get(PERSON).raise_for_status().status_code
+        except httpx.HTTPError:
+            status = 0
+        store.set("status:1", status)
+
+    def body(trial):
+        trial.run(job)
+        assert store.get("status:1") in {b"200", b"0"}
+
+    unsafe(r'If that fallback is intended, pass ignore=\["redis status:\*"\]', story=story)(body)()
+    safe(ignore=["redis status:*"], faults=["error"])(body)()
+
+
 @pytest.mark.parametrize(("path", "cents"), [("/charges", 2), ("/refunds", 1)])
 @unsafe(r"unsafe even without a fault.*'k' is used for two different requests.*jobs_services.py:\d+")
 def test_one_key_for_two_requests(trial, path, cents):

@@ -29,6 +29,12 @@ class Wallet(Base):
     )
 
 
+class Invoice(Base):
+    __tablename__ = "invoice"
+    id: orm.Mapped[int] = orm.mapped_column(primary_key=True)
+    name: orm.Mapped[str]
+
+
 class Done(Base):
     __tablename__ = "done"
     key: orm.Mapped[str] = orm.mapped_column(primary_key=True)
@@ -102,6 +108,18 @@ def test_a_lost_update(trial, engine):
 @safe("" if POSTGRES else "This ran on SQLite")
 def test_a_lost_update_cured(trial, engine, how):
     trial.run(*credits_on(engine, how))
+
+
+@safe(faults=["crash"])
+def test_a_new_rows_id_in_a_file_is_no_difference(trial, engine, tmp_path):
+    def job(name):
+        with orm.Session(engine) as session:
+            invoice = session.scalar(sa.select(Invoice).filter_by(name=name)) or Invoice(name=name)
+            session.add(invoice)
+            session.commit()
+            (tmp_path / name).write_text(f"invoice {invoice.id}")
+
+    trial.run(lambda: job("ada"), lambda: job("bob"))
 
 
 @unsafe(r"missing: wallet id=1.*skipped UPDATE wallet")

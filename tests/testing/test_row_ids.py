@@ -1,0 +1,63 @@
+"""SQLite hands out the same ids in each run without a fault, and other ones when a fault reorders the jobs."""
+
+import sqlite3
+from collections import Counter
+from dataclasses import replace
+from functools import partial
+
+import pytest
+
+from jobqueue.testing import crash_test
+from jobqueue.testing.comparison import Reference
+from jobqueue.testing.effects import Effect, Outcome
+
+SCHEMA = """
+    CREATE TABLE invoices (number INTEGER PRIMARY KEY, name UNIQUE);
+    CREATE TABLE orders (name PRIMARY KEY, invoice, total);
+    INSERT INTO orders VALUES ('ada', NULL, 0), ('bob', NULL, 0);
+"""
+
+
+def report_of(use_id, **options):
+    """Let two jobs each insert an invoice, and then call `use_id` in the same transaction."""
+
+    def body(trial):
+        connect = trial.connect(lambda: sqlite3.connect(trial.folder / "shop.db"))
+        connect().executescript(SCHEMA)
+
+        def job(name):
+            with connect() as db:
+                db.execute("INSERT OR IGNORE INTO invoices (name) VALUES (?)", [name])
+                (number,) = db.execute("SELECT number FROM invoices WHERE name = ?", [name]).fetchone()
+                use_id(db, name, number)
+
+        trial.run(partial(job, "ada"), partial(job, "bob"))
+
+    return crash_test(body, auto=True, faults=["crash"], **options).report()
+
+
+@pytest.mark.parametrize("form", [int, "/invoices/{}.pdf".format], ids=["number", "text"])
+def test_an_id_in_another_table_is_no_difference(form):
+    def link(db, name, number):
+        db.execute("UPDATE orders SET invoice = ? WHERE name = ?", [form(number), name])
+
+    report = report_of(link)
+    assert (report.story, report.warnings) == (None, [])
+
+
+def test_a_count_that_equals_an_id_is_still_compared():
+    def link_and_count(db, name, number):
+        db.execute("UPDATE orders SET invoice = ?, total = total + 1 WHERE name = ?", [number, name])
+
+    assert "total is 2, not 1" in str(report_of(link_and_count))
+
+
+def test_two_tables_can_hand_out_the_same_id():
+    def run_with(order_id, invoice_id):
+        log = [Effect("log", "", {"object_id": row_id}) for row_id in (order_id, invoice_id)]
+        return Outcome(log, Counter([order_id, invoice_id]), started=1.7e9, ended=1.7e9)
+
+    reference = Reference([run_with(1, 5), run_with(2, 6), run_with(3, 7)])
+    assert reference.differences(run_with(8, 8), faults=1) == []
+    mixed_up = replace(run_with(8, 8), ids=Counter([8, 9]))
+    assert "2 distinct values" in reference.differences(mixed_up, faults=1)[0].words
