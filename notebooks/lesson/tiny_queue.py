@@ -202,7 +202,7 @@ def play(
         by: "band", to mark each bar with it.
         follow: the ids of jobs whose wait is drawn too.
     """
-    acts = list(story)
+    acts = sorted(story, key=lambda act: act[0])  # an edited instant can move a call
     longest = max(act[-1] for act in acts if act[1] in {"poll", "renew"})
     queue, watch = kind(), GuaranteeChecker(Promises(policy=policy, longest_lease_millis=longest))
     for rule in ("failed_at", "backoff", "new_end"):

@@ -42,6 +42,12 @@ def run(name: str, order: Any = None) -> Any:
     return session
 
 
+def run_to(name: str, last: str) -> Any:
+    """Run a lesson from its top down to the cell of this id."""
+    ids = list(code_cells(name))
+    return run(name, ids[: ids.index(last) + 1])
+
+
 def finished(name: str) -> Any:
     """Run a lesson from top to bottom, with the board at its usual address."""
     with pytest.MonkeyPatch.context() as patch:

@@ -17,12 +17,14 @@ class Edit(NamedTuple):
         new: what replaces it. The code that the item names is part of it.
         answer: words of the item's folded answer.
         shows: by a cell's id, a text that the changed lesson shows there, and the unchanged one doesn't.
+        same: the same for a text that both show.
     """
 
     old: str
     new: str
     answer: str
     shows: Mapping[str, str]
+    same: Mapping[str, str] = {}
 
 
 def run_all(cells: Mapping[str, str]) -> dict[str, str]:
@@ -66,11 +68,14 @@ def check_change_it(name: str, edits: Sequence[Edit]) -> None:
         for cell_id, words in edit.shows.items():
             assert words in changed[cell_id], (item, changed[cell_id])
             assert words not in as_written[cell_id], item
+        for cell_id, words in edit.same.items():
+            assert words in changed[cell_id], (item, changed[cell_id])
+            assert words in as_written[cell_id], item
 
 
 def _cells_needed(name: str, edits: Sequence[Edit]) -> dict[str, str]:
     """Return a lesson's code cells, down to the last one that these edits look at."""
     cells = list(code_cells(name).items())
-    looked_at = {cell_id for edit in edits for cell_id in edit.shows}
+    looked_at = {cell_id for edit in edits for cell_id in (*edit.shows, *edit.same)}
     last = max(place for place, (cell_id, _) in enumerate(cells) if cell_id in looked_at)
     return dict(cells[: last + 1])

@@ -4,9 +4,7 @@ from typing import Any
 
 import lesson  # type: ignore[import-not-found]
 import pytest
-from lesson.questions import written  # type: ignore[import-not-found]
 
-from jobqueue import RetryPolicy
 from jobqueue.simulation import find_scenario
 from jobqueue.simulation.animation.animation import animation_of
 from jobqueue.simulation.saved_runs.recipe import Recipe
@@ -24,20 +22,19 @@ def test_the_lesson_the_board_and_the_simulator_have_the_same_events(in_order: A
     assert in_order.names["policy"] == backoff.policy
 
 
-def test_ten_hours_with_a_cap_take_some_six_hundred_tries() -> None:
-    """1 + 2 + 4 + ... + 32 s, and then a minute each: the 606th rest reaches over ten hours."""
-    policy, rested, tries = RetryPolicy(1000, 1000, 60_000), 0, 0
-    while rested < 36_000_000:
-        tries += 1
-        rested += policy.backoff_millis(tries)
-    assert tries == 605
-    assert "about six hundred times" in written("04/no_cap")["because"]
+@pytest.mark.slow
+def test_ten_hours_with_a_cap_take_some_six_hundred_tries(in_order: Any) -> None:
+    """1 + 2 + 4 + ... + 32 s, and then a minute each: the 605th backoff reaches over ten hours."""
+    assert in_order.shown["no-cap-run"][-1].splitlines() == [
+        "With the cap, attempt 606 comes 3 s after the bank is back.",
+        "Without, attempt 17 comes 8.2 hours after the bank is back.",
+    ]
 
 
 @pytest.mark.slow
 def test_only_jitter_makes_the_waves_lower(in_order: Any) -> None:
     """Without it all thousand share a second each time; the three kinds compare as the text says."""
-    rows = in_order.names["rows"]
+    rows = {kind: retries for kind, (retries, _) in in_order.names["runs"].items()}
     assert [second for second, number in enumerate(rows["none"]) if number] == [4, 12, 28]
     assert {name: max(row) for name, row in rows.items()} == {
         "none": 1000,
@@ -49,7 +46,7 @@ def test_only_jitter_makes_the_waves_lower(in_order: Any) -> None:
     assert sum(rows["full"]) > sum(rows["none"]) > sum(rows["decorrelated"])
     assert rows["full"][0] > 0 == sum(rows["equal"][:2]) == sum(rows["decorrelated"][:4])
     assert min(rows["full"]) > 0
-    recovery = in_order.names["recovery"]
+    recovery = {kind: sum(paid_at) for kind, (_, paid_at) in in_order.names["runs"].items()}
     assert recovery["equal"] > max(recovery[kind] for kind in ("full", "full, another seed", "decorrelated"))
     assert [second for second, number in enumerate(rows["equal"]) if number == 0] == [0, 1, 5, 6, 13, 14, 29]
 
@@ -57,7 +54,7 @@ def test_only_jitter_makes_the_waves_lower(in_order: Any) -> None:
 @pytest.mark.slow
 def test_jitter_after_the_cap_hardly_spreads(in_order: Any) -> None:
     """On top of the backoff, the waves fill two seconds of eight."""
-    waves = in_order.names["two"]["on top"]
+    waves = in_order.names["on_top"]
     assert [second for second, number in enumerate(waves) if number] == [4, 5, 13, 14, 29]
 
 

@@ -11,6 +11,34 @@ from tests.notebooks.conftest import NOTEBOOKS, Session, code_cells
 from tests.notebooks.edits import Edit, check_change_it, run_all, visible_cells
 
 CHANGE_IT = {
+    "02_leases_and_expiry": [
+        Edit(
+            "clock.advance(2000)",
+            "clock.advance(7000)",
+            "The invoice",
+            {
+                "held-reveal": "Here it is “the invoice”",
+                "expiry": "belongs at 5.0 s, but the steps before it take until 7.0 s",
+            },
+        ),
+        Edit("base_backoff_millis=1000", "base_backoff_millis=0", "From 5 s", {"expiry": "from 5000 ms"}),
+        Edit(
+            "work_millis = 8000",
+            "work_millis = 5100",
+            "Still two",
+            {"slow": "needs 5.1 s"},
+            same={"slow-run": "['sent by A', 'sent by B']"},
+        ),
+    ],
+    "02b_heartbeats": [
+        Edit(
+            "heartbeat_millis = 2000",
+            "heartbeat_millis = 5000",
+            "the queue refuses",
+            {"renewal-run": "The queue raised `StaleTokenError`"},
+        ),
+        Edit("max_run_millis=30_000", "max_run_millis=3000", "At 4 s", {"longest": "at 4000 ms"}),
+    ],
     "03_zombies_and_fencing": [
         Edit(
             '"B", lease_millis=30_000',
@@ -24,6 +52,26 @@ CHANGE_IT = {
             "max_attempts=1",
             "`None`",
             {"b-polls": "B's poll returned None: J1 is dead after its only attempt. So the story ends here."},
+        ),
+    ],
+    "04_backoff_and_jitter": [
+        Edit(
+            "max_attempts=8",
+            "max_attempts=4",
+            "DEAD at 9 s",
+            {"until-through": "DEAD after 4 attempts, at 9000 ms"},
+        ),
+        Edit(
+            "max_backoff_millis=8000",
+            "max_backoff_millis=1000",
+            "used up after 11 s",
+            {"until-through": "DEAD after 8 attempts, at 11000 ms"},
+        ),
+        Edit(
+            "outage_hours = 10",
+            "outage_hours = 9",
+            "Six minutes",
+            {"no-cap-run": "Without, attempt 16 comes 367 s after"},
         ),
     ],
 }
@@ -48,10 +96,11 @@ def with_a_number_changed(source):
 @pytest.mark.slow
 @pytest.mark.parametrize("name", [name for name in CHANGE_IT if "02" <= name[:2] <= "04"])
 def test_no_changed_number_ends_in_a_traceback_or_blames_the_order(name):
-    cells = code_cells(name)
+    # Ten payments behave as a thousand do, and are quicker.
+    cells = {key: cell.replace("payments = 1000", "payments = 10") for key, cell in code_cells(name).items()}
     tried = 0
-    for cell_id, source in visible_cells(name).items():
-        for edited in with_a_number_changed(source):
+    for cell_id in visible_cells(name):
+        for edited in with_a_number_changed(cells[cell_id]):
             tried += 1
             shown = "\n".join(run_all(cells | {cell_id: edited}).values())
             assert "To go on, click this cell" not in shown, edited

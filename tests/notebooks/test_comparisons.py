@@ -8,7 +8,7 @@ import pytest
 
 from tests.notebooks.conftest import code_cells, prose, run
 
-HEARTBEATS, REDRIVE, FAIRNESS = "02b_heartbeats", "05b_redrive", "07_priorities_and_fairness"
+REDRIVE, FAIRNESS = "05b_redrive", "07_priorities_and_fairness"
 CAPACITY, RUNNING = "10_capacity_and_overload", "11_running_it"
 
 
@@ -17,12 +17,6 @@ def after(name, *cells):
     session = run(name, ["imports", *cells])
     assert session.failed == {}
     return session.names
-
-
-def test_stacked_renewals_hide_a_crash_for_an_hour_and_a_half():
-    names = run(HEARTBEATS).names
-    ends = [names["stacked_end"](kind, 3_600_000) for kind in (lesson.TinyQueue, names["Stacks"])]
-    assert ends == [lesson.seconds(3_605_000), lesson.seconds(3_605_000 + 90 * 60_000)]
 
 
 def test_a_gap_between_redrives_lowers_the_peak(monkeypatch):

@@ -24,8 +24,6 @@ TYPED = (lesson.Box, lesson.Reveal, list)
 """What questions and explanations say was typed; all else that a cell shows comes from a queue."""
 
 TIMES_OF = [
-    ("02_leases_and_expiry", "late_poll", "5.0 1.0 6.0"),
-    ("04_backoff_and_jitter", "backoff", "4.0 20.0"),
     ("05_dead_letters", "crash_loop", "6.0"),
     ("05b_redrive", "redrive", "20.0 20.5"),
 ]

@@ -9,7 +9,8 @@ from jobqueue import JobQueue, ManualClock
 from jobqueue.simulation import find_scenario
 from jobqueue.simulation.animation.animation import animation_of
 from jobqueue.simulation.saved_runs.recipe import Recipe
-from tests.notebooks.conftest import code_cells, finished, first_job, run
+from tests.notebooks.conftest import code_cells, finished, first_job, run, run_to
+from tests.notebooks.edits import run_all
 from tests.notebooks.test_execution import key_facts
 
 
@@ -35,19 +36,19 @@ def printed(session: Any, cell_id: Any) -> Any:
     return session.shown[cell_id][-1].splitlines()
 
 
-def test_the_lesson_and_the_simulator_have_the_same_events(expiring: Any) -> None:
+def test_the_lesson_and_the_simulator_have_the_same_events() -> None:
     """Seq, instant, kind, job, worker, attempt and generation: equal in notebook and World."""
-    assert len(expiring.names["log"]) == 5
-    assert key_facts(expiring.names["log"]) == key_facts(lesson.scenario("late_poll").log)[:5]
-    assert expiring.names["policy"] == find_scenario("late_poll").policy
+    names = run_to("02_leases_and_expiry", "b-polls").names
+    assert key_facts(names["log"]) == key_facts(lesson.scenario("late_poll").log)[:5]
+    assert names["policy"] == find_scenario("late_poll").policy
 
 
 def test_a_report_is_in_time_until_the_instant_before_the_end(expiring: Any) -> None:
     """A millisecond before the lease's end a report is accepted, at the end it is refused."""
-    assert printed(expiring, "instant-run") == [
-        "A report at 4.999 s is accepted.",
-        "A report at 5.0 s is refused.",
-    ]
+    assert printed(expiring, "instant-run") == ["A's report at 5000 ms is refused"]
+    cells = code_cells("02_leases_and_expiry")
+    cells["at-the-end"] = cells["at-the-end"].replace("a.lease_until", "a.lease_until - 1")
+    assert run_all(cells)["instant-run"].strip().endswith("A's report at 4999 ms is accepted")
 
 
 def test_a_lease_that_is_too_short_sends_the_email_twice(expiring: Any) -> None:
@@ -73,15 +74,8 @@ def test_the_suggested_changes_break_a_guarantee(old: str, new: str) -> None:
 
 def test_renewals_reach_from_now(renewing: Any) -> None:
     """Five seconds from the last renewal with the kit's rule, an hour and a half with leases that stack."""
-    assert printed(renewing, "renewal-run") == ["renewed at 2.0 s, until 7.0 s"]
-    assert printed(renewing, "to-the-end") == [
-        "renewed at 10.0 s, until 15.0 s",
-        "and for 1.0 s only, until 15.0 s",
-    ]
-    assert printed(renewing, "stacked-run") == [
-        "TinyQueue free at 15.0 s; after an hour, at 3605.0 s",
-        "Stacks    free at 30.0 s; after an hour, at 9005.0 s",
-    ]
+    assert printed(renewing, "renewal-run") == ["Renewed at 2000 until 7000"]
+    assert renewing.names["waits"] == [20_000, 5_405_000]
 
 
 def test_a_third_of_the_lease_survives_a_lost_heartbeat(renewing: Any) -> None:
@@ -91,9 +85,8 @@ def test_a_third_of_the_lease_survives_a_lost_heartbeat(renewing: Any) -> None:
 
 
 def test_a_hung_handler_loses_its_job(renewing: Any) -> None:
-    """A worker that renews for ever is refused once its attempt has taken max_run_millis."""
-    _, refused = printed(renewing, "longest")
-    assert refused.startswith("refused: cannot renew J1: token J1:1 is stale, its lease expired at 30000")
+    """B gets the job at its first poll after max_run_millis and a backoff."""
+    assert renewing.shown["longest"][0] == "at 32000 ms"
 
 
 def test_the_questions_at_the_end_are_answered_by_a_queue() -> None:
