@@ -138,6 +138,16 @@ class ActiveLimits:
     _order: int = 0
     _dispatched: dict[str, _Dispatch] = field(default_factory=dict)
 
+    @property
+    def counts_running(self) -> bool:
+        """Whether the jobs that are running can hold others back."""
+        return (
+            self.budget is not None
+            or self.dispatch is not None
+            or self.limits.max_running_per_tenant is not None
+            or bool(self.limits.max_running_per_band)
+        )
+
     def start(self, number: int, group: GroupKey, tenant: str) -> None:
         """Count a job that was handed out."""
         self._order += 1

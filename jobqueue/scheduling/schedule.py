@@ -250,13 +250,28 @@ class LaneSchedule:
 
     def reload(self, tickets: Iterable[Ticket]) -> None:
         """Replace the ready jobs with these from the store; turns and credits stay."""
-        self._turns.load(self._turns.save())
+        if self.keeps_credit:  # this ends a `Race`, which refers to the old lanes
+            self._turns.load(self._turns.save())
         self._lanes = Lanes(sums_up=False)
         self._picked.clear()
         for ticket in tickets:
             self._lanes.add(ticket)
             if self.active.is_full(ticket.tenant):
                 self._lanes.close(ticket.tenant)
+
+    def take_turns(self, most: int) -> list[Ticket]:
+        """Pick up to `most` jobs and count their hand-outs, for a store that claims them afterwards.
+
+        It doesn't count them as running, so it's only for a schedule without limits.
+        """
+        picked: list[Ticket] = []
+        while ticket := self._turns.pick(self._lanes, self._open(None, None)):
+            picked.append(ticket)
+            self._handed_out[ticket.group.band] += 1
+            if len(picked) == most:
+                break
+            self._lanes.remove(ticket.number)
+        return picked
 
     def last_served(self) -> Mapping[str, str | None] | None:
         """Return the tenant that each band served last; None unless tenants take turns by round robin."""
@@ -339,13 +354,6 @@ def ticket_for(job: Job, now: int, aging_millis: int | None) -> Ticket:
 
 def schedule_for(scheduler: Scheduler, active: ActiveLimits) -> PlainSchedule | LaneSchedule:
     """Return a `PlainSchedule` for strict priority without limits, and otherwise a `LaneSchedule`."""
-    limits = active.limits
-    has_limits = (
-        active.budget is not None
-        or active.dispatch is not None
-        or limits.max_running_per_tenant is not None
-        or bool(limits.max_running_per_band)
-    )
-    if isinstance(scheduler, StrictPriority) and not has_limits:
+    if isinstance(scheduler, StrictPriority) and not active.counts_running:
         return PlainSchedule()
     return LaneSchedule(scheduler, active)

@@ -25,6 +25,7 @@ Shared code never names an engine: it asks the `Database` or its `Dialect`.
     rows.py               the columns and their types, taken from the records in `jobqueue/model.py`
     schema.py             the tables, and the migrations that both engines share
     statements.py         the shared SQL over jobs, with what each clause prevents
+    lane_queries.py       the SQL that finds the first job of each lane
     prefetch.py           a transaction's first statement
     joined_submit.py      a submit inside the caller's own transaction
     job_counts.py         counts for statistics and limits

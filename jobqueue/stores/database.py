@@ -10,6 +10,7 @@ from contextlib import AbstractContextManager
 from typing import Any, NamedTuple, Protocol
 
 from jobqueue.errors import StoreError
+from jobqueue.scheduling.lanes import Ticket
 
 Row = tuple[Any, ...]
 Columns = tuple[str, ...]
@@ -68,6 +69,7 @@ class Dialect(ABC):
     # Words for `{name}` in shared statements.
     lock: str  # locks the rows that a statement reads; empty if a transaction locks everything anyway
     skip: str  # locks them too, but leaves out rows that another transaction has locked
+    light_lock: str  # locks them against `lock`, but lets others update them
     materialized: str  # makes a part of a statement run first, as a whole
     wanted_or_null: str  # the rows of `wanted`; if there are none, one of NULLs, where that saves a round trip
     clock: str  # the database's own time in milliseconds; NULL if it has none that all its clients share
@@ -140,6 +142,16 @@ class Dialect(ABC):
         """Lease the next jobs; return a row for each, with the instant and the `fast_path.LEASED` columns.
 
         If no job is ready, a single row has NULL in place of the job.
+        """
+
+    @abstractmethod
+    def claim_picked(
+        self, database: "Database", columns: Columns, values: Values, tickets: list[Ticket]
+    ) -> list[Row]:
+        """Lease the jobs that a fair poll has picked; return rows as `claim` does, in the tickets' order.
+
+        If another poll has taken one meanwhile, the next free job of the same lane replaces it. It assumes
+        that no job has had `:most_attempts`.
         """
 
     @abstractmethod

@@ -19,16 +19,18 @@ from jobqueue.clock import LONGEST_STANDSTILL_MILLIS, ManualClock, SystemClock, 
 from jobqueue.errors import StaleTokenError, StoreError
 from jobqueue.events import EventLog, Subscriber
 from jobqueue.ids import id_of
+from jobqueue.lifecycle import Lifecycle
 from jobqueue.locks import release_all
 from jobqueue.model import Lease, band_of
 from jobqueue.queue import JobQueue
 from jobqueue.retry import RetryPolicy
+from jobqueue.scheduling.lanes import Asked
 from jobqueue.scheduling.schedule import LaneSchedule
 from jobqueue.scheduling.strict import PlainSchedule
 from jobqueue.store import CHANGING, READING, SUBMITTING, Access, Store, access_of_poll, access_of_submits
 from jobqueue.stores import fast_path, statements
 from jobqueue.stores.connections import Connection, Connections
-from jobqueue.stores.database import Columns, Database, DeadlockError, Held, Poll, Row, Values
+from jobqueue.stores.database import Columns, Database, DeadlockError, Held, Row, Values
 from jobqueue.stores.durable_store import DurableStore
 from jobqueue.stores.fast_path import Decision
 from jobqueue.stores.joined_submit import submit_joined
@@ -41,8 +43,11 @@ from jobqueue.submission import JobRequest, Submission, job_request
 T = TypeVar("T")
 Writer = Callable[[Database, Columns, Values, T], list[Row]]
 """The type of a fast-path write: a `Dialect`'s `submit`, `claim` or `complete` method."""
+Wanted = tuple[int, Asked]
+"""What a poll asks for: how many jobs at most, and of which types."""
 
-_COMPLETING = Access(polls=True)  # like a poll, it can use any connection and locks its rows itself
+_COMPLETING = Access(job_id="")  # like any call about a job, it can use any connection
+_POLLING_LANES = Access(polls=True, needs="lanes")
 _FAR = LARGEST_INTEGER // 2
 """The fast path's limit for instants and durations: below it, their sum can't exceed `LARGEST_INTEGER`."""
 
@@ -94,10 +99,16 @@ class DurableQueue(JobQueue):
         except BaseException:
             database.close()
             raise
-        # The fast path is off if an option needs to see each job.
+        # The fast path is off where an option needs to see each job.
         schedule = self._session.schedule
-        is_plain = self._session.is_plain and self._keep_finished is None and self._admits is None
-        self._plain = schedule if is_plain and isinstance(schedule, PlainSchedule) else None
+        self._completes_fast = (
+            self._options.lifecycle is Lifecycle
+            and self._keep_finished is None
+            and not schedule.depends_on_order
+        )
+        self._submits_fast = self._completes_fast and self._admits is None
+        counts_running = isinstance(schedule, LaneSchedule) and schedule.active.counts_running
+        self._polls_fast = self._completes_fast and not counts_running
 
     def _open_store(self, log: EventLog | None) -> Store:
         """Open the database, and return the store of its first connection."""
@@ -105,6 +116,7 @@ class DurableQueue(JobQueue):
         schedule = self._options.schedule()
         first = self._connection(self._database, WaitingDispatcher(log), schedule)
         self._session = first.session
+        self._fair_picker = LanePicker(first.session, schedule) if isinstance(schedule, LaneSchedule) else None
         self._connections = Connections(first, self._another, self._most)
         return first.store
 
@@ -258,7 +270,7 @@ class DurableQueue(JobQueue):
             self._check_unit(run_at_millis)
         if connection is not None:
             return self._submit_joined(connection, request).job_id
-        is_usual = self._plain is not None and not _has_conditions(request)
+        is_usual = self._submits_fast and not _has_conditions(request)
         if is_usual and (rows := self._submit_fast(fast_path.kind_of(request), [request.payload])):
             return id_of(rows[0][1])
         with self._store.transaction(access_of_submits(request)):
@@ -342,33 +354,47 @@ class DurableQueue(JobQueue):
         self, worker_id: str, lease_millis: int, limit: int, access: Access, held: list[Held] | None = None
     ) -> list[Lease] | None:
         """Poll on the fast path, first completing the jobs in `held`; return None to fall back."""
-        is_paused = access.types is None and self._session.is_paused
-        if self._plain is None or access.tenants is not None or lease_millis >= _FAR or is_paused:
+        types = access.types
+        is_paused = types is None and self._session.is_paused
+        if not self._polls_fast or access.tenants is not None or lease_millis >= _FAR or is_paused:
             return None
         decision = fast_path.leased(self._lifecycle, worker_id, lease_millis)
-        names = None if access.types is None else json.dumps([*access.types])
-        claim = partial(self._complete_and_claim, held) if held else self._database.dialect.claim
-        rows = self._apply(access, decision, claim, (limit, names, self.max_attempts))
+        claim = partial(self._complete_and_claim, held) if held else self._claim
+        if self._fair_picker is not None:
+            access = _POLLING_LANES
+        rows = self._apply(access, decision, claim, (limit, types))
         if not rows:
             return None
-        leases = []
-        for row in rows if rows[0][1] is not None else ():  # without a job, one row has only the instant
-            self._plain.handed_out[band_of(priority=row[-1])] += 1
-            leases.append(fast_path.lease_from(row, decision.values))
-        return leases
+        jobs = [row for row in rows if row[1] is not None]  # without a job, one row has only the instant
+        if isinstance(schedule := self._session.schedule, PlainSchedule):  # a fair one counts as it picks
+            for *_, priority in jobs:
+                schedule.handed_out[band_of(priority)] += 1
+        return [fast_path.lease_from(row, decision.values) for row in jobs]
+
+    def _claim(self, database: Database, columns: Columns, values: Values, wanted: Wanted) -> list[Row]:
+        """Lease the next jobs: the first in line, or in fair order the first of the lanes whose turn it is."""
+        limit, types = wanted
+        if self._fair_picker is None:
+            names = None if types is None else json.dumps([*types])
+            return database.dialect.claim(database, columns, values, (limit, names, self.max_attempts))
+        tickets = self._fair_picker.take_turns(types, limit)
+        if tickets is None:
+            return []
+        values["most_attempts"] = self.max_attempts
+        return database.dialect.claim_picked(database, columns, values, tickets)
 
     def _complete_and_claim(
-        self, held: list[Held], database: Database, columns: Columns, values: Values, poll: Poll
+        self, held: list[Held], database: Database, columns: Columns, values: Values, wanted: Wanted
     ) -> list[Row]:
         """Complete jobs, then lease the next ones; return no rows, for a rollback, if either step can't."""
-        completed, dialect = fast_path.completed(self._lifecycle), database.dialect
-        rows = dialect.complete(database, completed.columns, values | completed.values, held)
-        return rows and dialect.claim(database, columns, values, poll)
+        completed = fast_path.completed(self._lifecycle)
+        rows = database.dialect.complete(database, completed.columns, values | completed.values, held)
+        return rows and self._claim(database, columns, values, wanted)
 
     def _submit_each(self, requests: list[JobRequest | ValueError]) -> list[str | Submission | Refusal]:
         usual = [asked for asked in requests if isinstance(asked, JobRequest) and not _has_conditions(asked)]
         kinds = {fast_path.kind_of(asked) for asked in usual}
-        is_usual = self._plain is not None and len(kinds) == 1 and len(usual) == len(requests) <= ROWS_AT_ONCE
+        is_usual = self._submits_fast and len(kinds) == 1 and len(usual) == len(requests) <= ROWS_AT_ONCE
         if is_usual and (rows := self._submit_fast(kinds.pop(), [asked.payload for asked in usual])):
             return [id_of(number) for _, number in sorted(rows)]
         return super()._submit_each(requests)
@@ -384,7 +410,7 @@ class DurableQueue(JobQueue):
     def _complete_fast(self, reports: list[Report | ValueError]) -> list[Refusal | None]:
         """Complete jobs on the fast path; return each report's error or None, or [] to fall back."""
         held = fast_path.completions_of(reports)
-        if self._plain is None or not 0 < len(held) <= ROWS_AT_ONCE:
+        if not self._completes_fast or not 0 < len(held) <= ROWS_AT_ONCE:
             return []
         decision = fast_path.completed(self._lifecycle)
         rows = self._apply(_COMPLETING, decision, self._database.dialect.complete, held)
@@ -411,22 +437,21 @@ class DurableQueue(JobQueue):
     ) -> list[Row]:
         """Run a fast-path write on this connection, bypassing its row cache, scheduler and events."""
         session, database = connection.session, connection.session.database
+        turns_to_restore = None
         session.lock.acquire()
         try:
             if session.is_open or self._dispatcher.listening:  # open: the general path cleans up after Ctrl-C
                 return []
             if access.needs:
                 session.indexes.provide(access.needs)
+            if access.polls:
+                turns_to_restore = session.schedule.save()
             database.begin()
-            now = connection.now
-            if not self._asks_database:
-                reading = check_integer("time.now()", self._time.now())
-                if reading < now - LONGEST_STANDSTILL_MILLIS:
-                    self._clock_went_back(reading)
-                connection.now = now = max(connection.now, reading)
+            now = self._read_own_clock(connection)
             values = {**decision.values, "now": now, "asks_server": int(self._asks_database)}
             if now < _FAR and (rows := write(database, decision.columns, values, asked)):
                 database.commit()
+                turns_to_restore = None
                 if rows[0][0] < now:
                     self._clock_went_back(rows[0][0])
                 connection.now = rows[0][0]
@@ -436,9 +461,20 @@ class DurableQueue(JobQueue):
         finally:
             try:
                 database.rollback()  # whatever isn't committed
+                if turns_to_restore is not None:
+                    session.schedule.load(turns_to_restore)
             finally:
                 release_all(session.lock)
         return []
+
+    def _read_own_clock(self, connection: Connection) -> int:
+        """Return the connection's newest instant, after reading the queue's clock unless it's the server's."""
+        if not self._asks_database:
+            reading = check_integer("time.now()", self._time.now())
+            if reading < connection.now - LONGEST_STANDSTILL_MILLIS:
+                self._clock_went_back(reading)
+            connection.now = max(connection.now, reading)
+        return connection.now
 
 
 def _has_conditions(asked: JobRequest) -> bool:

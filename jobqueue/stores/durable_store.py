@@ -47,12 +47,13 @@ class DurableStore:
     table that it writes: a past attempt, a redrive's record. What an option adds, whatever is in the store:
 
     - `tenants` of a poll, or a poll for any type during a pause: two to each pick, to find the best and lock it
-    - bands, tenants, limits on what runs, a retry budget or a dispatch limit: four to each pick (what runs,
-      what is paused, the first job of each open lane, the lock), and a named lock for each poll;
+    - bands and tenants: two to each pick, to find the first job of each open lane and lock one;
       with `DeficitRoundRobin` one more to each change of a ready job (was it its tenant's last?)
+    - limits on what runs, a retry budget or a dispatch limit: those two, two more (what runs, what is paused),
+      and a named lock for each poll
     - a retry budget: two to a view, which says whether the job is held
     - `max_queued`, `max_queued_per_tenant`: one each to a submit, a named lock and a trigger
-    - `keep_finished`, `prune`: one to find what can go, and two for each job that is dropped
+    - `keep_finished`, `prune`: one to find what can go; if any can, two for the totals and one for each job
     - a request key: a named lock, sent together with the prefetch
     """
 
@@ -98,7 +99,11 @@ class DurableStore:
     @property
     def next_due(self) -> int | None:
         """The next instant at which a job expires, becomes ready or ages; None if there is none."""
-        return self._session.found.next_due
+        session = self._session
+        due_at = session.found.next_due
+        if due_at is not None and due_at <= session.swept_until:  # that job is left to whoever has locked it
+            ((due_at,),) = session.read(statements.DUE_LATER, now=session.swept_until)
+        return due_at
 
     @property
     def last_number(self) -> int:
@@ -127,7 +132,9 @@ class DurableStore:
         stored = self._session.stored(number)
         if stored is not None:
             return stored.job
-        return None if self._session.has_prefetched_job(job_id) else self._session.job(statements.JOB, number)
+        if self._session.has_prefetched_job(job_id):
+            return None
+        return self._session.job(statements.JOB, number=number)
 
     def find(self, job_ids: Iterable[str]) -> list[Job]:
         """Return those of these jobs that exist, in submission order, without their payloads."""
@@ -166,7 +173,7 @@ class DurableStore:
         values |= {"number": number_of(redrive.job_id), "has_new_payload": int(redrive.has_new_payload)}
         self._session.write_one(statements.INSERT_REDRIVE, **values)
         if redrive.batch is not None:
-            self._session.write_one(statements.REMEMBER_BATCH, batch=redrive.batch)
+            self._session.write_at_commit(statements.REMEMBER_BATCH, batch=redrive.batch)
 
     def redrives(self, job: Job) -> list[Redrive]:
         """Return the redrives of a job, oldest first."""
@@ -246,44 +253,44 @@ class DurableStore:
         """Yield each job whose lease or deadline has expired, with that instant, earliest first.
 
         It works in transactions of at most 500 jobs, and lets others in between. The call then continues in a
-        transaction in which nothing is due, or only jobs that can't change its answer.
+        transaction in which nothing is due, or only jobs that are locked, or can't change its answer.
         """
+        return self._sweep(now) if self._is_anything_due(now) else ()  # nearly always, nothing is
+
+    def _is_anything_due(self, now: int) -> bool:
+        """Prefetch if necessary, advance `swept_until` to now, and return whether a job is due by then."""
         session = self._session
         if not session.has_prefetched:
             session.prefetch(now)
-        if session.found.next_due is None or session.found.next_due > max(now, session.newest or now):
-            return ()  # as nearly always
-        return self._due(now)
+        session.swept_until = now if session.newest is None else max(now, session.newest)
+        return session.found.next_due is not None and session.found.next_due <= session.swept_until
 
-    def _due(self, now: int) -> Iterator[tuple[Job, int]]:
-        session, has_swept, caught_up = self._session, False, 0
-        while True:
-            if not session.has_prefetched:
-                session.prefetch(now)
-            now = max(now, session.newest or now)
-            if session.found.next_due is None or session.found.next_due > now:
-                return
+    def _sweep(self, now: int) -> Iterator[tuple[Job, int]]:
+        session = self._session
+        has_swept = False
+        times_caught_up = 0
+        while self._is_anything_due(now):
+            now = session.swept_until
             if has_swept and session.can_answer(now):
                 return
             if session.begin_to_write():
                 continue
-            session.unlock()
-            due = [(instant, number) for instant, number in session.read(statements.DUE, now=now)]
+            due = session.lock_due(now)
+            if not due:  # others have locked them all; the prefetch has locked the jobs of this call
+                return
+
             yield from self._due_at_once(due, now)
-            has_swept, is_full = True, len(due) == statements.SWEPT_AT_ONCE
-            caught_up += not is_full
+            has_swept = True
+            is_full = len(due) == statements.SWEPT_AT_ONCE
+            if not is_full:
+                times_caught_up += 1
             # After it has caught up twice, its time stands still: else a steady stream would never let it end.
-            session.renew(pauses=is_full, reads_clock=caught_up <= 1)
+            session.renew(pauses=is_full, reads_clock=times_caught_up <= 1)
 
     def _due_at_once(self, due: list[tuple[int, int]], now: int) -> Iterator[tuple[Job, int]]:
-        session = self._session
         # What comes after the last of a full batch has to wait for others, which are not in it.
         is_full = len(due) == statements.SWEPT_AT_ONCE
-        numbers = sorted(number for _, number in due)
-        session.lock_jobs(statements.LOCK_DUE, numbers=json.dumps(numbers), now=now)
-        line: list[tuple[int, int]] = []
-        for _, number in due:
-            self._join(line, number, now)
+        line = due.copy()  # it's sorted, so it's a heap
         try:
             while line and (not is_full or line[0] <= due[-1]):
                 instant, number = heappop(line)
@@ -321,7 +328,9 @@ class DurableStore:
         """Yield the oldest finished jobs beyond the newest `keep`, 500 at most; the caller drops each."""
         old_enough = now - self._key_life_millis
         values = {"keep": keep, "newer": max(0, keep - 1), "old_enough": old_enough}
-        return iter(self._session.jobs(statements.SURPLUS, **values, most=statements.SWEPT_AT_ONCE))
+        jobs = self._session.jobs(statements.SURPLUS, **values, most=statements.SWEPT_AT_ONCE)
+        self._add_to_totals(jobs)
+        return iter(jobs)
 
     def prunable(self, keep: int, now: int, *, dead: bool) -> Iterator[Job]:
         """Yield the finished jobs to delete, then with `dead` the dead ones; commit after every 500."""
@@ -335,7 +344,9 @@ class DurableStore:
             }
             locked = self._session.jobs(statements.LOCK_FREE, numbers=json.dumps(sorted(redrives)))
             # Found dead, and since then perhaps redriven: only what is still as it was found may be forgotten.
-            yield from sorted((job for job in locked if job.redrive_count == redrives[job.number]), key=_death)
+            unchanged = [job for job in locked if job.redrive_count == redrives[job.number]]
+            self._add_to_totals(unchanged)
+            yield from sorted(unchanged, key=_death)
             self._session.renew()
 
     def _dead_surplus(self, keep: int, now: int) -> list[Job]:
@@ -347,9 +358,16 @@ class DurableStore:
         older = by_age[: max(0, len(by_age) - keep)]
         return [job for job in older if self._retention.may_forget(job, now)]
 
+    def _add_to_totals(self, jobs: list[Job]) -> None:
+        """Keep the attempts and redrives of jobs that are about to be dropped in the statistics."""
+        if jobs:
+            numbers = json.dumps([job.number for job in jobs])
+            (counts,) = self._session.read(statements.COUNT_FOR_TOTALS, numbers=numbers)
+            totals = dict(zip(statements.TOTALS, counts, strict=True))
+            self._session.write_at_commit(statements.ADD_TO_TOTALS, **totals)
+
     def drop(self, job: Job) -> None:
-        """Delete a finished job, its history and its request key; the statistics still count its attempts."""
-        self._session.write_one(statements.REMEMBER_ATTEMPTS, number=job.number)
+        """Delete a job that `surplus` or `prunable` has yielded, with its history and its request key."""
         self._session.write_one(statements.DELETE, number=job.number)
         self._session.drop(job.number)
 

@@ -5,8 +5,10 @@ whichever job they are about. So this asks the same rules in advance, about a bl
 database applies their answer: compare-and-set, in one round trip. Instants and counters in that answer are
 offsets: `lease_until` 500 means now + 500, and `attempts` 1 means one more.
 
-It assumes that nothing is due, nobody listens to events, and no rule would refuse; a poll for any type also
-assumes that none is paused. If that's wrong, it changes nothing and the general path does the call. A
+A fair poll takes a round trip more: it first reads the lanes whose turn it is, and locks nothing for that.
+
+It assumes that nothing is due, nobody listens to events, and no rule would refuse; a strict poll for any type
+also assumes that none is paused. If that's wrong, it changes nothing and the general path does the call. A
 dialect can also answer a refused completion itself, which saves two round trips to a server.
 
 `DurableQueue` chooses the path, and each `Dialect` has the statements. Skip this file on a first reading.

@@ -34,7 +34,7 @@ def submit_joined(  # noqa: PLR0917 - the submit, then the queue's parts that it
     It doesn't use the session's own connection: another thread can be waiting there for the caller's locks.
     """
     database = session.database
-    locks = locks_of(access_of_submits(request), limits_submits=limits.limits_submits, in_lanes=False)
+    locks = locks_of(access_of_submits(request), limits_submits=limits.limits_submits, counts_running=False)
     with database.borrowed(connection, locks) as read_borrowed:
 
         def read(text: str, **values: Any) -> list[Row]:

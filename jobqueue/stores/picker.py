@@ -3,27 +3,24 @@
 For each pick a fixed number of statements finds the first job of each lane that is open, and what runs. The
 schedule itself then picks among them as it does in memory.
 
-Each picker follows its queries. A query is a walk along an index, from the first entry of one group to the
-first of the next; the entries in between are not read. The walk is recursive, and `CROSS JOIN` keeps its order.
+The plain picker's queries are here, and those that walk along lanes are in `lane_queries`.
 """
 
 import json
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator
+from dataclasses import replace
 from typing import Protocol
 
-from jobqueue.arguments import LONGEST_NAME
-from jobqueue.model import BANDS, Job, Outcome
+from jobqueue.model import Job, Outcome
 from jobqueue.scheduling.lanes import Asked, GroupKey, Ticket
 from jobqueue.scheduling.limits import Running
 from jobqueue.scheduling.schedule import LaneSchedule
 from jobqueue.scheduling.strict import MOST_COUNTED, PlainSchedule, Spent, place_in_line
-from jobqueue.stores import statements
+from jobqueue.stores import lane_queries, statements
 from jobqueue.stores.database import Row
 from jobqueue.stores.rows import Position, ready_position
-from jobqueue.stores.statements import LANE, ORDER, columns_of
+from jobqueue.stores.statements import ORDER
 from jobqueue.stores.transaction import Session
-
-BEYOND_EVERY_NAME = "\U0010ffff" * (LONGEST_NAME + 1)
 
 
 class Picker(Protocol):
@@ -126,11 +123,16 @@ class PlainPicker:
         if tenants is None:
             if not session.has_prefetched or (not session.found.candidates and session.found.may_be_more):
                 session.prefetch()
-            if session.found.candidates:
-                stored = session.stored(session.found.candidates.pop())
+            found = session.found
+            if found.candidates:
+                stored = session.stored(found.candidates.pop())
                 assert stored is not None, "it was read together with its place in line"  # noqa: S101
-                return stored.job
-            if not session.found.must_search:
+                due_at = stored.position.due_at
+                if due_at is None or due_at > session.swept_until:
+                    return stored.job
+                # The sweep had to skip it (see `IS_SETTLED`). The rest of this poll searches past it.
+                session.found = replace(found, candidates=[], may_be_more=False, must_search=True)
+            elif not found.must_search:
                 return None
         return self._best_of(types, tenants)
 
@@ -140,11 +142,14 @@ class PlainPicker:
         asked = asked_values(types, tenants)
         taken: list[int] = []
         while found := self._session.read(
-            text if tenants is None else BEST_OF_TENANTS, **asked, taken=json.dumps(taken)
+            text if tenants is None else lane_queries.BEST_OF_TENANTS, **asked, taken=json.dumps(taken)
         ):
-            if locked := self._session.job(statements.LOCK_READY, found[0][0]):
-                return locked
-            taken.append(found[0][0])
+            ((number,),) = found
+            if job := self._session.job(
+                statements.LOCK_READY, number=number, swept_until=self._session.swept_until
+            ):
+                return job
+            taken.append(number)
         return None
 
     def next_up(self, most: int, most_attempts: int) -> list[int]:
@@ -182,178 +187,12 @@ class PlainPicker:
 
 # -- lanes -------------------------------------------------------------------------------------------------
 
-TICKET = "number, band, type, is_retry, tenant, cost, rank0, rank1, rank2"
 
-RUNNING = "SELECT number, generation, tenant, band, type, is_retry FROM jobs WHERE status = 'RUNNING'"
-HAS_READY = "SELECT 1 FROM jobs WHERE is_ready = 1 AND band = :band AND tenant = :tenant LIMIT 1"
-
-# Two bounds rather than the last `=`, and that column in the order: else a planner may walk all ready jobs.
-FIRST_FREE = f"""
-    SELECT {TICKET} FROM jobs
-    WHERE is_ready = 1 AND band = :band AND tenant = :tenant AND type = :type
-      AND is_retry >= :is_retry AND is_retry <= :is_retry
-    ORDER BY is_retry, {ORDER} LIMIT 1 {{skip}}
-"""
-
-# What `ActiveLimits.closed` names: full bands, tenants and types, paused types, types at their retry budget.
-# An engine can build a table for each list at each place where it stands, even for an empty one: `all_open`
-# saves that.
-_IS_OPEN = """
-    (:all_open = 1 OR (
-        jobs.band NOT IN ({names:full_bands})
-        AND jobs.tenant NOT IN ({names:full_tenants})
-        AND jobs.type NOT IN ({names:closed_types})
-        AND (jobs.is_retry = 0 OR jobs.type NOT IN ({names:held_types}))))
-    AND (:any_type = 1 OR jobs.type IN ({names:types}))
-"""
-
-
-def _first_head(where: str) -> str:
-    """Return the query for the first job of the first lane among the ready jobs that match `where`."""
-    return f"SELECT number FROM jobs WHERE is_ready = 1 AND {where} ORDER BY {LANE}, {ORDER} LIMIT 1"
-
-
-def _of_tenant(row: str) -> str:
-    """Return the SQL condition that a job has the same band and tenant as `row`.
-
-    Without the casts, the query planner can ignore the index's order and sort the tenant's whole backlog.
-    """
-    return f"jobs.band = CAST({row}.band AS TEXT) AND jobs.tenant = CAST({row}.tenant AS TEXT)"
-
-
-def _next_head(same: int = 0, unless: str = "false", but: str = "") -> str:
-    """Return the query that leads from the first job of a lane to that of the next lane.
-
-    The walk skips all lanes of a tenant at its limit in one step, because `:beyond` sorts after every type.
-
-    Args:
-        same: how many leading columns of `LANE` must keep their values during the walk.
-        unless: an SQL condition that ends the walk at a lane.
-        but: an extra `AND ...` clause that excludes jobs.
-    """
-    fixed, columns = LANE.split(", ")[:same], LANE.split(", ")[same:]
-    here = {name: f"jobs.{name}" for name in columns}
-    if "tenant" in columns:
-        here["type"] = (
-            "CASE WHEN :all_open = 0 AND jobs.tenant IN ({names:full_tenants}) THEN :beyond ELSE jobs.type END"
-        )
-    return f"""
-        SELECT CASE WHEN {unless} THEN NULL ELSE {_next_along(fixed, here, but)} END
-        FROM head CROSS JOIN {{job_of_head}} WHERE jobs.number = head.number
-    """
-
-
-def _next_along(fixed: Sequence[str], here: Mapping[str, str], but: str = "") -> str:
-    """Return the query for the next ready job in index order after `here`, with `fixed` columns equal.
-
-    It does one index lookup per column, the last column first. A single comparison of whole rows would be
-    shorter, but not every engine can use an index for more than its first column.
-    """
-    same = "".join(f"AND later.{name} = jobs.{name} " for name in fixed)
-    columns, searches = list(here), []
-    for place in reversed(range(len(columns))):
-        within = "".join(f"AND later.{name} = {here[name]} " for name in columns[:place])
-        searches.append(f"""(
-            SELECT later.number FROM jobs AS later
-            WHERE later.is_ready = 1 {same} {within} AND later.{columns[place]} > {here[columns[place]]} {but}
-            ORDER BY {columns_of("later", LANE)}, {columns_of("later", ORDER)} LIMIT 1)""")
-    return f"coalesce({', '.join(searches)})"
-
-
-_OPEN_HEADS = f"FROM {{jobs_of_heads}} AND {_IS_OPEN}"
-
-
-def _next_open_tenant(band: str, after: str) -> str:
-    """Return the query for a band's next tenant by name that has a ready job which nothing holds back.
-
-    The recursive search is costly, so one index lookup first checks that a later tenant has a ready job.
-    """
-    first = _first_head(f"band = '{band}' AND tenant > {after}")
-    following = _next_head(1, unless=_IS_OPEN)
-    return f"""
-        SELECT CASE WHEN ({first}) IS NOT NULL THEN (
-            WITH RECURSIVE head(number) AS (SELECT ({first}) UNION ALL {following})
-            SELECT jobs.tenant {_OPEN_HEADS}) END
-    """
-
-
-def _turn(band: str) -> str:
-    """Return the query for the tenant whose turn it is in a band, after the one served last, wrapping."""
-    following, first = _next_open_tenant(band, f":after_{band.lower()}"), _next_open_tenant(band, "''")
-    return f"SELECT '{band}', coalesce(({following}), ({first}))"
-
-
-# The first job of each lane that is open.
-LANE_HEADS = f"""
-    WITH RECURSIVE head(number) AS (SELECT ({_first_head("true")}) UNION ALL {_next_head()})
-    SELECT {columns_of("jobs", TICKET)} {_OPEN_HEADS}
-"""
-
-# The same, but only of the tenants whose turn it is, one in each band.
-NEXT_HEADS = f"""
-    WITH RECURSIVE turn(band, tenant) AS ({" UNION ALL ".join(map(_turn, BANDS))}),
-    head(number) AS (
-        SELECT ({_first_head(_of_tenant("turn"))}) FROM turn
-        UNION ALL {_next_head(2)})
-    SELECT {columns_of("jobs", TICKET)} {_OPEN_HEADS}
-"""
-
-# taken: jobs that other transactions turned out to have; the next one of their lane stands for them.
-_NOT_TAKEN = "AND {table}.number NOT IN ({{numbers:taken}})"
-
-
-def _heads_of_tenants(which: str, but: str = "") -> str:
-    """Return a WITH clause whose table `head` has the first job of each lane of the `:tenants`."""
-    first = f"{_of_tenant('place')} {but.format(table='jobs')}"
-    return f"""
-        WITH RECURSIVE asked(tenant) AS ({{names:tenants}}),
-        place(band, tenant) AS (
-            SELECT 'H', tenant FROM asked {which} UNION ALL SELECT 'N', tenant FROM asked {which}
-            UNION ALL SELECT 'L', tenant FROM asked {which}),
-        head(number) AS (
-            SELECT ({_first_head(first)}) FROM place
-            UNION ALL {_next_head(2, but=but.format(table="later"))})
-    """
-
-
-# The first job of each open lane of the tenants that are asked for.
-HEADS_OF_TENANTS = f"""
-    {_heads_of_tenants("WHERE tenant NOT IN ({names:full_tenants})")}
-    SELECT {columns_of("jobs", TICKET)} {_OPEN_HEADS}
-"""
-
-# Strict priority for some tenants: the best of the first jobs of their lanes.
-BEST_OF_TENANTS = f"""
-    {_heads_of_tenants("", but=_NOT_TAKEN)}
-    SELECT jobs.number FROM {{jobs_of_heads}}
-      AND (:any_type = 1 OR type IN ({{names:types}})) AND type NOT IN (SELECT type FROM paused)
-    ORDER BY {columns_of("jobs", ORDER)} LIMIT 1
-"""
-
-
-def _first_of_each(lanes: str, within: str = "true") -> str:
-    """Return the query for the first `:most` jobs of each open lane that the query `lanes` finds."""
-    deeper = _next_along(LANE.split(", "), {name: f"jobs.{name}" for name in ORDER.split(", ")})
-    return f"""
-        WITH RECURSIVE head(number) AS ({lanes}),
-        deep(number, place) AS (
-            SELECT jobs.number, 1 {_OPEN_HEADS}
-            UNION ALL
-            SELECT CASE WHEN {within} THEN {deeper} END, deep.place + 1 FROM deep CROSS JOIN jobs
-            WHERE jobs.number = deep.number AND deep.place < :most)
-        SELECT {columns_of("jobs", TICKET)} FROM jobs WHERE number IN (SELECT number FROM deep) AND {within}
-    """
-
-
-# The first `:most` jobs of each open lane: that many polls can't take more from one lane.
-FIRST_TICKETS = _first_of_each(f"SELECT ({_first_head('true')}) UNION ALL {_next_head()}")
-
-# Those that come before the one asked about, of its own tenant in its own band, or of all lanes.
-_BEFORE = f"({columns_of('jobs', ORDER)}) < (:rank0, :rank1, :rank2, :number)"
-OWN_BEFORE = _first_of_each(
-    f"SELECT ({_first_head('band = :band AND tenant = :tenant')}) UNION ALL {_next_head(2)}", _BEFORE
-)
-ALL_BEFORE = _first_of_each(f"SELECT ({_first_head('true')}) UNION ALL {_next_head()}", _BEFORE)
+_NOTHING_CLOSED: dict[str, object] = {
+    **dict.fromkeys(("full_bands", "full_tenants", "closed_types", "held_types"), "[]"),
+    "all_open": 1,
+    "beyond": lane_queries.BEYOND_EVERY_NAME,
+}
 
 
 class LanePicker:
@@ -377,34 +216,66 @@ class LanePicker:
     def pick(self, types: Asked, tenants: Asked, most_attempts: int | None = None) -> Job | None:
         """Return the next job that no other transaction has locked.
 
-        This poll holds the lock `polls`, so a transaction that has locked a job is a sweep or a cancel.
-        It can be waiting for a job that this poll has already taken, so the poll must not wait for it,
-        or try the same job again.
+        Whoever has locked a job can be frozen, so the poll never waits for it, or tries the same job again.
+        The first free job of its lane takes its place, and the schedule picks again.
         """
-        self._count_running()
-        heads, has_all_lanes = self._heads(types, tenants), False
+        if self._schedule.active.counts_running:
+            self._count_running()
+        else:  # forget what an earlier call has counted; the queries leave out paused types themselves
+            self._schedule.active.reload({})
+            self._schedule.paused.clear()
+        heads = self._heads(types, tenants)
+        has_all_lanes = False
+        locked: dict[int, Job] = {}
         while True:
-            self._schedule.reload(heads)
-            position = self._schedule.save()
+            self._schedule.reload(heads.values())
+            turns = self._schedule.save()
             number = self._schedule.pick(types, tenants)
             if number is None:
                 return None
-            job = self._session.job(statements.LOCK_READY, number)
-            if job is None or (most_attempts is not None and job.attempts >= most_attempts):
-                self._schedule.load(position)
-            if job is not None:
+            job = locked.get(number) or self._lock_first_free(heads[number])
+            if job is not None and job.number == number:
+                if most_attempts is not None and job.attempts >= most_attempts:
+                    self._schedule.load(turns)
                 return job
-            missed = next(head for head in heads if head.number == number)
-            if not has_all_lanes:  # if its lane has no free job, the turn goes to another tenant
-                heads, has_all_lanes = self._heads(types, tenants, all_lanes=True), True
-            heads = [head for head in heads if (head.tenant, head.group) != (missed.tenant, missed.group)]
-            heads += self._first_free(missed)
 
-    def _first_free(self, missed: Ticket) -> list[Ticket]:
+            self._schedule.load(turns)
+            missed = heads.pop(number)
+            if job is not None:
+                locked[job.number] = job
+                heads[job.number] = self._ticket_of(job, missed.group)
+            elif not has_all_lanes:  # the turn can go to a tenant whose lanes haven't been read
+                heads = self._heads(types, tenants, all_lanes=True)
+                heads.pop(number, None)
+                has_all_lanes = True
+
+    def _lock_first_free(self, head: Ticket) -> Job | None:
         """Lock and return the first job in a ticket's lane that nobody else has locked, if there is one."""
-        band, type_, is_retry = missed.group
-        lane = {"band": band, "tenant": missed.tenant, "type": type_, "is_retry": int(is_retry)}
-        return list(map(ticket_from, self._session.read(FIRST_FREE, **lane)))
+        lane = lane_queries.lane_of(head)._asdict()
+        return self._session.job(lane_queries.LOCK_FIRST_FREE, **lane, swept_until=self._session.swept_until)
+
+    def _ticket_of(self, job: Job, group: GroupKey) -> Ticket:
+        """Return the ticket of a ready job that this transaction has read."""
+        stored = self._session.stored(job.number)
+        assert stored is not None, "it was read when it was locked"  # noqa: S101 - for the type checker
+        return Ticket(job.number, group, job.tenant, job.cost, tuple(stored.position.rank(job.number).values()))
+
+    def take_turns(self, types: Asked, most: int) -> list[Ticket] | None:
+        """Pick up to `most` jobs by round robin, from one query and without locks, for the fast path to claim.
+
+        Return None if one lane gets so many of the picks that the query hasn't read enough of it.
+        """
+        query = lane_queries.NEXT_HEADS if most == 1 else lane_queries.NEXT_TICKETS
+        values = _NOTHING_CLOSED | asked_values(types, None) | self._last_served()
+        rows = self._session.read(query, **values, most=most)
+        self._schedule.paused.clear()  # the query has left out the types that are paused now
+        self._schedule.reload(map(ticket_from, rows))
+        picked = self._schedule.take_turns(most)
+        if most > 1:
+            last_read = {number for number, *_, is_last_read in rows if is_last_read}
+            if any(ticket.number in last_read for ticket in picked[: most - 1]):
+                return None
+        return picked
 
     def next_up(self, most: int, most_attempts: int) -> list[int]:
         """Return the numbers of the next `most` jobs, by making real picks and then undoing them."""
@@ -413,7 +284,7 @@ class LanePicker:
         while True:
             self._count_running()
             # A retry that its budget holds may be next once a first attempt has been handed out.
-            tickets = self._read_open(FIRST_TICKETS, most=deep, held_types="[]")
+            tickets = self._read_open(lane_queries.FIRST_TICKETS, most=deep, held_types="[]")
             self._schedule.reload(tickets)
             found = self._schedule.next_up(most, spent)
             # Jobs that have had all their attempts are passed over, and others of their lanes come after them.
@@ -428,13 +299,12 @@ class LanePicker:
             return None
         self._count_running()
         place = ready_position(job, now, self._schedule.aging_millis)
-        text = ALL_BEFORE if self._schedule.is_strict else OWN_BEFORE
+        text = lane_queries.ALL_BEFORE if self._schedule.is_strict else lane_queries.OWN_BEFORE
         before = self._read_open(
             text, **place.rank(job.number), band=place.band, tenant=job.tenant, most=MOST_COUNTED + 1
         )
-        self._schedule.reload(
-            {ticket.number: ticket for ticket in (*self._heads(None, None), *before)}.values()
-        )
+        tickets = self._heads(None, None) | {ticket.number: ticket for ticket in before}
+        self._schedule.reload(tickets.values())
         return self._schedule.why_not(job, now, self._spent(most_attempts))
 
     def _spent(self, most_attempts: int) -> Spent:
@@ -450,7 +320,8 @@ class LanePicker:
     def started(self, job: Job) -> None:
         """Count a running job, and remember its number among this object's hand-outs."""
         self._schedule.started(job)
-        self._order_of[job.number] = job.generation, self._schedule.active.running[job.number].order
+        if self._schedule.active.counts_running:
+            self._order_of[job.number] = job.generation, self._schedule.active.running[job.number].order
 
     def ended(self, job: Job, outcome: Outcome, *, permanent: bool) -> None:
         """Adjust the dispatch limit by a job's outcome, if this object handed the job out."""
@@ -461,12 +332,14 @@ class LanePicker:
     def left(self, tenant: str, place: Position) -> None:
         """Reset a tenant's credit once it has no ready job in a band: idle tenants don't keep credit."""
         band = place.band
-        if self._schedule.keeps_credit and not self._session.read(HAS_READY, band=band, tenant=tenant):
+        if self._schedule.keeps_credit and not self._session.read(
+            lane_queries.HAS_READY, band=band, tenant=tenant
+        ):
             self._schedule.emptied(str(band), tenant)
 
     def _count_running(self) -> None:
         """Read the running jobs of all processes, and the paused types."""
-        active, rows = self._schedule.active, self._session.read(RUNNING)
+        active, rows = self._schedule.active, self._session.read(lane_queries.RUNNING)
         known = {row[0]: self._order_of[row[0]] for row in rows if row[0] in self._order_of}
         # What another process has ended is nothing to learn from, and must not pile up here.
         self._order_of = {row[0]: known[row[0]] for row in rows if known.get(row[0], (None,))[0] == row[1]}
@@ -481,13 +354,22 @@ class LanePicker:
         active.paused.clear()
         active.paused.update(row[0] for row in self._session.read(statements.PAUSED))
 
-    def _heads(self, types: Asked, tenants: Asked, *, all_lanes: bool = False) -> list[Ticket]:
-        """Return the first job of each open lane that could be next, or of all open lanes."""
-        lasts = None if all_lanes else self._schedule.last_served()
-        text = LANE_HEADS if lasts is None else NEXT_HEADS
-        after = {f"after_{band.lower()}": last or "" for band, last in (lasts or {}).items()}
-        text = text if tenants is None else HEADS_OF_TENANTS
-        return self._read_open(text, **asked_values(types, tenants), **after)
+    def _heads(self, types: Asked, tenants: Asked, *, all_lanes: bool = False) -> dict[int, Ticket]:
+        """Return the first job of each open lane that could be next, or of all open lanes, by number."""
+        last_served = self._last_served()
+        if tenants is not None:
+            query = lane_queries.HEADS_OF_TENANTS
+        elif last_served and not all_lanes:
+            query = lane_queries.NEXT_HEADS
+        else:
+            query = lane_queries.LANE_HEADS
+        heads = self._read_open(query, **asked_values(types, tenants), **last_served)
+        return {head.number: head for head in heads}
+
+    def _last_served(self) -> dict[str, object]:
+        """Return the parameters that name the tenant each band served last; empty without round robin."""
+        last_served = self._schedule.last_served() or {}
+        return {f"after_{band.lower()}": tenant or "" for band, tenant in last_served.items()}
 
     def _read_open(self, text: str, **values: object) -> list[Ticket]:
         """Run a query for ready jobs, leaving out those held back by pauses or limits; return tickets."""
@@ -501,7 +383,7 @@ class LanePicker:
             "held_types": json.dumps(closed.types_of_retries),
         }
         all_open = int(set(closed_now.values()) == {"[]"})
-        asked = asked_values(None, None) | closed_now | {"beyond": BEYOND_EVERY_NAME, "all_open": all_open}
+        asked = _NOTHING_CLOSED | asked_values(None, None) | closed_now | {"all_open": all_open}
         return list(map(ticket_from, self._session.read(text, **asked | values)))
 
 
@@ -515,6 +397,6 @@ def asked_values(types: Asked, tenants: Asked) -> dict[str, object]:
 
 
 def ticket_from(row: Row) -> Ticket:
-    """Build a `Ticket` from a row of the `TICKET` columns."""
-    number, band, type_, is_retry, tenant, cost, *rank = row
-    return Ticket(number, GroupKey(band, type_, bool(is_retry)), tenant, cost, (*rank, number))
+    """Build a `Ticket` from a row that begins with the `TICKET` columns."""
+    number, band, type_, is_retry, tenant, cost, rank0, rank1, rank2, *_ = row
+    return Ticket(number, GroupKey(band, type_, bool(is_retry)), tenant, cost, (rank0, rank1, rank2, number))

@@ -14,7 +14,7 @@ from jobqueue.ids import number_of
 from jobqueue.store import Access
 from jobqueue.stores.database import Dialect, Row
 from jobqueue.stores.rows import StoredJob, numbers_of, stored_job_from
-from jobqueue.stores.statements import JOB, LAST_BATCH, LOCK_FREE, LOCK_JOBS, ORDER, columns
+from jobqueue.stores.statements import JOB, LAST_BATCH_SHARED, LOCK_FREE, LOCK_JOBS, ORDER, columns
 from jobqueue.submission import JobRequest
 
 # When is something due next? That's the first entry of the index `jobs_due`.
@@ -52,7 +52,7 @@ AT_JOBS = prefetch_of(LOCK_JOBS, "CASE WHEN (SELECT count(*) FROM wanted) < :mos
 # Here the extra value is the number of the last batch of redrives, which it locks; NULL if it has skipped a
 # job that somebody else has locked. It waits for no job, so it can't deadlock.
 _HAS_ALL = "(SELECT count(*) FROM wanted) = (SELECT count(*) FROM jobs WHERE {is_listed})"
-TO_REDRIVE = prefetch_of(LOCK_FREE, f"CASE WHEN {_HAS_ALL} THEN ({LAST_BATCH}) END")
+TO_REDRIVE = prefetch_of(LOCK_FREE, f"CASE WHEN {_HAS_ALL} THEN ({LAST_BATCH_SHARED}) END")
 
 # -- at the next jobs; the extra value says that others may be next, which takes a search ------------------
 

@@ -38,22 +38,27 @@ JOB = f"SELECT {columns()} FROM jobs WHERE number = :number"
 _JOBS = f"SELECT {columns()} FROM jobs WHERE {{is_listed}}"
 LOCK_JOBS = f"{_JOBS} ORDER BY number {{lock}}"
 
-# due_at again: while this waited, somebody else may have swept them. + 0: it is no reason to search by it.
-LOCK_DUE = f"{_JOBS} AND due_at + 0 <= :now ORDER BY number {{lock}}"
 # {skip}: without waiting, for a transaction that has locked other jobs already.
 LOCK_FREE = f"{_JOBS} ORDER BY number {{skip}}"
 
 # The same, only to look at.
 LISTED = f"{_JOBS} ORDER BY number"
 
+# A job that the sweep had to skip can be free by now, and past its deadline. A poll doesn't take it.
+IS_SETTLED = "coalesce(due_at > :swept_until, true)"
+
 # is_ready again: it may have been taken between choosing and locking. {skip}: then there are others.
 # + 0: else a planner that knows of no ready jobs reads through an index of all of them.
-LOCK_READY = f"SELECT {columns()} FROM jobs WHERE number = :number AND is_ready + 0 = 1 {{skip}}"
-
-DUE = f"""
-    SELECT due_at, number FROM jobs WHERE due_at <= :now {{due_floor}}
-    ORDER BY due_at, number LIMIT {SWEPT_AT_ONCE}
+LOCK_READY = f"""
+    SELECT {columns()} FROM jobs WHERE number = :number AND is_ready + 0 = 1 AND {IS_SETTLED} {{skip}}
 """
+
+# {skip}: every call sweeps, so if a sweep waited for a frozen client's job, everybody would.
+LOCK_DUE = f"""
+    SELECT {columns()} FROM jobs WHERE due_at <= :now {{due_floor}}
+    ORDER BY due_at, number LIMIT {SWEPT_AT_ONCE} {{skip}}
+"""
+DUE_LATER = "SELECT (SELECT due_at FROM jobs WHERE due_at > :now ORDER BY due_at, number LIMIT 1)"
 
 DEAD = f"SELECT {columns()} FROM jobs WHERE status = 'DEAD' ORDER BY number"
 
@@ -119,16 +124,16 @@ def update_job(changed: Iterable[str], value: str, ending: str, source: str = ""
 
 DELETE = "DELETE FROM jobs WHERE number = :number"
 
-# Before a job goes, its attempts and redrives are added to what is remembered of those that went before.
-REMEMBER_ATTEMPTS = (
-    "UPDATE totals SET redrives = redrives + (SELECT count(*) FROM redrives WHERE number = :number), "
-    + ", ".join(
-        f"{name} = {name} + (SELECT count(*) FROM past_attempts WHERE number = :number AND outcome = '{name}')"
-        " + (SELECT count(*) FROM jobs WHERE number = :number AND worker_id IS NOT NULL"
-        f" AND outcome = '{name}')"
-        for name in ("succeeded", "failed", "expired", "released")
-    )
+# Before jobs go, their attempts and redrives are counted, and added to `totals` for the statistics.
+_OUTCOMES = ("succeeded", "failed", "expired", "released")
+TOTALS = ("redrives", *_OUTCOMES)
+COUNT_FOR_TOTALS = "SELECT (SELECT count(*) FROM redrives WHERE {is_listed}), " + ", ".join(
+    f"(SELECT count(*) FROM past_attempts WHERE {{is_listed}} AND (outcome = '{name}') IS TRUE)"
+    f" + (SELECT count(*) FROM jobs WHERE {{is_listed}}"
+    f" AND (worker_id IS NOT NULL AND outcome = '{name}') IS TRUE)"
+    for name in _OUTCOMES
 )
+ADD_TO_TOTALS = "UPDATE totals SET " + ", ".join(f"{name} = {name} + :{name}" for name in TOTALS)
 
 # -- pauses ------------------------------------------------------------------------------------------------
 
@@ -153,6 +158,8 @@ INSERT_REDRIVE = (
     " VALUES (:number, :redrive_generation, :at, :run_at, :actor, :note, :has_new_payload, :deadline, :batch)"
 )
 LAST_BATCH = "SELECT last_batch FROM totals {lock}"
+# For the holder of the named lock "batches". It keeps out `LAST_BATCH`, but not `ADD_TO_TOTALS`.
+LAST_BATCH_SHARED = "SELECT last_batch FROM totals {light_lock}"
 REMEMBER_BATCH = "UPDATE totals SET last_batch = {greatest}(last_batch, :batch)"
 
 # -- looking -----------------------------------------------------------------------------------------------

@@ -6,19 +6,22 @@ schedule's turns.
 **The order of locks.** A file has one lock for all writers. On a server, a transaction waits for a lock only
 while it holds none from a later line of this list. So no two transactions wait for each other in a circle.
 
-    1  named locks, by `locks_of`: request keys in sorted order, "submits", "polls"
+    1  named locks, by `locks_of`: request keys in sorted order, "submits", "polls", "batches"
     2  jobs: in one statement, by number, and only while it holds no other job
     3  the row of `totals`, or a type's row of `paused`
 
-    operation                       waits for                          skips what is locked
-    submit                          its keys, "submits"
-    poll                            "polls", if it has lanes           the jobs that it hands out
+    operation                       waits for                                skips what is locked
+    submit                          its keys; "submits" under a limit
+    poll                            "polls", if a limit counts running jobs  the jobs that it hands out
     report, renew, cancel, redrive  its jobs
-    redrive_many                    `totals`                           its jobs; a second transaction waits
-    prune, `keep_finished`          `totals`                           the jobs that it deletes
+    redrive_many                    "batches", `totals`                      its jobs; it waits for them later
+    prune, `keep_finished`          `totals`                                 the jobs that it deletes
     pause, resume                   its row of `paused`
     a change of `aging_millis`      all ready jobs, then `totals`
-    the sweep, before any of these  the due jobs, after `unlock`
+    the sweep, before any of these                                           the jobs that are due
+
+**A client can freeze between any two messages**, and keeps its locks. So a sweep waits for nobody, and `totals`
+is updated in the same message as the COMMIT.
 
 A sweep commits before its operation goes on. To skip a job means to leave it: trying it again would be waiting
 where the server's deadlock detector can't see it. Migrations and new indexes take the named lock "schema" and
@@ -72,13 +75,16 @@ ADMISSION_LOCK = "submits"
 """Held by a submit that counts the queued jobs against a limit."""
 
 
-def locks_of(access: Access, *, limits_submits: bool, in_lanes: bool) -> Iterator[str]:
+def locks_of(access: Access, *, limits_submits: bool, counts_running: bool) -> Iterator[str]:
     """Yield the names of the locks that a transaction takes first, always in this order, against deadlocks."""
-    yield from sorted({f"key:{one.tenant}:{one.request_key}" for one in access.requests if one.request_key})
+    keyed = [request for request in access.requests if request.request_key]
+    yield from sorted({f"key:{request.tenant}:{request.request_key}" for request in keyed})
     if access.submits and limits_submits:
         yield ADMISSION_LOCK
-    if access.polls and in_lanes:
+    if access.polls and counts_running:
         yield "polls"  # counted and handed out in one step: else two would each take the last free place
+    if access.redrives:
+        yield "batches"  # else two batches of redrives would get the same number
 
 
 class Session:
@@ -99,6 +105,7 @@ class Session:
         self.database = database
         self.schedule = schedule
         self.newest: int | None = None
+        self.swept_until = -LARGEST_INTEGER  # what was due by then is settled, unless others had locked it
         self.found = prefetch.NOTHING
         self.is_paused = False  # some type was, at the last poll for any type
         self.numbers: list[int] = []  # for jobs that this transaction adds, last first
@@ -107,6 +114,7 @@ class Session:
         self.notifier = DatabaseNotifier(database)
         self.record_refusal: Callable[[Exception], None] = lambda _: None
         self._limits_submits = options.limits.limits_submits
+        self._counts_running = isinstance(schedule, LaneSchedule) and schedule.active.counts_running
         self.is_plain = isinstance(schedule, PlainSchedule) and options.lifecycle is Lifecycle
         # Lanes tell the types apart, too.
         self.indexes = SecondaryIndexes(database, {"types"} if isinstance(schedule, LaneSchedule) else ())
@@ -118,6 +126,7 @@ class Session:
         self._reads_clock = True
         self._access = READING
         self._stored: dict[int, StoredJob] = {}
+        self._writes_at_commit: list[tuple[str, dict[str, Any]]] = []
         self._position: object = None
         self._writes = self._waits = False  # the transaction; for a lock with a name
         self.begin_in_child()
@@ -219,16 +228,6 @@ class Session:
                 changed_at = min(changed_at, self.read("SELECT {clock}")[0][0])
             self._saw(changed_at)
 
-    def unlock(self) -> None:
-        """Release the rows that this transaction has locked, if any; it has written nothing yet.
-
-        Call it before waiting for due jobs: the transaction that has locked those may be waiting for ours.
-        """
-        # A prefetch also keeps the lock of a job that has just stopped being ready, and doesn't return it.
-        has_tried_jobs = self._access.polls and isinstance(self.schedule, PlainSchedule)
-        if (self._stored or self._access.redrives or has_tried_jobs) and self.database.dialect.lock:
-            self.renew(reads_clock=self._reads_clock)
-
     def begin_to_write(self) -> bool:
         """Replace a read-only transaction with a write transaction; return False if it already is one.
 
@@ -248,8 +247,9 @@ class Session:
         self.is_open = True
         try:
             if writes and self.database.dialect.lock:
-                in_lanes = isinstance(self.schedule, LaneSchedule)
-                for name in locks_of(self._access, limits_submits=self._limits_submits, in_lanes=in_lanes):
+                for name in locks_of(
+                    self._access, limits_submits=self._limits_submits, counts_running=self._counts_running
+                ):
                     self.database.lock(name)
                     self._waits = True
         except BaseException:
@@ -258,11 +258,9 @@ class Session:
 
     def _commit(self) -> None:
         try:
-            if (
-                self._writes
-                and self._stored
-                and any(row.job.status is PENDING for row in self._stored.values())
-            ):
+            for text, values in self._writes_at_commit:
+                self.write_one(text, **values)
+            if self._writes and any(row.job.status is PENDING for row in self._stored.values()):
                 self.database.notify_at_commit()
             self.database.commit()
         except BaseException:
@@ -284,6 +282,7 @@ class Session:
     def _forget(self) -> None:
         """Forget the rows that were read: they are true only inside their transaction."""
         self._stored.clear()
+        self._writes_at_commit.clear()
         self.found, self.has_prefetched = prefetch.NOTHING, False
 
     # -- statements --------------------------------------------------------------------------------------
@@ -305,22 +304,31 @@ class Session:
         """Change one row; the write can be deferred until the commit."""
         self.database.write_last(Write(statements.in_words_of(self.database.dialect, text)), values)
 
+    def write_at_commit(self, text: str, /, **values: Any) -> None:
+        """Change a row that others need too, as late as possible: nobody can freeze while holding its lock."""
+        self._writes_at_commit.append((text, values))
+
     def jobs(self, text: str, /, **values: Any) -> list[Job]:
         """Return the jobs of a statement that selects `COLUMNS`, with the fields that this transaction uses."""
         columns = self._columns()
         return [self.keep(stored_job_from(row, columns)) for row in self._read_used(text, columns, **values)]
 
-    def job(self, text: str, number: int) -> Job | None:
-        """Run a statement that selects job `number`, and return that job; None if it finds no row."""
-        return next(iter(self.jobs(text, number=number)), None)
+    def job(self, text: str, /, **values: Any) -> Job | None:
+        """Run a statement that selects one job, and return that job; None if it finds no row."""
+        return next(iter(self.jobs(text, **values)), None)
 
     def _columns(self) -> tuple[str, ...]:
         is_narrow = self.is_plain and not self.dispatcher.listening
         return (COLUMNS_OF if is_narrow else WIDE_COLUMNS_OF).get(self._access.operation, COLUMNS)
 
-    def lock_jobs(self, text: str, /, **values: Any) -> list[Job]:
-        """Run a locking query and return its jobs with all fields. Call it before any write."""
-        return [self.keep(stored_job_from(row)) for row in self._read_locked(text, **values)]
+    def lock_due(self, now: int) -> list[tuple[int, int]]:
+        """Lock and read a batch of due jobs that nobody else has locked; return (instant, number), in order."""
+        due = []
+        for row in self.read(statements.LOCK_DUE, now=now):
+            stored = stored_job_from(row)
+            self.keep(stored)
+            due.append((stored.position.due_at or 0, stored.job.number))
+        return sorted(due)
 
     def _read_locked(self, text: str, columns: tuple[str, ...] = (), /, **values: Any) -> list[Row]:
         """Run a query that waits for locks, retrying after a deadlock. Call it before any write.

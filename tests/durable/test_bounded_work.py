@@ -128,6 +128,25 @@ def test_a_call_takes_at_most_two_round_trips(postgres: Place, monkeypatch: Any,
     }
 
 
+@pytest.mark.parametrize("batch", [1, 20])
+def test_a_fair_poll_takes_two_round_trips_and_its_report_one(
+    postgres: Any, monkeypatch: Any, batch: int
+) -> None:
+    """Also while another type is paused."""
+    monkeypatch.setattr("jobqueue.stores.postgres.connection.FRESH_MILLIS", FAR)
+    queue = postgres.open(ManualClock(), POLICY, scheduler=WeightedBands(aging_millis=60_000))
+    queue.submit_many({"type": "mail", "tenant": f"shop {n % 5}", "priority": n % 3 - 1} for n in range(90))
+    queue.pause("fax")
+    sent, send = list[object](), queue._database._send
+    queue._database._send = lambda *texts, **options: (sent.append(texts), send(*texts, **options))[1]
+    for _ in ("to prepare the statements", "to count"):
+        sent.clear()
+        leases = queue.poll_many("w", 1000, batch, types=["mail", "fax"])
+        to_poll = len(sent)
+        queue.complete_many((lease.job_id, lease.token) for lease in leases)
+    assert (len(leases), to_poll, len(sent)) == (batch, 2, 3)
+
+
 def test_a_call_takes_at_most_three_statements(sqlite: Any, clock: ManualClock) -> None:
     """Beside BEGIN and COMMIT. Unusual batches go job by job; a redrive looks, then writes three tables."""
     queue, sent = sqlite.open(clock, RetryPolicy(3, FAR, FAR)), list[str]()

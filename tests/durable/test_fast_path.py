@@ -17,6 +17,7 @@ from jobqueue import (
     RetryPolicy,
     StaleTokenError,
     StoreError,
+    WeightedBands,
 )
 from jobqueue.arguments import LARGEST_INTEGER
 from jobqueue.store import READING
@@ -73,14 +74,17 @@ def drawn_call(random: Random, now: int, held: list[Any]) -> Callable[[Any], Any
 
 
 @pytest.mark.parametrize("kind", PLACES)
+@pytest.mark.parametrize("scheduler", [None, WeightedBands(aging_millis=2000)], ids=["strict", "fair"])
 @pytest.mark.parametrize("seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(2, 40))])
-def test_both_paths_give_the_same_answers_and_rows(kind: str, seed: int, tmp_path: Path) -> None:
+def test_both_paths_give_the_same_answers_and_rows(
+    kind: str, scheduler: Any, seed: int, tmp_path: Path
+) -> None:
     """The same 300 calls go to two stores; one queue has a log, so it always takes the general path."""
     random, clock, held = Random(seed), ManualClock(-500), [("J1", "J1:1")]  # noqa: S311 - a story, no secret
     places = PLACES[kind](tmp_path), PLACES[kind](tmp_path)
     rules = {"policy": RetryPolicy(2, 0 if seed % 2 else 100, 100), "max_run_millis": 700 if seed % 2 else None}
-    fast: Any = places[0].open(clock, **rules)
-    general = places[1].open(clock, **rules, log=EventLog())
+    fast: Any = places[0].open(clock, **rules, scheduler=scheduler)
+    general = places[1].open(clock, **rules, scheduler=scheduler, log=EventLog())
     apply, tried = fast._apply, Counter[Any]()
 
     def counting(*args: Any) -> Any:

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import threading
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 import pytest
@@ -18,7 +20,7 @@ from jobqueue import (
     SystemClock,
     WeightedBands,
 )
-from tests.contract.observations import everything, outcome, polled
+from tests.contract.observations import outcome, polled
 from tests.contract.together import run_together
 from tests.durable.conftest import POLICY
 from tests.durable.stranger import no_deadlock, stranger
@@ -35,7 +37,7 @@ ONE_TRY = RetryPolicy(1, 0, 0)
 WHO = {"actor": "ann", "note": ""}
 
 
-# Each acts on J2, late or just when it comes due, while J1 is due as well.
+# Each acts on J2, while J1 is due and locked.
 LATE: dict[str, Callable] = {  # type: ignore[type-arg]
     "complete": lambda queue: queue.complete("J2", "J2:1"),
     "fail": lambda queue: queue.fail("J2", "J2:1"),
@@ -52,10 +54,10 @@ LATE: dict[str, Callable] = {  # type: ignore[type-arg]
 
 @pytest.mark.parametrize("options", [{}, {"scheduler": WeightedBands()}], ids=["line", "lanes"])
 @pytest.mark.parametrize("name", LATE)
-def test_who_waits_for_what_is_due_holds_nothing_else(
+def test_no_call_waits_for_another_job_that_is_due(
     postgres: Place, clock: ManualClock, name: str, options: Any
 ) -> None:
-    """Were its own job locked already, whoever has the due one and wants this one would wait for ever."""
+    options = {**options, "busy_timeout_millis": 1}
     queue, other = (postgres.open(clock, AT_ONCE, **options) for _ in range(2))
     queue.submit("mail")
     polled(queue, lease_millis=100)
@@ -64,19 +66,10 @@ def test_who_waits_for_what_is_due_holds_nothing_else(
         polled(queue, lease_millis=1000)
     elif name not in {"cancel", "poll", "poll of types"}:
         queue.fail("J2", polled(queue).token, permanent=True)
-    with stranger(postgres) as one, stranger(postgres) as two:
-        one.lock(1)
+    with stranger(postgres) as holder:
+        holder.lock(1)
         clock.advance_to(300)
-        answers: list[object] = []
-        thread = threading.Thread(target=lambda: answers.append(outcome(LATE[name], other)), daemon=True)
-        thread.start()
-        two.wait_for(1)
-        assert two.can_lock(2)
-        two.go()
-        assert not answers
-        one.go()
-        thread.join(20)
-    assert answers
+        assert not isinstance(outcome(LATE[name], other), StoreError)
     assert queue.view("J1").last_error == "lease expired"
 
 
@@ -114,23 +107,20 @@ def after_the_first_pick(queue, act):
         return job
 
     queue._store.pick = pick_and_act
+    queue._polls_fast = False  # the fast path claims a whole batch in one statement
 
 
-def test_a_batch_poll_does_not_wait_for_a_sweep_that_waits_for_it(postgres):
-    """The poll has J2 and wants J1. For the sweep both have just aged: it has J1 and waits for J2."""
-    options = {"scheduler": WeightedBands(aging_millis=1000), "busy_timeout_millis": 10_000}
+def test_a_batch_poll_and_a_sweep_pass_each_other(postgres):
+    """The poll has J2 and wants J1. For the sweep both have just aged: it takes J1 and leaves J2."""
+    options = {"scheduler": WeightedBands(aging_millis=1000), "busy_timeout_millis": 1}
     early, late = ManualClock(), ManualClock()
     queue, other = (postgres.open(clock, AT_ONCE, **options) for clock in (early, late))
     queue.submit("mail", priority=-2)
     queue.submit("mail", priority=-1)
     late.advance(1000)
-    answers = []
-    sweep = threading.Thread(target=lambda: answers.append(outcome(other.sweep)), daemon=True)
-    with stranger(postgres) as one:
-        after_the_first_pick(queue, lambda: (sweep.start(), one.wait_for(1)))
-        assert [lease.job_id for lease in queue.poll_many("w", 30_000, 2)] == ["J2"]
-    sweep.join(20)
-    assert answers == [0]
+    after_the_first_pick(queue, other.sweep)
+    assert [lease.job_id for lease in queue.poll_many("w", 30_000, 2)] == ["J2", "J1"]
+    assert queue.stats().actual_share == {"H": 0, "N": 0.5, "L": 0.5}
 
 
 @pytest.mark.parametrize("make_clock", [ManualClock, SystemClock])
@@ -314,42 +304,27 @@ def test_an_opening_with_another_aging_locks_in_order(postgres: Place, clock: Ma
     assert queue.next_up(3) == ["J2", "J1", "J3"]
 
 
-@pytest.mark.parametrize("name", ["sweep", "complete", "redrive_many"])
+@pytest.mark.parametrize("name", ["complete_many", "fail_many", "redrive_many"])
 def test_a_deadlock_with_a_stranger_is_tried_again(postgres: Any, clock: Any, name: Any) -> None:
     """Somebody else may lock in any order. If the server undoes our step for that, we take it once more."""
     queue = postgres.open(clock, ONE_TRY)
-    for _ in range(2):
-        queue.submit("mail")
-        polled(queue, lease_millis=100)
+    queue.submit_many(["mail"] * 2)
+    held = [(lease.job_id, lease.token) for lease in queue.poll_many("w", 100, 2)]
+    call = partial(getattr(queue, name), held)
     if name == "redrive_many":
-        clock.advance_to(100)
-        queue.sweep()
-    before = everything(queue, submitted=2)
-    with stranger(postgres) as one, stranger(postgres) as two:
+        queue.fail_many(held)
+        call = partial(queue.redrive_many, ["J1", "J2"], **WHO)
+    with ThreadPoolExecutor(1) as threads, stranger(postgres) as one, stranger(postgres) as two:
         one._connection.execute("SET deadlock_timeout = '60s'")  # so that it is not this one that is undone
         one.lock(2)
-        clock.advance_to(100)
-        calls: dict[str, Callable] = {  # type: ignore[type-arg]
-            "sweep": queue.sweep,
-            "complete": lambda: outcome(queue.complete, "J1", "J1:1"),
-            "redrive_many": lambda: queue.redrive_many(["J1", "J2"], **WHO),
-        }
-        answers: list[object] = []
-        thread = threading.Thread(target=lambda: answers.append(outcome(calls[name])), daemon=True)
-        thread.start()
+        answer = threads.submit(call)
         two.wait_for(1)
         one.lock(1)
-        assert not answers
+        assert not answer.done()
         one.go()
-        thread.join(20)
-    (answer,) = answers
-    if name == "sweep":
-        assert answer == 2
-    elif name == "complete":
-        assert getattr(answer, "reason", answer) == "lease_expired"
-    else:
-        assert [row.outcome for row in answer] == ["done", "done"]  # type: ignore[attr-defined]
-    assert everything(queue, submitted=2) != before
+        answer.result(20)
+    status = {"complete_many": "SUCCEEDED", "fail_many": "DEAD", "redrive_many": "PENDING"}[name]
+    assert [view.status for view in queue.list_jobs()] == [status] * 2
 
 
 def test_a_bulk_redrive_does_what_is_free_first(postgres: Place, clock: ManualClock) -> None:

@@ -20,7 +20,7 @@ from jobqueue import (
     WeightedBands,
 )
 from jobqueue.arguments import LARGEST_INTEGER
-from jobqueue.stores import job_counts, picker, prefetch, secondary_indexes, statements
+from jobqueue.stores import job_counts, lane_queries, picker, prefetch, secondary_indexes, statements
 from jobqueue.stores.postgres.messages import calling, preparing
 from jobqueue.stores.postgres.sql import POSTGRES
 from jobqueue.stores.sqlite.sql import SQLITE
@@ -128,9 +128,9 @@ PLANS = {
     "look at several jobs": (prefetch.AT_JOBS, {"numbers": "[1, 2]", "most": 2}, {"jobs_due", "pkey"}),
     "look to add": (attrgetter("prefetch_to_add"), {"jobs": 2, "now": 0, "asks_server": 0}, {"jobs_due"}),
     "job": (statements.JOB, {"number": 7}, {"pkey"}),
-    "due": (statements.DUE, {"now": 5}, {"jobs_due"}),
+    "due": (statements.DUE_LATER, {"now": 5}, {"jobs_due"}),
     "lock jobs": (statements.LOCK_JOBS, {"numbers": "[1, 2]"}, {"pkey"}),
-    "lock what is due": (statements.LOCK_DUE, {"numbers": "[1, 2]", "now": 5}, {"pkey"}),
+    "lock what is due": (statements.LOCK_DUE, {"now": 5}, {"jobs_due"}),
     "listed": (statements.LISTED, {"numbers": "[1, 2]"}, {"pkey"}),
     "look at some types": (
         attrgetter("prefetch_of_types"),
@@ -145,39 +145,41 @@ PLANS = {
         {"jobs_finished", "jobs_free", "jobs_bound"},
     ),
     "attempts": (statements.ATTEMPTS, {"number": 7}, {"attempts_pkey"}),
-    "running": (picker.RUNNING, {}, {"jobs_by_status"}),
+    "running": (lane_queries.RUNNING, {}, {"jobs_by_status"}),
     "best of some types": (picker.BEST_OF_SOME_TYPES, {"types": '["a"]', "taken": "[]"}, {"jobs_by_type"}),
     "best of all types": (picker.BEST_OF_ALL_TYPES, {"taken": "[]"}, {"jobs_by_type"}),
-    "lane heads": (picker.LANE_HEADS, LANES, {"jobs_in_lanes", "pkey"}),
-    "next heads": (picker.NEXT_HEADS, {**LANES, **AFTER}, {"jobs_in_lanes", "pkey"}),
+    "lane heads": (lane_queries.LANE_HEADS, LANES, {"jobs_in_lanes", "pkey"}),
+    "next heads": (lane_queries.NEXT_HEADS, {**LANES, **AFTER}, {"jobs_in_lanes", "pkey"}),
+    "next tickets": (lane_queries.NEXT_TICKETS, {**LANES, **AFTER, "most": 5}, {"jobs_in_lanes", "pkey"}),
+    "count for totals": (statements.COUNT_FOR_TOTALS, {"numbers": "[1, 2]"}, {"pkey"}),
     "heads of tenants": (
-        picker.HEADS_OF_TENANTS,
+        lane_queries.HEADS_OF_TENANTS,
         {**LANES, "tenants": '["a", "b"]'},
         {"jobs_in_lanes", "pkey"},
     ),
     "best of tenants": (
-        picker.BEST_OF_TENANTS,
+        lane_queries.BEST_OF_TENANTS,
         {**LANES, "tenants": '["a", "b"]'},
         {"jobs_in_lanes", "pkey"},
     ),
-    "first tickets": (picker.FIRST_TICKETS, {**LANES, "most": 20}, {"jobs_in_lanes", "pkey"}),
+    "first tickets": (lane_queries.FIRST_TICKETS, {**LANES, "most": 20}, {"jobs_in_lanes", "pkey"}),
     "own before": (
-        picker.OWN_BEFORE,
+        lane_queries.OWN_BEFORE,
         {**LANES, **RANK, "most": 20, "band": "N", "tenant": "a"},
         {"jobs_in_lanes", "pkey"},
     ),
-    "all before": (picker.ALL_BEFORE, {**LANES, **RANK, "most": 20}, {"jobs_in_lanes", "pkey"}),
+    "all before": (lane_queries.ALL_BEFORE, {**LANES, **RANK, "most": 20}, {"jobs_in_lanes", "pkey"}),
     "count before": (
         picker.COUNT_BEFORE,
         {**RANK, "most": 20, "most_attempts": 3, "type": "a"},
         {"jobs_by_type"},
     ),
     "first free": (
-        picker.FIRST_FREE,
-        {"band": "N", "tenant": "a", "type": "a", "is_retry": 0},
+        lane_queries.LOCK_FIRST_FREE,
+        {"band": "N", "tenant": "a", "type": "a", "is_retry": 0, "swept_until": 0},
         {"jobs_in_lanes"},
     ),
-    "has ready": (picker.HAS_READY, {"band": "N", "tenant": "a"}, {"jobs_in_lanes"}),
+    "has ready": (lane_queries.HAS_READY, {"band": "N", "tenant": "a"}, {"jobs_in_lanes"}),
 }
 
 # Where rows are sorted all the same, there are only a few: the best of each type, the rows that were asked for.
@@ -186,7 +188,7 @@ SORTS = {
     "best of all types",
     "best of tenants",
     "lock jobs",
-    "lock what is due",
+    "next tickets",
     "listed",
 } | {
     "look at several jobs",

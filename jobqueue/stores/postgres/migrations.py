@@ -9,7 +9,8 @@ from jobqueue.errors import StoreError
 from jobqueue.stores.database import Database, Migration, OnlyIf
 from jobqueue.stores.postgres.counts import COUNT_TABLES
 from jobqueue.stores.postgres.floors import FLOOR_TABLES
-from jobqueue.stores.postgres.sequences import catch_up
+from jobqueue.stores.postgres.sequences import catch_up, is_behind
+from jobqueue.stores.schema import MIGRATIONS as ALL_VERSIONS
 from jobqueue.stores.schema import migrate
 
 MIGRATIONS: dict[int, Migration] = {
@@ -50,8 +51,14 @@ def open_schema(database: Database, schema: str, quoted: str) -> None:
         raise ValueError(f"schema: {schema!r} can't be used; choose a name without ':' that isn't '$user'")
     database.begin()
     try:
-        database.lock("schema")
         _check_encoding(database)
+        # Usually there's nothing to do. Then it takes no lock, so a client that freezes here holds up nobody.
+        if _version(database, schema) == len(ALL_VERSIONS) and not is_behind(database):
+            database.commit()
+            return
+        database.commit()
+        database.begin()
+        database.lock("schema")
         # Not IF NOT EXISTS: that needs the right to create schemas even if it's there.
         if not database.read(
             "SELECT 1 FROM pg_namespace WHERE nspname = CAST(:name AS name)", {"name": schema}

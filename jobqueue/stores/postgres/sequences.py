@@ -24,6 +24,18 @@ EXCEPTION WHEN insufficient_privilege THEN
     RETURN;
 END $$"""
 
+# CASE: a role that can't use the sequences can't look at them either, and `catch_up` would do nothing for it.
+_IS_BEHIND = f"""
+    SELECT CASE WHEN has_sequence_privilege('jobs_number_seq', 'SELECT, USAGE')
+        AND has_sequence_privilege('endings', 'SELECT, USAGE')
+    THEN EXISTS (SELECT 1 {_NUMBERS_BEHIND}) OR EXISTS (SELECT 1 {_ENDINGS_BEHIND}) END
+"""
+
+
+def is_behind(database: Database) -> bool:
+    """Return whether `catch_up` has something to do."""
+    return bool(database.read(_IS_BEHIND, {})[0][0])
+
 
 def catch_up(database: Database) -> None:
     """Move the sequences forward, if this role can; the caller holds the lock "schema"."""
@@ -38,9 +50,9 @@ def after_collision(database: Database) -> str:
     database.begin()
     database.lock("schema")
     catch_up(database)
-    is_behind = database.read(f"SELECT 1 {_NUMBERS_BEHIND}", {})
+    is_still_behind = database.read(f"SELECT 1 {_NUMBERS_BEHIND}", {})
     database.commit()
     found = "the sequence jobs_number_seq was behind the table jobs, as after a copy of the rows"
-    if is_behind:
+    if is_still_behind:
         return f"{found}; open the queue once as the tables' owner, which moves it forward"
     return f"{found}; it has been moved forward, so you can try again"

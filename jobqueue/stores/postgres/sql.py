@@ -4,12 +4,14 @@ Round trips cost most here, so a claim, a completion and a submit are one statem
 """
 
 import json
+from collections import Counter, defaultdict
 from collections.abc import Iterable
 from functools import cache
 
 from jobqueue.clock import LONGEST_STANDSTILL_MILLIS
 from jobqueue.errors import JobQueueError, UnknownJobError
 from jobqueue.ids import id_of, token_of
+from jobqueue.scheduling.lanes import Ticket
 from jobqueue.stores import statements
 from jobqueue.stores.database import Columns, Database, Dialect, Held, Poll, Row, Values, Write
 from jobqueue.stores.fast_path import (
@@ -21,12 +23,13 @@ from jobqueue.stores.fast_path import (
     nothing_due,
     payload_values,
 )
+from jobqueue.stores.lane_queries import Lane, in_lane, lane_of
 from jobqueue.stores.postgres.counts import START_COUNTING
 from jobqueue.stores.postgres.floors import DUE_FLOOR, LINE_FLOOR, NEWEST_FLOOR
 from jobqueue.stores.postgres.migrations import MIGRATIONS
 from jobqueue.stores.prefetch import NEXT_DUE, prefetch_of
 from jobqueue.stores.rows import ATTEMPT_COLUMNS, COLUMN_TYPES, COLUMNS_OF, stored_job_from
-from jobqueue.stores.statements import INSERT_ATTEMPT, ORDER, WAS, columns_of, insert_job, update_job
+from jobqueue.stores.statements import INSERT_ATTEMPT, LANE, ORDER, WAS, columns_of, insert_job, update_job
 from jobqueue.tokens import stale_token
 
 # -- the fast path -----------------------------------------------------------------------------------------
@@ -39,36 +42,63 @@ _CALM = f"""
 """
 
 
+_CLAIMED = f"{LEASED}, rank0, rank1, rank2, worker_id, started_at, ended_at, outcome, last_error, redrive_count"
+
+
 @cache
 def claim(columns: Columns, *, has_types: bool) -> str:
     """Return the statement that leases the next jobs; it returns no row if an assumption is wrong.
 
     `next` locks the first ready jobs. With SKIP LOCKED, the second of two workers that poll at once takes the
-    jobs behind the first one's instead of waiting. `usual` checks the assumptions, `past` keeps each job's
-    previous attempt, and `leased` writes the `columns` that `Lifecycle.leased` has decided.
+    jobs behind the first one's instead of waiting. `_leasing` has the rest.
     """
-    read = f"{LEASED}, rank0, rank1, rank2, worker_id, started_at, ended_at, outcome, last_error, redrive_count"
     head, is_all = "", NOTHING_PAUSED
     locked = f"""
-        SELECT {read} FROM jobs
+        SELECT {_CLAIMED} FROM jobs
         WHERE is_ready = 1 {LINE_FLOOR} AND EXISTS (TABLE calm) AND {NOTHING_PAUSED}
         ORDER BY {ORDER} LIMIT :most FOR UPDATE SKIP LOCKED"""
     if has_types:  # the same, but among the first jobs of each of these types
         head = f"head AS MATERIALIZED (SELECT * FROM ({_HEAD}) AS head WHERE EXISTS (TABLE calm)),"
-        locked = _free_of_head(read)
+        locked = _free_of_head(_CLAIMED)
         is_all = f"(SELECT count(*) FROM next) = :most OR NOT {_HEAD_IS_FULL}"
-    # ended_at: between our look at the clock and our lock, somebody can have leased and released the job.
     return POSTGRES.sql(f"""{_CALM},
-        {head} next AS MATERIALIZED ({locked}),
+        {head} next AS MATERIALIZED ({locked}), {_leasing(columns, is_all)}
+        SELECT now, {LEASED} FROM usual LEFT JOIN next ON true ORDER BY {ORDER}
+    """)
+
+
+@cache
+def claim_in_lanes(columns: Columns) -> str:
+    """Return the statement that leases the first free jobs of `:lanes`; no row if a lane has too few."""
+    return POSTGRES.sql(f"""{_CALM},
+        next AS MATERIALIZED (
+            SELECT job.*
+            FROM json_to_recordset(:lanes) AS lane(
+                band text, tenant text, type text, is_retry smallint, most int),
+            LATERAL (
+                SELECT {_CLAIMED}, band, is_retry FROM jobs WHERE {in_lane("lane.")}
+                LIMIT lane.most FOR UPDATE SKIP LOCKED) AS job
+            WHERE EXISTS (TABLE calm) AND lane.type NOT IN (SELECT type FROM paused)),
+        {_leasing(columns, "(SELECT count(*) FROM next) = :most")}
+        SELECT now, {LEASED}, {LANE} FROM usual LEFT JOIN next ON true ORDER BY {ORDER}
+    """)
+
+
+def _leasing(columns: Columns, is_all: str) -> str:
+    """Return the steps of a claim that lease the jobs in `next`, if the condition `is_all` holds.
+
+    `usual` checks the assumptions, `past` keeps each job's previous attempt, and `leased` writes the `columns`
+    that `Lifecycle.leased` has decided.
+    """
+    # ended_at: between our look at the clock and our lock, somebody can have leased and released the job.
+    return f"""
         usual AS MATERIALIZED (
             SELECT now FROM calm WHERE ({is_all})
             AND NOT EXISTS (SELECT 1 FROM next WHERE attempts >= :most_attempts OR ended_at > now)),
         past AS ({KEEP_ATTEMPT} FROM next, usual WHERE worker_id IS NOT NULL),
         leased AS (
             UPDATE jobs SET {assignments(columns, "now")} FROM usual
-            WHERE number = ANY (ARRAY(SELECT number FROM next)))
-        SELECT now, {LEASED} FROM usual LEFT JOIN next ON true ORDER BY {ORDER}
-    """)
+            WHERE number = ANY (ARRAY(SELECT number FROM next)))"""
 
 
 # The head of the line of some types: the first jobs of each type that isn't paused, merged. It's longer than
@@ -153,6 +183,21 @@ class PostgresDialect(Dialect):
         values["most"], values["types"], values["most_attempts"] = poll
         return database.read_last(claim(columns, has_types=values["types"] is not None), values)
 
+    def claim_picked(
+        self, database: Database, columns: Columns, values: Values, tickets: list[Ticket]
+    ) -> list[Row]:
+        """Lease as many jobs of each lane as were picked from it, in one round trip."""
+        lanes = [lane_of(ticket) for ticket in tickets]
+        wanted = [lane._asdict() | {"most": most} for lane, most in Counter(lanes).items()]
+        values["lanes"], values["most"] = json.dumps(wanted, ensure_ascii=False), len(tickets)
+        rows = database.read_last(claim_in_lanes(columns), values)
+        if not rows or not tickets:
+            return rows
+        rows_by_lane: dict[Lane, list[Row]] = defaultdict(list)
+        for *claimed, band, tenant, type_, is_retry in rows:
+            rows_by_lane[Lane(band, tenant, type_, is_retry)].append(tuple(claimed))
+        return [rows_by_lane[lane].pop(0) for lane in lanes]
+
     def complete(self, database: Database, columns: Columns, values: Values, held: list[Held]) -> list[Row]:
         """Complete jobs in one round trip, which also reads the columns needed to explain a refusal."""
         numbers, generations, results = zip(*held, strict=True)
@@ -212,6 +257,7 @@ class PostgresDialect(Dialect):
     name = "PostgreSQL"
     lock = "FOR UPDATE"
     skip = "FOR UPDATE SKIP LOCKED"
+    light_lock = "FOR KEY SHARE"
     materialized = "MATERIALIZED"
     wanted_or_null = "(SELECT 1) AS once LEFT JOIN wanted ON true"
     clock = _CLOCK

@@ -7,6 +7,7 @@ two plain statements are faster than one clever one.
 import json
 from functools import cache
 
+from jobqueue.scheduling.lanes import Ticket
 from jobqueue.stores import statements
 from jobqueue.stores.database import Columns, Database, Dialect, Held, Poll, Row, Values, Write
 from jobqueue.stores.fast_path import (
@@ -37,22 +38,20 @@ class SqliteDialect(Dialect):
 
     def claim(self, database: Database, columns: Columns, values: Values, poll: Poll) -> list[Row]:
         """Read the next jobs, then lease them. No other writer can come in between."""
-        values["most"], values["types"], most_attempts = poll
+        values["most"], values["types"], values["most_attempts"] = poll
         next_jobs, is_calm = _next_jobs(has_types=values["types"] is not None)
         rows = database.read(next_jobs, values)
-        if not rows:
-            return database.read(is_calm, values)
-        numbers, has_past = [], False
-        for _, number, _, attempts, generation, *_ in rows:
-            if attempts >= most_attempts:
-                return []
-            numbers.append(number)
-            has_past = has_past or generation > 0
-        values["number"], values["numbers"] = numbers[0], str(numbers)
-        if has_past:
-            database.write(_KEEP_ATTEMPTS, values)
-        database.write(_lease(columns, is_batch=len(rows) > 1), values)
-        return rows
+        return _lease_rows(database, columns, values, rows) if rows else database.read(is_calm, values)
+
+    def claim_picked(
+        self, database: Database, columns: Columns, values: Values, tickets: list[Ticket]
+    ) -> list[Row]:
+        """Read the picked jobs, then lease them. No other writer can have come in since the pick."""
+        if not tickets:
+            return database.read(_IS_CALM, values)
+        values["numbers"] = str([ticket.number for ticket in tickets])
+        rows = database.read(_PICKED, values)
+        return rows and _lease_rows(database, columns, values, rows)
 
     def complete(self, database: Database, columns: Columns, values: Values, held: list[Held]) -> list[Row]:
         """Complete all jobs, or leave the whole call to the general path, which says what is refused."""
@@ -81,6 +80,7 @@ class SqliteDialect(Dialect):
     # BEGIN IMMEDIATE has locked the whole file.
     lock = ""
     skip = ""
+    light_lock = ""
     materialized = ""
     wanted_or_null = "wanted"  # for a join it would copy them into a table first
     clock = "NULL"
@@ -131,6 +131,27 @@ SQLITE = SqliteDialect()
 # -- the fast path's statements ----------------------------------------------------------------------------
 
 _KEEP_ATTEMPTS = f"{KEEP_ATTEMPT} FROM jobs WHERE {SQLITE.is_listed} AND worker_id IS NOT NULL"
+_IS_CALM = SQLITE.sql(f"SELECT :now, NULL WHERE {nothing_due(':now')}")
+# CROSS JOIN keeps the order of `:numbers`. The subquery hides the columns of `json_each`, such as `type`.
+_PICKED = f"""
+    SELECT :now, {LEASED} FROM (SELECT value FROM json_each(:numbers)) AS picked CROSS JOIN jobs
+    WHERE number = picked.value AND EXISTS ({_IS_CALM})
+"""
+
+
+def _lease_rows(database: Database, columns: Columns, values: Values, rows: list[Row]) -> list[Row]:
+    """Lease the jobs that a claim has read, and return their rows; none if a job has no attempts left."""
+    numbers, has_past = [], False
+    for _, number, _, attempts, generation, *_ in rows:
+        if attempts >= values["most_attempts"]:
+            return []
+        numbers.append(number)
+        has_past = has_past or generation > 0
+    values["number"], values["numbers"] = numbers[0], str(numbers)
+    if has_past:
+        database.write(_KEEP_ATTEMPTS, values)
+    database.write(_lease(columns, is_batch=len(rows) > 1), values)
+    return rows
 
 
 @cache
@@ -140,7 +161,7 @@ def _next_jobs(*, has_types: bool) -> tuple[str, str]:
     The first query returns no rows unless the assumptions hold.
     """
     jobs = f"number IN ({_HEAD})" if has_types else "is_ready = 1"
-    calm = f"SELECT :now, NULL WHERE {nothing_due(':now')} {'' if has_types else f'AND {NOTHING_PAUSED}'}"
+    calm = _IS_CALM if has_types else f"{_IS_CALM} AND {NOTHING_PAUSED}"
     # LIMIT 0 ends it at once: as a condition, the assumptions could be checked for each ready job.
     line = f"SELECT :now, {LEASED} FROM jobs WHERE {jobs} ORDER BY {ORDER} LIMIT :most * EXISTS ({calm})"
     return SQLITE.sql(line), SQLITE.sql(calm)
