@@ -5,11 +5,16 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 
+from jobqueue.clock import MonotonicClock
+from jobqueue.errors import StoreError
 from jobqueue.locks import FORKED
 from jobqueue.scheduling.strict import PlainSchedule
 from jobqueue.store import Access
 from jobqueue.stores.durable_store import DurableStore
 from jobqueue.stores.transaction import Session
+
+RETRY_MILLIS = 2000
+"""After the server has refused a connection, the pool makes do with its open ones for this long."""
 
 
 @dataclass(slots=True, eq=False)
@@ -24,12 +29,19 @@ class Connection:
     now: int = 0
     users: int = 0
 
+    @property
+    def is_open(self) -> bool:
+        """Whether it's connected to the database."""
+        return self.session.database.is_connected
+
 
 class Connections:
     """Gives each transaction the connection that is used least, and opens more when all are in use.
 
     Work that needs the queue object's single scheduler or event log always uses the first connection: polls
     under fair scheduling, calls that read the whole queue, and every call while there are subscribers.
+
+    If the server refuses another connection, threads wait for one that is open.
 
     Args:
         first: the first connection.
@@ -41,6 +53,8 @@ class Connections:
         self._connect = connect
         self._most = most
         self._local = threading.local()
+        self._clock = MonotonicClock()
+        self._next_try = 0
         self.first = first
         self.all = [first]
         schedule = first.session.schedule
@@ -70,26 +84,66 @@ class Connections:
     @contextmanager
     def chosen(self, access: Access) -> Iterator[Connection]:
         """Choose a connection, yield it, and make it this thread's `current` one during the block."""
-        with self._change:
-            chosen = self._choose(access)
-            chosen.users += 1
+        chosen = self._take(access)
         before = self.current  # a subscriber can call the queue at the end of a transaction
         self._local.connection = chosen
         try:
             yield chosen
         finally:
             self._local.connection = before
+            self._give_back(chosen)
+
+    def _take(self, access: Access) -> Connection:
+        """Choose a connection and count this thread as its user; if it can't be opened, choose again."""
+        while True:
             with self._change:
-                chosen.users -= 1
-                self._change.notify_all()
+                chosen = self._choose(access)
+                chosen.users += 1
+            try:
+                # Without an open one to fall back on, the transaction connects, and reports what went wrong.
+                if not chosen.is_open and any(other.is_open for other in self.all):
+                    with chosen.session.lock:
+                        chosen.session.database.connect()
+            except StoreError:
+                self._next_try = self._clock.now() + RETRY_MILLIS
+                if not self._needs_first(access):
+                    self._give_back(chosen)
+                    continue
+                self._close_spare()
+            except BaseException:
+                self._give_back(chosen)
+                raise
+            return chosen
+
+    def _give_back(self, connection: Connection) -> None:
+        with self._change:
+            connection.users -= 1
+            self._change.notify_all()
+
+    def _close_spare(self) -> None:
+        """Close an idle connection, so that the server has room for the first one again."""
+        with self._change:
+            for spare in self.all[1:]:
+                if spare.is_open and not spare.users:
+                    spare.session.database.close()
+                    return
+
+    def _needs_first(self, access: Access) -> bool:
+        """Return whether only the first connection can serve this kind of access."""
+        is_about_jobs = access.is_by_ids or access.submits or (access.polls and self._is_plain)
+        if self._is_alone or self._alone or not is_about_jobs:
+            return True
+        return self.first.session.dispatcher.listening
 
     def _choose(self, access: Access) -> Connection:
-        is_about_jobs = access.is_by_ids or access.submits or (access.polls and self._is_plain)
-        if self._is_alone or self._alone or not is_about_jobs or self.first.session.dispatcher.listening:
+        if self._needs_first(access):
             return self.first
         # With several connections, keep the first free for fair polls, so that they don't wait for reports.
-        of = self.all if self._is_plain or len(self.all) == 1 else self.all[1:]
-        chosen = min(of, key=lambda connection: connection.users)
+        choices = self.all if self._is_plain or len(self.all) == 1 else self.all[1:]
+        if self._clock.now() < self._next_try:
+            still_open = [connection for connection in choices if connection.is_open]
+            return min(still_open, key=_load, default=self.first)
+        chosen = min(choices, key=_load)
         if chosen.users and len(self.all) < self._most:
             chosen = self._connect()
             chosen.now = self.first.now
@@ -107,3 +161,8 @@ class Connections:
         finally:
             with self._change:
                 self._alone -= 1
+
+
+def _load(connection: Connection) -> tuple[int, bool]:
+    """Return the sort key that puts the least used connection first, and an open one before a closed one."""
+    return connection.users, not connection.is_open

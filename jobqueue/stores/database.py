@@ -180,6 +180,15 @@ class Database(Protocol):
         """Connect, and create or migrate the tables if necessary."""
         ...
 
+    @property
+    def is_connected(self) -> bool:
+        """Whether the connection is open. If it isn't, the next transaction opens it."""
+        ...
+
+    def connect(self) -> None:
+        """Open the connection now, unless it's open."""
+        ...
+
     def begin(self) -> None:
         """Begin a transaction that can write; wait for other writers until the busy timeout."""
         ...

@@ -224,7 +224,7 @@ def _first_of_each(lanes: str, within: str = "true") -> str:
             SELECT jobs.number, 1 {_OPEN_HEADS}
             UNION ALL
             SELECT CASE WHEN {within} THEN {_DEEPER} END, deep.place + 1 FROM deep CROSS JOIN jobs
-            WHERE jobs.number = deep.number AND deep.place < :most)
+            WHERE jobs.number = deep.number AND deep.place < CAST(:most AS bigint))
         SELECT {columns_of("jobs", TICKET)} FROM jobs WHERE number IN (SELECT number FROM deep) AND {within}
     """
 

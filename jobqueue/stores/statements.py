@@ -64,7 +64,7 @@ DEAD = f"SELECT {columns()} FROM jobs WHERE status = 'DEAD' ORDER BY number"
 
 # Finished jobs older than the newest `keep`, unless their request key is still valid. Two index scans: a single
 # one would reread all jobs with valid keys each time. {skip}: leave a job that another transaction is deleting.
-_OLDER = """finish_order < CASE WHEN :keep = 0 THEN 9223372036854775807 ELSE (
+_OLDER = """finish_order < CASE WHEN CAST(:keep AS bigint) = 0 THEN 9223372036854775807 ELSE (
     SELECT finish_order FROM jobs WHERE finish_order IS NOT NULL
     ORDER BY finish_order DESC LIMIT 1 OFFSET :newer) END"""
 SURPLUS = f"""

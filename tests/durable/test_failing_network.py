@@ -15,8 +15,10 @@ import pytest
 from psycopg.conninfo import conninfo_to_dict
 
 from exercises.postgres_server import SERVICE
-from jobqueue import Limits, StoreError, SystemClock, WeightedBands, Worker, open_queue
+from jobqueue import Lease, Limits, ManualClock, StoreError, SystemClock, WeightedBands, Worker, open_queue
 from jobqueue.stores.postgres import connection as postgres_connection
+from tests.contract.observations import outcome
+from tests.contract.together import run_together
 from tests.durable.conftest import POLICY
 from tests.durable.test_connections import whole_life
 from tests.systems import need_program
@@ -90,6 +92,55 @@ def test_the_server_ends_the_transaction_of_a_client_that_went_silent(postgres, 
     silent._database.begin()
     silent._database.read("SELECT 1 FROM jobs FOR UPDATE", {})
     other.cancel("J1")
+    assert other.view("J1").status == "CANCELLED"
+    with pytest.raises(StoreError):
+        silent._database.commit()
+
+
+@pytest.fixture
+def one_connection(database):
+    """Return the URL of a role that the server allows one connection."""
+    name = database["dbname"]
+    run(url_of(database), f"CREATE ROLE {name} LOGIN PASSWORD 'x' CONNECTION LIMIT 1")
+    run(url_of(database), f"GRANT CREATE ON DATABASE {name} TO {name}")
+    yield url_of(database, user=name, password="x")  # noqa: S106 - a role of this test
+    run(url_of(database), f"DROP OWNED BY {name}; DROP ROLE {name}")
+
+
+@pytest.mark.parametrize("retry_millis", [0, 10**6], ids=["it has just tried", "it tries again"])
+@pytest.mark.parametrize("options", [{}, {"scheduler": WeightedBands()}], ids=["strict", "fair"])
+def test_threads_share_the_open_connection_if_the_server_refuses_more(one_connection, options, retry_millis):
+    with open_queue(one_connection, SystemClock(), POLICY, **options) as queue:
+        pool = queue._connections
+        pool._clock = ManualClock()
+        pool.first.users += 1  # as if another thread used it
+        assert queue.submit("mail") == "J1"
+        pool.first.users -= 1
+        pool._clock.advance(retry_millis)
+        run_together(4, lambda _: [queue.submit("mail") for _ in range(5)])
+        assert len(queue.poll_many("w", 60_000, 99)) == 21
+
+
+def test_a_spare_connection_makes_room_for_the_one_that_polls(one_connection):
+    with open_queue(one_connection) as queue:
+        pool = queue._connections
+        pool.first.users += 1  # as if another thread used it
+        queue.close()
+        until(
+            lambda: outcome(queue.submit, "mail") == "J1"
+        )  # the server takes a moment to see the other one go
+        assert [connection.is_open for connection in pool.all] == [False, True]
+        until(lambda: isinstance(outcome(queue.poll, "w", 60_000), Lease))
+
+
+@pytest.mark.parametrize(
+    ("given", "expected"),
+    [({}, ("10", "jobkit")), ({"connect_timeout": 3, "application_name": "shop"}, ("3", "shop"))],
+)
+def test_a_urls_own_timeout_and_name_win(database, given, expected):
+    with open_queue(url_of(database, **given)) as queue:
+        used = queue._database._connected().info.get_parameters()
+    assert (used["connect_timeout"], used["application_name"]) == expected
 
 
 def test_a_connection_that_became_read_only_is_replaced(postgres, clock):

@@ -72,7 +72,7 @@ class PostgresDatabase:
     Args:
         url: of the server and the database in it.
         schema: where the tables are; it is made if it is not there.
-        connect_timeout_seconds: for how long to try to reach the server.
+        connect_timeout_seconds: for how long to try to reach the server, unless the URL has `connect_timeout`.
         busy_timeout_millis: for how long to wait for a lock that others hold, until it is a `StoreError`.
     """
 
@@ -321,6 +321,18 @@ class PostgresDatabase:
 
     # -- connecting --------------------------------------------------------------------------------------
 
+    @property
+    def is_connected(self) -> bool:
+        """Whether the connection is open, as far as this process knows."""
+        return not self._is_lost()
+
+    def connect(self) -> None:
+        """Open the connection now, unless it's open."""
+        if self._is_lost():
+            self._connection = None
+            with self._failing("begin"):
+                self._connected()
+
     def _run(self, sql: str, values: Mapping[str, Any]) -> psycopg.Cursor[Row]:
         """Run one statement by itself."""
         self._begin_now()
@@ -380,9 +392,9 @@ class PostgresDatabase:
         connection = LimitedConnection.connect(
             self._url,
             autocommit=True,  # no hidden BEGIN: ours are written out
-            connect_timeout=self._connect_timeout_seconds,
+            connect_timeout=given.get("connect_timeout", self._connect_timeout_seconds),
             target_session_attrs=wanted,
-            application_name="jobkit",
+            application_name=given.get("application_name", "jobkit"),
             client_encoding="UTF8",
             # The driver would prepare some itself, and with them drop all of ours after each rollback.
             prepare_threshold=None,

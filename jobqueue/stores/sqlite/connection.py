@@ -106,6 +106,16 @@ class SqliteDatabase:
         if (connection := self._detach()) is not None:
             _INHERITED.append(connection)
 
+    @property
+    def is_connected(self) -> bool:
+        """Whether the connection is open."""
+        return self._connection is not None
+
+    def connect(self) -> None:
+        """Open the connection now, unless it's open."""
+        self.begin_reading()
+        self.rollback()
+
     # -- transactions ------------------------------------------------------------------------------------
 
     def begin(self) -> None:
