@@ -78,6 +78,27 @@ def test_closed_streams_cost_no_attempt(start, pipe, shell):
     assert process.wait(30) == 0
 
 
+LOOKS_AT_STREAMS = """
+import logging, sys
+logging.basicConfig(stream=sys.__stderr__)
+def mail(_):
+    are_pythons = sys.stdout is sys.__stdout__ and sys.stderr is sys.__stderr__
+    raise RuntimeError(f"{sys.stdout.name} {sys.stderr.buffer.name} {are_pythons}")
+handlers = {"mail": mail}
+"""
+
+
+@pytest.mark.slow
+def test_the_streams_are_still_pythons_own_and_a_traceback_is_printed_once(start, tmp_path):
+    with (tmp_path / "log").open("w") as log:
+        queue, process = start(LOOKS_AT_STREAMS, 1, stdout=log, stderr=log)
+    assert until(lambda: queue.view("J1").last_error) == "RuntimeError: <stdout> <stderr> True"
+    process.terminate()
+    assert process.wait(30) == 0
+    failures = [attempt for attempt in queue.history("J1") if attempt.outcome == "failed"]
+    assert (tmp_path / "log").read_text().count("raise RuntimeError") == len(failures)
+
+
 PRINTS_AT_LAST = """
 def mail(context):
     if context.lease.job_id == "J3":

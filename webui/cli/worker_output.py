@@ -22,47 +22,50 @@ _SHORT = 1000  # characters; a pipe of Linux that has room takes 4,096 bytes wit
 _PATIENCE_SECONDS = 0.5
 
 
-class _ForgivingFile(io.FileIO):
-    """A file that drops what it can't write: its reader is gone, or its disk is full."""
-
-    def write(self, data: Any, /) -> int:
-        with suppress(OSError):
-            if written := super().write(data):
-                return written
-        return memoryview(data).nbytes
-
-
-class _LastingStream(io.TextIOWrapper):
-    """A text stream that stays open when a handler closes it, so that later jobs can still print."""
-
-    mode = "w"  # as Python's own standard streams have it
-
-    def close(self) -> None:
-        with suppress(ValueError):  # somebody has detached its buffer
-            self.flush()
-
-
 def protect_streams() -> None:
-    """Wrap the standard streams so that writes to them never raise. Call it before the store is opened."""
+    """Change the standard streams so that writes to them never raise. Call it before the store is opened."""
     for descriptor in range(3):
         try:
             os.fstat(descriptor)
         except OSError:  # else the store's socket gets this number, and a handler's output would go into it
             _point_to_nothing(descriptor)
     sys.stdin = sys.stdin or open(0, encoding="utf-8", closefd=False)  # noqa: SIM115 - for the process's life
-    sys.stdout = _protected(sys.stdout, sys.__stdout__, 1)
-    sys.stderr = _protected(sys.stderr, sys.__stderr__, 2)
+    sys.stdout = sys.stdout or _stand_in(1, "<stdout>")
+    sys.stderr = sys.stderr or _stand_in(2, "<stderr>")
+    for stream, original in ((sys.stdout, sys.__stdout__), (sys.stderr, sys.__stderr__)):
+        if stream is original:  # else it's a test's, or a stand-in
+            _protect(stream)
 
 
-def _protected(stream: Any, original: Any, descriptor: int) -> Any:
-    if stream is None:
-        return _LastingStream(_ForgivingFile(descriptor, "w", closefd=False), "utf-8", "backslashreplace")
-    if stream is not original or (os.name == "nt" and stream.isatty()):  # a test's; a console isn't a file
-        return stream
-    file: Any = _ForgivingFile(descriptor, "w", closefd=False)
-    modes = {"line_buffering": stream.line_buffering, "write_through": stream.write_through}
-    buffer = file if stream.write_through else io.BufferedWriter(file)
-    return _LastingStream(buffer, stream.encoding, stream.errors, **modes)
+def _stand_in(descriptor: int, name: str) -> TextIO:
+    """Return a stream in place of one that was closed when the process started."""
+    file = io.FileIO(descriptor, "w", closefd=False)
+    file.name = name
+    stream = io.TextIOWrapper(file, "utf-8", "backslashreplace")
+    _protect(stream)
+    return stream
+
+
+def _protect(stream: Any) -> None:
+    """Make a stream drop what it can't write, and stay open for later jobs when a handler closes it.
+
+    It changes the stream in place: programs use its name, and compare it with `sys.__stdout__`.
+    """
+    file = getattr(stream.buffer, "raw", stream.buffer)  # with `python -u`, there's no buffer in between
+    write = file.write
+
+    def write_or_drop(data: bytes) -> int:
+        with suppress(OSError):  # its reader is gone, or its disk is full
+            if written := write(data):
+                return int(written)
+        return memoryview(data).nbytes
+
+    def only_flush() -> None:
+        with suppress(ValueError):  # somebody has detached its buffer
+            stream.flush()
+
+    file.write = write_or_drop
+    stream.close = only_flush
 
 
 def replace_broken_streams() -> None:
