@@ -27,6 +27,7 @@ A real worker:
 
     handlers.py         `Context` and `@handler`: what you write a job with
     worker.py           `Worker`: poll, run, report, stop
+    worker_queue.py     what a worker asks of its queue
     handler_threads.py  runs a handler in a thread
     django_connections.py  closes Django's old connections around each job
     heartbeat.py        renews the worker's leases

@@ -6,14 +6,15 @@ at least its length from the moment it was requested, whatever either clock says
 
 import logging
 import threading
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from typing import Protocol
 
 from jobqueue.arguments import check_text, error_text
 from jobqueue.clock import TimeSource
 from jobqueue.errors import JobQueueError, StoreError
 from jobqueue.model import Lease
+from jobqueue.worker_queue import LeasingQueue as LeasingQueue  # noqa: PLC0414 - programs import it from here
+from jobqueue.worker_queue import renews_many
 
 _logger = logging.getLogger(__name__)
 
@@ -21,30 +22,6 @@ RENEW_PARTS = 3
 """A lease is renewed each third of its length: if one renewal gets lost, the next still comes in time."""
 LOOK_MILLIS = 200
 """The longest that a worker's thread sleeps before it checks its clock and whether to stop."""
-
-
-class LeasingQueue(Protocol):
-    """What a worker needs of a queue: a `JobQueue`, a `QueueClient`, or a learner's own.
-
-    It also uses `renew_many`, `listening`, `history` and `complete_and_poll` where a queue has them.
-    """
-
-    def poll_many(
-        self, worker_id: str, lease_millis: int, limit: int, /, *, types: Iterable[str]
-    ) -> list[Lease]:
-        """Lease up to `limit` jobs of these types."""
-
-    def renew(self, job_id: str, token: str, lease_millis: int, checkpoint: str | None = None, /) -> Lease:
-        """Extend a lease."""
-
-    def complete(self, job_id: str, token: str, result: str | None, /) -> None:
-        """Report a success."""
-
-    def fail(self, job_id: str, token: str, error: str, /, *, permanent: bool) -> None:
-        """Report a failure."""
-
-    def release(self, job_id: str, token: str, /) -> None:
-        """Give a job back; its attempt doesn't count."""
 
 
 @dataclass(slots=True, eq=False)
@@ -155,8 +132,8 @@ class Heartbeat:
 
     def _renew_together(self, due: list[HeldLease]) -> None:
         """Renew some leases in one call."""
-        renew_many = getattr(self._queue, "renew_many", None)
-        if len(due) == 1 or renew_many is None:
+        queue = self._queue
+        if len(due) == 1 or not renews_many(queue):
             for held in due:
                 self.renew(held)
             return
@@ -167,8 +144,9 @@ class Heartbeat:
             asked_at = self._time.now()
             for held in mine:
                 held.asked_at = asked_at
+            answers: Sequence[Lease | Exception]
             try:
-                answers = renew_many(items, self._lease_millis) if items else []
+                answers = queue.renew_many(items, self._lease_millis) if items else []
             except (StoreError, PermissionError) as error:
                 answers = [error] * len(mine)
             for held, answer in zip(mine, answers, strict=True):

@@ -11,10 +11,11 @@ It doesn't run a job alone at the first expiry, because that's usually a worker 
 All its jobs would then run one at a time.
 """
 
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from jobqueue.errors import JobQueueError
 from jobqueue.model import Lease, Outcome
+from jobqueue.worker_queue import LeasingQueue, keeps_history, max_attempts_of
 
 
 class Care(NamedTuple):
@@ -27,24 +28,25 @@ class Care(NamedTuple):
 class PoisonGuard:
     """Decides a leased job's `Care` from its history, which it reads only for retries and the first job."""
 
-    def __init__(self, queue: Any) -> None:
+    def __init__(self, queue: LeasingQueue) -> None:
         self._queue = queue
         self._has_looked = False  # an HTTP client learns the maximum of attempts from its first look at a job
 
     def care_for(self, lease: Lease) -> Care:
         """Return the precautions to take with a job that was just leased."""
         expired = self._expiries(lease) if lease.attempt > 1 or not self._has_looked else []
-        most = getattr(self._queue, "max_attempts", None)
-        is_last = isinstance(most, int) and lease.attempt >= most
+        most = max_attempts_of(self._queue)
+        is_last = most is not None and lease.attempt >= most
         has_crashed = expired[-1:] == [True]
-        return Care(has_crashed or is_last, has_crashed and (is_last or expired[-2:] == [True, True]))
+        has_crashed_twice = expired[-2:] == [True, True]
+        return Care(no_batch=has_crashed or is_last, is_alone=has_crashed_twice or (has_crashed and is_last))
 
     def _expiries(self, lease: Lease) -> list[bool]:
         """Return for each earlier attempt since the last redrive whether its lease expired."""
         self._has_looked = True
         try:
-            history = self._queue.history(lease.job_id)
-        except (JobQueueError, PermissionError, AttributeError):  # a learner's queue can lack histories
+            history = self._queue.history(lease.job_id) if keeps_history(self._queue) else []
+        except (JobQueueError, PermissionError, AttributeError):  # a wrapper's `history` can lead nowhere
             return []
         ended = [attempt.outcome for attempt in history if attempt.outcome not in {None, Outcome.RELEASED}]
         counted = [outcome == Outcome.EXPIRED for outcome in ended]

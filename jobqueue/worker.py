@@ -14,8 +14,8 @@ import threading
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from random import Random
-from typing import Any
 
+from jobqueue import worker_queue
 from jobqueue.arguments import check_integer, check_name, error_text
 from jobqueue.clock import MonotonicClock, TimeSource
 from jobqueue.errors import JobQueueError, StoreError
@@ -23,9 +23,10 @@ from jobqueue.handler_threads import Ending, HandlerThreads, Run
 from jobqueue.handlers import Context as Context  # noqa: PLC0414 - programs import both from here, with types
 from jobqueue.handlers import Handler, by_type
 from jobqueue.handlers import PermanentError as PermanentError  # noqa: PLC0414
-from jobqueue.heartbeat import LOOK_MILLIS, RENEW_PARTS, Heartbeat, LeasingQueue
+from jobqueue.heartbeat import LOOK_MILLIS, RENEW_PARTS, Heartbeat
 from jobqueue.model import Lease
 from jobqueue.poison import Care, PoisonGuard
+from jobqueue.worker_queue import LeasingQueue
 
 _logger = logging.getLogger(__name__)
 _handlers_logger = logging.getLogger("jobqueue.handlers")
@@ -55,14 +56,14 @@ Tell = Callable[[str, Lease | None, str], None]
 def _undisturbed(tell: Tell) -> Tell:
     """Wrap a listener so that its exceptions are logged instead of raised."""
 
-    def hears(word: str, lease: Lease | None, words: str) -> None:
+    def tell_safely(word: str, lease: Lease | None, words: str) -> None:
         try:
             tell(word, lease, words)
         except BaseException:
             with suppress(Exception):  # the log can be as closed as the terminal
                 _logger.exception("a listener of a worker raised; the worker goes on")
 
-    return hears
+    return tell_safely
 
 
 class Worker:
@@ -130,10 +131,8 @@ class Worker:
         # With one job at a time, a crash has no neighbours.
         self._guard = PoisonGuard(queue) if self._count > 1 or self._batch > 1 else None
         self._takes_batches = True  # not while it meets jobs that the guard keeps apart
-        # Ask the class: a wrapper that passes on unknown names would be bypassed.
-        saves_commits = hasattr(type(queue), "complete_and_poll") and getattr(queue, "saves_commits", False)
         self._complete_and_poll = (
-            getattr(queue, "complete_and_poll", None) if saves_commits and batch == 1 else None
+            queue.complete_and_poll if worker_queue.saves_commits(queue) and batch == 1 else None
         )
         self._in_handlers: set[Run] = set()
         self._outlasted: list[Run] = []  # still running when the grace period was over
@@ -148,7 +147,7 @@ class Worker:
         self._pause = (lambda millis: threading.Event().wait(millis / 1000)) if wait is None else wait
         # A worker counts its lease from when it asked, so a long wait would use up much of a short lease.
         patience = min(LONGEST_CLAIM_MILLIS, lease_millis // MARGIN_PARTS)
-        can_wait = patience > 0 and getattr(queue, "polls_wait", None) is True
+        can_wait = patience > 0 and worker_queue.polls_wait(queue)
         self._waits = {"wait_millis": patience} if can_wait else {}
         self._tell = (lambda *_: None) if tell is None else _undisturbed(tell)
         margin = lease_millis // MARGIN_PARTS if margin_millis is None else margin_millis
@@ -220,7 +219,8 @@ class Worker:
 
     def _supervise(self, poll: Callable[[HandlerThreads], None]) -> None:
         """Start the worker's threads, watch them until `poll` returns or `stop` is called, and end them."""
-        is_over, errors = threading.Event(), list[BaseException]()
+        is_over = threading.Event()
+        errors: list[BaseException] = []
         threads = HandlerThreads(self._count, self._work)
 
         def polling() -> None:
@@ -308,24 +308,33 @@ class Worker:
 
         The others are released: when the worker is stopping, or to isolate a possible poison job.
         """
-        held = [self._heart.add(lease, asked_at) for lease in leases]
+        held_leases = [self._heart.add(lease, asked_at) for lease in leases]
         cares = [Care() if self._guard is None else self._guard.care_for(lease) for lease in leases]
         runs = [
-            Run(one, self._heart, self._handlers[one.lease.type], is_alone=care.is_alone)
-            for one, care in zip(held, cares, strict=True)
+            Run(held, self._heart, self._handlers[held.lease.type], is_alone=care.is_alone)
+            for held, care in zip(held_leases, cares, strict=True)
         ]
         for run in runs:
             self._tell("leased", run.lease, "")
         if runs:
             self._takes_batches = not any(care.no_batch for care in cares)
-        wanted = 0 if self._is_stopping else len(runs) if self._takes_batches else free
+        kept = self._to_keep(runs, free)
         # Before any handler starts: it could crash the process at once.
-        alone = next((place for place, run in enumerate(runs, 1) if run.is_alone), wanted)
-        kept = runs[: min(wanted, alone)]
         self._give_back(runs[len(kept) :])
         refused = threads.add(kept, wakes=wakes)
         self._give_back(refused)
         return len(kept) - len(refused)
+
+    def _to_keep(self, runs: list[Run], free: int) -> list[Run]:
+        """Return as many of these jobs as the worker can hold, and none behind one that must run alone."""
+        if self._is_stopping:
+            return []
+        kept = []
+        for run in runs if self._takes_batches else runs[:free]:
+            kept.append(run)
+            if run.is_alone:
+                break
+        return kept
 
     def rest_millis(self, idle: int) -> int:
         """Return how long to wait after `idle` empty polls in a row: doubling, capped, with jitter."""
@@ -336,7 +345,7 @@ class Worker:
     @contextmanager
     def _resting(self) -> Iterator[Callable[[int], object]]:
         """Yield the function that an idle worker waits with; new work wakes it, if the queue can notify."""
-        if self._wait is None and hasattr(self._queue, "listening"):
+        if self._wait is None and worker_queue.notifies(self._queue):
             with self._queue.listening(lambda: self._is_stopping) as wait:
                 yield wait
         else:
@@ -374,11 +383,15 @@ class Worker:
 
     def _can_start_again(self, lease: Lease) -> bool:
         """Return whether a job that has begun can be released: not if it's allowed only one attempt."""
-        queue: Any = self._queue
+        if lease.attempt > 1:
+            return True
+        queue = self._queue
         try:
-            if lease.attempt == 1 and getattr(queue, "max_attempts", 0) is None:
-                queue.history(lease.job_id)  # an HTTP client learns the maximum from its first look at a job
-            return lease.attempt > 1 or getattr(queue, "max_attempts", None) != 1
+            if worker_queue.has_yet_to_learn_max_attempts(queue):
+                if not worker_queue.keeps_history(queue):
+                    return False
+                queue.history(lease.job_id)
+            return worker_queue.max_attempts_of(queue) != 1
         except Exception:  # in doubt, an attempt costs less than a second start
             return False
 
@@ -430,7 +443,7 @@ class Worker:
                 "regular expression or a C extension's, or the process was suspended. Make the lease (--lease) "
                 "at least twice as long as that, or make the call in a child process."
             )
-        elif self._heart.was_held_up(run.held) and (cause := getattr(self._queue, "why_writes_wait", "")):
+        elif self._heart.was_held_up(run.held) and (cause := worker_queue.why_writes_wait(self._queue)):
             _warn(f"{run.lease.job_id} lost its lease while its renewal waited for the store. {cause}")
 
     def _send(self, lease: Lease, ending: Ending, threads: HandlerThreads) -> list[Lease]:
@@ -487,7 +500,8 @@ class Worker:
         for run in threads.running():
             run.stop()
         threads.wait_for_end(CLEAN_UP_MILLIS)
-        if [run for run in threads.running() if run.cancel()]:
+        cancelled = [run for run in threads.running() if run.cancel()]
+        if cancelled:
             threads.wait_for_end(CLEAN_UP_MILLIS)
         self._outlasted = threads.running()
         if dropped := [run.lease for run in self._outlasted if self._heart.drop(run.held)]:

@@ -60,6 +60,7 @@ LAYERS = (
         "jobqueue.wire",
         "jobqueue.client",
         "jobqueue.django_connections",
+        "jobqueue.worker_queue",
         "jobqueue.poison",
         "jobqueue.heartbeat",
         "jobqueue.handlers",

@@ -1,0 +1,107 @@
+"""What a worker asks of its queue: five calls that it needs, and others that it uses if they're there.
+
+The checks use `hasattr` and not `isinstance`, which from Python 3.12 on misses what a wrapper passes on with
+`__getattr__`.
+"""
+
+from collections.abc import Callable, Iterable, Sequence
+from contextlib import AbstractContextManager
+from typing import Protocol, TypeGuard
+
+from jobqueue.model import Attempt, Lease
+
+
+class LeasingQueue(Protocol):
+    """What a worker needs of a queue: a `JobQueue`, a `QueueClient`, or a learner's own.
+
+    The protocols below it are optional: a worker uses each where a queue has it.
+    """
+
+    def poll_many(
+        self, worker_id: str, lease_millis: int, limit: int, /, *, types: Iterable[str]
+    ) -> list[Lease]:
+        """Lease up to `limit` jobs of these types."""
+
+    def renew(self, job_id: str, token: str, lease_millis: int, checkpoint: str | None = None, /) -> Lease:
+        """Extend a lease."""
+
+    def complete(self, job_id: str, token: str, result: str | None, /) -> None:
+        """Report a success."""
+
+    def fail(self, job_id: str, token: str, error: str, /, *, permanent: bool) -> None:
+        """Report a failure."""
+
+    def release(self, job_id: str, token: str, /) -> None:
+        """Give a job back; its attempt doesn't count."""
+
+
+class RenewsMany(Protocol):
+    """A queue that renews all of a worker's leases in one call."""
+
+    def renew_many(self, items: list[tuple[str, str]], lease_millis: int, /) -> Sequence[Lease | Exception]:
+        """Extend the lease of each (job id, token); return the leases, or the errors that refused them."""
+
+
+class Notifies(Protocol):
+    """A queue that wakes an idle worker when there is work."""
+
+    def listening(self, is_over: Callable[[], bool], /) -> AbstractContextManager[Callable[[int], object]]:
+        """Yield the function that an idle worker waits with."""
+
+
+class KeepsHistory(Protocol):
+    """A queue that knows a job's earlier attempts."""
+
+    def history(self, job_id: str, /) -> list[Attempt]:
+        """Return one record for each time the job was handed out, oldest first."""
+
+
+class SavesCommits(Protocol):
+    """A queue for which one commit with a completion and a poll is faster than two."""
+
+    def complete_and_poll(
+        self, done: Lease, result: str | None, lease_millis: int, types: Iterable[str], /
+    ) -> list[Lease]:
+        """Complete a job, and lease the next one to the same worker."""
+
+
+def renews_many(queue: object) -> TypeGuard[RenewsMany]:
+    """Return whether a queue has `renew_many`."""
+    return getattr(queue, "renew_many", None) is not None
+
+
+def notifies(queue: object) -> TypeGuard[Notifies]:
+    """Return whether a queue has `listening`."""
+    return hasattr(queue, "listening")
+
+
+def keeps_history(queue: object) -> TypeGuard[KeepsHistory]:
+    """Return whether a queue has `history`."""
+    return hasattr(queue, "history")
+
+
+def saves_commits(queue: object) -> TypeGuard[SavesCommits]:
+    """Return whether a worker should use a queue's `complete_and_poll`."""
+    # Ask the class: else a wrapper's own `complete` and `poll_many` would be bypassed.
+    return hasattr(type(queue), "complete_and_poll") and bool(getattr(queue, "saves_commits", False))
+
+
+def polls_wait(queue: object) -> bool:
+    """Return whether a queue's `poll_many` takes `wait_millis`, as an HTTP client's does."""
+    return getattr(queue, "polls_wait", None) is True
+
+
+def max_attempts_of(queue: object) -> int | None:
+    """Return how many attempts a queue gives a job; None if it doesn't say."""
+    most = getattr(queue, "max_attempts", None)
+    return most if isinstance(most, int) else None
+
+
+def has_yet_to_learn_max_attempts(queue: object) -> bool:
+    """Return whether a queue knows `max_attempts` only after a call of `history`, like an HTTP client."""
+    return getattr(queue, "max_attempts", 0) is None
+
+
+def why_writes_wait(queue: object) -> str:
+    """Return the likely cause and cure when a renewal waits for long; "" if the queue knows none."""
+    return getattr(queue, "why_writes_wait", "")
