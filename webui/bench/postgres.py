@@ -180,5 +180,6 @@ def _pgqueuer(place: str) -> Iterator[Subject]:
 
 
 BY_SEVERAL = (kit(), Contestant("hand-written SQL, SKIP LOCKED, psycopg", _statements, "psycopg"))
-IN_BATCHES = (*BY_SEVERAL, Contestant("PgQueuer, asyncpg", _pgqueuer, "pgqueuer"))
+PGQUEUER = Contestant("PgQueuer, asyncpg", _pgqueuer, "pgqueuer")
+IN_BATCHES = (*BY_SEVERAL, PGQUEUER)
 ALL = (*IN_BATCHES, Contestant("procrastinate", _procrastinate, "procrastinate"), kit_with_board())

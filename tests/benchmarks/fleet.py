@@ -1,0 +1,214 @@
+"""What a fleet of workers does on PostgreSQL: `python tests/benchmarks/fleet.py [--short]`.
+
+Each worker is a process with one thread and an empty handler. A proxy adds 10 ms to each round trip, as if the
+server were on another machine. It prints the jobs per second, and how much processor time the server needs for
+a job. PgQueuer takes part if it's installed. It needs a system with `fork`.
+"""
+
+import asyncio
+import multiprocessing
+import socket
+import sys
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from functools import partial
+from importlib import import_module
+from typing import Any, NamedTuple
+from urllib.parse import urlsplit
+
+import psycopg
+from psycopg.conninfo import conninfo_to_dict
+
+from jobqueue import StrictPriority, Worker, open_queue
+from webui.bench import postgres, races
+
+ROUND_TRIP_SECONDS = 0.010
+FLEETS = (1, 2, 4, 8, 16)
+BATCH = 10
+TENANTS = 5
+LONGEST_WAIT_SECONDS = 120
+
+FORKING = multiprocessing.get_context("fork")
+CountJob = Callable[[], None]
+
+
+# -- the network ---------------------------------------------------------------------------------------------
+
+
+async def serve_proxy(listener: socket.socket, server: str) -> None:
+    """Pass each connection on to the server, and hold its answers back for a round trip's time."""
+    address = conninfo_to_dict(server)
+    socket_file = f"{address['host']}/.s.PGSQL.{address.get('port', 5432)}"
+    loop = asyncio.get_running_loop()
+
+    async def forward(source: asyncio.StreamReader, target: asyncio.StreamWriter, seconds: float) -> None:
+        def deliver(data: bytes) -> None:
+            if not target.is_closing():
+                target.write(data)
+
+        with suppress(ConnectionError):  # workers are killed
+            while data := await source.read(2**16):
+                loop.call_later(seconds, deliver, data)
+        loop.call_later(seconds, target.close)
+
+    async def connect(from_worker: asyncio.StreamReader, to_worker: asyncio.StreamWriter) -> None:
+        to_worker.get_extra_info("socket").setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        from_server, to_server = await asyncio.open_unix_connection(socket_file)
+        await asyncio.gather(
+            forward(from_worker, to_server, 0), forward(from_server, to_worker, ROUND_TRIP_SECONDS)
+        )
+
+    await (await asyncio.start_server(connect, sock=listener)).serve_forever()
+
+
+@contextmanager
+def running(target: Callable[[], object], copies: int = 1) -> Iterator[None]:
+    """Run a function in other processes during the block."""
+    processes = [FORKING.Process(target=target) for _ in range(copies)]
+    for process in processes:
+        process.start()
+    try:
+        yield
+    finally:
+        for process in processes:
+            process.kill()
+            process.join()
+
+
+# -- the workers ---------------------------------------------------------------------------------------------
+
+
+class Contestant(NamedTuple):
+    """A queue: how to fill it with some jobs, and how to run one of its workers."""
+
+    name: str
+    fill: Callable[[str, int], None]
+    work: Callable[[str, int, CountJob], None]
+
+
+def fill_jobkit(url: str, jobs: int, **options: Any) -> None:
+    """Submit jobs of all bands and several tenants."""
+    with open_queue(url, **options) as queue:
+        queue.poll("w", 1, types=["mail"])  # it makes the indexes
+        queue.submit_many(
+            {"type": "mail", "tenant": f"shop {number % TENANTS}", "priority": number % 3 - 1}
+            for number in range(jobs)
+        )
+
+
+def work_jobkit(url: str, batch: int, count_job: CountJob, **options: Any) -> None:
+    """Run the worker that `jobkit worker --batch` runs, without its log."""
+    handlers = {"mail": lambda _: count_job()}
+    Worker(open_queue(url, **options), handlers, worker_id="w", lease_millis=30_000, batch=batch).run()
+
+
+def fill_pgqueuer(url: str, jobs: int) -> None:
+    """Install PgQueuer's tables, and submit jobs."""
+    with postgres.PGQUEUER.opens(url) as queue:
+        queue.submit([""] * jobs, jobs)
+
+
+def work_pgqueuer(url: str, batch: int, count_job: CountJob) -> None:
+    """Run PgQueuer's own worker, with its defaults but for the batch size."""
+    pgqueuer = import_module("pgqueuer")
+
+    async def mail(_job: object) -> None:
+        count_job()
+
+    async def run() -> None:
+        connection = await import_module("asyncpg").connect(url)
+        manager = pgqueuer.QueueManager(pgqueuer.Queries(pgqueuer.AsyncpgDriver(connection)))
+        manager.entrypoint("mail")(mail)
+        await manager.run(batch_size=batch)
+
+    asyncio.run(run())
+
+
+def contestants() -> Iterator[Contestant]:
+    """Yield jobkit in both orders, and PgQueuer."""
+    for name, options in {"fair": {}, "strict": {"scheduler": StrictPriority()}}.items():
+        yield Contestant(f"jobkit, {name}", partial(fill_jobkit, **options), partial(work_jobkit, **options))
+    if version := postgres.PGQUEUER.version():
+        yield Contestant(f"PgQueuer {version}", fill_pgqueuer, work_pgqueuer)
+
+
+# -- measuring -----------------------------------------------------------------------------------------------
+
+
+class Reading(NamedTuple):
+    """The state of a run at one moment."""
+
+    jobs: int
+    seconds: float
+    server_seconds: dict[int, float]  # the processor time of each of the server's sessions
+
+
+def server_seconds(url: str) -> dict[int, float]:
+    """Return the processor time that each other session of a database has used."""
+    psutil = import_module("psutil")  # it comes with the extra `postgres`
+    sessions = "SELECT pid FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid()"
+    used = {}
+    with psycopg.connect(url) as connection:
+        for (pid,) in connection.execute(sessions):
+            with suppress(psutil.NoSuchProcess):
+                times = psutil.Process(pid).cpu_times()
+                used[pid] = times.user + times.system
+    return used
+
+
+def measure(work: Callable[[CountJob], None], url: str, workers: int, jobs: int) -> tuple[float, float]:
+    """Return the jobs per second and the server's milliseconds per job, while all the workers are busy."""
+    done = FORKING.Value("i", 0)
+
+    def count_job() -> None:
+        with done.get_lock():
+            done.value += 1
+
+    def read_after(share: float) -> Reading:
+        gives_up_at = time.monotonic() + LONGEST_WAIT_SECONDS
+        while done.value < jobs * share:
+            if time.monotonic() > gives_up_at:
+                sys.exit(f"The workers have done only {done.value} of {jobs} jobs.")
+            time.sleep(0.005)
+        return Reading(done.value, time.monotonic(), server_seconds(url))
+
+    with running(partial(work, count_job), workers):
+        # At first workers still connect and prepare statements, and at the end lanes run empty.
+        first, last = read_after(0.25), read_after(0.8)
+    measured = last.jobs - first.jobs
+    used = sum(seconds - first.server_seconds.get(pid, 0) for pid, seconds in last.server_seconds.items())
+    return measured / (last.seconds - first.seconds), 1000 * used / measured
+
+
+def main(*, is_short: bool) -> None:
+    """Print the table, one row at a time."""
+    server = races.new_server() or sys.exit("There is no PostgreSQL server to start.")
+    fleets = (1, 8) if is_short else FLEETS
+    print(races.machine())
+    print(f"| Workers | Batch | {' | '.join(map(str, fleets))} | Server's time per job |")
+    print(f"|---|--:|{'--:|' * len(fleets)}--:|")
+    with (
+        socket.create_server(("127.0.0.1", 0)) as listener,
+        running(lambda: asyncio.run(serve_proxy(listener, server))),
+        postgres.databases(server) as new_database,
+    ):
+        proxy = f"postgresql://postgres@127.0.0.1:{listener.getsockname()[1]}"
+        for contestant in contestants():
+            for batch, jobs_per_worker in ((1, 120), (BATCH, 400)):
+                rates = []
+                for workers in fleets:
+                    url, jobs = new_database(), workers * jobs_per_worker
+                    contestant.fill(url, jobs)
+                    work = partial(contestant.work, f"{proxy}{urlsplit(url).path}?sslmode=disable", batch)
+                    rate, server_millis = measure(work, url, workers, jobs)
+                    rates.append(f"{rate:,.0f}")
+                # The server's time is that of the largest fleet.
+                print(
+                    f"| {contestant.name} | {batch} | {' | '.join(rates)} | {server_millis:.2f} ms |",
+                    flush=True,
+                )
+
+
+if __name__ == "__main__":
+    main(is_short="--short" in sys.argv[1:])
