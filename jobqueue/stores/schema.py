@@ -181,6 +181,11 @@ MIGRATIONS: Sequence[Migration] = (VERSION_1, (), (), (), VERSION_5, (), VERSION
 """The statements that lead to each version, from an empty store on; 2 to 4 had other indexes and counts."""
 
 
+def is_newest(version: int) -> bool:
+    """Return whether a store of this version needs no migration."""
+    return version == len(MIGRATIONS)
+
+
 def migrate(database: Database, where: str, version: int, write_version: Callable[[int], None]) -> None:
     """Bring a store to the newest version; the caller has begun a transaction, and ends it.
 

@@ -10,8 +10,7 @@ from jobqueue.stores.database import Database, Migration, OnlyIf
 from jobqueue.stores.postgres.counts import COUNT_TABLES
 from jobqueue.stores.postgres.floors import FLOOR_TABLES
 from jobqueue.stores.postgres.sequences import catch_up, is_behind
-from jobqueue.stores.schema import MIGRATIONS as ALL_VERSIONS
-from jobqueue.stores.schema import migrate
+from jobqueue.stores.schema import is_newest, migrate
 
 MIGRATIONS: dict[int, Migration] = {
     1: ("CREATE SEQUENCE endings",),
@@ -53,7 +52,7 @@ def open_schema(database: Database, schema: str, quoted: str) -> None:
     try:
         _check_encoding(database)
         # Usually there's nothing to do. Then it takes no lock, so a client that freezes here holds up nobody.
-        if _version(database, schema) == len(ALL_VERSIONS) and not is_behind(database):
+        if is_newest(_version(database, schema)) and not is_behind(database):
             database.commit()
             return
         database.commit()
