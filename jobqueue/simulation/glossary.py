@@ -49,7 +49,11 @@ FIELD = {
     "permanent failure": Term("An error that no retry can cure. The job becomes a dead letter at once.", "05"),
     "poison job": Term("A job that fails, or crashes its worker, in every attempt.", "05"),
     "poll": Term("A worker asks the queue for a job.", "01"),
-    "priority": Term("A job's urgency. Of the ready jobs, the one with the highest number goes first.", "01"),
+    "priority": Term(
+        "A job's urgency. In strict order, the ready job with the highest number goes first. In fair order, "
+        "the default of `open_queue`, lower priorities get a share too.",
+        "01",
+    ),
     "producer": Term("The program that submits jobs, such as your web app.", "08"),
     "race condition": Term("A bug that shows only when two threads take their steps in a certain order.", "06"),
     "ready": Term("A pending job is ready once its time has come. Only ready jobs are handed out.", "01"),

@@ -1,7 +1,8 @@
-"""Records the README's moving picture: the real front page, in Chromium. `make picture` runs this."""
+"""Records the README's pictures in Chromium: the front page, and a notebook. `make picture` runs this."""
 
 from io import BytesIO
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 from PIL import Image, ImageDraw
 from playwright.sync_api import sync_playwright
@@ -11,6 +12,8 @@ from tests.browser.conftest import CHROMIUM, MISSING
 from webui import create_app
 from webui.front.visitors import Visitors
 from webui.front.workers import TICK
+from webui.jupyter import lab
+from webui.jupyter.copies import copy_lessons
 from webui.server import listen, serving
 
 DOCS = Path(__file__).parents[2] / "docs"
@@ -104,8 +107,30 @@ def save_gif(frames, file):
     first.save(file, save_all=True, append_images=rest, duration=[FRAME_MILLIS] * len(rest) + [5000], loop=0)
 
 
+def photograph_notebook(page, file):
+    """Open lesson 03 as `jobkit lab` does, run it up to its first question, and save what is on the screen."""
+    with TemporaryDirectory() as name, listen("127.0.0.1", 0) as sock, serving(create_app(), sock):
+        folder = Path(name)
+        lessons = folder / "answers" / "lessons"
+        copy_lessons(lessons)
+        with lab.jupyter(f"http://127.0.0.1:{sock.getsockname()[1]}/", lessons, folder, folder) as links:
+            page.set_default_timeout(120_000)
+            page.goto(links.lessons.replace("/lab?", "/doc/tree/lessons/03_zombies_and_fencing.ipynb?"))
+            page.get_by_text("(ipykernel) | Idle").wait_for()
+            page.locator(".jp-Cell").first.click()
+            for _ in range(6):
+                page.keyboard.press("Shift+Enter")
+            page.get_by_role("button", name="PENDING").wait_for()
+            page.locator(".jp-Cell", has_text="A takes the job and freezes").evaluate(
+                "cell => cell.scrollIntoView()"
+            )
+            Image.open(BytesIO(page.locator(".jp-NotebookPanel").screenshot())).save(file, quality=90)
+
+
 if __name__ == "__main__":
     if CHROMIUM is None:
         raise SystemExit(MISSING)
     with sync_playwright() as playwright:
-        record(playwright.chromium.launch(executable_path=CHROMIUM).new_page(), DOCS)
+        browser = playwright.chromium.launch(executable_path=CHROMIUM)
+        record(browser.new_page(), DOCS)
+        photograph_notebook(browser.new_page(viewport={"width": 1136, "height": 780}), DOCS / "notebook.webp")

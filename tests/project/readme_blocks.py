@@ -66,7 +66,7 @@ def written(text: str) -> str:
 
 
 def _size(row: re.Match[str]) -> str:
-    """Return a row of the README's sizes. A figure changes only when it's 10% off, and not with each commit."""
+    """Return a row of the table of sizes. A figure changes only when it's 10% off, and not with each commit."""
     paths = [ROOT / name for name in re.findall(r"`(.*?)`", row[1])]
     files = [file for path in paths for file in (path, *path.rglob("*")) if file.suffix in {".py", ".js"}]
     lines = sum(file.read_bytes().count(b"\n") for file in files if "vendor" not in file.parts)

@@ -14,20 +14,20 @@ def test_the_contents_lead_to_every_page(client):
     pages = {
         f"/manual/{path.relative_to(ROOT).with_suffix('').as_posix()}" for path in ROOT.glob("docs/**/*.md")
     }
-    assert links >= {*pages, "/manual/README"}
+    assert links >= {*pages, "/manual/README"} - {"/manual/docs/README"}  # the sidebar is that page
 
 
-def test_the_readme_has_its_picture_and_leads_to_the_code(client):
+def test_the_readme_has_its_pictures_and_leads_to_the_code(client):
     page = Parsed(client.get("/manual/README").text)
-    (picture,) = page.all("img")
-    assert client.get(picture["src"]).data.startswith(b"GIF89a")
+    assert [client.get(picture["src"]).data[:4] for picture in page.all("img")] == [b"GIF8", b"RIFF"]
     assert "/code/jobqueue/core.py" in {a.get("href") for a in page.all("a")}
 
 
-def test_a_page_needs_only_a_row_in_the_readme(client, monkeypatch, tmp_path):
+def test_a_page_needs_only_a_row_in_the_contents(client, monkeypatch, tmp_path):
     (tmp_path / "docs").mkdir()
-    rows = "| Learn | [One](docs/one.md) | the first |\n| | [Terms](docs/terms.md) | each word |"
-    (tmp_path / "README.md").write_text(f"# Kit\n\n## The manual\n\n{rows}\n")
+    rows = "| Learn | [One](one.md) | the first |\n| | [Terms](terms.md) | each word |"
+    (tmp_path / "README.md").write_text("# Kit\n")
+    (tmp_path / "docs/README.md").write_text(f"# The manual\n\n{rows}\n")
     (tmp_path / "docs/one.md").write_text("# Page one\n")
     (tmp_path / "docs/terms.md").write_text("# All terms\n\n## A `lease`\n\nIt *expires*.\n")
     monkeypatch.setattr("webui.reading.manual.manual_folder", lambda: tmp_path)

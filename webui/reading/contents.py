@@ -1,9 +1,17 @@
-"""The manual's pages in their order. The README's table lists them, so a new page needs only a row there."""
+"""The manual's pages in their order. The table in docs/README.md lists them: a new page needs only a row."""
 
+import posixpath
 import re
 from typing import NamedTuple
 
-_ROW = re.compile(r"^\|([^|\n]*)\| *\[(.+?)\]\((.+?)\.md\) *\|(.*)\|", re.MULTILINE)
+_ROW = re.compile(
+    r"""
+    ^\|([^|\n]*)                # the group
+    \|\ *\[(.+?)\]\((.+?)\.md\)  # a link: the page's title and its file
+    \ *\|(.*)\|                 # what the page answers
+    """,
+    re.MULTILINE | re.VERBOSE,
+)
 
 
 class Entry(NamedTuple):
@@ -15,16 +23,15 @@ class Entry(NamedTuple):
     about: str
 
 
-def entries(readme: str) -> list[Entry]:
-    r"""Return the pages in the table under "The manual". A row without a group is in the group above it.
+def entries(table: str) -> list[Entry]:
+    r"""Return the pages that docs/README.md lists. A row without a group is in the group above it.
 
-    >>> rows = "| Use | [Rules](docs/rules.md) | promises |\n| | [Limits](docs/limits.md) | sizes |"
-    >>> entries(f"\n## The manual\n{rows}")[1]
+    >>> entries("| Use | [Rules](rules.md) | promises |\n| | [Limits](limits.md) | sizes |")[1]
     Entry(group='Use', title='Limits', name='docs/limits', about='sizes')
     """
-    found: list[Entry] = []
+    pages: list[Entry] = []
     group = ""
-    for first, title, name, about in _ROW.findall(readme.partition("\n## The manual\n")[2]):
-        group = first.strip(" *") or group
-        found.append(Entry(group, title, name, about.strip()))
-    return [*found, Entry(group, "README", "README", "what jobkit is, on one page")]
+    for first_cell, title, link, about in _ROW.findall(table):
+        group = first_cell.strip(" *") or group
+        pages.append(Entry(group, title, posixpath.normpath(f"docs/{link}"), about.strip()))
+    return [*pages, Entry(group, "README", "README", "what jobkit is, on one page")]

@@ -1,4 +1,4 @@
-"""The manual as pages: the README and the Markdown files that it lists, and the index for their search."""
+"""The manual as pages: the README, the Markdown files that docs/README.md lists, and their search index."""
 
 import posixpath
 import re
@@ -73,7 +73,7 @@ def page(name: str) -> Response | str:
 
 
 def _entries() -> list[Entry]:
-    return entries(_file("README.md").read_text(encoding="utf-8"))
+    return entries(_file("docs/README.md").read_text(encoding="utf-8"))
 
 
 def _read(name: str) -> tuple[str, str]:
