@@ -115,7 +115,8 @@ class InstalledServer:
     """
 
     def __init__(self, programs: Path, folder: Path) -> None:
-        self._programs, self._folder = programs, folder
+        self._programs = programs
+        self._folder = folder
         self._sockets = folder
         self._was_refused = False
 
@@ -136,8 +137,7 @@ class InstalledServer:
             self._sockets = Path(tempfile.mkdtemp(prefix="jk-pg-", dir=SHORT_FOLDER))
             if _is_root():
                 shutil.chown(self._sockets, SERVICE, SERVICE)
-        settings = {"listen_addresses": "", "unix_socket_directories": f'"{self._sockets}"'}
-        options = shlex.join(part for name, value in settings.items() for part in ("-c", f"{name}={value}"))
+        options = shlex.join(["-c", "listen_addresses=", "-c", f'unix_socket_directories="{self._sockets}"'])
         self._run("pg_ctl", "start", "--wait", "--log", "log", "--options", options)
 
     def stop(self) -> None:

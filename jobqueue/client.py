@@ -386,7 +386,9 @@ class Connecting:
         if parts.scheme not in {"http", "https"} or not parts.hostname:
             raise ValueError(wrong)
         self._connect = HTTPSConnection if parts.scheme == "https" else HTTPConnection
-        self._host, self._port, self._timeout = parts.hostname, port, timeout
+        self._host = parts.hostname
+        self._port = port
+        self._timeout = timeout
         self._below = parts.path.rstrip("/")
 
     def __call__(self, method: str, path: str, body: bytes | None, headers: Mapping[str, str]) -> Answer:
@@ -463,7 +465,8 @@ def row_of(row: Mapping[str, Any]) -> Submission | errors.JobQueueError | ValueE
 
 def refusal_of(status: int, problem: Mapping[str, Any]) -> Exception:
     """Turn an HTTP error response into the exception that the server's queue raised."""
-    words, job_id = str(problem.get("detail", "")), str(problem.get("jobId", ""))
+    words = str(problem.get("detail", ""))
+    job_id = str(problem.get("jobId", ""))
     state = {
         "job_id": job_id,
         "operation": str(problem.get("operation", "")),

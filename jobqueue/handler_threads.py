@@ -80,14 +80,15 @@ def _drop_tracebacks(error: BaseException) -> None:
     An error that is kept in a variable, or in an `asyncio` task, forms a cycle with its traceback's frames.
     Python's collector can leave that cycle, and all the handler's data, in memory for many jobs.
     """
-    seen, waiting = {id(error)}, [error]
+    seen = {id(error)}
+    waiting = [error]
     with suppress(BaseException):  # it runs the errors' own code
-        for one in waiting:  # it grows meanwhile
-            for other in (one.__cause__, one.__context__, *_members(one)):
-                if other is not None and id(other) not in seen:
-                    seen.add(id(other))
-                    waiting.append(other)
-            BaseException.with_traceback(one, None)
+        for current in waiting:  # it grows meanwhile
+            for related in (current.__cause__, current.__context__, *_members(current)):
+                if related is not None and id(related) not in seen:
+                    seen.add(id(related))
+                    waiting.append(related)
+            BaseException.with_traceback(current, None)
 
 
 def finished(
@@ -140,9 +141,12 @@ def deciding_error(error: BaseException) -> BaseException:
     """
     with suppress(BaseException):  # it runs the errors' own code
         members = list(_members(error))
-        permanent = [one for one in members if issubclass(type(one), PermanentError)]
-        waits = [cast("RetryAfter", one) for one in members if issubclass(type(one), RetryAfter)]
-        return [*permanent, *sorted(waits, key=lambda wait: -wait.millis), error][0]
+        for member in members:
+            if issubclass(type(member), PermanentError):
+                return member
+        waits = [cast("RetryAfter", member) for member in members if issubclass(type(member), RetryAfter)]
+        if waits:
+            return max(waits, key=lambda wait: wait.millis)
     return error
 
 
@@ -185,14 +189,17 @@ def _storable(text: str) -> str:
     return error_text(cut.rstrip())
 
 
-def _stack_of(frame: FrameType | None, task: "Task[Any] | None") -> str:
+def _stack_of(innermost: FrameType | None, task: "Task[Any] | None") -> str:
     """Return a running handler's current stack, formatted like a traceback."""
-    frames = [each for each, _ in traceback.walk_stack(frame)][::-1] if frame is not None else []
-    if task is not None and not any(each.f_code is _awaited.__code__ for each in frames):
+    frames = [] if innermost is None else [frame for frame, _ in traceback.walk_stack(innermost)]
+    frames.reverse()
+    if task is not None and not any(frame.f_code is _awaited.__code__ for frame in frames):
         frames = list(_waiting_frames(task.get_coro())) or frames  # a coroutine that waits is on no stack
+
+    # The handler's own frames begin after the last of ours.
     ours = {run_handler.__code__, _awaited.__code__}
-    first = max((place for place, each in enumerate(frames, 1) if each.f_code in ours), default=0)
-    stack = traceback.StackSummary.extract((each, each.f_lineno) for each in frames[first:])
+    first = max((place for place, frame in enumerate(frames, 1) if frame.f_code in ours), default=0)
+    stack = traceback.StackSummary.extract((frame, frame.f_lineno) for frame in frames[first:])
     return _storable("".join(["Stack (most recent call last):\n", *stack.format()]))
 
 
@@ -241,7 +248,8 @@ class Run:
 
     def go(self, now: int) -> bool:
         """Run the handler to its end; return False if its time was up before that."""
-        self._thread, self.started_at = threading.get_ident(), now
+        self._thread = threading.get_ident()
+        self.started_at = now
         close_old_connections()
         # A copy, so the next job of this thread doesn't see the context variables that this one sets.
         variables = copy_context()

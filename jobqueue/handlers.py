@@ -143,7 +143,10 @@ def missed_marks(marks: Marks, names: Mapping[str, Any]) -> list[str]:
     named = _named_in(names)
     warnings = []
     for type_, function in marks:
-        reached = [layer for its_type, one in named if its_type == type_ for layer in _layers(one)]
+        reached = []
+        for its_type, named_function in named:
+            if its_type == type_:
+                reached += _layers(named_function)
         has_rivals = any(its_type == type_ and other is not function for its_type, other in marks)
         if not reached or (has_rivals and function not in reached):
             warnings.append(
@@ -204,7 +207,10 @@ def _named_in(names: Mapping[str, Any]) -> list[tuple[str, Handler]]:
     pairs = listed_in(names) or []
     for value in marked:
         # `functools.wraps` copies marks. A copy with types of its own leaves the original's types to it.
-        copied = {type_ for inner in _layers(value)[1:] if inner in marked for type_ in _marked_types(inner)}
+        copied = []
+        for inner in _layers(value)[1:]:
+            if inner in marked:
+                copied += _marked_types(inner)
         own = [type_ for type_ in _marked_types(value) if type_ not in copied]
         pairs += [(type_, value) for type_ in own or _marked_types(value)]
     return pairs

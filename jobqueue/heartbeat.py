@@ -103,7 +103,8 @@ class Heartbeat:
     def was_held_up(self, held: HeldLease) -> bool:
         """Return whether a lease's renewals have waited for answers for a third of its length or more."""
         asked_at = held.asked_at
-        return held.waited_millis + (0 if asked_at is None else self._time.now() - asked_at) >= self._third
+        waiting_millis = 0 if asked_at is None else self._time.now() - asked_at
+        return held.waited_millis + waiting_millis >= self._third
 
     # -- beating -----------------------------------------------------------------------------------------
 
@@ -160,7 +161,8 @@ class Heartbeat:
         with held.lock:
             if self.is_lost(held):
                 return False
-            asked_at, lease = self._time.now(), held.lease
+            asked_at = self._time.now()
+            lease = held.lease
             held.asked_at = asked_at
             # Left out where there is none: the queue of a learner may not know checkpoints.
             more = () if checkpoint is None else (checkpoint,)

@@ -69,9 +69,12 @@ class Access(NamedTuple):
 Transactions = Callable[[Access], AbstractContextManager[object]]
 """A function that takes an `Access` and returns a context manager for one atomic transaction."""
 
-READING, CHANGING = Access(reads=True), Access()
-LISTING, COUNTING = Access(operation="view", reads=True, needs="lists"), Access(reads=True, needs="figures")
-SUBMITTING, POLLING = Access(submits=True, adds=1), Access(operation="poll", polls=True)
+READING = Access(reads=True)
+CHANGING = Access()
+LISTING = Access(operation="view", reads=True, needs="lists")
+COUNTING = Access(reads=True, needs="figures")
+SUBMITTING = Access(submits=True, adds=1)
+POLLING = Access(operation="poll", polls=True)
 
 
 def access_of_submits(*requests: JobRequest) -> Access:

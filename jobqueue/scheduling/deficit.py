@@ -83,7 +83,9 @@ class DeficitTurns:
     def load(self, position: object) -> None:
         """Restore a snapshot from `save`."""
         turn, credit = position  # type: ignore[misc]
-        self._turn, self._credit, self._race = turn, dict(credit), None  # type: ignore[has-type]
+        self._turn = turn  # type: ignore[has-type]
+        self._credit = dict(credit)  # type: ignore[has-type]
+        self._race = None
 
     def _paid_job(self, lanes: Lanes, groups: Sequence[Group]) -> Ticket | None:
         """Return the next job of the tenant whose turn it is, if its credit covers that."""
@@ -173,4 +175,4 @@ class Race:
     def _turns_of(self, tenant: str) -> int:
         """Return how many turns a tenant has had: one per round, counting this round only after its turn."""
         is_to_come = self._turn is None or tenant > self._turn
-        return self._round - is_to_come
+        return self._round - 1 if is_to_come else self._round

@@ -62,7 +62,8 @@ class IndexedHeap(Generic[T]):
         No entry of a heap is smaller than its parent, so whole subtrees are skipped. An item that was removed
         and added again is yielded only once.
         """
-        places, met = [0], set()
+        places = [0]
+        met = set()
         while places:
             place = places.pop()
             if place >= len(self.heap) or not self.heap[place][0] < key:
@@ -75,7 +76,9 @@ class IndexedHeap(Generic[T]):
 
     def ordered(self) -> Iterator[tuple[Any, T]]:
         """Yield the items in order with their keys; the first few cost little, however many there are."""
-        coming, met = [(*self.heap[0], 0)] if self.heap else [], set()
+        # A second heap has the entries whose parents have been yielded, each with its place in the first.
+        coming = [(*self.heap[0], 0)] if self.heap else []
+        met = set()
         while coming:
             key, item, place = heappop(coming)
             if item not in met and self.keys.get(item) == key:

@@ -183,7 +183,8 @@ class Lanes:
     @staticmethod
     def next_tenant(groups: Iterable[Group], after: str | None) -> str:
         """Return the tenant whose name follows `after`, wrapping around. Every group must have a tenant."""
-        following, first = [], []
+        following = []
+        first = []
         for group in groups:
             place = 0 if after is None else bisect_right(group.names, after)
             if place < len(group.names):

@@ -188,7 +188,8 @@ class ActiveLimits:
             return f"band {band} is at its limit, {self.by_band[band]} of {most} running"
         if self.dispatch is None and self.budget is None:
             return None
-        first, retries = self.by_type[type_, False], self.by_type[type_, True]
+        first = self.by_type[type_, False]
+        retries = self.by_type[type_, True]
         if self.dispatch is not None and first + retries >= self.dispatch_limit(type_):
             most = self.dispatch_limit(type_)
             return f"type {type_} is at its dispatch limit, {first + retries} of {most} running"

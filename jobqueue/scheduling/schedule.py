@@ -121,7 +121,8 @@ class LaneSchedule:
 
     def add(self, job: Job, now: int) -> None:
         """Add a ready job to its lane, or move it if aging has changed its band by `now`."""
-        moved, ticket = self._lanes.remove(job.number), ticket_for(job, now, self.aging_millis)
+        moved = self._lanes.remove(job.number)
+        ticket = ticket_for(job, now, self.aging_millis)
         self._lanes.add(ticket)
         if moved is not None:
             self._tell_of_leaving(moved)  # it may have aged out of a band, and been its tenant's last there
@@ -214,7 +215,8 @@ class LaneSchedule:
         kept_back = self.active.reason(ticket.group) or self.active.tenant_reason(ticket.tenant)
         if kept_back is not None:
             return kept_back
-        label, band = band_of(job.priority), ticket.group.band
+        label = band_of(job.priority)
+        band = ticket.group.band
         shown = band if label == band else f"{label}, aged to {band}"
         return self._slot_reason(band, shown) or self._line_reason(ticket, shown, spent)
 
@@ -225,7 +227,8 @@ class LaneSchedule:
         away = self._turns.slots_away(band, self._open(None, None))
         if away is None:
             return f"band {shown} has no slot, and others have work"
-        return f"band {shown}: {away} slot{'s' * (away != 1)} away" if away else None
+        slots = "slot" if away == 1 else "slots"
+        return f"band {shown}: {away} {slots} away" if away else None
 
     def _line_reason(self, ticket: Ticket, shown: str, spent: Spent) -> str | None:
         """Return a message on what is ahead of a job in its band: other jobs, or other tenants' turns."""
@@ -324,7 +327,8 @@ class LaneSchedule:
         the type, each band has one merged group instead.
         """
         is_all_open = self.active.is_all_open()
-        if types is None and tenants is None and (is_all_open or self.active.is_band_open("N") is not None):
+        is_same_for_all_types = is_all_open or self.active.is_band_open("N") is not None
+        if types is None and tenants is None and is_same_for_all_types:
             summaries = self._lanes.summaries()
             if summaries is not None:
                 return {

@@ -184,7 +184,9 @@ def place_in_line(before: int, whose: str = "") -> str | None:
         return None
     if before > MOST_COUNTED:
         return f"more than {MOST_COUNTED} jobs{whose} come before it"
-    return f"{before} job{'s' * (before != 1)}{whose} {'come' if before != 1 else 'comes'} before it"
+    if before == 1:
+        return f"1 job{whose} comes before it"
+    return f"{before} jobs{whose} come before it"
 
 
 class StrictTurns:

@@ -68,7 +68,8 @@ class Connections:
         """Reset the user counts and the lock: at creation, and in a forked child, which has no users."""
         for connection in self.all:
             connection.users = 0
-        self._alone, self._change = 0, threading.Condition()
+        self._alone = 0
+        self._change = threading.Condition()
 
     @property
     def current(self) -> Connection:

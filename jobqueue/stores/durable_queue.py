@@ -436,7 +436,8 @@ class DurableQueue(JobQueue):
         self, connection: Connection, access: Access, decision: Decision, write: Writer[T], asked: T
     ) -> list[Row]:
         """Run a fast-path write on this connection, bypassing its row cache, scheduler and events."""
-        session, database = connection.session, connection.session.database
+        session = connection.session
+        database = connection.session.database
         turns_to_restore = None
         session.lock.acquire()
         try:

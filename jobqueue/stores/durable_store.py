@@ -138,7 +138,8 @@ class DurableStore:
 
     def find(self, job_ids: Iterable[str]) -> list[Job]:
         """Return those of these jobs that exist, in submission order, without their payloads."""
-        session, numbers = self._session, sorted(numbers_of(job_ids))
+        session = self._session
+        numbers = sorted(numbers_of(job_ids))
         if session.found.last_batch is not None:  # the prefetch has skipped none
             return [stored.job for stored in map(session.stored, numbers) if stored]
         return session.jobs(statements.LISTED, numbers=json.dumps(numbers))
@@ -160,7 +161,7 @@ class DurableStore:
     def attempts(self, job: Job) -> list[Attempt]:
         """Return one record for each time the job was handed out, oldest first."""
         past = [attempt_from(row) for row in self._session.read(statements.ATTEMPTS, number=job.number)]
-        return past + ([] if job.worker_id is None else [latest_attempt(job)])
+        return past if job.worker_id is None else [*past, latest_attempt(job)]
 
     def attempt(self, job: Job, generation: int) -> Attempt:
         """Return the record of the job's attempt with this generation."""
@@ -223,8 +224,10 @@ class DurableStore:
         self, stored: StoredJob, position: Position, values: Values, was: Values, past: Attempt | None = None
     ) -> None:
         """Write a job's changed columns, and move its previous attempt, if given, to `past_attempts`."""
-        session, dialect = self._session, self._session.database.dialect
-        job, before = stored.job, stored.position
+        session = self._session
+        dialect = self._session.database.dialect
+        job = stored.job
+        before = stored.position
         for name, old, new in zip(Position._fields, before, position, strict=True):
             if new != old:
                 values[name] = new
@@ -308,7 +311,8 @@ class DurableStore:
         """Make a due job ready or age it; if its lease or deadline expired, yield it to the caller."""
         stored = self._session.stored(number)
         assert stored is not None, "it was read above"  # noqa: S101 - for the type checker
-        job, position = stored.job, stored.position
+        job = stored.job
+        position = stored.position
         if job.status is RUNNING or job.deadline == instant:
             yield job, instant
         else:

@@ -98,7 +98,8 @@ def payload_values(payloads: list[str]) -> Values:
 def lease_from(row: Row, decided: Values) -> Lease:
     """Return the lease in a claim's row, given the values that the claim has written."""
     now, number, type_, attempts, generation, payload, *others, _ = row
-    job_id, until = id_of(number), now + decided["lease_until"]
+    job_id = id_of(number)
+    until = now + decided["lease_until"]
     attempts, generation = attempts + decided["attempts"], generation + decided["generation"]
     token = token_of(job_id, generation)
     return Lease(job_id, token, type_, payload, attempts, until, generation, decided["worker_id"], *others)
@@ -110,7 +111,8 @@ def completions_of(reports: Iterable[Report | ValueError]) -> list[Held]:
     for report in reports:
         if isinstance(report, ValueError):
             return []
-        number, generation = number_of(report.job_id), generation_in(report.token, report.job_id)
+        number = number_of(report.job_id)
+        generation = generation_in(report.token, report.job_id)
         if number is None or generation is None or number in held:
             return []
         held[number] = number, generation, report.text

@@ -90,8 +90,12 @@ def stats_from(
 ) -> Stats:
     """Build a `Stats` from the rows that the `STATS` query returned."""
     by_status = dict.fromkeys(map(str, type(PENDING)), 0)
-    by_band, by_tenant, by_type = Counter[str](dict.fromkeys(BANDS, 0)), Counter[str](), Counter[str]()
-    attempts, since_by_band, since_by_tenant = Counter[str](), dict[str, int](), dict[str, int]()
+    by_band = Counter[str](dict.fromkeys(BANDS, 0))
+    by_tenant = Counter[str]()
+    by_type = Counter[str]()
+    attempts = Counter[str]()
+    since_by_band = dict[str, int]()
+    since_by_tenant = dict[str, int]()
     dead_ages: list[int] = []
     redrives = 0
     for what, name, kind, band, figure in rows:
@@ -113,7 +117,8 @@ def stats_from(
     by_status[str(PENDING)] = by_status.pop("LIVE", 0) - by_status[str(RUNNING)]
     attempts["succeeded"] += by_status[str(SUCCEEDED)]  # each has one attempt that did
     running = by_status[str(RUNNING)]
-    started, succeeded = attempts.total() + running, attempts["succeeded"]
+    started = attempts.total() + running
+    succeeded = attempts["succeeded"]
     return Stats(
         at=now,
         by_status=by_status,

@@ -133,7 +133,8 @@ def _next_open_tenant(band: str, after: str) -> str:
 
 def _next_turn(band: str, after: str) -> str:
     """Return the SQL for the tenant whose turn comes after this one's in a band, wrapping around."""
-    following, first = _next_open_tenant(band, after), _next_open_tenant(band, "''")
+    following = _next_open_tenant(band, after)
+    first = _next_open_tenant(band, "''")
     return f"coalesce(({following}), ({first}))"
 
 

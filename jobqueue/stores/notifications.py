@@ -28,7 +28,8 @@ class DatabaseNotifier(Notifier):
     def __init__(self, database: Database) -> None:
         super().__init__()
         self._database = database
-        self._clock, self._next_try = MonotonicClock(), 0
+        self._clock = MonotonicClock()
+        self._next_try = 0
 
     def begin_in_child(self) -> None:
         """Reset the state at creation and after a fork: a child doesn't inherit the listener thread."""
@@ -65,7 +66,8 @@ class DatabaseNotifier(Notifier):
 
     def _run(self, listens: threading.Event) -> None:
         """Wake the waiting threads at each change, until none has waited for a while or the database fails."""
-        own, slices_left = self._database.again(), _IDLE_SLICES
+        own = self._database.again()
+        slices_left = _IDLE_SLICES
         try:
             own.wait_for_change(0)
             listens.set()

@@ -211,7 +211,8 @@ class LanePicker:
     def __init__(self, session: Session, schedule: LaneSchedule) -> None:
         self._session = session
         self._schedule = schedule
-        self._order_of: dict[int, tuple[int, int]] = {}  # of what this object handed out: generation, order
+        # The running jobs that this object handed out: by (number, generation), which hand-out it was, from 1.
+        self._order_of: dict[tuple[int, int], int] = {}
 
     def pick(self, types: Asked, tenants: Asked, most_attempts: int | None = None) -> Job | None:
         """Return the next job that no other transaction has locked.
@@ -280,7 +281,7 @@ class LanePicker:
     def next_up(self, most: int, most_attempts: int) -> list[int]:
         """Return the numbers of the next `most` jobs, by making real picks and then undoing them."""
         spent = self._spent(most_attempts)
-        deep, found = most, list[int]()
+        deep = most
         while True:
             self._count_running()
             # A retry that its budget holds may be next once a first attempt has been handed out.
@@ -321,12 +322,12 @@ class LanePicker:
         """Count a running job, and remember its number among this object's hand-outs."""
         self._schedule.started(job)
         if self._schedule.active.counts_running:
-            self._order_of[job.number] = job.generation, self._schedule.active.running[job.number].order
+            self._order_of[job.number, job.generation] = self._schedule.active.running[job.number].order
 
     def ended(self, job: Job, outcome: Outcome, *, permanent: bool) -> None:
         """Adjust the dispatch limit by a job's outcome, if this object handed the job out."""
-        generation, _ = self._order_of.pop(job.number, (None, 0))
-        if generation == job.generation and job.number in self._schedule.active.running:
+        is_ours = self._order_of.pop((job.number, job.generation), None) is not None
+        if is_ours and job.number in self._schedule.active.running:
             self._schedule.ended(job, outcome, permanent=permanent)
 
     def left(self, tenant: str, place: Position) -> None:
@@ -339,18 +340,18 @@ class LanePicker:
 
     def _count_running(self) -> None:
         """Read the running jobs of all processes, and the paused types."""
-        active, rows = self._schedule.active, self._session.read(lane_queries.RUNNING)
-        known = {row[0]: self._order_of[row[0]] for row in rows if row[0] in self._order_of}
+        active = self._schedule.active
+        rows = self._session.read(lane_queries.RUNNING)
+        running: dict[int, Running] = {}
+        still_ours = {}
+        for number, generation, tenant, band, type_, is_retry in rows:
+            order = self._order_of.get((number, generation), 0)
+            if order:
+                still_ours[number, generation] = order
+            running[number] = Running(GroupKey(band, type_, bool(is_retry)), tenant, order)
         # What another process has ended is nothing to learn from, and must not pile up here.
-        self._order_of = {row[0]: known[row[0]] for row in rows if known.get(row[0], (None,))[0] == row[1]}
-        active.reload(
-            {
-                number: Running(
-                    GroupKey(band, type_, bool(is_retry)), tenant, self._order_of.get(number, (0, 0))[1]
-                )
-                for number, _, tenant, band, type_, is_retry in rows
-            }
-        )
+        self._order_of = still_ours
+        active.reload(running)
         active.paused.clear()
         active.paused.update(row[0] for row in self._session.read(statements.PAUSED))
 

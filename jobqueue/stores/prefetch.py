@@ -122,21 +122,23 @@ NOTHING = Found()
 
 def found_in(rows: list[Row], used: tuple[str, ...], access: Access) -> Found:
     """Parse a prefetch's rows into a `Found`; `used` names the job columns in each row."""
-    jobs = [stored_job_from(row[3:], used) for row in rows if row[3:] and row[3] is not None]
-    next_due, _, also, *_ = rows[0]
+    job_rows = [row[3:] for row in rows]  # empty without a job, or all NULL
+    jobs = [stored_job_from(row, used) for row in job_rows if row and row[0] is not None]
+    next_due, _, also, *job_columns = rows[0]
     # Waiting for a lock may have shown a newer version of a job than of the others.
     instants = [next_due, *(stored.position.due_at for stored in jobs)]
     found = Found(min((instant for instant in instants if instant is not None), default=None), jobs)
     if access.polls:
         ranks = sorted((*stored.position.rank(stored.job.number).values(),) for stored in jobs)
         found.candidates = [number for *_, number in reversed(ranks)]
-        found.may_be_more, found.must_search = len(jobs) == access.most, bool(also)
+        found.may_be_more = len(jobs) == access.most
+        found.must_search = bool(also)
     elif access.submits:
-        found.numbers = sorted((row[2] for row in rows if row[2] is not None), reverse=True)
+        found.numbers = sorted((number for _, _, number, *_ in rows if number is not None), reverse=True)
         found.keys = {(stored.job.tenant, stored.job.request_key): stored.job.id for stored in jobs}
     elif not access.redrives:
         found.last_number = also
-    elif rows[0][3:]:  # else it's `AFTER_NO_JOB`
+    elif job_columns:  # else it's `AFTER_NO_JOB`
         found.last_batch = also
     return found
 
@@ -148,7 +150,8 @@ def _once_each(requests: Iterable[JobRequest]) -> str:
     """
     jobs: dict[object, dict[str, Any]] = {}
     for place, request in enumerate(requests):
-        key, until = request.request_key, request.deadline_millis
+        key = request.request_key
+        until = request.deadline_millis
         if until is None:
             until = LARGEST_INTEGER + 1
         elif request.run_at_millis is not None and until <= request.run_at_millis:

@@ -101,10 +101,14 @@ COLUMNS_OF = {
 }
 """The columns that each operation reads, with default options and no event listeners."""
 
-WIDE_COLUMNS_OF = {
-    name: tuple(each for each in COLUMNS if each in used or each not in {"payload", "checkpoint", "traceback"})
-    for name, used in COLUMNS_OF.items()
-}
+_LONG_TEXTS = {"payload", "checkpoint", "traceback"}
+
+
+def _widened(used: tuple[str, ...]) -> tuple[str, ...]:
+    return tuple(name for name in COLUMNS if name in used or name not in _LONG_TEXTS)
+
+
+WIDE_COLUMNS_OF = {operation: _widened(used) for operation, used in COLUMNS_OF.items()}
 """The columns that each operation reads with listeners or other options: all but unneeded long texts."""
 
 _FIELDS_OF = attrgetter(*FIELDS)
@@ -169,9 +173,11 @@ class StoredJob:
 def stored_job_from(row: Row, columns: tuple[str, ...] = COLUMNS) -> StoredJob:
     """Return the job and the position in a row. Using a field that wasn't read is an `AttributeError`."""
     if columns is COLUMNS:
-        job, position = Job(*row[: len(FIELDS)]), Position._make(row[len(FIELDS) :])
+        job = Job(*row[: len(FIELDS)])
+        position = Position._make(row[len(FIELDS) :])
     else:
-        job, values = Job.__new__(Job), dict(zip(columns, row, strict=True))
+        job = Job.__new__(Job)
+        values = dict(zip(columns, row, strict=True))
         position = Position._make(map(values.pop, Position._fields, NOWHERE))
         for name, value in values.items():
             setattr(job, name, value)

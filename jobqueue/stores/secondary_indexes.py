@@ -117,9 +117,10 @@ class SecondaryIndexes:
             self.has.add(need)
 
     def _make(self, need: str) -> None:
-        database, (last, texts) = self._database, NEEDS[need]
+        database = self._database
+        last_index, texts = NEEDS[need]
         dialect = database.dialect
-        is_there = dialect.sql("SELECT {has_index}"), {"name": last}
+        is_there = dialect.sql("SELECT {has_index}"), {"name": last_index}
         try:
             database.begin_reading()  # usually it's there, and a reader must not wait for a writer to see that
             if not database.read(*is_there)[0][0]:

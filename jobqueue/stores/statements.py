@@ -116,7 +116,9 @@ def update_job(changed: Iterable[str], value: str, ending: str, source: str = ""
         ending: the job's `finish_order`; empty unless it finishes.
         source: the FROM clause of that table.
     """
-    values = [f"{name} = {value}{name}" for name in changed] + ([f"finish_order = {ending}"] if ending else [])
+    values = [f"{name} = {value}{name}" for name in changed]
+    if ending:
+        values.append(f"finish_order = {ending}")
     number, *state = (f"jobs.{name.removeprefix('was_')} = {value}{name}" for name in WAS)
     # IS TRUE: else a planner that takes the table for small can join along the whole index of states.
     return f"UPDATE jobs SET {', '.join(values)} {source} WHERE {number} AND ({' AND '.join(state)}) IS TRUE"

@@ -62,7 +62,8 @@ class Transaction:
     __slots__ = ("_access", "_session")
 
     def __init__(self, session: "Session", access: Access) -> None:
-        self._session, self._access = session, access
+        self._session = session
+        self._access = access
 
     def __enter__(self) -> None:
         self._session.enter(self._access)
@@ -120,15 +121,15 @@ class Session:
         self.indexes = SecondaryIndexes(database, {"types"} if isinstance(schedule, LaneSchedule) else ())
         self._clock = clock  # None for the database's own
         self.asks_database = clock is None
-        self.aging_millis = (
-            schedule.aging_millis
-        )  # for placing jobs: see `DurableQueue._begin_where_the_store_is`
+        # For placing jobs: see `DurableQueue._begin_where_the_store_is`.
+        self.aging_millis = schedule.aging_millis
         self._reads_clock = True
         self._access = READING
         self._stored: dict[int, StoredJob] = {}
         self._writes_at_commit: list[tuple[str, dict[str, Any]]] = []
         self._position: object = None
-        self._writes = self._waits = False  # the transaction; for a lock with a name
+        self._writes = False  # the transaction can write
+        self._waits = False  # it begins with a named lock
         self.begin_in_child()
         FORKED.add(self)
 
@@ -159,7 +160,8 @@ class Session:
             self.lock.acquire()
             if self.is_open:  # Ctrl-C has kept this thread from ending it
                 self._roll_back()
-            self._access, self._reads_clock = access, True
+            self._access = access
+            self._reads_clock = True
             self.numbers.clear()
             if access.needs:
                 self.indexes.ask_for(access.needs)
@@ -202,7 +204,9 @@ class Session:
                 self.database.let_others_in()
         finally:
             self.lock.acquire()
-            self._access, self.numbers, self._reads_clock = access, numbers, reads_clock
+            self._access = access
+            self.numbers = numbers
+            self._reads_clock = reads_clock
         self._begin()
         if reads_clock:
             self._read_clock()
@@ -242,7 +246,8 @@ class Session:
     def _begin(self, *, writes: bool = True) -> None:
         self._forget()
         self._position = self.schedule.save()
-        self._writes, self._waits = writes, False
+        self._writes = writes
+        self._waits = False
         (self.database.begin if writes else self.database.begin_reading)()
         self.is_open = True
         try:
@@ -283,7 +288,8 @@ class Session:
         """Forget the rows that were read: they are true only inside their transaction."""
         self._stored.clear()
         self._writes_at_commit.clear()
-        self.found, self.has_prefetched = prefetch.NOTHING, False
+        self.found = prefetch.NOTHING
+        self.has_prefetched = False
 
     # -- statements --------------------------------------------------------------------------------------
 
@@ -382,7 +388,8 @@ class Session:
 
         `now` is the queue's instant so far, against which the deadlines of new jobs are checked.
         """
-        access, columns = self._access, self._columns()
+        access = self._access
+        columns = self._columns()
         if access.polls and isinstance(self.schedule, LaneSchedule):
             access = READING  # the schedule says who is next
         draws = not self._limits_submits and not self.numbers
@@ -394,7 +401,8 @@ class Session:
             self._saw(rows[-1][1])  # of several rows the last one was read when all were locked
         elif self._reads_clock and self._waits:
             self._read_clock()
-        self.found, self.has_prefetched = prefetch.found_in(rows, columns, access), True
+        self.found = prefetch.found_in(rows, columns, access)
+        self.has_prefetched = True
         for stored in self.found.jobs:
             self.keep(stored)
         self.numbers = self.numbers or self.found.numbers

@@ -20,7 +20,8 @@ from webui.bench.race import Contestant, Subject
 
 _GATE = ""
 _START_SECONDS = 120
-_PORT, _FILE = "JOBKIT_BENCH_PORT", "JOBKIT_BENCH_FILE"
+_PORT = "JOBKIT_BENCH_PORT"
+_FILE = "JOBKIT_BENCH_FILE"
 
 
 def _send(line: Any, text: str) -> None:
@@ -71,7 +72,8 @@ class Consumer:
     """A worker process under benchmark, which a blocking "gate" job holds between rounds."""
 
     def __init__(self, submit: Callable[[str], object], line: Any) -> None:
-        self._submit, self._line = submit, line
+        self._submit = submit
+        self._line = line
 
     def submit(self, payloads: Sequence[str], batch: int) -> None:  # noqa: ARG002 - one by one
         """Submit a job for each payload, followed by the gate job that ends the round."""

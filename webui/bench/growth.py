@@ -19,8 +19,10 @@ from webui.bench.race import Contestant, NewPlace, Race, run
 from webui.live.service import Service
 from webui.server import listen, serving
 
-BATCHES, WORKERS = (1, 5, 20, 100), (1, 2, 4)
-ROWS, TENANTS = (0, 1_000, 10_000, 100_000), (1, 100, 10_000)
+BATCHES = (1, 5, 20, 100)
+WORKERS = (1, 2, 4)
+ROWS = (0, 1_000, 10_000, 100_000)
+TENANTS = (1, 100, 10_000)
 _WIDTH = 30
 
 
@@ -28,7 +30,9 @@ def growth(
     new_file: NewPlace, new_database: NewPlace | None, jobs: int, rounds: int
 ) -> Iterator[tuple[str, dict[int, float]]]:
     """Yield each scaling benchmark's title, and its jobs per second at each size."""
-    places = {"SQLite": new_file} | ({} if new_database is None else {"PostgreSQL": new_database})
+    places = {"SQLite": new_file}
+    if new_database is not None:
+        places["PostgreSQL"] = new_database
     for name, place in places.items():
         rates = {batch: _rate(Race("", [kit()], place, jobs, batch=batch), rounds) for batch in BATCHES}
         yield (f"{name}: jobs claimed and completed per second, by size of the batch", rates)
@@ -106,7 +110,8 @@ def latencies(queue: Any, submit: Callable[[str], object], jobs: int) -> tuple[f
     )
     thread = Thread(target=worker.run)
     thread.start()
-    random, found = Random(1), []  # noqa: S311 - it spreads submits
+    random = Random(1)  # noqa: S311 - it spreads submits
+    found = []
     try:
         for _ in range(jobs):
             Event().wait(random.uniform(*_REST_SECONDS))

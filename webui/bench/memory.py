@@ -17,7 +17,8 @@ class BareHeap:
     """The baseline for benchmarks: a minimal queue made of a heap, two dicts and a lock."""
 
     def __init__(self) -> None:
-        self._lock, self._numbers = threading.Lock(), count(1)
+        self._lock = threading.Lock()
+        self._numbers = count(1)
         self._ready: list[tuple[int, int]] = []
         self._jobs: dict[int, str] = {}
         self._running: dict[int, str] = {}
@@ -85,7 +86,8 @@ class Huey:
     """The benchmark adapter for huey. A dequeue removes the task, so a job whose worker dies is lost."""
 
     def __init__(self, huey: Any) -> None:
-        self._huey, done = huey, list[str]()
+        self._huey = huey
+        done = list[str]()
         self._done = done
 
         @huey.task()  # type: ignore[untyped-decorator,unused-ignore]

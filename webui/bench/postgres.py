@@ -106,7 +106,8 @@ class Asynchronous:
         work: Callable[[int], Awaitable[list[str]]],
     ) -> None:
         self._run: Callable[[Any], Any] = runner.run
-        self._submit, self._work = submit, work
+        self._submit = submit
+        self._work = work
 
     def submit(self, payloads: Sequence[str], batch: int) -> None:
         """Submit a job for each payload."""
@@ -131,7 +132,8 @@ def _procrastinate(place: str) -> Iterator[Subject]:
             await mail.defer_async(payload=payload)
 
     async def work(_batch: int) -> list[str]:
-        manager, done = app.job_manager, []
+        manager = app.job_manager
+        done = []
         while (job := await manager.fetch_job(queues=None, worker_id=worker)) is not None:
             await manager.finish_job(job, library.jobs.Status.SUCCEEDED, delete_job=False)
             done.append(job.task_kwargs["payload"])
@@ -152,7 +154,8 @@ def _procrastinate(place: str) -> Iterator[Subject]:
 
 @contextmanager
 def _pgqueuer(place: str) -> Iterator[Subject]:
-    drivers, queries = import_module("pgqueuer.db"), import_module("pgqueuer.queries")
+    drivers = import_module("pgqueuer.db")
+    queries = import_module("pgqueuer.queries")
     limits = import_module("pgqueuer.ports.repository").EntrypointExecutionParameter
     manager = import_module("uuid").uuid4()
     with Runner() as runner:
@@ -165,7 +168,8 @@ def _pgqueuer(place: str) -> Iterator[Subject]:
                 await queue.enqueue(["mail"] * len(some), some, [0] * len(some))
 
         async def work(batch: int) -> list[str]:
-            done, patience = [], timedelta(milliseconds=LEASE_MILLIS)
+            done = []
+            patience = timedelta(milliseconds=LEASE_MILLIS)
             while jobs := await queue.dequeue(batch, {"mail": limits(0)}, manager, None, patience):
                 await queue.log_jobs([(job, "successful", None) for job in jobs])
                 done += [job.payload.decode() for job in jobs]

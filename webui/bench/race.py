@@ -99,7 +99,7 @@ class Result:
 
 def run(race: Race, rounds: int) -> list[Result]:
     """Run a benchmark for one warm-up round and `rounds` timed rounds, and return each queue's result."""
-    results = [Result(each.name, each.version()) for each in race.contestants]
+    results = [Result(contestant.name, contestant.version()) for contestant in race.contestants]
     numbers = count()
     with ExitStack() as stack:
         lanes = []
@@ -140,9 +140,10 @@ def fault_of(submitted: Sequence[str], done: Sequence[str], batch: int) -> str:
     >>> fault_of(["a", "b"], ["a", "a"], 1)
     '1 lost, 1 done twice'
     """
-    lost, more = len({*submitted} - {*done}), len(done) - len({*done})
-    if lost or more or len(done) != len(submitted):
-        return f"{lost} lost, {more} done twice"
+    lost = len({*submitted} - {*done})
+    twice = len(done) - len({*done})
+    if lost or twice or len(done) != len(submitted):
+        return f"{lost} lost, {twice} done twice"
     chunks = ({*submitted[at : at + batch]} ^ {*done[at : at + batch]} for at in range(0, len(done), batch))
     return "out of order" if any(chunks) else ""
 

@@ -16,7 +16,9 @@ from webui.bench import consumers, memory, sqlite
 from webui.bench.race import NewPlace, Race, Result
 from webui.bench.simulation import JOBS_A_MILLI
 
-BATCH_ON_SQLITE, BATCH_ON_POSTGRES, WORKERS = 50, 10, 4
+BATCH_ON_SQLITE = 50
+BATCH_ON_POSTGRES = 10
+WORKERS = 4
 _MORE_IN_MEMORY = 10
 """The in-memory benchmark runs this many times as many jobs, because each is so much faster."""
 
@@ -129,8 +131,8 @@ def speed_table(found: Mapping[str, float | str]) -> str:
     """Return how fast simulations are, as a table in Markdown."""
     events = 3 * 1000 * JOBS_A_MILLI  # in a simulated second: each job arrives, starts and ends
     rows = [
-        [name, each, ""] if isinstance(each, str) else [name, f"{each:.1f} x", f"{each * events:,.0f}"]
-        for name, each in found.items()
+        [name, speed, ""] if isinstance(speed, str) else [name, f"{speed:.1f} x", f"{speed * events:,.0f}"]
+        for name, speed in found.items()
     ]
     heads = ["10,000 jobs/s for 2,000 slots, simulated", "real time", "events/s"]
     return _aligned([heads, ["---", "--:", "--:"], *rows])

@@ -1,5 +1,6 @@
 """Benchmarks the simulator against SimPy, on a load of 10,000 jobs a second for 2,000 worker slots."""
 
+from collections.abc import Callable
 from importlib import import_module
 from statistics import median
 from time import process_time
@@ -8,14 +9,18 @@ from typing import Any
 from jobqueue import JobQueue, Lease, ManualClock, RetryPolicy
 from jobqueue.simulation.engine import Engine
 
-JOBS_A_MILLI, SLOTS, WORK_MILLIS = 10, 2_000, 180
+JOBS_A_MILLI = 10
+SLOTS = 2_000
+WORK_MILLIS = 180
 
 
 def with_jobkit(millis: int) -> int:
     """Simulate `millis` of the load on a real `JobQueue`, with leases. Return how many jobs were done."""
     clock = ManualClock()
-    engine, queue = Engine(clock), JobQueue(clock, RetryPolicy(3, 1000, 60_000), keep_finished=0)
-    free, done = SLOTS, 0
+    engine = Engine(clock)
+    queue = JobQueue(clock, RetryPolicy(3, 1000, 60_000), keep_finished=0)
+    free = SLOTS
+    done = 0
 
     def arrive() -> None:
         for _ in range(JOBS_A_MILLI):
@@ -43,7 +48,8 @@ def with_jobkit(millis: int) -> int:
 
 def with_simpy(millis: int) -> int:
     """Simulate `millis` of the load with a SimPy resource and a process per job. Return the jobs done."""
-    simpy, done = import_module("simpy"), 0
+    simpy = import_module("simpy")
+    done = 0
     world = simpy.Environment()
     slots = simpy.Resource(world, SLOTS)
 
@@ -67,21 +73,21 @@ def with_simpy(millis: int) -> int:
 
 def speeds(millis: int, rounds: int) -> dict[str, float | str]:
     """Return each simulator's speed as a multiple of real time on one core, or why it couldn't be measured."""
-    found: dict[str, float | str] = {}
-    for name, simulate in (("jobkit, the whole queue", with_jobkit), ("SimPy, a resource", with_simpy)):
-        spent = []
-        for _ in range(rounds):
-            began = process_time()
-            try:
-                done = simulate(millis)
-            except ImportError:
-                found[name] = "not installed: simpy"
-                break
-            spent.append(process_time() - began)
-            if done != millis * JOBS_A_MILLI:
-                found[name] = f"{done} of {millis * JOBS_A_MILLI} jobs done"
-                break
-        else:
-            # Windows counts processor time in steps of 16 ms.
-            found[name] = millis / 1000 / median(spent) if median(spent) else "too short to time: raise --jobs"
-    return found
+    simulators = {"jobkit, the whole queue": with_jobkit, "SimPy, a resource": with_simpy}
+    return {name: _speed(simulate, millis, rounds) for name, simulate in simulators.items()}
+
+
+def _speed(simulate: Callable[[int], int], millis: int, rounds: int) -> float | str:
+    spent = []
+    for _ in range(rounds):
+        began = process_time()
+        try:
+            done = simulate(millis)
+        except ImportError:
+            return "not installed: simpy"
+        spent.append(process_time() - began)
+        if done != millis * JOBS_A_MILLI:
+            return f"{done} of {millis * JOBS_A_MILLI} jobs done"
+    if not median(spent):  # Windows counts processor time in steps of 16 ms
+        return "too short to time: raise --jobs"
+    return millis / 1000 / median(spent)

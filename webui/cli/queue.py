@@ -132,7 +132,8 @@ def worker(  # noqa: PLR0917 - what the command line has
         if error.traceback:
             say_lines(error.traceback)
         raise click.UsageError(f"--handlers: {error}") from error
-    pace = (0.5 if module is None else 0) if pace is None else pace
+    if pace is None:
+        pace = 0.5 if module is None else 0
     asked = list(known) if types is None else [name.strip() for name in types.split(",") if name.strip()]
     if not asked or not set(asked) <= set(known):
         raise click.UsageError(f"--types: expected some of {', '.join(known)}, found {types!r}")
@@ -144,12 +145,12 @@ def worker(  # noqa: PLR0917 - what the command line has
     keep_warnings()  # the store has brought its loggers
     log = WorkerLog(name, queue)
     lease_millis = round(lease * 1000)
-    chosen = {each: paced(known[each], round(pace * 1000)) for each in asked}
-    does, of = misbehaving(behave, chosen, queue, lease_millis, log.say)
+    chosen = {type_: paced(known[type_], round(pace * 1000)) for type_ in asked}
+    its_handlers, its_queue = misbehaving(behave, chosen, queue, lease_millis, log.say)
     try:
         made = Worker(
-            of,
-            does,
+            its_queue,
+            its_handlers,
             worker_id=name,
             lease_millis=lease_millis,
             threads=threads,
@@ -293,14 +294,24 @@ def _submit_one(  # noqa: PLR0917 - one call in one place
             submission["run_at_millis"] = now + random.randint(5_000, 120_000)
         elif fate < 0.25:  # noqa: PLR2004
             submission["deadline_millis"] = now + random.randint(20_000, _HOUR_MILLIS)
-    what = "delayed" if "run_at_millis" in submission else "ready at once"
-    what = "with a deadline" if "deadline_millis" in submission else what
+    kind = _kind_of(submission, poison=poison, outage=outage)
     try:
         queue.submit_once(key, type_, _payload(type_, number, poison=poison, outage=outage), **submission)
     except AdmissionError:
         counts["refused"] += 1
     else:
-        counts["bound to fail" if poison else "failing until redriven" if outage else what] += 1
+        counts[kind] += 1
+
+
+def _kind_of(submission: dict[str, Any], *, poison: bool, outage: bool) -> str:
+    """Return the words under which the summary counts a demo job."""
+    if poison:
+        return "bound to fail"
+    if outage:
+        return "failing until redriven"
+    if "deadline_millis" in submission:
+        return "with a deadline"
+    return "delayed" if "run_at_millis" in submission else "ready at once"
 
 
 def _payload(type_: str, number: int, *, poison: bool, outage: bool) -> str:
@@ -310,8 +321,12 @@ def _payload(type_: str, number: int, *, poison: bool, outage: bool) -> str:
         "resize": {"width": 320, "height": 200},
     }
     mistakes = {"mail": {"to": "nobody"}, "invoice": {"lines": "none"}, "resize": {"width": "wide"}}
-    payload = mixture[type_] | (mistakes[type_] if poison else {})
-    return json.dumps(payload | ({"outage": DEFAULT_RULES.policy.max_attempts} if outage else {}))
+    payload = mixture[type_]
+    if poison:
+        payload |= mistakes[type_]
+    if outage:
+        payload["outage"] = DEFAULT_RULES.policy.max_attempts
+    return json.dumps(payload)
 
 
 @click.command(epilog=examples("jobkit token --name mailer --role worker --tenants acme,bo >> tokens.toml"))
@@ -323,7 +338,7 @@ def token(name: str, role: str, tenants: str) -> None:
 
     The file keeps only the token's hash; give it to `jobkit board --token-file`.
     """
-    names = ALL if tenants.strip() == ALL else [each.strip() for each in tenants.split(",")]
+    names = ALL if tenants.strip() == ALL else [tenant.strip() for tenant in tenants.split(",")]
     try:
         check_name("name", name)
         covered = read_tenants(Role(role), names)

@@ -53,14 +53,16 @@ class _KeptLogger(logging.Logger):
         handlers = list(self._handlers_for(record)) if super().isEnabledFor(record.levelno) else []
         if handlers:
             super().handle(record)
-        is_shown = any(getattr(one, "stream", None) in (sys.stdout, sys.stderr) for one in handlers)
+        is_shown = any(getattr(handler, "stream", None) in (sys.stdout, sys.stderr) for handler in handlers)
         if record.levelno >= logging.WARNING and not is_shown:
             _print(f"{_now()} {PlainFormatter().format(record)}", sys.stderr)
 
     def _handlers_for(self, record: logging.LogRecord) -> Iterator[logging.Handler]:
         logger: logging.Logger | None = self
         while logger is not None:
-            yield from (one for one in logger.handlers if one.level <= record.levelno and one.filter(record))
+            for handler in logger.handlers:
+                if handler.level <= record.levelno and handler.filter(record):
+                    yield handler
             logger = logger.parent if logger.propagate else None
 
 
@@ -166,5 +168,6 @@ class WorkerLog:
         """Return a dict from some ready jobs' ids to their types; a type is None if it wasn't fetched."""
         if hasattr(self._queue, "next_up"):  # jobs that nobody takes end up at the head of the line
             return dict.fromkeys(self._queue.next_up(MOST_LOOKED_AT))
-        now, newest = SystemClock().now(), self._queue.list_jobs(status="PENDING", limit=MOST_LOOKED_AT)
+        now = SystemClock().now()
+        newest = self._queue.list_jobs(status="PENDING", limit=MOST_LOOKED_AT)
         return {job.id: job.type for job in newest if job.next_run_at <= now}

@@ -32,13 +32,17 @@ def address_of(url: str) -> str:
     if given is None or _can_show_password(given):
         return scheme_of(url)
     hosts, ports = (given.get(part, "").split(",") for part in ("host", "port"))
-    servers = (
-        # A host can be an IPv6 address, or the folder of a socket. One port serves all hosts.
-        (f"[{quote(host, ':')}]" if ":" in host and "/" not in host else quote(host, ""))
-        + (port and f":{port}")
-        for host, port in zip_longest(hosts, ports * len(hosts) if len(ports) == 1 else ports, fillvalue="")
-    )
+    if len(ports) == 1:  # one port serves all hosts
+        ports *= len(hosts)
+    servers = [_server_of(host, port) for host, port in zip_longest(hosts, ports, fillvalue="")]
     return f"postgresql://{','.join(servers)}/{quote(given.get('dbname', ''), '')}"
+
+
+def _server_of(host: str, port: str) -> str:
+    """Return a host and its port as a URL has them. The host can be an IPv6 address, or a socket's folder."""
+    is_ipv6 = ":" in host and "/" not in host
+    written = f"[{quote(host, ':')}]" if is_ipv6 else quote(host, "")
+    return f"{written}:{port}" if port else written
 
 
 @contextmanager
@@ -76,4 +80,4 @@ def _can_show_password(given: dict[str, str]) -> bool:
     others = {name: value for name, value in given.items() if not name.endswith("password")}
     user = others.pop("user", "")  # it can be an email address
     has_separator = re.search(r"[:;=]", user + others.get("dbname", "")) is not None
-    return has_separator or any("@" in one or masked(one) != one for one in others.values())
+    return has_separator or any("@" in value or masked(value) != value for value in others.values())

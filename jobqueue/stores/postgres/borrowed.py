@@ -42,8 +42,7 @@ def borrowed(
     def read(sql: str, values: Mapping[str, Any] | None = None) -> list[Row]:
         with psycopg.Cursor(connection, row_factory=tuple_row) as cursor:  # not the caller's factories
             rows = cursor.execute(with_named(sql) if values else sql, values or None, prepare=False).fetchall()
-        # With the encoding SQL_ASCII, text arrives as bytes.
-        return [tuple(each.decode() if isinstance(each, bytes) else each for each in row) for row in rows]
+        return [tuple(map(_decoded, row)) for row in rows]
 
     locks, was_closed = list(locks), connection.closed
     try:
@@ -72,6 +71,11 @@ def borrowed(
         if isinstance(error, errors.UniqueViolation) and "request_key" in (error.diag.message_detail or ""):
             found = "another transaction committed this request key after yours took its snapshot"
         raise StoreError(f"cannot submit in PostgreSQL over your connection: {found}; {known}") from error
+
+
+def _decoded(value: object) -> object:
+    """Return bytes as text: with the encoding SQL_ASCII, text arrives as bytes."""
+    return value.decode() if isinstance(value, bytes) else value
 
 
 def _advice(error: psycopg.Error, connection: psycopg.Connection[Any]) -> str:

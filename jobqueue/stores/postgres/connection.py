@@ -98,7 +98,8 @@ class PostgresDatabase:
         self._locks: list[str] = []  # what the transaction begins with
         self._begins = False  # a transaction was asked for, but the server has none open
         self._notifies = self._listens = self._only_reads = False
-        self._clock, self._answered_at = MonotonicClock(), 0
+        self._clock = MonotonicClock()
+        self._answered_at = 0
         self._connect_timeout_seconds = connect_timeout_seconds
         self._connection: LimitedConnection | None = None
         self._tracer: Callable[[str], object] | None = None
@@ -116,7 +117,10 @@ class PostgresDatabase:
     def begin(self) -> None:
         """Begin a transaction; the server learns of it with the first statement."""
         self.rollback()  # should an interrupt have come between an earlier begin and its end
-        self._begins, self._notifies, self._only_reads, self._locks = True, False, False, []
+        self._begins = True
+        self._notifies = False
+        self._only_reads = False
+        self._locks = []
 
     begin_briefly = begin  # no transaction waits for a lock to begin here
 
@@ -151,7 +155,8 @@ class PostgresDatabase:
                 self._send(BEGIN, f"EXECUTE {self._prefix}", *self._locks)
                 return
             self.rollback()
-            self._prefix, self._names = "", {}
+            self._prefix = ""
+            self._names = {}
         self._send(BEGIN, self._envelope.settings, *self._locks)
 
     @contextmanager
@@ -179,9 +184,11 @@ class PostgresDatabase:
 
     def _ending(self) -> list[str]:
         """Return the statements that end a transaction."""
-        notice = self._envelope.notice
-        also = [self._call(notice, {}) if self._prefix else notice] if self._notifies else []
-        return [*also, *self._envelope.upkeep(), "COMMIT"]
+        texts = []
+        if self._notifies:
+            notice = self._envelope.notice
+            texts.append(self._call(notice, {}) if self._prefix else notice)
+        return [*texts, *self._envelope.upkeep(), "COMMIT"]
 
     def rollback(self) -> None:
         """Roll back; if that fails, close the connection, and the server rolls back."""
@@ -354,7 +361,9 @@ class PostgresDatabase:
         self._connected()
         cursor = self._cursor.execute("; ".join((*later, *texts)), prepare=False)
         self._answered_at = self._clock.now()
-        for _ in range(len(later) + (len(texts) - 1 if answer is None else answer)):
+        if answer is None:
+            answer = len(texts) - 1
+        for _ in range(len(later) + answer):
             cursor.nextset()
         return cursor
 
@@ -401,7 +410,8 @@ class PostgresDatabase:
         )
         # A pooler makes up the process id that it gives its client. Without one, the session is ours alone.
         is_direct = connection.execute(self._envelope.settings_if(connection.info.backend_pid)).fetchall()
-        self._prefix, self._names = f"jobkit_{secrets.token_hex(8)}" if is_direct else "", {}
+        self._prefix = f"jobkit_{secrets.token_hex(8)}" if is_direct else ""
+        self._names = {}
         self._listens = False
         if is_direct:
             connection.execute(f"PREPARE {self._prefix} AS {self._envelope.settings}")

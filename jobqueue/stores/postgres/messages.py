@@ -66,15 +66,13 @@ class Envelope:
         # If we go silent in a transaction, the server ends it: else other workers wait for our locks forever.
         silence = "idle_in_transaction_session_timeout", str(silence_millis)
         settings = (*self.access_settings.items(), silence, *SETTINGS)
-        self.settings, self._session_settings = (
-            "SELECT "
-            + ", ".join(f"set_config('{name}', {_written(value)}, {local})" for name, value in settings)
-            for local in ("true", "false")
+        self.settings = _setting(settings, until_commit=True)
+        self._session_settings = _setting(settings, until_commit=False)
+        self.listen = f"LISTEN {CHANNEL}; SELECT pg_advisory_lock_shared({LISTENERS})".format(
+            schema=_written(schema)
         )
-        listen = f"LISTEN {CHANNEL}; SELECT pg_advisory_lock_shared({LISTENERS})"
-        self.listen, self.notice, self.add_up = (
-            text.format(schema=_written(schema)) for text in (listen, NOTIFY, ADD_UP)
-        )
+        self.notice = NOTIFY.format(schema=_written(schema))
+        self.add_up = ADD_UP.format(schema=_written(schema))
         # For a commit that can be far off: a worker can begin to listen until then.
         self.sure_notice = f"SELECT pg_notify('{CHANNEL}', {_written(schema)})"
         self.sent = randrange(UPKEEP_AFTER)  # noqa: S311 - some programs submit one job and end
@@ -96,6 +94,13 @@ class Envelope:
             return []
         self.sent = 0
         return [self.add_up, UPKEEP]
+
+
+def _setting(settings: Iterable[tuple[str, str]], *, until_commit: bool) -> str:
+    """Return the statement that applies settings to one transaction, or to the whole session."""
+    is_local = "true" if until_commit else "false"
+    calls = [f"set_config('{name}', {_written(value)}, {is_local})" for name, value in settings]
+    return f"SELECT {', '.join(calls)}"
 
 
 @lru_cache(maxsize=1024)
@@ -139,12 +144,8 @@ def calling(name: str, sql: str, values: Mapping[str, Any]) -> str:
     >>> calling("one", "SELECT :a, :b, :c", {"a": -5, "b": None, "c": "it's a \\"})
     "EXECUTE one(-5, NULL, E'it''s a \\\\')"
     """
-    names = names_in(sql)
-    return (
-        f"EXECUTE {name}({', '.join([_written(values[each]) for each in names])})"
-        if names
-        else f"EXECUTE {name}"
-    )
+    arguments = [_written(values[parameter]) for parameter in names_in(sql)]
+    return f"EXECUTE {name}({', '.join(arguments)})" if arguments else f"EXECUTE {name}"
 
 
 def together(

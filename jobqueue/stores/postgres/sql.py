@@ -52,7 +52,8 @@ def claim(columns: Columns, *, has_types: bool) -> str:
     `next` locks the first ready jobs. With SKIP LOCKED, the second of two workers that poll at once takes the
     jobs behind the first one's instead of waiting. `_leasing` has the rest.
     """
-    head, is_all = "", NOTHING_PAUSED
+    head = ""
+    is_all = NOTHING_PAUSED
     locked = f"""
         SELECT {_CLAIMED} FROM jobs
         WHERE is_ready = 1 {LINE_FLOOR} AND EXISTS (TABLE calm) AND {NOTHING_PAUSED}
@@ -189,7 +190,8 @@ class PostgresDialect(Dialect):
         """Lease as many jobs of each lane as were picked from it, in one round trip."""
         lanes = [lane_of(ticket) for ticket in tickets]
         wanted = [lane._asdict() | {"most": most} for lane, most in Counter(lanes).items()]
-        values["lanes"], values["most"] = json.dumps(wanted, ensure_ascii=False), len(tickets)
+        values["lanes"] = json.dumps(wanted, ensure_ascii=False)
+        values["most"] = len(tickets)
         rows = database.read_last(claim_in_lanes(columns), values)
         if not rows or not tickets:
             return rows
@@ -201,20 +203,25 @@ class PostgresDialect(Dialect):
     def complete(self, database: Database, columns: Columns, values: Values, held: list[Held]) -> list[Row]:
         """Complete jobs in one round trip, which also reads the columns needed to explain a refusal."""
         numbers, generations, results = zip(*held, strict=True)
-        values["numbers"], values["generations"] = _array(numbers), _array(generations)
-        values["results"], values["most"] = json.dumps(results, ensure_ascii=False), len(held)
+        values["numbers"] = _array(numbers)
+        values["generations"] = _array(generations)
+        values["results"] = json.dumps(results, ensure_ascii=False)
+        values["most"] = len(held)
         rows = database.read_last(complete(columns), values)
         if not rows:
             return []
-        (now, last_number, *_), found = rows[0], {row[3]: row[2:] for row in rows}
+        now, last_number, *_ = rows[0]
+        found = {number: (is_held, (number, *rest)) for _, _, is_held, number, *rest in rows}
         outcomes: list[JobQueueError | None] = []
         for number, generation, _ in held:
             if number not in found:
                 outcomes.append(UnknownJobError.of(id_of(number), last_number))
-            elif found[number][0]:
+                continue
+            is_held, row = found[number]
+            if is_held:
                 outcomes.append(None)
             else:
-                job = stored_job_from(found[number][1:], COLUMNS_OF["complete"]).job
+                job = stored_job_from(row, COLUMNS_OF["complete"]).job
                 outcomes.append(stale_token(job, token_of(job.id, generation), "complete"))
         return [(now, outcomes)]
 
@@ -237,21 +244,10 @@ class PostgresDialect(Dialect):
         The job and its past attempt are one statement. It divides by zero if no row has changed, because
         nobody looks at its answer before the commit.
         """
-        one = update_job(changed, ":", self.next_ending if finishes else "")
-        past = f"past AS ({INSERT_ATTEMPT}), " if keeps_past else ""
-        one = f"WITH {past} changed AS ({one} RETURNING 1) SELECT 1 / count(*) FROM changed"
-        past_names = [f"past_{name}" for name in ATTEMPT_COLUMNS] if keeps_past else []
-        given = _given([*changed, *WAS, *past_names], *([f"{self.next_ending} AS ending"] if finishes else []))
-        many = update_job(changed, "given.", "given.ending" if finishes else "", "FROM given")
-        # The join alone lets a planner that takes the table for small read all of it.
-        many += " AND jobs.number = ANY (ARRAY(SELECT was_number FROM given))"
-        into = f"INSERT INTO past_attempts ({', '.join(ATTEMPT_COLUMNS)})"
-        into += f" SELECT {', '.join(past_names)} FROM given"
+        ending = self.next_ending if finishes else ""
         return Write(
-            one,
-            f"""{given}, {f"past AS ({into})," if keeps_past else ""}
-            changed AS ({many} RETURNING 1)
-            SELECT 1 / CAST(count(*) = (SELECT count(*) FROM given) AS integer) FROM changed""",
+            _update_one(changed, ending, keeps_past=keeps_past),
+            _update_many(changed, ending, keeps_past=keeps_past),
         )
 
     name = "PostgreSQL"
@@ -331,6 +327,31 @@ class PostgresDialect(Dialect):
 
 
 POSTGRES = PostgresDialect()
+
+
+def _update_one(changed: Columns, ending: str, *, keeps_past: bool) -> str:
+    """Return the statement that changes one job; `ending` is the SQL for its `finish_order`, or empty."""
+    past = f"past AS ({INSERT_ATTEMPT}), " if keeps_past else ""
+    update = update_job(changed, ":", ending)
+    return f"WITH {past} changed AS ({update} RETURNING 1) SELECT 1 / count(*) FROM changed"
+
+
+def _update_many(changed: Columns, ending: str, *, keeps_past: bool) -> str:
+    """Return the statement that does the same for each job of `:rows`."""
+    names = [*changed, *WAS]
+    past = ""
+    if keeps_past:
+        past_names = [f"past_{name}" for name in ATTEMPT_COLUMNS]
+        names += past_names
+        into = f"INSERT INTO past_attempts ({', '.join(ATTEMPT_COLUMNS)})"
+        past = f"past AS ({into} SELECT {', '.join(past_names)} FROM given),"
+    given = _given(names, f"{ending} AS ending") if ending else _given(names)
+    update = update_job(changed, "given.", "given.ending" if ending else "", "FROM given")
+    # The join alone lets a planner that takes the table for small read all of it.
+    update += " AND jobs.number = ANY (ARRAY(SELECT was_number FROM given))"
+    return f"""{given}, {past}
+            changed AS ({update} RETURNING 1)
+            SELECT 1 / CAST(count(*) = (SELECT count(*) FROM given) AS integer) FROM changed"""
 
 
 def _given(names: Iterable[str], *more: str) -> str:

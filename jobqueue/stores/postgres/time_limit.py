@@ -32,7 +32,8 @@ class LimitedConnection(psycopg.Connection[Row]):
             raise psycopg.OperationalError(f"the server gave no answer for {self.limit_millis} ms") from None
 
     def _limited(self, steps: Generator[Any, Any, Any]) -> Generator[Any, Any, Any]:
-        ends, ready = _CLOCK.now() + self.limit_millis, None
+        ends = _CLOCK.now() + self.limit_millis
+        ready = None
         try:
             while True:
                 ready = yield steps.send(ready)

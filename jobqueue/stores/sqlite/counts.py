@@ -8,7 +8,8 @@ def _count(row: str, step: str) -> str:
 
     `row` is "NEW" or "OLD", and `step` is "+" or "-". Live jobs are also counted by tenant, type and band.
     """
-    group, band = GROUP.format(f"{row}.status"), BAND.format(f"{row}.")
+    group = GROUP.format(f"{row}.status")
+    band = BAND.format(f"{row}.")
     change = f"ON CONFLICT DO UPDATE SET jobs = jobs {step} 1;"
     counted = f"""
         INSERT INTO counts VALUES ({group}, '', '', '', 1) {change}

@@ -6,6 +6,7 @@ notice either when a backup is copied over a database in use: it goes on with th
 
 import os
 from pathlib import Path
+from typing import NamedTuple
 
 from jobqueue.clock import MonotonicClock
 
@@ -16,55 +17,72 @@ TICK_MILLIS = 50
 """An upper bound on the resolution of file timestamps, where those have fractions of a second."""
 
 
+class FolderStamp(NamedTuple):
+    """Which folder it is, and when a file in it was last created, deleted or renamed."""
+
+    device: int
+    inode: int
+    changed_at_nanos: int
+
+
 class SqliteFiles:
     """The database file at an absolute path, its write-ahead log, and the log's index."""
 
     def __init__(self, path: str) -> None:
+        self._path = path
         self._paths = path, f"{path}-wal", f"{path}-shm"
         self._folder = str(Path(path).parent)
         self._first: Identity | None = None  # the database file that was opened first
         self.known: list[Identity | None] | None = None  # the files of the present connection
         self._size = 0
         self._clock = MonotonicClock()
-        self._stamp: tuple[int, ...] | None = None  # of the folder
-        self._stamp_seen_at, self._is_quiet = 0, False
+        self._stamp: FolderStamp | None = None
+        self._stamp_seen_at = 0
+        self._is_quiet = False  # while the stamp stays the same, no file can have been deleted or renamed
 
     def fault_before_connecting(self) -> str | None:
         """Return a message if the file that was first opened is gone or replaced; None if it's there."""
-        if self._first is not None and _identity(self._paths[0]) != self._first:
-            return _gone(self._paths[0])
-        self.known, self._is_quiet = None, False
+        if self._first is not None and _identity(self._path) != self._first:
+            return _gone(self._path)
+        self.known = None
+        self._is_quiet = False
         return None
 
     def fault(self) -> str | None:
         """Return a message if a file was deleted, replaced or overwritten while open; else None."""
         try:
-            folder, size = os.lstat(self._folder), os.lstat(self._paths[0]).st_size
+            folder = os.lstat(self._folder)
+            size = os.lstat(self._path).st_size
         except OSError:
-            return _gone(self._paths[0])
+            return _gone(self._path)
         # Deleting or renaming a file changes its folder's time. Asking the folder is much cheaper: after a
         # look at the log itself, Linux gives the next write a new timestamp, and the commit takes longer.
-        stamp = folder.st_dev, folder.st_ino, folder.st_ctime_ns
+        stamp = FolderStamp(folder.st_dev, folder.st_ino, folder.st_ctime_ns)
         if (stamp != self._stamp or not self._is_quiet) and (path := self._missing(stamp)):
             return _gone(path)
         if size < self._size:  # A file in use only grows. A copy that isn't smaller looks like a checkpoint.
-            return f"{self._paths[0]} was overwritten ({self._size} bytes became {size})"
+            return f"{self._path} was overwritten ({self._size} bytes became {size})"
         self._size = size
         return None
 
-    def _missing(self, stamp: tuple[int, ...]) -> str | None:
+    def _missing(self, stamp: FolderStamp) -> str | None:
         """Return the first of the three paths whose file is no longer the one first seen; or None."""
-        now, self._is_quiet = self._clock.now(), False
+        now = self._clock.now()
+        self._is_quiet = False
         if stamp != self._stamp:
-            self._stamp_seen_at, self._stamp = now, stamp
+            self._stamp_seen_at = now
+            self._stamp = stamp
         found = [_identity(path) for path in self._paths]
         if self.known is None:
-            self.known, self._first, self._size = found, found[0], 0
+            self.known = found
+            self._first = found[0]
+            self._size = 0
         for path, file, known in zip(self._paths, found, self.known, strict=True):
             if file != known:
                 return path
         # Two changes within one tick have the same time, so the folder's time counts only after that tick.
-        self._is_quiet = now - self._stamp_seen_at >= TICK_MILLIS and stamp[-1] % 10**9 != 0
+        has_fractions = stamp.changed_at_nanos % 10**9 != 0
+        self._is_quiet = has_fractions and now - self._stamp_seen_at >= TICK_MILLIS
         return None
 
 
@@ -77,4 +95,5 @@ def _identity(path: str) -> Identity | None:
 
 
 def _gone(path: str) -> str:
-    return f"{path} was {'replaced by another file' if os.path.lexists(path) else 'deleted or moved'}"
+    fate = "replaced by another file" if os.path.lexists(path) else "deleted or moved"
+    return f"{path} was {fate}"

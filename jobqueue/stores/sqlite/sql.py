@@ -73,8 +73,8 @@ class SqliteDialect(Dialect):
 
     def update(self, changed: Columns, *, finishes: bool, keeps_past: bool) -> Write:
         """Return the statement that changes one job, and a second one for its past attempt."""
-        one = update_job(changed, ":", self.next_ending if finishes else "")
-        return Write(one, also=INSERT_ATTEMPT if keeps_past else "")
+        update = update_job(changed, ":", self.next_ending if finishes else "")
+        return Write(update, also=INSERT_ATTEMPT if keeps_past else "")
 
     name = "SQLite"
     # BEGIN IMMEDIATE has locked the whole file.
@@ -141,13 +141,15 @@ _PICKED = f"""
 
 def _lease_rows(database: Database, columns: Columns, values: Values, rows: list[Row]) -> list[Row]:
     """Lease the jobs that a claim has read, and return their rows; none if a job has no attempts left."""
-    numbers, has_past = [], False
+    numbers = []
+    has_past = False
     for _, number, _, attempts, generation, *_ in rows:
         if attempts >= values["most_attempts"]:
             return []
         numbers.append(number)
         has_past = has_past or generation > 0
-    values["number"], values["numbers"] = numbers[0], str(numbers)
+    values["number"] = numbers[0]
+    values["numbers"] = str(numbers)
     if has_past:
         database.write(_KEEP_ATTEMPTS, values)
     database.write(_lease(columns, is_batch=len(rows) > 1), values)
@@ -181,10 +183,12 @@ def _complete(columns: Columns, *, is_batch: bool) -> str:
         f"json_extract(value, '$[{place}]')" if is_batch else f":{name}"
         for place, name in enumerate(("number", "generation", "result"))
     )
+    # In a batch, each job finishes after the one before it: `key` is its place in `:reports`.
+    of_batch = "+ key FROM json_each(:reports)" if is_batch else ""
     # +status: it looks each job up by its number, and never walks along all running jobs.
     return SQLITE.sql(f"""
         UPDATE jobs SET {assignments(columns, ":now")}, result = {result},
-            finish_order = {{next_ending}} {"+ key FROM json_each(:reports)" if is_batch else ""}
+            finish_order = {{next_ending}} {of_batch}
         WHERE number = {number} AND generation = {generation} AND +status = 'RUNNING' AND {nothing_due(":now")}
     """)
 
