@@ -131,17 +131,19 @@ def _next_open_tenant(band: str, after: str) -> str:
     """
 
 
-def _next_turn(band: str, after: str) -> str:
-    """Return the SQL for the tenant whose turn comes after this one's in a band, wrapping around."""
-    following = _next_open_tenant(band, after)
+def _next_turn(table: str) -> str:
+    """Return the SQL for the tenant whose turn follows a table's `tenant` in its `band`, wrapping around."""
+    band = f"CAST({table}.band AS TEXT)"  # the casts: see `_of_tenant`
+    following = _next_open_tenant(band, f"CAST({table}.tenant AS TEXT)")
     first = _next_open_tenant(band, "''")
     return f"coalesce(({following}), ({first}))"
 
 
-def _first_turn(band: str) -> str:
-    """Return the SQL for a band's name and the tenant whose turn it is there."""
-    return f"'{band}', " + _next_turn(f"'{band}'", f":after_{band.lower()}")
-
+# The tenant that each band served last. It's a table so that the search for the next one is in a statement only
+# once: a server sets up every part of a plan at each call, also the parts that never run.
+_SERVED = " UNION ALL ".join(
+    f"SELECT '{band}', CAST(:after_{band.lower()} AS TEXT){{by_bytes}}" for band in BANDS
+)
 
 _DEEPER = _next_along(LANE.split(", "), {name: f"jobs.{name}" for name in ORDER.split(", ")})
 """The SQL for the job behind this one in its lane."""
@@ -154,8 +156,8 @@ LANE_HEADS = f"""
 
 # The same, but only of the tenants whose turn it is, one in each band.
 NEXT_HEADS = f"""
-    WITH RECURSIVE turn(band, tenant) AS (
-        {" UNION ALL ".join(f"SELECT {_first_turn(band)}" for band in BANDS)}),
+    WITH RECURSIVE served(band, tenant) AS ({_SERVED}),
+    turn(band, tenant) AS {{materialized}} (SELECT band, {_next_turn("served")} FROM served),
     head(number) AS (
         SELECT ({_first_head(_of_tenant("turn"))}) FROM turn
         UNION ALL {_next_head(2)})
@@ -166,12 +168,12 @@ NEXT_HEADS = f"""
 # Those tenants share the picks, so each lane is read a little deeper than an even share. The last column says
 # that a job is the last one read of a lane that may have more.
 NEXT_TICKETS = f"""
-    WITH RECURSIVE turns(band, tenant, place) AS (
-        {" UNION ALL ".join(f"SELECT {_first_turn(band)}, 1" for band in BANDS)}
+    WITH RECURSIVE served(band, tenant) AS ({_SERVED}),
+    turns(band, tenant, place) AS (
+        SELECT band, tenant, 0 FROM served
         UNION ALL
-        SELECT band, {_next_turn("CAST(turns.band AS TEXT)", "CAST(turns.tenant AS TEXT)")}, place + 1
-        FROM turns WHERE tenant IS NOT NULL AND place < :most),
-    turn(band, tenant) AS (SELECT DISTINCT band, tenant FROM turns WHERE tenant IS NOT NULL),
+        SELECT band, {_next_turn("turns")}, place + 1 FROM turns WHERE tenant IS NOT NULL AND place < :most),
+    turn(band, tenant) AS (SELECT DISTINCT band, tenant FROM turns WHERE tenant IS NOT NULL AND place > 0),
     head(number) AS (
         SELECT ({_first_head(_of_tenant("turn"))}) FROM turn
         UNION ALL {_next_head(2)}),
