@@ -46,14 +46,16 @@ _CLAIMED = f"{LEASED}, rank0, rank1, rank2, worker_id, started_at, ended_at, out
 
 
 @cache
-def claim(columns: Columns, *, has_types: bool) -> str:
+def claim(columns: Columns, *, has_types: bool, in_lanes: bool = False) -> str:
     """Return the statement that leases the next jobs; it returns no row if an assumption is wrong.
 
     `next` locks the first ready jobs. With SKIP LOCKED, the second of two workers that poll at once takes the
-    jobs behind the first one's instead of waiting. `_leasing` has the rest.
+    jobs behind the first one's instead of waiting. `usual` checks the assumptions, `past` keeps each job's
+    previous attempt, and `leased` writes the `columns` that `Lifecycle.leased` has decided.
     """
     head = ""
     is_all = NOTHING_PAUSED
+    returned = LEASED
     locked = f"""
         SELECT {_CLAIMED} FROM jobs
         WHERE is_ready = 1 {LINE_FLOOR} AND EXISTS (TABLE calm) AND {NOTHING_PAUSED}
@@ -62,45 +64,33 @@ def claim(columns: Columns, *, has_types: bool) -> str:
         head = f"head AS MATERIALIZED (SELECT * FROM ({_HEAD}) AS head WHERE EXISTS (TABLE calm)),"
         locked = _free_of_head(_CLAIMED)
         is_all = f"(SELECT count(*) FROM next) = :most OR NOT {_HEAD_IS_FULL}"
-    return POSTGRES.sql(f"""{_CALM},
-        {head} next AS MATERIALIZED ({locked}), {_leasing(columns, is_all)}
-        SELECT now, {LEASED} FROM usual LEFT JOIN next ON true ORDER BY {ORDER}
-    """)
-
-
-@cache
-def claim_in_lanes(columns: Columns) -> str:
-    """Return the statement that leases the first free jobs of `:lanes`; no row if a lane has too few."""
-    return POSTGRES.sql(f"""{_CALM},
-        next AS MATERIALIZED (
-            SELECT job.*
-            FROM json_to_recordset(:lanes) AS lane(
-                band text, tenant text, type text, is_retry smallint, most int),
-            LATERAL (
-                SELECT {_CLAIMED}, band, is_retry FROM jobs WHERE {in_lane("lane.")}
-                LIMIT lane.most FOR UPDATE SKIP LOCKED) AS job
-            WHERE EXISTS (TABLE calm) AND lane.type NOT IN (SELECT type FROM paused)),
-        {_leasing(columns, "(SELECT count(*) FROM next) = :most")}
-        SELECT now, {LEASED}, {LANE} FROM usual LEFT JOIN next ON true ORDER BY {ORDER}
-    """)
-
-
-def _leasing(columns: Columns, is_all: str) -> str:
-    """Return the steps of a claim that lease the jobs in `next`, if the condition `is_all` holds.
-
-    `usual` checks the assumptions, `past` keeps each job's previous attempt, and `leased` writes the `columns`
-    that `Lifecycle.leased` has decided.
-    """
+    if in_lanes:  # in fair order: the first jobs of the lanes whose turn it is
+        locked = _FREE_OF_LANES
+        is_all = "(SELECT count(*) FROM next) = :most"
+        returned = f"{LEASED}, {LANE}"
     # ended_at: between our look at the clock and our lock, somebody can have leased and released the job.
-    return f"""
+    return POSTGRES.sql(f"""{_CALM},
+        {head} next AS MATERIALIZED ({locked}),
         usual AS MATERIALIZED (
             SELECT now FROM calm WHERE ({is_all})
             AND NOT EXISTS (SELECT 1 FROM next WHERE attempts >= :most_attempts OR ended_at > now)),
         past AS ({KEEP_ATTEMPT} FROM next, usual WHERE worker_id IS NOT NULL),
         leased AS (
             UPDATE jobs SET {assignments(columns, "now")} FROM usual
-            WHERE number = ANY (ARRAY(SELECT number FROM next)))"""
+            WHERE number = ANY (ARRAY(SELECT number FROM next)))
+        SELECT now, {returned} FROM usual LEFT JOIN next ON true ORDER BY {ORDER}
+    """)
 
+
+# Each of `:lanes` says how many of its jobs the poll has picked.
+_FREE_OF_LANES = f"""
+    SELECT job.*
+    FROM json_to_recordset(:lanes) AS lane(band text, tenant text, type text, is_retry smallint, most integer),
+    LATERAL (
+        SELECT {_CLAIMED}, band, is_retry FROM jobs WHERE {in_lane("lane.")}
+        LIMIT lane.most FOR UPDATE SKIP LOCKED) AS job
+    WHERE EXISTS (TABLE calm) AND lane.type NOT IN (SELECT type FROM paused)
+"""
 
 # The head of the line of some types: the first jobs of each type that isn't paused, merged. It's longer than
 # asked for, because other workers can have locked some. Two bounds on the type rather than `=`: else the
@@ -192,7 +182,7 @@ class PostgresDialect(Dialect):
         wanted = [lane._asdict() | {"most": most} for lane, most in Counter(lanes).items()]
         values["lanes"] = json.dumps(wanted, ensure_ascii=False)
         values["most"] = len(tickets)
-        rows = database.read_last(claim_in_lanes(columns), values)
+        rows = database.read_last(claim(columns, has_types=False, in_lanes=True), values)
         if not rows or not tickets:
             return rows
         rows_by_lane: dict[Lane, list[Row]] = defaultdict(list)
