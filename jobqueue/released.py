@@ -153,6 +153,18 @@ MOVED = {
     "jobqueue.stores.table": "jobqueue.stores.durable_store",
     "jobqueue.table": "",
     "jobqueue.testing.celery_task": "jobqueue.testing.story",
+    "jobqueue.testing.attempt": "jobqueue.testing.workers.attempt jobqueue.testing.workers.call_sites",
+    "jobqueue.testing.keys": "jobqueue.testing.outside.keys jobqueue.testing.guesses",
+    **{
+        f"jobqueue.testing.{module}": f"jobqueue.testing.{folder}.{module}"
+        for folder, modules in {
+            "databases": "connections locks sql statements tables",
+            "outside": "chance effects files guards hooks pools probe process sockets story_time unwatched_fakes world",
+            "verdict": "advice comparison cures doubts fakes judge shared_tokens",
+            "workers": "context delivery error_handling garbage watching",
+        }.items()
+        for module in modules.split()
+    },
     "jobqueue.turn": "jobqueue.scheduling.limits",
     "jobqueue.views": "jobqueue.model",
     "jobqueue.wakeups": "jobqueue.notifier jobqueue.queue:JobQueue",

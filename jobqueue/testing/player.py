@@ -6,20 +6,22 @@ from collections.abc import Callable
 from contextlib import ExitStack, nullcontext, suppress
 from dataclasses import replace
 
-from jobqueue.testing import chance, doubts, files, garbage, guards, process
-from jobqueue.testing.attempt import is_struck
-from jobqueue.testing.comparison import UnsteadyError
-from jobqueue.testing.delivery import Delivery, NeverCompletesError
-from jobqueue.testing.effects import Outcome, without
-from jobqueue.testing.fakes import Fakes
-from jobqueue.testing.hooks import Hooks
-from jobqueue.testing.judge import SHIFT_SECONDS, Judge
-from jobqueue.testing.probe import probe
+from jobqueue.testing.outside import chance, files, guards, process
+from jobqueue.testing.outside.effects import Outcome, without
+from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.probe import probe
+from jobqueue.testing.outside.story_time import StoryTime
+from jobqueue.testing.outside.world import World
 from jobqueue.testing.report import story_text
 from jobqueue.testing.story import CrashTestError, Line, Plan, Story
-from jobqueue.testing.story_time import StoryTime
 from jobqueue.testing.trial import Trial
-from jobqueue.testing.world import World
+from jobqueue.testing.verdict import doubts
+from jobqueue.testing.verdict.comparison import UnsteadyError
+from jobqueue.testing.verdict.fakes import Fakes
+from jobqueue.testing.verdict.judge import SHIFT_SECONDS, Judge
+from jobqueue.testing.workers import garbage
+from jobqueue.testing.workers.attempt import is_struck
+from jobqueue.testing.workers.delivery import Delivery, NeverCompletesError
 
 __tracebackhide__ = True  # pytest shows the story, not the player
 

@@ -9,9 +9,6 @@ from dataclasses import dataclass
 from itertools import groupby
 
 from jobqueue.arguments import error_text
-from jobqueue.testing.advice import advice, given_up, repeats
-from jobqueue.testing.cures import cures
-from jobqueue.testing.delivery import NeverCompletesError
 from jobqueue.testing.story import (
     CRASH,
     ERROR,
@@ -25,6 +22,9 @@ from jobqueue.testing.story import (
     faults_of,
     plan_text,
 )
+from jobqueue.testing.verdict.advice import advice, given_up, repeats
+from jobqueue.testing.verdict.cures import cures
+from jobqueue.testing.workers.delivery import NeverCompletesError
 from jobqueue.wording import plural
 
 _WHEN = {

@@ -12,10 +12,11 @@ from typing import Any
 
 from jobqueue.arguments import check_flag, check_integer, error_text
 from jobqueue.handler_threads import finished
-from jobqueue.testing import chance, midnight
-from jobqueue.testing.delivery import NeverCompletesError
-from jobqueue.testing.hooks import Hooks
+from jobqueue.testing import midnight
 from jobqueue.testing.libraries import LIBRARIES
+from jobqueue.testing.outside import chance
+from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.world import Findings
 from jobqueue.testing.player import Player
 from jobqueue.testing.report import Bounds, Report, UnsafeJobError, in_notebook
 from jobqueue.testing.story import (
@@ -36,9 +37,9 @@ from jobqueue.testing.story import (
     faults_of,
     read_plan,
 )
-from jobqueue.testing.tracebacks import keep_users_frames
 from jobqueue.testing.trial import Trial
-from jobqueue.testing.world import Findings
+from jobqueue.testing.verdict.tracebacks import keep_users_frames
+from jobqueue.testing.workers.delivery import NeverCompletesError
 
 __tracebackhide__ = True  # pytest shows the story, not the search
 

@@ -17,15 +17,17 @@ from jobqueue import Context
 from jobqueue.arguments import error_text, json_text
 from jobqueue.handlers import by_type, handlers_in
 from jobqueue.heartbeat import Heartbeat, HeldLease
-from jobqueue.testing import fakes, pools
-from jobqueue.testing.attempt import current, owner
-from jobqueue.testing.connections import Connection, Session, database_of, engine_of
-from jobqueue.testing.delivery import Delivery, Job
-from jobqueue.testing.hooks import Hooks
-from jobqueue.testing.statements import restore_later
+from jobqueue.testing.databases.connections import Connection, Session, database_of, engine_of
+from jobqueue.testing.databases.statements import restore_later
+from jobqueue.testing.outside import pools
+from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.world import ORM, Findings, World, muted
 from jobqueue.testing.story import CHECKPOINT, CrashTestError, Story
-from jobqueue.testing.watching import TIMED, Proxy, Raises, Watcher, call_words, watched
-from jobqueue.testing.world import ORM, Findings, World, muted
+from jobqueue.testing.verdict import fakes
+from jobqueue.testing.workers.attempt import current, owner
+from jobqueue.testing.workers.delivery import Delivery, Job
+from jobqueue.testing.workers.watching import TIMED, Proxy, Raises, Watcher, watched
+from jobqueue.testing.workers.wording import call_words
 
 T = TypeVar("T")
 

@@ -22,7 +22,7 @@ from unittest import mock
 import pytest
 
 from jobqueue.testing import CrashTestError, UnsafeJobError, UnwatchedError, crash_test, libraries
-from jobqueue.testing.world import muted
+from jobqueue.testing.outside.world import muted
 from tests.testing import jobs
 from tests.testing.fakes import Bank
 

@@ -9,8 +9,9 @@ import traceback
 
 import pytest
 
-from jobqueue.testing import CrashTestError, UnsafeJobError, crash_test, sql
-from jobqueue.testing.advice import advice
+from jobqueue.testing import CrashTestError, UnsafeJobError, crash_test
+from jobqueue.testing.databases import sql
+from jobqueue.testing.verdict.advice import advice
 from tests.testing import jobs
 
 BODIES = {body.__name__: body for body in jobs.JOBS}

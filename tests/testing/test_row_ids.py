@@ -8,8 +8,8 @@ from functools import partial
 import pytest
 
 from jobqueue.testing import crash_test
-from jobqueue.testing.comparison import Reference
-from jobqueue.testing.effects import Effect, Outcome
+from jobqueue.testing.outside.effects import Effect, Outcome
+from jobqueue.testing.verdict.comparison import Reference
 
 SCHEMA = """
     CREATE TABLE invoices (number INTEGER PRIMARY KEY, name UNIQUE);

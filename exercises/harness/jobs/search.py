@@ -22,10 +22,10 @@ from exercises.harness.jobs.world import Harm, World
 from exercises.harness.new_process import hash_of_process
 from jobqueue.arguments import error_text
 from jobqueue.testing import CrashTestError, Story, Trial, crash_test
-from jobqueue.testing.attempt import owner
-from jobqueue.testing.delivery import NeverCompletesError
+from jobqueue.testing.outside.story_time import StoryDatetime
 from jobqueue.testing.story import Line, faults_of
-from jobqueue.testing.story_time import StoryDatetime
+from jobqueue.testing.workers.attempt import owner
+from jobqueue.testing.workers.delivery import NeverCompletesError
 
 WORLDS: dict[str, type[World]] = {"shop": Shop, "import": Import, "sync": Sync}
 

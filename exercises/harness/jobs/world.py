@@ -8,8 +8,8 @@ from functools import wraps
 from typing import Any
 
 from jobqueue.testing import Story, Trial
-from jobqueue.testing.attempt import owner
 from jobqueue.testing.story import ERROR
+from jobqueue.testing.workers.attempt import owner
 
 OUTAGE_CALLS = 10
 

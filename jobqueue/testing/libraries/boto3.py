@@ -14,14 +14,14 @@ from urllib.parse import urlsplit
 from botocore.client import BaseClient
 from botocore.exceptions import ClientError, EndpointConnectionError, ReadTimeoutError
 
-from jobqueue.testing.attempt import owner
-from jobqueue.testing.effects import MAIL, Effect, Entry, Fields, content, flat, parsed
-from jobqueue.testing.hooks import Hooks
-from jobqueue.testing.keys import FirstUses
-from jobqueue.testing.sockets import is_local
+from jobqueue.testing.outside.effects import MAIL, Effect, Entry, Fields, content, flat, parsed
+from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.keys import FirstUses
+from jobqueue.testing.outside.sockets import is_local
+from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import Line
-from jobqueue.testing.watching import call_words
-from jobqueue.testing.world import World
+from jobqueue.testing.workers.attempt import owner
+from jobqueue.testing.workers.wording import call_words
 
 _ERRORS = EndpointConnectionError(endpoint_url="AWS"), ReadTimeoutError(endpoint_url="AWS")
 _READS = ("Get", "Head", "List", "Describe", "Query", "Scan", "Select", "BatchGet", "TransactGet", "AssumeRole")

@@ -21,14 +21,15 @@ from kombu import serialization
 from kombu.exceptions import OperationalError
 
 from jobqueue.arguments import error_text
-from jobqueue.testing.attempt import current, owner, users_line
-from jobqueue.testing.delivery import POLICY, Job
-from jobqueue.testing.effects import Effect, flat
-from jobqueue.testing.error_handling import line_of
-from jobqueue.testing.hooks import Hooks
 from jobqueue.testing.libraries import sub_tasks
+from jobqueue.testing.outside.effects import Effect, flat
+from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import CRASH, ERROR, LOST_REPLY, CrashTestError, faults_of
-from jobqueue.testing.world import World
+from jobqueue.testing.workers.attempt import current, owner
+from jobqueue.testing.workers.call_sites import users_line
+from jobqueue.testing.workers.delivery import POLICY, Job
+from jobqueue.testing.workers.error_handling import line_of
 
 _ERRORS = OperationalError, OperationalError
 _REQUEUE_SECONDS = 1  # at once, no lock would ever expire

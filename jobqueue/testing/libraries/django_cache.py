@@ -7,11 +7,11 @@ from typing import Any
 
 from django.core.cache.backends.locmem import LocMemCache
 
-from jobqueue.testing.effects import Entry, Fields, flat
-from jobqueue.testing.hooks import Hooks
+from jobqueue.testing.outside.effects import Entry, Fields, flat
+from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import CRASH, ERROR, FAULTS, ZOMBIE
-from jobqueue.testing.watching import call_words, returned
-from jobqueue.testing.world import World
+from jobqueue.testing.workers.wording import call_words, returned
 
 CACHE = "cache"
 _READS = ("get", "has_key")

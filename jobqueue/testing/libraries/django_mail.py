@@ -8,9 +8,9 @@ from typing import Any
 from django.core import mail
 from django.core.mail.backends.base import BaseEmailBackend
 
-from jobqueue.testing.effects import MAIL, Effect, flat
-from jobqueue.testing.hooks import Hooks
-from jobqueue.testing.world import World
+from jobqueue.testing.outside.effects import MAIL, Effect, flat
+from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.world import World
 
 _ERRORS = smtplib.SMTPServerDisconnected, smtplib.SMTPServerDisconnected
 

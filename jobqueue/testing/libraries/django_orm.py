@@ -12,14 +12,16 @@ from django.db.backends.base.base import BaseDatabaseWrapper
 from django.db.backends.utils import CursorWrapper
 from django.db.models.sql.compiler import SQLCompiler
 
-from jobqueue.testing.attempt import Killed, owner, users_line
-from jobqueue.testing.hooks import Hooks
-from jobqueue.testing.locks import POSTGRES, SQLITE
-from jobqueue.testing.sql import parsed
-from jobqueue.testing.statements import CONTROL, Database, Link, is_named_test
+from jobqueue.testing import guesses
+from jobqueue.testing.databases.locks import POSTGRES, SQLITE
+from jobqueue.testing.databases.sql import parsed
+from jobqueue.testing.databases.statements import CONTROL, Database, Link
+from jobqueue.testing.databases.tables import Tables
+from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.world import World, muted
 from jobqueue.testing.story import CrashTestError
-from jobqueue.testing.tables import Tables
-from jobqueue.testing.world import World, muted
+from jobqueue.testing.workers.attempt import Killed, owner
+from jobqueue.testing.workers.call_sites import users_line
 
 _TRANSACTIONAL = (
     "the test runs inside a transaction. Workers have connections of their own: they wouldn't see its rows, "
@@ -121,7 +123,7 @@ def _database(wrapper: Any) -> Database:
         problem = (
             'each worker would get an empty ":memory:" database. Use a file whose name starts with "test_".'
         )
-    elif not (is_named_test(name) or name == str(options["TEST"].get("NAME")) or "mode=memory" in name):
+    elif not (guesses.is_named_test(name) or name == str(options["TEST"].get("NAME")) or "mode=memory" in name):
         problem = (
             f"the database {name!r} isn't a test's, and each story would write to it. Let pytest-django or "
             'Django\'s test runner create one, or use a scratch database whose name starts with "test_".'

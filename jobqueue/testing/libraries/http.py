@@ -8,26 +8,18 @@ from contextlib import contextmanager
 from typing import NamedTuple
 from urllib.parse import parse_qs, urlsplit
 
-from jobqueue.testing.attempt import is_users
-from jobqueue.testing.effects import Effect, flat, is_named, parsed, without
-from jobqueue.testing.key_names import Key, key_in
-from jobqueue.testing.keys import FirstUses, doubt_reuse
-from jobqueue.testing.statements import check_key
+from jobqueue.testing import guesses
+from jobqueue.testing.databases.statements import check_key
+from jobqueue.testing.outside.effects import Effect, flat, is_named, parsed, without
+from jobqueue.testing.outside.keys import FirstUses, doubt_reuse
+from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import FAULTS, UNAVAILABLE, Line
-from jobqueue.testing.watching import Raises, call_words
-from jobqueue.testing.world import World
+from jobqueue.testing.workers.call_sites import is_users
+from jobqueue.testing.workers.watching import Raises
+from jobqueue.testing.workers.wording import call_words
 
 OUTAGE_PAGE = b"Service Unavailable"
 _FIRST_ERROR_STATUS = 400
-_ACTION = re.compile(
-    r"(?i)(/|[?&](action|method|cmd|op)=)((re)?send|notify|publish|submit|trigger|charge|pay|refund|transfer"
-    r"|debit|redeem|consume|reserve|allocate|(in|de)cr(ement)?|append|add|adjust|create|pop|next|postback)"
-    r"([-_]?(sms|message|msg|e?mail|number))?(\.\w+|/)?($|[?&])"
-)
-"""Matches a URL that ends in a verb, as those of SMS gateways do: /send, /sendsms.php, ?action=send."""
-
-_RELATIVE = re.compile(r"(?i)(^|[._$])(delta|inc|(in|de)cr(ement)?|add|append|adjust|adjustment)([._]|$)")
-"""Matches the name of a field that changes a value, instead of replacing it."""
 
 
 class Exchange(NamedTuple):
@@ -59,7 +51,7 @@ def request(
     query, fields = _form(parts.query), _body(headers, body)
     # A field of a nested object, such as "metadata.idempotency_key", is only data.
     named = [*headers.items(), *query.items(), *(item for item in fields.items() if "." not in item[0])]
-    found = key_in(named, world.findings.ignore)
+    found = guesses.key_in(named, world.findings.ignore)
     key_name, key, _ = found or ("", "", False)
     subject = f"{method} {host}"
     words = f"{subject}{parts.path}{'?' * bool(parts.query)}{parts.query}{f' with key {key!r}' if key else ''}"
@@ -99,7 +91,7 @@ def request(
         yield Exchange(UNAVAILABLE in line.tags, replied)
 
 
-def _check(world: World, line: Line, receiver: str, key: Key, effect: Effect) -> str | None:
+def _check(world: World, line: Line, receiver: str, key: guesses.Key, effect: Effect) -> str | None:
     """Check an idempotency key that a job has sent: for an uncommitted row id in it, and for reuse.
 
     Returns:
@@ -119,12 +111,7 @@ def _check(world: World, line: Line, receiver: str, key: Key, effect: Effect) ->
 def _doubt_method(world: World, line: Line, method: str, url: str, names: list[str]) -> None:
     """Warn of a GET, PUT or DELETE whose URL or field names suggest that repeating it does harm."""
     parts = urlsplit(url)
-    acts = (
-        _ACTION.search(f"{parts.path}?{parts.query}")
-        or any(map(_RELATIVE.search, names))
-        or ({"to", "phone", "mobile"} & {*names} and {"text", "message", "msg"} & {*names})
-    )
-    if acts and method in {"GET", "PUT", "DELETE"}:
+    if guesses.looks_like_action(f"{parts.path}?{parts.query}", names) and method in {"GET", "PUT", "DELETE"}:
         world.warn(
             f"{line.name}{parts.path} ({line.where}) looks like an action, but a repeated {method} counts as "
             "harmless. Use trial.patch on the function that sends it, with a fake that keeps its calls. "
@@ -171,7 +158,7 @@ def _doubt_delete(world: World, line: Line, url: str) -> None:
         return
     stack = [frame.f_code for frame, _ in traceback.walk_stack(inspect.currentframe())]
     used = [(code.co_consts, code.co_names) for code in stack if is_users(code.co_filename)]
-    if not re.search(r"(?i)(?<!line )\b404\b|not_?found", repr(used)):
+    if not guesses.mentions_404(repr(used)):
         world.warn(
             f"After a fault, {line.name} ({line.where}) is repeated, and succeeds again. A real server may "
             "answer 404, and then every retry fails. Treat a 404 as success.",

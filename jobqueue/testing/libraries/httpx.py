@@ -7,9 +7,10 @@ from typing import Any
 
 import httpx
 
-from jobqueue.testing.hooks import Hooks
+from jobqueue.testing import guesses
 from jobqueue.testing.libraries import http
-from jobqueue.testing.world import World
+from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.world import World
 
 
 def install(hooks: Hooks) -> None:
@@ -52,8 +53,7 @@ def _step(world: World, client: Any, request: Any) -> AbstractContextManager[htt
         httpx.ConnectError("no connection", request=request),
         httpx.ReadTimeout("no reply", request=request),
     )
-    # httpx itself retries no status. A transport that says so in its name does.
-    retries = "retry" in type(getattr(client, "_transport", None)).__name__.lower()
+    retries = guesses.is_retrying_transport(type(getattr(client, "_transport", None)).__name__)
     return http.request(
         world, request.method, str(request.url), request.headers, body, errors=errors, retries_503=retries
     )

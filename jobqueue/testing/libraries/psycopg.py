@@ -5,9 +5,9 @@ from typing import Any
 
 import psycopg
 
-from jobqueue.testing import guards
-from jobqueue.testing.hooks import Hooks
-from jobqueue.testing.world import World
+from jobqueue.testing.outside import guards
+from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.world import World
 
 
 def install(hooks: Hooks) -> None:

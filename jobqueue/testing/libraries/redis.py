@@ -14,13 +14,13 @@ import redis
 import redis.asyncio
 from redis.commands.core import AsyncScript, Script
 
-from jobqueue.testing.attempt import owner
-from jobqueue.testing.effects import Effect, Entry, Fields, flat, parsed, text_of
-from jobqueue.testing.hooks import Hooks
-from jobqueue.testing.sockets import is_local
+from jobqueue.testing.outside.effects import Effect, Entry, Fields, flat, parsed, text_of
+from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.sockets import is_local
+from jobqueue.testing.outside.world import World, muted
 from jobqueue.testing.story import Line
-from jobqueue.testing.watching import returned
-from jobqueue.testing.world import World, muted
+from jobqueue.testing.workers.attempt import owner
+from jobqueue.testing.workers.wording import returned
 
 REDIS = "redis"
 _ERRORS = redis.ConnectionError, redis.TimeoutError

@@ -8,9 +8,9 @@ from typing import Any
 import requests
 from requests.hooks import dispatch_hook
 
-from jobqueue.testing.hooks import Hooks
 from jobqueue.testing.libraries import http
-from jobqueue.testing.world import World
+from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.world import World
 
 _ERRORS = requests.ConnectionError, requests.ReadTimeout
 

@@ -11,12 +11,12 @@ import rq
 from rq.job import Job as RqJob
 
 from jobqueue.handler_threads import finished
-from jobqueue.testing.attempt import owner
-from jobqueue.testing.delivery import POLICY, Job
-from jobqueue.testing.hooks import Hooks
 from jobqueue.testing.libraries import sub_tasks
+from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.world import World, is_plumbing
 from jobqueue.testing.story import CrashTestError
-from jobqueue.testing.world import World, is_plumbing
+from jobqueue.testing.workers.attempt import owner
+from jobqueue.testing.workers.delivery import POLICY, Job
 
 _ERRORS = redis.ConnectionError, redis.TimeoutError
 _NOT_FOLLOWED = ("_dependency_ids", "_success_callback_name", "_failure_callback_name", "repeats_left")

@@ -6,9 +6,9 @@ from typing import Any
 from s3transfer.futures import NonThreadedExecutor
 from s3transfer.manager import TransferManager
 
-from jobqueue.testing.attempt import owner
-from jobqueue.testing.hooks import Hooks
-from jobqueue.testing.world import World
+from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.world import World
+from jobqueue.testing.workers.attempt import owner
 
 
 def install(hooks: Hooks) -> None:

@@ -13,13 +13,13 @@ from sqlalchemy.orm import Session
 from sqlalchemy.pool import SingletonThreadPool, StaticPool
 from sqlalchemy.util import greenlet_spawn
 
-from jobqueue.testing.attempt import owner
-from jobqueue.testing.hooks import Hooks
-from jobqueue.testing.locks import SQLITE
-from jobqueue.testing.statements import Database, Link, links, restore_later, scratch_problem
+from jobqueue.testing.databases.locks import SQLITE
+from jobqueue.testing.databases.statements import Database, Link, links, restore_later, scratch_problem
+from jobqueue.testing.databases.tables import Tables
+from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.world import World, inside, muted
 from jobqueue.testing.story import CrashTestError
-from jobqueue.testing.tables import Tables
-from jobqueue.testing.world import World, inside, muted
+from jobqueue.testing.workers.attempt import owner
 
 _SHARED = (
     "the job uses a connection or a session that it didn't open. Workers share none: open the session "

@@ -4,13 +4,14 @@ from typing import NoReturn
 
 from jobqueue import PermanentError, RetryAfter
 from jobqueue.arguments import error_text
-from jobqueue.testing.attempt import Attempt, owner
-from jobqueue.testing.delivery import Job
-from jobqueue.testing.error_handling import line_of, slip_in
-from jobqueue.testing.statements import early_sub_tasks, links
+from jobqueue.testing.databases.statements import early_sub_tasks, links
+from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import NO_RETRY, CrashTestError
-from jobqueue.testing.watching import Raises, call_words
-from jobqueue.testing.world import World
+from jobqueue.testing.workers.attempt import Attempt, owner
+from jobqueue.testing.workers.delivery import Job
+from jobqueue.testing.workers.error_handling import line_of, slip_in
+from jobqueue.testing.workers.watching import Raises
+from jobqueue.testing.workers.wording import call_words
 
 SUB_TASK = "sub-task"
 

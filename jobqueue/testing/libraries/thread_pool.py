@@ -8,10 +8,10 @@ from operator import methodcaller
 from types import SimpleNamespace
 from typing import Any, cast
 
-from jobqueue.testing import pools
-from jobqueue.testing.attempt import current
-from jobqueue.testing.hooks import Hooks
-from jobqueue.testing.world import World
+from jobqueue.testing.outside import pools
+from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.world import World
+from jobqueue.testing.workers.attempt import current
 
 Function = Callable[..., Any]
 

@@ -1,0 +1,62 @@
+"""Waiting for a database lock, for `trial.connect` and the ORMs alike.
+
+A frozen worker can hold a lock, and a statement that waited for it would stop the only thread that runs. So the
+database is told not to wait: the statement is undone, the other worker runs, and the statement is tried again.
+"""
+
+from collections.abc import Callable
+from typing import Any
+
+from jobqueue.testing.workers.attempt import Attempt
+from jobqueue.testing.workers.delivery import Delivery
+
+SQLITE, POSTGRES = "sqlite", "postgresql"
+NO_WAIT = {SQLITE: "PRAGMA busy_timeout = 0", POSTGRES: "SET lock_timeout = '5ms'"}
+"""The statement that makes a connection fail instead of waiting. On PostgreSQL, 0 would mean no limit."""
+
+
+def patiently(
+    delivery: Delivery, attempt: Attempt, run: Callable[[], Any], on_lock: Callable[[], object] = lambda: None
+) -> Any:
+    """Call `run`. Whenever it finds a lock taken, call `on_lock`, let the other worker run, and try again.
+
+    In a deadlock the job gets the database's error.
+    """
+    while True:
+        try:
+            return run()
+        except Exception as error:
+            if not is_lock_error(error):
+                raise
+            on_lock()
+            if not delivery.wait_for_other(attempt):
+                raise
+
+
+def in_savepoint(execute: Callable[[str], object], run: Callable[[], Any]) -> Any:
+    """Run a statement of a PostgreSQL transaction. Without a savepoint, a lock timeout would abort it all."""
+    execute("SAVEPOINT crash_test")
+    execute(NO_WAIT[POSTGRES].replace("SET", "SET LOCAL"))
+    try:
+        return run()
+    except Exception as error:
+        if is_lock_error(error):
+            execute("ROLLBACK TO crash_test")
+        raise
+
+
+def is_lock_error(error: BaseException | None) -> bool:
+    """Return whether an error means that a statement would have waited for a lock.
+
+    A job's own NOWAIT fails with the same PostgreSQL code. It doesn't count, since the job must get that error.
+    """
+    has_code = False
+    while error is not None:  # an ORM wraps the driver's error
+        if getattr(error, "sqlite_errorname", "").startswith(("SQLITE_BUSY", "SQLITE_LOCKED")):
+            return True
+        has_code |= "55P03" in {getattr(error, "sqlstate", None), getattr(error, "pgcode", None)}
+        psycopgs = getattr(getattr(error, "diag", None), "source_function", None)
+        if source := psycopgs or getattr(error, "server_source_function", None):
+            return has_code and source == "ProcessInterrupts"  # the server's function that handles timeouts
+        error = error.__cause__
+    return has_code

@@ -1,0 +1,122 @@
+"""Wraps libraries' functions for the duration of one search, and restores them afterwards."""
+
+import importlib
+import importlib.util
+import sys
+import threading
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import ExitStack, contextmanager
+from functools import partial, wraps
+from importlib.machinery import ModuleSpec
+from types import ModuleType, SimpleNamespace
+from typing import TYPE_CHECKING, Any
+
+from jobqueue.testing.outside.world import Findings, World, inside, muted
+
+if TYPE_CHECKING:
+    from jobqueue.testing.workers.delivery import Job
+    from jobqueue.testing.workers.watching import Raises
+
+Wrapper = Callable[..., Any]
+"""A function that replaces a library's; it gets the world, the real function and the call's arguments."""
+
+_ONE_SEARCH = threading.RLock()  # the wrappers are global
+_MISSING = object()
+
+
+class Hooks:
+    """The wrappers of one search.
+
+    Attributes:
+        errors: for each library, what an error and a lost reply raise. `trial.watch` uses them too.
+        adapters: functions that turn a library's job, such as a Celery signature, into ours; or return None.
+        before_run: functions that `trial.run` calls first, with the world.
+    """
+
+    def __init__(self, findings: Findings) -> None:
+        self.findings, self.auto = findings, findings.auto
+        self.errors: dict[str, tuple[Raises, Raises]] = {}
+        self.adapters: list[Callable[[World, Any, int], list[Job] | None]] = []
+        self.before_run: list[Callable[[World], object]] = []
+        self._wrapped: dict[tuple[Any, str], tuple[Callable[[ExitStack], object], object]] = {}
+        self._waiting: dict[str, str] = {}
+
+    @contextmanager
+    def installed(self, libraries: Mapping[str, str]) -> Iterator[None]:
+        """Hook the libraries that are imported, and each other one when the test or a job imports it.
+
+        Args:
+            libraries: for each library's module, the module of ours that has its `install`.
+        """
+        with _ONE_SEARCH, self.findings.cleanup as cleanup:
+            self._waiting = dict(libraries)
+            for name in libraries:
+                if sys.modules.get(name) is not None and name in self._waiting:
+                    self._install(name, self._waiting.pop(name))
+            sys.meta_path.insert(0, self)
+            cleanup.callback(sys.meta_path.remove, self)
+            yield
+
+    def wrap(self, holder: Any, name: str, wrapper: Wrapper, *, any_thread: bool = False) -> None:
+        """Send the test's and the jobs' calls of a function or method through `wrapper`.
+
+        A call in another thread is unwatched I/O. With `any_thread` it goes to the wrapper like any other.
+        """
+        if (holder, name) not in self._wrapped:
+            wrap = partial(self._wrap, holder, name, wrapper, any_thread=any_thread)
+            self._wrapped[holder, name] = wrap, wrap(self.findings.cleanup)
+
+    def replace(self, holder: Any, name: str, value: object, until: ExitStack | None = None) -> None:
+        """Set an attribute of a class or a module until the search ends."""
+        old = vars(holder).get(name, _MISSING)
+        undo = partial(delattr, holder, name) if old is _MISSING else partial(setattr, holder, name, old)
+        setattr(holder, name, value)
+        (until or self.findings.cleanup).callback(undo)
+
+    @contextmanager
+    def on_top(self) -> Iterator[None]:
+        """During the block, re-wrap hooked functions that the test has since patched, as requests-mock does."""
+        with ExitStack() as run:
+            for (holder, name), (wrap, ours) in list(self._wrapped.items()):
+                if getattr(holder, name) is not ours:
+                    wrap(run)
+            yield
+
+    def _wrap(self, holder: Any, name: str, wrapper: Wrapper, until: ExitStack, *, any_thread: bool) -> object:
+        real, what = getattr(holder, name), f"{holder.__name__}.{name}"
+
+        @wraps(real)
+        def call(*args: Any, **kwargs: Any) -> Any:
+            world = World.active
+            if world is None or inside.get() is not None or not (any_thread or world.is_mine(what)):
+                return real(*args, **kwargs)
+            return wrapper(world, real, *args, **kwargs)
+
+        self.replace(holder, name, call, until)
+        return call
+
+    def _install(self, library: str, ours: str) -> None:
+        try:
+            with muted():
+                importlib.import_module(ours).install(self)
+        except Exception as error:  # it matters only if the job uses the library, and the probe notices that
+            words = f"this version of {library} lacks a hook that the crash test needs ({error})"
+            self.findings.unfit[library] = words
+
+    def find_spec(self, name: str, *_: object) -> ModuleSpec | None:
+        """Hook a library as soon as its import has ended. Python asks this for each new module."""
+        if (ours := self._waiting.pop(name, None)) is None:
+            return None
+        spec = importlib.util.find_spec(name)
+        self._waiting[name] = ours  # somebody may only be asking whether it's installed
+        if spec is None or (loader := spec.loader) is None:
+            return spec
+
+        def execute(module: ModuleType) -> None:
+            module.__loader__ = spec.loader = loader
+            loader.exec_module(module)
+            if self._waiting.pop(name, None):
+                self._install(name, ours)
+
+        spec.loader = SimpleNamespace(create_module=loader.create_module, exec_module=execute)  # type: ignore[assignment]
+        return spec

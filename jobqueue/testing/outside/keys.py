@@ -1,0 +1,39 @@
+"""Detects an idempotency key that is used for two different requests."""
+
+from collections.abc import Hashable
+
+from jobqueue.testing.outside.world import World
+
+
+class FirstUses:
+    """Remembers the first request sent with each idempotency key in one run, to detect reuse."""
+
+    def __init__(self) -> None:
+        self._first: dict[Hashable, tuple[object, str]] = {}
+
+    def conflict(self, receiver: Hashable, key: str, request: object, words: str) -> str:
+        """Record a request; return a message if its key was used for a different one before, else ""."""
+        first, first_words = self._first.setdefault((receiver, key), (request, words))
+        if first == request:
+            return ""
+        return (
+            f"The idempotency key {key!r} is used for two different requests: {first_words}, and {words}. "
+            "A receiver refuses or ignores the second one. Give each request its own key, and send the same "
+            "content in each attempt."
+        )
+
+
+def doubt_reuse(world: World, receiver: str, name: str, conflict: str) -> bool:
+    """Warn that a value which may be no idempotency key, such as a `client_token`, came with another request.
+
+    Returns:
+        Whether to count that request as an effect of its own. That's so if a run without faults reuses the
+        value too, as it would a credential. Otherwise the request is taken for a retry of the first one.
+    """
+    world.warn(
+        f'{conflict} If {name} is no idempotency key, pass ignore=["{name}"].', about=f"{receiver} {name}"
+    )
+    credentials = world.shared("keys that are reused without a fault", set[tuple[str, str]])
+    if not world.delivery.story.plan:
+        credentials.add((receiver, name))
+    return (receiver, name) in credentials

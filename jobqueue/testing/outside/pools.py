@@ -1,0 +1,111 @@
+"""With `auto`: work that a job gives to a thread pool runs at once in the job's thread, where it makes steps.
+
+That's true to life only if the job waits for the work, so a job that doesn't is refused.
+"""
+
+import asyncio
+import inspect
+from collections.abc import Callable
+from concurrent.futures import Future
+from typing import Any
+
+from jobqueue.testing.outside.world import World, is_plumbing
+from jobqueue.testing.story import UnwatchedError
+from jobqueue.testing.workers.attempt import Attempt, current
+from jobqueue.testing.workers.call_sites import users_line
+
+_WAITING = (
+    *(f"concurrent.futures._base.{name}" for name in ("result", "exception", "wait", "as_completed")),
+    "asyncio.futures.",
+)
+
+
+class Work(Future[Any]):
+    """The future of pool work that ran at once in the job's thread. It records whether the job waits for it."""
+
+    def __init__(self, world: World, attempt: Attempt, pool: object) -> None:
+        self.world, self.attempt, self.pool = world, attempt, pool
+        self.where, self.is_awaited, self.ended_at = users_line(inspect.currentframe()), False, 0
+        self._counts_waits = False
+        super().__init__()
+
+    @property
+    def _condition(self) -> Any:
+        # `wait` and `as_completed` call no method of a future, but each way to wait takes this lock.
+        if self._counts_waits and is_plumbing(inspect.currentframe(), _WAITING):
+            self.awaited()
+        return vars(self)["condition"]
+
+    @_condition.setter
+    def _condition(self, condition: Any) -> None:
+        vars(self)["condition"] = condition
+
+    def add_done_callback(self, fn: Callable[[Future[Any]], object]) -> None:
+        """Add a callback. That counts as waiting for the work only if asyncio adds it for an `await`."""
+        self._counts_waits = is_plumbing(inspect.currentframe(), _WAITING)
+        super().add_done_callback(fn)
+        self._counts_waits = True
+
+    def run(self, work: Callable[[], object]) -> None:
+        """Do the work as a pool's thread does: outside any event loop, and keeping its error for later."""
+        loop = asyncio._get_running_loop()  # noqa: SLF001 - exported
+        asyncio._set_running_loop(None)  # noqa: SLF001 - exported
+        try:
+            self.set_result(work())
+        except Exception as error:
+            self.set_exception(error)
+        finally:
+            asyncio._set_running_loop(loop)  # noqa: SLF001 - exported
+        self.ended_at, self._counts_waits = len(self.world.delivery.story.lines), True
+
+    def awaited(self) -> None:
+        """Record that the job waits. Warn if it has changed something first: a real pool could be slower."""
+        if self.is_awaited:
+            return
+        self.is_awaited, story = True, self.world.delivery.story
+        since = max(work.ended_at for work in _given(self.world))
+        early = [line for line in story.lines[since:] if line.changed and not story.plan]
+        if early:
+            self.world.warn(
+                f"The job makes {early[0].name} ({early[0].where}) before it waits for the thread pool of "
+                f"{self.where}. The test ran the pool's work first, and a real pool may not. Wait first."
+            )
+
+
+def submit(world: World, pool: object, work: Callable[[], object], set_up: Callable[[], object]) -> Work:
+    """Run a piece of a pool's work. `set_up` is the pool's initializer, which runs once in each attempt."""
+    attempt = current.get()
+    assert attempt is not None  # noqa: S101 - only a job gets here
+    future = Work(world, attempt, pool)
+    is_first = not any(one.pool is pool and one.attempt is attempt for one in _given(world))
+    _given(world).append(future)
+    if is_first:
+        world.findings.pool_at = future.where
+        world.note(
+            f"The thread pool's work ({future.where}) ran in the job's own thread and on its connections, one "
+            "piece after another. Races inside the pool weren't tried."
+        )
+        set_up()
+    future.run(work)
+    return future
+
+
+def join(world: World, pool: object) -> None:
+    """Record that the running job waits for all that it has given to a pool."""
+    for work in _given(world):
+        if work.pool is pool and work.attempt is current.get():
+            work.awaited()
+
+
+def check(world: World) -> None:
+    """Raise `UnwatchedError` if, in a run without faults, a job completed without waiting for its pool."""
+    for work in [] if world.delivery.story.plan else _given(world):
+        if not work.is_awaited and work.attempt.error is None:
+            raise UnwatchedError(
+                f"the job uses a thread pool at {work.where}, and doesn't wait for that work. A crash after "
+                "its report would lose the work. Wait for the result, or submit the work as a job."
+            )
+
+
+def _given(world: World) -> list[Work]:
+    return world.once("pools' work", list[Work])

@@ -1,0 +1,147 @@
+"""A profile function that sees each call of a job, and notices those that no hook or audit event reports.
+
+It's slow, so it usually watches only one run, without a fault.
+"""
+
+import io
+import os
+from functools import cache
+from types import CodeType, FrameType
+from typing import Any, cast
+
+from jobqueue.testing import guesses
+from jobqueue.testing.outside import files, unwatched_fakes
+from jobqueue.testing.outside.guards import USE_CONNECT, notice
+from jobqueue.testing.outside.world import World, inside, is_plumbing
+from jobqueue.testing.story import CrashTestError
+from jobqueue.testing.workers.attempt import current
+from jobqueue.testing.workers.call_sites import is_users, place, users_line
+
+
+def probe(frame: FrameType, event: str, function: Any) -> None:
+    """Inspect one call or return in a job; this is the function for `sys.setprofile`."""
+    if inside.get() is not None or (world := World.active) is None:
+        return
+    if event == "return":
+        _returns(world, frame)
+    if event not in {"call", "c_call"}:
+        return
+    caller = frame if event == "c_call" else frame.f_back
+    if caller is not None and is_users(caller.f_code.co_filename):
+        world.findings.lines_run.add(place(caller))
+        if world.auto and current.get() is not None:
+            _users_call(world, caller, frame, function)
+    if event == "c_call":
+        _call_into_c(world, frame, function)
+    elif (world.findings.unfit or _sends(frame.f_code.co_name)) and current.get() is not None:
+        _call(world, frame, str(frame.f_globals.get("__name__")))
+
+
+def _users_call(world: World, caller: FrameType, frame: FrameType, function: Any) -> None:
+    """Notice a job's line that reads the clock, makes a random value, or calls a fake that isn't watched."""
+    findings, name = world.findings, frame.f_code.co_name if function is None else function.__name__
+    if name in guesses.CLOCK_FUNCTIONS or name == "read_clock":  # the stand-in from story_time.py
+        findings.reads_clock_at[place(caller)] = None
+    elif guesses.RANDOM_FUNCTION.fullmatch(name):
+        findings.draws_token_at = findings.draws_token_at or place(caller)
+    elif function is None:
+        unwatched_fakes.entered(world, frame, caller)
+    else:
+        unwatched_fakes.calls_builtin(world, caller, function)
+
+
+def _call(world: World, frame: FrameType, module: str) -> None:
+    """Report a call that can't be watched: into an unsupported library version, or to send a message.
+
+    The second case covers queue and mail libraries for which the crash test has no hooks.
+    """
+    unfit = [words for name, words in world.findings.unfit.items() if f"{module}.".startswith(f"{name}.")]
+    sender = _sender(frame.f_code, module)
+    if not (unfit or sender) or is_plumbing(frame, files.PLUMBING):
+        return
+    if unfit and world.auto:
+        where = _entry(frame, module.partition(".")[0])
+        words = f"{unfit[0]}. The job uses it at {where}. Its calls would go unseen"
+        world.refuse(CrashTestError(f"{words}, so there is no verdict."))
+    elif unfit:
+        world.unwatched(unfit[0])
+    elif guesses.KNOWN_SENDER.match(module):
+        _warn(world, frame, sender)
+    else:  # it may only wrap a library that has a hook, and then it makes a step
+        _sending(world)[frame] = sender, len(world.delivery.story.lines)
+
+
+def _returns(world: World, frame: FrameType) -> None:
+    if is_users(frame.f_code.co_filename):
+        unwatched_fakes.left(world, frame)
+    if _sends(frame.f_code.co_name) and (call := _sending(world).pop(frame, None)):
+        sender, lines = call
+        if lines == len(world.delivery.story.lines):
+            _warn(world, frame, sender)
+
+
+def _sending(world: World) -> dict[FrameType, tuple[str, int]]:
+    """Return the calls in progress that seem to send a message, by frame.
+
+    Each value is the library's name, and the length of `story.lines` when the call began.
+    """
+    return world.once("sending", dict[FrameType, tuple[str, int]])
+
+
+def _warn(world: World, frame: FrameType, sender: str) -> None:
+    if not world.auto:
+        world.unwatched(f"sends through {sender}")
+        return
+    world.warn(
+        f"The job sends through {sender} at {_entry(frame, sender)}, and the crash test has no hook for that. "
+        "A lost or repeated message can go unnoticed. Watch the function that sends, with "
+        'trial.patch("module.function", Mock()).'
+    )
+
+
+@cache  # the probe asks at each call and each return
+def _sends(function: str) -> bool:
+    return guesses.SENDING_FUNCTION.fullmatch(function) is not None
+
+
+def _sender(code: CodeType, module: str) -> str:
+    """Return the library's name if this function sends a message for a queue or mail library; else ""."""
+    if not _sends(code.co_name):
+        return ""
+    if known := guesses.KNOWN_SENDER.match(module):
+        return known[0]
+    return (
+        module.partition(".")[0]
+        if guesses.LIKELY_SENDER.match(module) and not is_users(code.co_filename)
+        else ""
+    )
+
+
+def _entry(frame: FrameType, library: str) -> str:
+    """Return the user's line that called a library, even if the library is vendored in the user's project."""
+    while frame.f_back and str(frame.f_globals.get("__name__")).startswith(library):
+        frame = frame.f_back
+    return users_line(frame)
+
+
+def _call_into_c(world: World, frame: FrameType, function: Any) -> None:
+    """Record it if a job's call of a C function does something that the crash test can't watch or imitate.
+
+    That's a call of a database driver or another client, a write to a file that was already open, or `getpid`.
+    """
+    target, name = getattr(function, "__self__", None), function.__name__
+    packages = _packages(cast("type", type(target)))
+    if packages & guesses.DATABASE_DRIVERS and name.startswith(("execute", "query", "callproc", "copy")):
+        notice(world, "uses a database driver", USE_CONNECT)
+    elif packages & guesses.C_CLIENTS:
+        notice(world, f"calls {type(target).__name__}.{name}")
+    elif name.startswith("write") and isinstance(target, io.IOBase) and files.is_unwatched(target, frame):
+        notice(world, "writes to an open file", "Open the file inside the job.")
+    elif function is os.getpid:
+        is_a_lock = guesses.LOCK_MODULE.search(str(frame.f_globals.get("__name__"))) is not None
+        world.findings.asks_for_pid |= is_a_lock or is_users(frame.f_code.co_filename)
+
+
+@cache
+def _packages(kind: type) -> frozenset[str]:
+    return frozenset(str(base.__module__).partition(".")[0] for base in kind.__mro__)

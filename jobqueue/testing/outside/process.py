@@ -1,0 +1,135 @@
+"""Gives each simulated worker, which is a thread, its own signal handlers and logging locks.
+
+A real worker is a process. A thread can't have its own process id, so a run that depends on one isn't judged.
+"""
+
+import inspect
+import logging
+import os
+import re
+import signal
+import sys
+from collections.abc import Callable
+from contextlib import suppress
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.world import World, muted
+from jobqueue.testing.workers.attempt import owner
+from jobqueue.testing.workers.call_sites import users_line
+
+_LONGEST_LOCK_FILE = 1000
+
+
+def install(hooks: Hooks) -> None:
+    """Hook the signals and the logging handlers."""
+    native = sys.modules["_signal"]  # `from signal import signal` ends up here too
+    for holder, name, in_a_job in (
+        (native, "signal", _set_handler),
+        (native, "getsignal", _get_handler),
+        (signal, "raise_signal", _raise),
+        (os, "kill", _kill),
+        (signal, "alarm", lambda *_: 0),
+        (signal, "setitimer", lambda *_: (0.0, 0.0)),
+        (signal, "set_wakeup_fd", lambda *_, **__: -1),
+        (signal, "siginterrupt", lambda *_: None),
+    ):
+        if hasattr(holder, name):  # Windows lacks some
+            hooks.wrap(holder, name, partial(_in_a_job, in_a_job), any_thread=True)
+    hooks.wrap(logging.Handler, "handle", partial(_handle, hooks), any_thread=True)
+
+
+def _in_a_job(
+    ours: Callable[..., Any], world: World, real: Callable[..., Any], *args: Any, **kwargs: Any
+) -> Any:
+    return real(*args, **kwargs) if owner.get() is None else ours(world, real, *args, **kwargs)
+
+
+# -- signals -------------------------------------------------------------------------------------------------
+
+
+def _handlers(world: World) -> dict[int, Any]:
+    return world.once(("signals", owner.get()), dict[int, Any])
+
+
+def _set_handler(world: World, _real: object, number: int, handler: object) -> object:
+    where = users_line(inspect.currentframe())
+    world.note(f"The job sets a signal handler at {where}. The test sends no signal, and no alarm goes off.")
+    if (attempt := owner.get()) is not None and number == getattr(signal, "SIGALRM", None):
+        # `from signal import alarm` gets past the hook, and a real alarm would end the test's process.
+        attempt.cleanup.callback(_reset_timer, signal.getitimer(signal.ITIMER_REAL))
+    old, _handlers(world)[number] = _get_handler(world, None, number), handler
+    return old
+
+
+def _reset_timer(timer: tuple[float, float]) -> None:
+    with muted():
+        signal.setitimer(signal.ITIMER_REAL, *timer)
+
+
+def _get_handler(world: World, _real: object, number: int) -> object:
+    return _handlers(world).get(number, int(signal.SIG_DFL))
+
+
+def _raise(world: World, real: Callable[[int], object], number: int) -> None:
+    if number not in _handlers(world):
+        real(number)
+    elif callable(handler := _handlers(world)[number]):
+        handler(number, inspect.currentframe())
+
+
+def _kill(world: World, real: Callable[[int, int], object], pid: int, number: int) -> None:
+    if pid != os.getpid():
+        real(pid, number)
+    elif number:
+        _raise(world, partial(real, pid), number)
+    else:  # signal 0 asks whether a process lives
+        world.reads_pid_at = users_line(inspect.currentframe())
+
+
+# -- the process id ------------------------------------------------------------------------------------------
+
+
+def has_pid(text: str) -> bool:
+    """Return whether a text has this process's id as a word."""
+    return re.search(rf"(?<!\d){os.getpid()}(?!\d| row)", text) is not None
+
+
+def notice_read(world: World, file: object) -> None:
+    """Notice a job that has asked for its process id, and now opens a file that holds it."""
+    if world.findings.asks_for_pid and owner.get() is not None and isinstance(file, str | Path):
+        with muted(), suppress(OSError):
+            path = Path(file)
+            is_small = path.is_file() and path.stat().st_size <= _LONGEST_LOCK_FILE
+            if is_small and has_pid(path.read_text("latin-1")):
+                world.reads_pid_at = users_line(inspect.currentframe())
+
+
+# -- logging -------------------------------------------------------------------------------------------------
+
+
+class _HandlersLock:
+    """A logging handler's lock that workers skip. A worker that froze while it logs would stop the others."""
+
+    def __init__(self, lock: Any) -> None:
+        self._lock = lock
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._lock, name)
+
+    def acquire(self, *args: Any, **kwargs: Any) -> bool:
+        return owner.get() is not None or bool(self._lock.acquire(*args, **kwargs))
+
+    def release(self, *_: object) -> None:
+        if owner.get() is None:
+            self._lock.release()
+
+    __enter__, __exit__ = acquire, release
+
+
+def _handle(hooks: Hooks, _world: World, real: Callable[..., Any], handler: Any, record: object) -> Any:
+    if owner.get() is not None and handler.lock and not isinstance(handler.lock, _HandlersLock):
+        hooks.replace(handler, "lock", _HandlersLock(handler.lock))
+    return real(handler, record)

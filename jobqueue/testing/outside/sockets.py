@@ -1,0 +1,93 @@
+"""With `auto`: refuses every socket that leads to another machine, whichever library opens it.
+
+Each run would repeat the call on a real service. Both the host's name and its address must be local: a real
+service's name can lead to a tunnel or a proxy on this machine.
+"""
+
+import inspect
+import ipaddress
+import socket
+import sys
+import threading
+from collections.abc import Callable
+from contextlib import suppress
+from typing import Any
+
+from jobqueue.testing.outside import files
+from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.world import World, inside, is_plumbing
+from jobqueue.testing.workers.attempt import current, owner
+
+EVENTS = {"socket.connect", "socket.sendto", "socket.sendmsg", "socket.getaddrinfo"}
+PLUMBING = (
+    "ipykernel.",  # `print` in a notebook
+    "socket.socketpair",
+    "socket._fallback_socketpair",
+    "asyncio.selector_events._write_to_self",
+    "asyncio.proactor_events._write_to_self",
+)
+# A test's database can be on any machine: its name says that it's a test's.
+_ALLOWED = (*files.PLUMBING, *PLUMBING, "sqlalchemy.", "django.db.backends.", "psycopg", "asyncpg.", "pg8000.")
+
+
+def install(hooks: Hooks, audit: Callable[[str, tuple[Any, ...]], None]) -> None:
+    """Wrap socket sends and name look-ups so that they call `audit`; Python's audit events miss some."""
+
+    def reporting(real: Callable[..., Any], event: str) -> Callable[..., Any]:
+        def call(*args: Any, **kwargs: Any) -> Any:
+            audit(event, (args[0] if args else kwargs.get("host"), None))
+            return real(*args, **kwargs)
+
+        return call
+
+    ssl = sys.modules.get("ssl")
+    for kind in (socket.socket, *([ssl.SSLSocket] if ssl else [])):
+        for method in ("send", "sendall"):
+            hooks.replace(kind, method, reporting(getattr(kind, method), "socket.sendto"))
+    if hooks.auto:
+        hooks.replace(socket, "getaddrinfo", reporting(socket.getaddrinfo, "socket.getaddrinfo"))
+
+
+def is_local(host: str) -> bool:
+    """Return whether a host is this machine."""
+    try:
+        address = ipaddress.ip_address(host)
+    except ValueError:
+        return not host or host.lower().rstrip(".").rpartition(".")[2] == "localhost"
+    address = getattr(address, "ipv4_mapped", None) or address
+    return address.is_loopback or address.is_unspecified
+
+
+def helpers(world: World) -> set[threading.Thread]:
+    """Return the threads that a watched function has started. Their sockets are the job's too."""
+    return world.once("helper threads", set[threading.Thread])
+
+
+def keep_local(world: World, event: str, args: tuple[Any, ...]) -> None:
+    """Refuse a socket call of the test or a job, unless it stays on this machine."""
+    is_ours = owner.get() is not None or inside.get() is not None or world.is_tests_thread()
+    if not world.auto or not (is_ours or threading.current_thread() in helpers(world)):
+        return
+    if event == "socket.getaddrinfo":
+        if inside.get() is None and current.get() is not None:
+            return  # a look-up changes nothing, and the job's own socket is refused wherever it leads
+        host = args[0]
+    elif (host := _peer(*args[:2])) is None:
+        return
+    name = host.decode() if isinstance(host, bytes) else str(host or "")
+    remote = next((one for one in (inside.get() or "", name) if not is_local(one)), None)
+    if remote is not None and not is_plumbing(inspect.currentframe(), _ALLOWED):
+        world.unsupported(
+            f"a real call goes to {remote}",
+            "Each story would repeat it. Answer it with a fake, a mock such as responses, or a server on "
+            "localhost. moto doesn't answer a client with its own endpoint, or one made before moto's import.",
+        )
+
+
+def _peer(connection: socket.socket, address: Any) -> object:
+    """Return the host that a socket talks to; None for a Unix socket."""
+    if connection.family not in {socket.AF_INET, socket.AF_INET6}:
+        return None
+    with suppress(OSError):  # it isn't connected
+        return (address or connection.getpeername())[0]
+    return ""

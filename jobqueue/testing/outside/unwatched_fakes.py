@@ -1,0 +1,74 @@
+"""Warns of fakes installed with `monkeypatch` or `mock.patch`, whose calls the crash test doesn't watch."""
+
+import linecache
+import re
+from itertools import islice
+from types import FrameType
+
+from jobqueue.testing import guesses
+from jobqueue.testing.outside.effects import is_named
+from jobqueue.testing.outside.world import World
+from jobqueue.testing.workers.call_sites import is_users, place
+from jobqueue.testing.workers.watching import state_of
+
+
+def entered(world: World, frame: FrameType, caller: FrameType) -> None:
+    """When a job calls what looks like a fake, copy the fake's data so that `left` can detect a change."""
+    code, calling = frame.f_code, caller.f_code
+    if not is_users(code.co_filename) or code.co_name in {"__init__", "__post_init__", "<module>"}:
+        return
+    enters_test_file = guesses.is_test_file(code.co_filename) and not guesses.is_test_file(calling.co_filename)
+    is_fake = guesses.is_test_code(code.co_qualname) or enters_test_file
+    if is_fake and not guesses.is_test_code(calling.co_qualname):
+        # A plain argument is the job's own data.
+        data = [frame.f_locals.get(name) for name in ("self", *code.co_freevars)]
+        data += [one for name in code.co_names if not callable(one := frame.f_globals.get(name))]
+        _running(world)[frame] = data, state_of(data), len(world.delivery.story.lines)
+
+
+def left(world: World, frame: FrameType) -> None:
+    """When an unwatched fake returns, warn if it changed its data or has a name such as `send`.
+
+    There is no warning if the fake made a watched call.
+    """
+    if (call := _running(world).pop(frame, None)) is None or (caller := frame.f_back) is None:
+        return
+    data, before, lines = call
+    name = _called_name(caller)
+    acts = state_of(data) != before or guesses.ACTION_VERB.fullmatch(name.rpartition(".")[2].partition("_")[0])
+    if acts and lines == len(world.delivery.story.lines):
+        _warn(world, caller, name or frame.f_code.co_name)
+
+
+def calls_builtin(world: World, caller: FrameType, function: object) -> None:
+    """Warn if a job calls a list's `append` that stands in for one of its module's functions."""
+    if getattr(function, "__name__", "") == "append":
+        for name in caller.f_code.co_names:
+            if caller.f_globals.get(name) is function:
+                _warn(world, caller, name)
+
+
+def _warn(world: World, caller: FrameType, name: str) -> None:
+    if not is_named(world.findings.ignore, name):
+        world.warn(
+            f"The job calls {name} ({place(caller)}), a fake that isn't watched. No fault strikes there, and "
+            'its calls aren\'t compared. Put it in place with trial.patch("module.name", fake). If a repeated '
+            f'call does no harm, pass ignore=["{name}"].',
+            about=place(caller),
+        )
+
+
+def _called_name(frame: FrameType) -> str:
+    """Return the name that a frame is calling, as its source has it. A fake's own name is often `<lambda>`."""
+    number, _, column, _ = next(islice(frame.f_code.co_positions(), frame.f_lasti // 2, None))
+    source = linecache.getline(frame.f_code.co_filename, number or 0).encode()[column:]  # columns count bytes
+    found = re.match(r"(?:await )?([\w.]+)\(", source.decode(errors="replace"))
+    return found[1] if found else ""
+
+
+def _running(world: World) -> dict[FrameType, tuple[object, object, int]]:
+    """Return the calls to unwatched fakes that are in progress, by frame.
+
+    Each value is the fake's data, plus a copy of that data and the length of `story.lines` when the call began.
+    """
+    return world.once("unwatched fakes", dict[FrameType, tuple[object, object, int]])

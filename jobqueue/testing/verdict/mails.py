@@ -1,0 +1,43 @@
+"""Warns of a repeated mail that the job could have avoided.
+
+No order of steps sends a mail exactly once, so the comparison lets each fault repeat one. But two kinds of run
+have no mail in flight when their fault strikes, and a job can get through those without a duplicate.
+"""
+
+from collections import Counter
+
+from jobqueue.testing.outside.effects import MAIL
+from jobqueue.testing.outside.world import Findings
+from jobqueue.testing.story import CRASH, OVERLAP, REPORT, Story, faults_of
+
+RECORD_IT = "Record each mail right after it's sent, and skip those that are recorded."
+LOCK_IT = (
+    "Hold a lock from the check until the mail is recorded: lock the row in a transaction, or take a lock with "
+    "a timeout and retry while it's taken."
+)
+
+
+def warn_if_avoidable(story: Story, findings: Findings) -> None:
+    """Given a run that passed with a repeated mail, warn if the job could have avoided the repeat."""
+    mails = [line for line in story.steps if line.subject == MAIL and line.changed]
+    if not mails:
+        return
+    times_sent = Counter(mail.words for mail in mails)
+    where = max(mails, key=lambda mail: times_sent[mail.words]).where
+
+    if is_only_overlap(story):
+        findings.warnings.setdefault(
+            f"mail race {where}",
+            f"Two jobs that overlap both send the mail at {where}, although nothing fails. {LOCK_IT}",
+        )
+    elif all(move == CRASH and story.points[index][0] == REPORT for index, move in story.plan):
+        findings.warnings.setdefault(
+            f"mail without a guard {where}",
+            f"If a job is delivered again after its last step, the mail at {where} is sent again. {RECORD_IT} "
+            'If a second mail does no harm, pass ignore=["mail"], and assert that one was sent.',
+        )
+
+
+def is_only_overlap(story: Story) -> bool:
+    """Return whether jobs overlap in a run, and no worker or call fails."""
+    return set(faults_of(story.plan)) == {OVERLAP}

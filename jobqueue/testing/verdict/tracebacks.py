@@ -1,0 +1,41 @@
+"""Cuts the libraries' frames out of the tracebacks that a test runner prints above a verdict."""
+
+from types import TracebackType
+
+from jobqueue.testing.workers.call_sites import is_users
+from jobqueue.testing.workers.garbage import chain
+
+
+def keep_users_frames(error: BaseException) -> None:
+    """Leave only the user's frames in an error and in those that led to it.
+
+    An earlier error that never reached the user's code is dropped, such as urllib3's behind one of requests.
+    """
+    errors = chain(error)
+    shortened = {id(link): _users_entries(link.__traceback__) for link in errors}
+    for link in errors:
+        link.__traceback__ = shortened[id(link)] or link.__traceback__
+
+        earlier = _led_to(link)
+        if earlier is None or shortened[id(earlier)]:
+            continue
+        link.__cause__ = next((cause for cause in chain(earlier) if shortened[id(cause)]), None)
+
+
+def _led_to(error: BaseException) -> BaseException | None:
+    """Return the error that Python prints before this one."""
+    return error.__cause__ if error.__suppress_context__ else error.__context__
+
+
+def _users_entries(entry: TracebackType | None) -> TracebackType | None:
+    """Return a copy of a traceback with only the user's frames; None if it has none."""
+    entries = []
+    while entry is not None:
+        if is_users(entry.tb_frame.f_code.co_filename):
+            entries.append(entry)
+        entry = entry.tb_next
+
+    copy = None
+    for kept in reversed(entries):
+        copy = TracebackType(copy, kept.tb_frame, kept.tb_lasti, kept.tb_lineno)
+    return copy

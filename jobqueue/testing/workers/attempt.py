@@ -1,0 +1,204 @@
+"""One attempt at a job, in a thread that runs only when it's its turn.
+
+A thread is how Python freezes a function in the middle. Only one thread runs at a time, so the operating
+system's scheduler decides nothing, and a run is the same on every machine.
+"""
+
+import contextlib
+import ctypes
+import inspect
+import sys
+import threading
+import traceback
+from collections.abc import Callable, Iterable
+from contextvars import Context, ContextVar, copy_context
+from queue import Empty, SimpleQueue
+from types import FrameType
+from typing import TYPE_CHECKING, Any, NoReturn
+
+from jobqueue import Lease
+from jobqueue.handler_threads import finished
+from jobqueue.testing.workers import garbage
+from jobqueue.testing.workers.call_sites import file_name, place, users_line
+from jobqueue.testing.workers.context import inherit
+
+if TYPE_CHECKING:
+    from jobqueue.testing.story import Line
+
+current: ContextVar["Attempt | None"] = ContextVar("attempt", default=None)
+"""The attempt whose code is running. It's None in the test itself, and inside a watched call."""
+
+owner: ContextVar["Attempt | None"] = ContextVar("owner", default=None)
+"""Like `current`, but it stays set inside a watched call."""
+
+Profile = Callable[[FrameType, str, Any], object]
+
+_MOST_CAUGHT = 20
+
+
+class Killed(BaseException):
+    """Raised in a crashed worker's thread to end it.
+
+    It isn't a subclass of `Exception`, so a job's `except Exception` doesn't catch it.
+    """
+
+
+class Attempt:
+    """One delivery of a job to a worker.
+
+    Attributes:
+        cleanup: what ends with the attempt, such as its connections. It runs in the attempt's thread.
+        locks: the watched locks that it holds.
+        repeats: how often each call had the same outcome in this turn, to notice a worker that polls.
+        blocked_at: the run's progress counter when this attempt last found a lock taken.
+        call: the innermost step that is in progress.
+        met_error: whether the crash test has injected an error into one of its steps.
+        injected: the errors that the crash test has raised in it.
+        is_slow: whether it was paused without losing its lease.
+    """
+
+    def __init__(
+        self, lease: Lease, job: int, work: Callable[[], object], profile: Profile | None = None
+    ) -> None:
+        self.lease, self.job = lease, job
+        self.error: BaseException | None = None
+        self.is_dead = self.has_ended = self.met_error = self.is_slow = False
+        self.call: Line | None = None
+        self.injected: list[BaseException] = []
+        self.cleanup = contextlib.ExitStack()
+        self.locks: list[Any] = []
+        self.repeats: dict[tuple[str, str], int] = {}
+        self.blocked_at: int | None = None
+        self._caught = 0
+        # Two signals. Unlike `Semaphore`, `SimpleQueue` is written in C, and every story waits on these.
+        self._turn: SimpleQueue[None] = SimpleQueue()
+        self._paused: SimpleQueue[None] = SimpleQueue()
+        self._thread = threading.Thread(
+            target=self._run,
+            args=(work, profile, copy_context()),
+            name=f"crash test worker {lease.worker_id}",
+            daemon=True,
+        )
+
+    # -- called by the test's thread ---------------------------------------------------------------------
+
+    def resume(self) -> None:
+        """Start or wake the attempt's thread, which runs until it pauses or ends."""
+        self.repeats.clear()
+        if self._thread.ident is None:
+            self._thread.start()
+        else:
+            self._turn.put(None)
+
+    def wait(self, millis: int) -> bool:
+        """Wait for the attempt to pause or end; return False if it's still running after `millis`."""
+        try:
+            self._paused.get(timeout=millis / 1000)
+        except Empty:
+            return False
+        if self.has_ended:
+            self._thread.join()
+            copy_context().run(self._collect)  # the thread's local data went only with the thread
+        return True
+
+    def position(self) -> str:
+        """Return the file and line that the job is running."""
+        frame = sys._current_frames().get(self._thread.ident or 0)  # noqa: SLF001 - documented
+        return users_line(frame) or place(frame)
+
+    def is_importing(self) -> bool:
+        """Return whether the job is importing a module, which can take long without being a hang."""
+        frames = traceback.walk_stack(sys._current_frames().get(self._thread.ident or 0))  # noqa: SLF001
+        return any(frame.f_code.co_filename == "<frozen importlib._bootstrap>" for frame, _ in frames)
+
+    def kill(self, millis: int, *, is_running: bool) -> None:
+        """End the thread, and wait up to `millis` for that. Nothing can end a call that blocks in C."""
+        self.is_dead = True
+        if self._thread.is_alive():
+            if is_running:  # it may never reach another step
+                _interrupt(self._thread.ident or 0)
+            self._turn.put(None)
+            self._thread.join(millis / 1000)
+            if self.has_ended:
+                copy_context().run(self._collect)
+        if is_running and self._thread.is_alive():
+            # Until some thread gets such an exception, Python 3.11 spins in every thread that is profiled.
+            with contextlib.suppress(Killed):
+                _interrupt(threading.get_ident())
+                while True:
+                    pass
+
+    # -- called by the attempt's own thread --------------------------------------------------------------
+
+    def is_own_thread(self) -> bool:
+        """Return whether the caller runs in the attempt's own thread, and not in one that the job uses."""
+        return threading.current_thread() is self._thread
+
+    def pause(self) -> None:
+        """Give control back to the test's thread, and block until `resume`; raise `Killed` if dead."""
+        self._paused.put(None)
+        self._turn.get()
+        if self.is_dead:
+            self.die()
+
+    def die(self) -> NoReturn:
+        """Simulate the worker's death by raising `Killed`; any step in a `finally` block raises it again."""
+        self.is_dead = True
+        self._caught += 1
+        if self._caught > _MOST_CAUGHT and self.is_own_thread():
+            # A loop around a bare `except:` catches this forever. A trace function can raise in the handler.
+            sys.settrace(lambda *_: None)
+            for frame, _ in traceback.walk_stack(inspect.currentframe()):
+                if file_name(frame.f_code.co_filename):
+                    frame.f_trace = _raise_on_a_line
+        self.injected.append(Killed())
+        raise self.injected[-1]
+
+    def _run(self, work: Callable[[], object], profile: Profile | None, context: Context) -> None:
+        try:
+            with self.cleanup:
+                inherit(context, self.cleanup)
+                current.set(self)
+                owner.set(self)
+                if profile is not None:
+                    sys.setprofile(profile)
+                try:
+                    finished(work())
+                except BaseException as error:
+                    self.error = error
+                # Before the connections close, because a finalizer can use them.
+                copy_context().run(self._collect, self.injected + ([] if self.error is None else [self.error]))
+        except BaseException as error:  # SystemExit too: a job ends its attempt, never the test
+            self.error = error
+        finally:
+            while self.is_dead and self.locks:  # a process's locks die with it
+                self.locks.pop().release()
+            self.has_ended = True
+            self._paused.put(None)
+
+    def _collect(self, errors: Iterable[BaseException] = ()) -> None:
+        """Collect the job's garbage, which runs finalizers such as `__del__`.
+
+        A crashed worker's finalizers are stopped at their first step. A live worker's take effect, but their
+        calls don't count as steps, because a real collector could run them at any moment.
+        """
+        owner.set(self)
+        current.set(self if self.is_dead else None)
+        garbage.collect(errors, quietly=is_struck())
+
+
+def is_struck() -> bool:
+    """Return whether the running attempt has been hit by an injected crash or error."""
+    attempt = owner.get()
+    return attempt is not None and (attempt.is_dead or attempt.met_error)
+
+
+def _interrupt(thread: int) -> None:
+    """Raise `Killed` in a thread, as soon as it runs Python code."""
+    ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread), ctypes.py_object(Killed))
+
+
+def _raise_on_a_line(_frame: FrameType, event: str, _argument: object) -> Any:
+    if event == "line":
+        raise Killed
+    return _raise_on_a_line

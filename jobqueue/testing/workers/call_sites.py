@@ -1,0 +1,69 @@
+"""Finds the line of the user's code that made a call, to name it in a report."""
+
+import asyncio
+import contextlib
+import sys
+import threading
+from functools import cache
+from pathlib import Path
+from types import FrameType
+
+from jobqueue.handler_threads import finished
+
+_CRASH_TEST = Path(__file__).parents[1]
+_PLUMBING = {contextlib.__file__, threading.__file__, finished.__code__.co_filename}
+
+
+def place(frame: FrameType | None) -> str:
+    """Return the innermost file and line of a stack that belongs to the job."""
+    while frame is not None:
+        if file_name(frame.f_code.co_filename) is not None:
+            return file_and_line(frame.f_code.co_filename, frame.f_lineno)
+        frame = frame.f_back
+    return ""
+
+
+def file_and_line(path: str, number: int) -> str:
+    """Return "file.py:12" for a report; "" for the crash test's own code and the event loop's."""
+    return f"{name}:{number}" if (name := file_name(path)) else ""
+
+
+def users_line(frame: FrameType | None) -> str:
+    """Return the innermost file and line of a stack that isn't in a library."""
+    while frame is not None and not is_users(frame.f_code.co_filename):
+        frame = frame.f_back or _awaiting_frame(frame)
+    return place(frame)
+
+
+def _awaiting_frame(root: FrameType) -> FrameType | None:
+    """Return the frame that awaits an async SQLAlchemy statement; None for any other stack.
+
+    Async SQLAlchemy runs each statement in a greenlet, whose stack begins at `root` and lacks the caller.
+    """
+    greenlet = sys.modules.get("greenlet")
+    is_sqlalchemys = str(root.f_globals.get("__name__")).startswith("sqlalchemy.")
+    return getattr(greenlet.getcurrent().parent, "gr_frame", None) if greenlet and is_sqlalchemys else None
+
+
+@cache
+def is_users(path: str) -> bool:
+    """Return whether a file is the user's own: not Python's, not an installed package's, and not ours."""
+    if path.startswith("<"):  # frozen modules, and code that a library generates
+        return path.startswith(("<stdin", "<python-input", "<ipython", "<doctest"))
+    file = Path(path)
+    is_installed = not {"site-packages", "dist-packages"}.isdisjoint(file.parts)
+    return not is_installed and {Path(threading.__file__).parent, _CRASH_TEST.parent}.isdisjoint(file.parents)
+
+
+@cache  # each step asks, and parsing a path takes longer than the rest of the step
+def file_name(path: str) -> str | None:
+    """Return the name that a report shows for a source file, such as "tasks.py", or "cell" in a notebook.
+
+    Return None for the crash test's own files and the helpers that it runs a job with, and "" for asyncio's.
+    """
+    file = Path(path)
+    if _CRASH_TEST in file.parents or path in _PLUMBING:
+        return None
+    if file.parent.name.startswith("ipykernel_"):  # a notebook names its cells by long numbers
+        return "cell"
+    return "" if file.parent == Path(asyncio.__file__).parent else file.name

@@ -1,0 +1,376 @@
+"""Turns a job's calls into steps: `Watched` stands in for an object, and `Watcher` makes each step."""
+
+import inspect
+import operator
+import threading
+from collections import deque
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
+from contextlib import AbstractContextManager, contextmanager, suppress
+from dataclasses import dataclass, is_dataclass
+from enum import Enum
+from functools import partial
+from types import BuiltinMethodType, CodeType, FunctionType, MethodType, ModuleType
+from typing import Any
+
+from jobqueue.arguments import error_text
+from jobqueue.testing.guesses import Key, key_in
+from jobqueue.testing.story import CRASH, ERROR, FAULTS, LOST_REPLY, UNAVAILABLE, ZOMBIE, Line
+from jobqueue.testing.workers.attempt import Attempt, current, owner
+from jobqueue.testing.workers.call_sites import place
+from jobqueue.testing.workers.delivery import Delivery
+from jobqueue.testing.workers.wording import call_words, returned, shown
+
+Raises = type[BaseException] | BaseException | None
+
+LOCKS = (type(threading.Lock()), type(threading.RLock()), threading.Semaphore)
+COMPARED = "compared"
+"""The tag of a watched call that goes on into a hooked library."""
+
+TIMED = "timed"
+"""The tag of a watched call that reads the simulated clock, as a lock with a timeout does."""
+
+_ROUTINES = {FunctionType, MethodType, BuiltinMethodType}
+_LOST = "goes through; the reply is lost"
+_MODULES_OF_DATA = {"builtins", "collections", "datetime", "decimal", "fractions", "pathlib", "uuid"}
+
+
+@dataclass(frozen=True, slots=True)
+class Watcher:
+    """Turns the calls to one watched object into steps, and injects their faults.
+
+    Args:
+        raises: what an error or a lost reply raises.
+        root: the thing whose state shows whether a step changed something.
+        lost: what a lost reply raises, if that isn't `raises`.
+        tags: the tags of its steps.
+        fake: the name of `root`, if that is a fake.
+        ignore: the test's `ignore`, which can say that an argument is no idempotency key.
+    """
+
+    delivery: Delivery
+    raises: Raises = None
+    root: object = None
+    lost: Raises = None
+    tags: frozenset[str] = frozenset()
+    fake: str = ""
+    ignore: tuple[str, ...] = ()
+
+    def step(
+        self, attempt: Attempt, name: str, words: str, key: Key | None = None
+    ) -> AbstractContextManager[Line]:
+        """Return a context manager that records its block as a step, and injects the planned fault.
+
+        An injected error is raised instead of running the block. A lost reply is raised after the block.
+        """
+        where = place(inspect.currentframe()) if self.delivery.explains else ""
+        line = Line(words, name, where, tags=self.tags, fake=self.fake)
+        if key is not None:
+            line.key = key.value
+            line.doubtful_key_name = "" if key.is_certain else key.name
+        return self.making(attempt, line)
+
+    @contextmanager
+    def making(self, attempt: Attempt, line: Line, faults: tuple[str, ...] = FAULTS) -> Iterator[Line]:
+        """Like `step`, but for a `Line` that the caller has built, and with only these faults possible."""
+        self.delivery.begin(attempt, line, faults)
+        if line.fault == ERROR and UNAVAILABLE not in line.tags:  # for a 503, the body makes up the reply
+            line.outcome = "raises; no effect"
+            self.delivery.end(attempt, line)
+            raise self._inject(line)
+        before = state_of(self.root) if self.delivery.explains else None
+        outside = current.set(None)  # what the fake calls in turn belongs to this step
+        outer, attempt.call = attempt.call, line
+        self.delivery.open_steps += 1
+        try:
+            yield line
+        except Exception as error:
+            if line.fault != LOST_REPLY:
+                line.outcome = f"raises {error_text(error)}"
+                raise
+        finally:
+            current.reset(outside)
+            attempt.call = outer
+            self.delivery.open_steps -= 1
+            line.changed = line.changed or (self.delivery.explains and state_of(self.root) != before)
+            if line.fault == LOST_REPLY:
+                line.outcome = _LOST
+            if not attempt.is_dead:
+                self.delivery.end(attempt, line)
+        if line.fault == LOST_REPLY:
+            raise self._inject(line)
+
+    def call(
+        self, name: str, words: Callable[[], str], function: Callable[[], Any], key: Key | None = None
+    ) -> Any:
+        """Call a function and return its result. Inside a job the call is a step, and can get a fault."""
+        if (attempt := current.get()) is None:
+            return function()
+        with self.step(attempt, name, words(), key) as line:
+            result = function()
+            if line.fault == LOST_REPLY and inspect.isawaitable(result):
+                # A plain function returned the real work. It has to happen before the reply gets lost.
+                line.fault, line.outcome = None, _LOST
+                return self._lose_reply(result, line)
+            line.outcome = returned(result)
+        return result
+
+    async def call_async(
+        self, name: str, words: Callable[[], str], function: Callable[[], Any], key: Key | None = None
+    ) -> Any:
+        """Like `call`, for an `async` function: the step happens when the job awaits it."""
+        if (attempt := current.get()) is None:
+            return await function()
+        with self.step(attempt, name, words(), key) as line:
+            result = await function()
+            line.outcome = returned(result)
+        return result
+
+    async def _lose_reply(self, work: Awaitable[object], line: Line) -> None:
+        await work
+        line.fault = LOST_REPLY
+        raise self._inject(line)
+
+    def _inject(self, line: Line) -> BaseException:
+        error = self._exception(line)
+        if (attempt := owner.get()) is not None:
+            attempt.injected.append(error)
+        return error
+
+    def _exception(self, line: Line) -> BaseException:
+        raises = self.raises if self.lost is None or line.fault == ERROR else self.lost
+        if isinstance(raises, BaseException):
+            return raises.with_traceback(None)
+        kind = raises or (ConnectionError if line.fault == ERROR else TimeoutError)
+        try:
+            return kind(line.name)
+        except TypeError:  # many clients' exceptions want a request and a response
+            return kind.__new__(kind, line.name)
+
+
+class Proxy:
+    """A transparent proxy that forwards attribute access to its target; subclasses intercept parts."""
+
+    # Long names: each of them hides an attribute of the target.
+    _proxy_target: Any
+    _proxy_name: str
+    _proxy_watcher: Watcher
+
+    def __init__(self, target: object, name: str, watcher: Watcher) -> None:
+        own = self.__dict__  # `__setattr__` would pass them on
+        own["_proxy_target"], own["_proxy_name"], own["_proxy_watcher"] = target, name, watcher
+
+    @property  # type: ignore[misc]
+    def __class__(self) -> type:
+        return type(self._proxy_target)  # for the job's `isinstance`
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_proxy_"):  # `copy` asks before there is a target
+            raise AttributeError(name)
+        return getattr(self._proxy_target, name)
+
+    def __setattr__(self, name: str, value: object) -> None:
+        setattr(self._proxy_target, name, value)
+
+    def __eq__(self, other: object) -> bool:
+        return bool(self._proxy_target == (other._proxy_target if isinstance(other, Proxy) else other))
+
+    def __hash__(self) -> int:
+        return hash(self._proxy_target)
+
+    def __bool__(self) -> bool:
+        return bool(self._proxy_target)
+
+    def __repr__(self) -> str:
+        return repr(self._proxy_target)
+
+    def __str__(self) -> str:
+        return str(self._proxy_target)
+
+
+def _as_step(function: Callable[..., Any], form: str) -> Callable[..., Any]:
+    """Return an operator method for `Watched` that makes a step; `form` is its template in reports."""
+
+    def method(self: Proxy, *args: object) -> Any:
+        name, target, watcher = self._proxy_name, self._proxy_target, self._proxy_watcher
+        short = form.format(name, "...", "...")
+        return watcher.call(
+            short, lambda: form.format(name, *map(shown, args)), partial(function, target, *args)
+        )
+
+    return method
+
+
+class Watched(Proxy):
+    """An object or function whose calls are steps, also those through its attributes: `client.orders.add()`."""
+
+    __getitem__ = _as_step(operator.getitem, "{}[{}]")
+    __setitem__ = _as_step(operator.setitem, "{}[{}] = {}")
+    __delitem__ = _as_step(operator.delitem, "del {}[{}]")
+    __contains__ = _as_step(operator.contains, "{1} in {0}")
+    __iter__ = _as_step(iter, "iter({})")
+    __len__ = _as_step(len, "len({})")
+
+    def __getattr__(self, name: str) -> Any:
+        value = super().__getattr__(name)
+        if name.startswith("__"):
+            return value
+        name = f"{self._proxy_name}.{name}"
+        if type(value) in _ROUTINES:  # nearly every step comes this way
+            return Watched(value, name, self._proxy_watcher)
+        if _is_data(value) or not (callable(value) or current.get()):
+            return value
+        return watched(value, name, self._proxy_watcher)
+
+    def __setattr__(self, name: str, value: object) -> None:
+        full, assign = f"{self._proxy_name}.{name}", partial(setattr, self._proxy_target, name, value)
+        self._proxy_watcher.call(full, lambda: f"{full} = {shown(value)}", assign)
+
+    def __call__(self, /, *args: object, **kwargs: object) -> Any:
+        """Call the target as a step. If it returns a new instance or a context manager, watch that too."""
+        name, target, watcher = self._proxy_name, self._proxy_target, self._proxy_watcher
+        words = partial(call_words, name, args, kwargs)
+        function = partial(target, *map(_passed, args), **{key: _passed(one) for key, one in kwargs.items()})
+        key = None
+        if watcher.delivery.explains and current.get():
+            key = key_in(_named_values(target, args, kwargs), watcher.ignore)
+        if _is_async(target):
+            return watcher.call_async(name, words, function, key)
+        result = watcher.call(name, words, function, key)
+        if result is None:
+            return None
+        is_session = isinstance(target, type) or hasattr(result, "__enter__") or hasattr(result, "__aenter__")
+        return (
+            watched(result, name, watcher) if is_session and current.get() and not _is_data(result) else result
+        )
+
+    def __get__(self, instance: object, _owner: object = None) -> Any:
+        # Patched into a class, a function is a method and needs its `self`.
+        is_method = instance is not None and type(self._proxy_target) is FunctionType
+        return MethodType(self, instance) if is_method else self
+
+    def __enter__(self) -> Any:
+        name = f"with {self._proxy_name}"
+        return _entered(self, self._proxy_watcher.call(name, lambda: name, self._proxy_target.__enter__))
+
+    def __exit__(self, *details: object) -> Any:
+        name, leave = f"end of with {self._proxy_name}", partial(self._proxy_target.__exit__, *details)
+        return self._proxy_watcher.call(name, lambda: name, leave)
+
+    async def __aenter__(self) -> Any:
+        name, enter = f"with {self._proxy_name}", self._proxy_target.__aenter__
+        return _entered(self, await self._proxy_watcher.call_async(name, lambda: name, enter))
+
+    async def __aexit__(self, *details: object) -> Any:
+        name, leave = f"end of with {self._proxy_name}", partial(self._proxy_target.__aexit__, *details)
+        return await self._proxy_watcher.call_async(name, lambda: name, leave)
+
+
+class WatchedLock(Proxy):
+    """A lock of `threading`. A worker that finds it taken lets the other one run; a crash releases it."""
+
+    def acquire(self, blocking: bool = True, timeout: float | None = -1) -> bool:  # noqa: FBT001, FBT002
+        """Take the lock. In a job this is a step at which the worker can crash or freeze, but gets no error."""
+        lock, delivery, attempt = self._proxy_target, self._proxy_watcher.delivery, current.get()
+        if attempt is None:
+            return bool(lock.acquire(blocking) if timeout in {-1, None} else lock.acquire(blocking, timeout))
+        name = f"{self._proxy_name}.acquire"
+        line = Line(f"{name}()", name, place(inspect.currentframe()))
+        delivery.begin(attempt, line, (CRASH, ZOMBIE))
+        while not (is_taken := lock.acquire(blocking=False)) and blocking and timeout in {-1, None}:
+            if not delivery.wait_for_other(attempt):
+                delivery.give_up(attempt, f"it waits forever for {self._proxy_name}, at {line.where}")
+        if is_taken:
+            attempt.locks.append(lock)
+        line.outcome = returned(is_taken)
+        delivery.end(attempt, line)
+        return bool(is_taken)
+
+    def release(self) -> None:
+        """Release the lock."""
+        if (attempt := current.get()) and self._proxy_target in attempt.locks:
+            attempt.locks.remove(self._proxy_target)
+        self._proxy_target.release()
+
+    def __enter__(self) -> bool:
+        return self.acquire()
+
+    def __exit__(self, *_: object) -> None:
+        self.release()
+
+
+def watched(thing: object, name: str, watcher: Watcher) -> Any:
+    """Wrap an object in a `WatchedLock` if it's a lock, or else in `Watched`; a proxy stays as it is."""
+    if isinstance(thing, Proxy):
+        return thing
+    return (WatchedLock if isinstance(thing, LOCKS) else Watched)(thing, name, watcher)
+
+
+def _named_values(
+    function: Any, args: tuple[object, ...], kwargs: dict[str, object]
+) -> list[tuple[object, object]]:
+    """Return a call's arguments with their names, then the items of each dict among them, like `headers`."""
+    names: Iterable[object] = range(len(args))
+    if type(function) in {FunctionType, MethodType}:
+        names = inspect.signature(function).parameters
+    named = [*zip(names, args, strict=False), *kwargs.items()]
+    items = [item for one in (*args, *kwargs.values()) if type(one) is dict for item in one.items()]
+    return [*named, *items]
+
+
+def _passed(argument: object) -> object:
+    """Return an argument unchanged, but unwrap a watched connection or cursor: C code takes no proxy."""
+    is_connection = isinstance(argument, Proxy) and "_proxy_session" in vars(argument)
+    return argument._proxy_target if is_connection else argument  # type: ignore[attr-defined] # noqa: SLF001
+
+
+def _entered(proxy: Proxy, value: object) -> object:
+    """Return the value that `with ... as` binds, wrapped in a proxy unless it's plain data."""
+    if _is_data(value) or current.get() is None:
+        return value
+    return watched(value, proxy._proxy_name, proxy._proxy_watcher)  # noqa: SLF001 - a helper of the class
+
+
+def _is_async(function: object) -> bool:
+    """Return whether a function or method is `async`, in a fraction of the time that `inspect` takes."""
+    code = getattr(function, "__code__", None)
+    return type(code) is CodeType and bool(code.co_flags & inspect.CO_COROUTINE)
+
+
+def _is_data(value: object) -> bool:
+    """Return whether a value is plain data that needs no proxy: a number, list, record or exception class."""
+    if isinstance(value, type):
+        return issubclass(value, BaseException | Enum)
+    if callable(value) or isinstance(value, ModuleType):
+        return False
+    if isinstance(value, str | bytes | int | float | tuple | Enum):
+        return True
+    if is_dataclass(value):  # with methods, it's a fake
+        return not any(callable(member) for name, member in vars(type(value)).items() if name[0] != "_")
+    return type(value).__module__.partition(".")[0] in _MODULES_OF_DATA
+
+
+def state_of(thing: object, depth: int = 5) -> object:
+    """Return a copy of the data that a fake holds, to compare before and after a step."""
+    if depth == 0 or isinstance(thing, Proxy | Delivery | ModuleType):
+        return None
+    if isinstance(thing, Mapping):
+        try:
+            items = list(thing.items())
+        except Exception:  # a real client's connection pool refuses to be listed
+            return None
+        return [(shown(key), state_of(value, depth - 1)) for key, value in items]
+    if isinstance(thing, list | tuple | set | deque):
+        return [state_of(value, depth - 1) for value in list(thing)]
+    return [state_of(part, depth - 1) for part in parts] if (parts := parts_of(thing)) else shown(thing)
+
+
+def parts_of(thing: object) -> list[object]:
+    """Return the values that an object holds: its attributes, or the variables that a function uses."""
+    if isinstance(thing, FunctionType):
+        with suppress(ValueError):  # a variable isn't assigned yet
+            variables = inspect.getclosurevars(thing)
+            return [*variables.nonlocals.values(), *variables.globals.values()]
+    if isinstance(thing, MethodType | BuiltinMethodType):
+        return [thing.__self__]
+    slots = [getattr(thing, name, None) for name in getattr(type(thing), "__slots__", ())]
+    return [*getattr(thing, "__dict__", {}).values(), *slots]
