@@ -733,6 +733,16 @@ def test_a_key_with_the_id_of_a_row_that_is_rolled_back(trial, api):
     trial.run(charge_for_a_new_row)
 
 
+@safe(faults=["crash"])
+def test_a_key_with_the_id_of_a_committed_row(trial, api):
+    def job():
+        with transaction.atomic():
+            pk = Account.objects.get_or_create(name="Ada")[0].pk
+        requests.post("http://bank.test/charges", json={}, headers={"Idempotency-Key": f"a-{pk}"}, timeout=5)
+
+    trial.run(job)
+
+
 @task
 def pay_in(pk):
     credit.delay(pk, uuid.uuid4().hex, "F")

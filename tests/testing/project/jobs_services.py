@@ -250,6 +250,15 @@ def test_what_only_looks_like_a_key(trial, api, no_key):
     trial.run(lambda: requests.post(CHARGES, timeout=5, **no_key))
 
 
+@pytest.mark.parametrize(("status", "expect"), [(399, unsafe), (400, safe)])
+def test_a_request_that_is_refused_has_no_effect(status, expect):
+    def body(trial):
+        client = httpx.Client(transport=httpx.MockTransport(lambda _: httpx.Response(status)))
+        trial.run(lambda: (client.post(CHARGES), (trial.folder / "done").touch()))
+
+    expect(faults=["crash"])(body)()
+
+
 def send_item(number, method, name="client_token", **options):
     url = f"http://shop.test/items/{number}" if method == "PUT" else "http://shop.test/items"
     through("httpx").request(
