@@ -46,7 +46,7 @@ def check_integer(name: str, value: int, *, low: int = -LARGEST_INTEGER, high: i
         raise TypeError(f"{name}: expected an int, found {type(value).__name__}")
     plain = int.__index__(value)
     if not low <= plain <= high:
-        raise ValueError(f"{name}: {_short(plain)} is not between {low} and {high}")
+        raise ValueError(f"{name}: {_abbreviated(plain)} is not between {low} and {high}")
     return plain
 
 
@@ -82,17 +82,18 @@ def json_text(name: str, value: object) -> str:
     """
     try:
         # Written and read first: that turns keys such as 1 into text, and only then can all keys be sorted.
-        plain = json.loads(json.dumps(value, allow_nan=False), object_pairs_hook=_keys_once)
+        plain = json.loads(json.dumps(value, allow_nan=False), object_pairs_hook=_without_duplicate_keys)
         text = json.dumps(plain, ensure_ascii=False, separators=(",", ":"), sort_keys=True)
     except (TypeError, ValueError, RecursionError) as error:
         kind = TypeError if isinstance(error, TypeError) else ValueError
         raise kind(f"{name}: can't be stored as JSON: {error}") from None
+    # JSON escapes a NUL. Escaped backslashes go first, since one can stand before a harmless "u0000".
     if "\\u0000" in text and "\\u0000" in text.replace("\\\\", ""):
         raise ValueError(f"{name}: contains a NUL character, which cannot be stored")
     return check_text(name, text)
 
 
-def _keys_once(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
+def _without_duplicate_keys(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
     found = dict(pairs)
     if len(found) < len(pairs):
         raise ValueError("two keys become the same text")
@@ -212,6 +213,6 @@ def _described(error: object) -> str:
     return text
 
 
-def _short(value: int) -> str:
+def _abbreviated(value: int) -> str:
     """Return a number's digits, or its size if the digits would fill a page."""
     return str(value) if value.bit_length() <= 128 else f"a number of {value.bit_length()} bits"  # noqa: PLR2004

@@ -123,7 +123,7 @@ class EventLog:
         if self._rebuild is None:
             raise ValueError("replay: this EventLog has no queue yet; pass it to one as JobQueue(..., log=log)")
         events = self._events if last is None else self._events[:last]
-        return self._rebuild([e for e in events if now is None or e.at <= now], now)
+        return self._rebuild([event for event in events if now is None or event.at <= now], now)
 
 
 class EventDispatcher:
@@ -147,7 +147,8 @@ class EventDispatcher:
     def begin_in_child(self) -> None:
         """Start fresh after a fork: the parent process delivers what was waiting."""
         self.waiting.clear()
-        self._delivering, self._subscribing = threading.RLock(), threading.Lock()
+        self._delivering = threading.RLock()
+        self._subscribing = threading.Lock()
 
     def subscribe(self, subscriber: Subscriber) -> Callable[[], None]:
         """Hand every later event to `subscriber`; call the returned function to stop."""
@@ -161,7 +162,9 @@ class EventDispatcher:
 
         def unsubscribe() -> None:
             with self._subscribing:
-                self._subscribers = {k: f for k, f in self._subscribers.items() if k is not key}
+                remaining = dict(self._subscribers)
+                remaining.pop(key, None)
+                self._subscribers = remaining
                 self.listening = self._log is not None or bool(self._subscribers)
 
         return unsubscribe
@@ -198,13 +201,13 @@ class EventDispatcher:
         try:
             while self.waiting and self._delivering.acquire(blocking=False):
                 while self.waiting:
-                    self._tell(*self.waiting.popleft())
+                    self._call_subscribers(*self.waiting.popleft())
                 self._delivering.release()
         except BaseException:  # Ctrl-C, perhaps before it has the lock
             release_all(self._delivering)
             raise
 
-    def _tell(self, event: Event, subscribers: dict[object, Subscriber]) -> None:
+    def _call_subscribers(self, event: Event, subscribers: dict[object, Subscriber]) -> None:
         for key, subscriber in subscribers.items():
             if key not in self._subscribers:
                 continue  # it has unsubscribed since

@@ -30,8 +30,12 @@ def install_command(extra: str) -> str:
     else:
         installer = [sys.executable, "-m", "pip", "install"]
     is_clone = (_ROOT / "pyproject.toml").is_file() and (_ROOT / "hatch_build.py").is_file()
-    packages = [] if is_clone else _packages_of(extra)
-    wanted = packages or ["-e", f"{_ROOT if is_clone else '.'}[{extra}]"]
+    if is_clone:
+        wanted = ["-e", f"{_ROOT}[{extra}]"]
+    elif packages := _packages_of(extra):
+        wanted = packages
+    else:
+        wanted = ["-e", f".[{extra}]"]
     return " ".join(map(_quoted, [*installer, *wanted]))
 
 

@@ -22,7 +22,7 @@ from jobqueue.events import EventDispatcher
 from jobqueue.ids import id_of
 from jobqueue.lifecycle import PERMANENT, Lifecycle
 from jobqueue.locks import FORKED, is_available, is_cut_short, make_way, release_all
-from jobqueue.model import DEAD, PENDING, RUNNING, Attempt, Job, Redrive, latest_attempt
+from jobqueue.model import DEAD, PENDING, RUNNING, Attempt, Job, JobStatus, Redrive, latest_attempt
 from jobqueue.notifier import Notifier
 from jobqueue.options import QueueOptions, Retention
 from jobqueue.scheduling.indexed_heap import IndexedHeap
@@ -42,13 +42,15 @@ class MemoryStore:
     band.
     """
 
-    newest = None
+    newest = None  # only a database reads the clock by itself
 
     def __init__(self, options: QueueOptions, lifecycle: Lifecycle, dispatcher: EventDispatcher) -> None:
         self.dispatcher = dispatcher
         self.notifier = Notifier()
         self.schedule = options.schedule()
-        self.last_number, self.next_number, self.last_batch = 0, 1, 0
+        self.last_number = 0
+        self.next_number = 1
+        self.last_batch = 0  # of redrives
         self._options = options
         self._lifecycle = lifecycle
         self._is_plain = isinstance(self.schedule, PlainSchedule)  # which counts nothing that runs
@@ -153,7 +155,8 @@ class MemoryStore:
         """Store a new job and return its id."""
         job_id = id_of(job.number)
         self._jobs[job_id] = job
-        self.last_number, self.next_number = job.number, job.number + 1
+        self.last_number = job.number
+        self.next_number = job.number + 1
         if job.request_key is not None:
             self._keys.bind(job)
         if self._counts_queued:
@@ -161,10 +164,12 @@ class MemoryStore:
         self._wait(job, now)
         return job_id
 
-    def put(self, job: Job, changes: Changes, now: int) -> None:  # noqa: PLR0912 - a branch for each index
-        """Apply these changes to a job, and update the indexes."""
-        before, after = job.status, changes.get("status", job.status)
-        if before is PENDING:  # what it left behind where it waited would pile up
+    def put(self, job: Job, changes: Changes, now: int) -> None:
+        """Take a job out of its old state's indexes, apply these changes, and enter it into the new ones."""
+        before = job.status
+        after = changes.get("status", before)
+
+        if before is PENDING:  # entries that it left behind would pile up
             if self._counts_queued or job.attempts:
                 self._count_waiting(job, -1)
             if job.number in self._timers.keys:
@@ -172,19 +177,27 @@ class MemoryStore:
             self.schedule.remove(job)
         elif before is DEAD:
             self._dead.discard(job.number)
+
+        # A job holds only its latest attempt, and a hand-out or a redrive overwrites that.
         if ("started_at" in changes or before is DEAD) and job.worker_id is not None:
-            self._past.setdefault(job.id, []).append(latest_attempt(job))  # the next one takes its place
+            self._past.setdefault(job.id, []).append(latest_attempt(job))
         self._changing = job, changes  # for `_repair`, should Ctrl-C or a fork leave the job half changed
         for name, value in changes.items():
             setattr(job, name, value)
         self._changing = None
-        if after is RUNNING:
-            due_at = self._lifecycle.due_at(job, None, is_ready=False)
-            if due_at is not None:
-                self._timers.put(job.number, (due_at, job.number))
-            if before is not RUNNING:
-                self.schedule.started(job)
+
+        if after is not RUNNING:
+            self._enter_state(job, before, now)
             return
+        due_at = self._lifecycle.due_at(job, None, is_ready=False)
+        if due_at is not None:
+            self._timers.put(job.number, (due_at, job.number))
+        if before is not RUNNING:
+            self.schedule.started(job)
+
+    def _enter_state(self, job: Job, before: JobStatus, now: int) -> None:
+        """Enter a job that has just become PENDING, DEAD or finished into the indexes of that state."""
+        after = job.status
         if after is before:
             return
         if before is RUNNING:
@@ -229,7 +242,8 @@ class MemoryStore:
     def prunable(self, keep: int, now: int, *, dead: bool) -> Iterator[Job]:
         """Yield the finished jobs beyond the newest `keep`; with `dead`, also the DEAD jobs beyond `keep`."""
         yield from self.surplus(keep, now)
-        yield from self._dead_surplus(keep, now) if dead else ()
+        if dead:
+            yield from self._dead_surplus(keep, now)
 
     def _dead_surplus(self, keep: int, now: int) -> list[Job]:
         """Return the DEAD jobs that can be deleted, oldest first.
@@ -279,10 +293,10 @@ class MemoryStore:
         is_ready = self._lifecycle.is_ready(job, now)
         if is_ready:
             self.schedule.add(job, now)
-        ages = is_ready and self.schedule.aging_millis is not None
-        due_at = self._lifecycle.due_at(
-            job, self.schedule.next_age_at(job, now) if ages else None, is_ready=is_ready
-        )
+        ages_at = None
+        if is_ready and self.schedule.aging_millis is not None:
+            ages_at = self.schedule.next_age_at(job, now)
+        due_at = self._lifecycle.due_at(job, ages_at, is_ready=is_ready)
         if due_at is not None:
             self._timers.put(job.number, (due_at, job.number))
         if self.notifier.listeners:
@@ -292,6 +306,7 @@ class MemoryStore:
 
     def pick(self, types: Asked, tenants: Asked, most_attempts: int | None = None) -> Job | None:
         """Return the next job to hand out, and move the scheduler on."""
+        # A job with no attempts left dies instead of being handed out, so it must not use up a turn.
         retries = self._waiting_retries
         can_be_spent = bool(retries) and most_attempts is not None and max(retries) >= most_attempts
         position = self.schedule.save() if can_be_spent else None
@@ -317,6 +332,7 @@ class MemoryStore:
         return self.schedule.why_not(job, now, self._spent(most_attempts))
 
     def _spent(self, most_attempts: int) -> Callable[[int], bool]:
+        """Return a test of whether the job with a given number has no attempts left."""
         return lambda number: self._jobs[id_of(number)].attempts >= most_attempts
 
     def blocked_by(self, job: Job, now: int) -> str | None:
@@ -330,11 +346,14 @@ class MemoryStore:
     def set_paused(self, type_: str, *, paused: bool) -> bool:
         """Pause or resume a type; return whether that changed anything."""
         names = self.schedule.paused
-        changes = (type_ in names) is not paused
-        (names.add if paused else names.discard)(type_)
+        was_paused = type_ in names
+        if paused:
+            names.add(type_)
+        else:
+            names.discard(type_)
         if self.notifier.listeners:
             self.notifier.notify()
-        return changes
+        return paused != was_paused
 
     def stats(self, counts: Mapping[str, int], now: int) -> Stats:
         """Return the statistics of this instant."""

@@ -76,9 +76,9 @@ class Retention:
         self._key_life_millis = key_life_millis
         self._order = count()
         self._finished_as: dict[int, int] = {}  # job number -> place in the order of finishing
-        self._free: deque[int] = deque()  # might be forgotten at once, oldest first; some may be gone since
-        self._freed: IndexedHeap[int] = IndexedHeap()  # were bound and are no more, by their places
-        self._bound: IndexedHeap[int] = IndexedHeap()  # may not yet, by the instant at which they may
+        self._free: deque[int] = deque()  # jobs that were never bound, oldest first; some may be gone since
+        self._freed: IndexedHeap[int] = IndexedHeap()  # jobs whose key's life has ended, by their places
+        self._bound: IndexedHeap[int] = IndexedHeap()  # bound jobs, by the instant at which that ends
         self._bound_places: list[int] = []  # their places, in order
 
     def __len__(self) -> int:
@@ -106,22 +106,29 @@ class Retention:
 
     def surplus(self, keep: int, now: int) -> Iterator[int]:
         """Yield the numbers of the deletable jobs beyond the newest `keep`; the caller must `drop` each."""
-        while (bound := self._bound.first()) and bound[0][0] <= now:
-            self._unbind(bound[1])
-            self._freed.put(bound[1], self._finished_as[bound[1]])
+        while first := self._bound.first():
+            (free_at, _), number = first
+            if free_at > now:
+                break
+            self._unbind(number)
+            self._freed.put(number, self._finished_as[number])
         while (oldest := self._oldest()) is not None and self._newer_than(self._finished_as[oldest]) >= keep:
             yield oldest
 
     def _oldest(self) -> int | None:
         """Return the number of the earliest finished job that can be deleted; None if there is none."""
         while self._free and self._free[0] not in self._finished_as:
-            self._free.popleft()
-        free, freed = self._free[0] if self._free else None, self._freed.first()
-        if free is None or freed is None:
-            return free if freed is None else freed[1]
-        return min(free, freed[1], key=self._finished_as.__getitem__)
+            self._free.popleft()  # it has been deleted since
+        candidates = []
+        if self._free:
+            candidates.append(self._free[0])
+        if first := self._freed.first():
+            _, number = first
+            candidates.append(number)
+        return min(candidates, key=self._finished_as.__getitem__, default=None)
 
     def _free_at(self, job: Job) -> int:
+        """Return the instant at which a job's request key stops protecting it."""
         return job.submitted_at + self._key_life_millis
 
     def _unbind(self, number: int) -> None:

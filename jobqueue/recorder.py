@@ -32,7 +32,8 @@ class Recorder:
     ) -> None:
         self.dispatcher = dispatcher
         self.counts = Counter[str]()
-        self._find, self._attempt_of = find, attempt_of
+        self._find = find
+        self._attempt_of = attempt_of
 
     def post(  # noqa: PLR0917 - what happened, to which job, when
         self,
@@ -48,14 +49,23 @@ class Recorder:
         # deadline.
         is_about_attempt = token is not None or RUNNING in {before, job.status}
         worker_id = job.worker_id if is_about_attempt else None
-        attempt = job.attempts + (is_about_attempt and job.outcome is Outcome.RELEASED)
+        attempt = job.attempts
+        if is_about_attempt and job.outcome is Outcome.RELEASED:
+            attempt += 1  # the release has already given the attempt back
         generation = job.generation
-        more = {} if details is None else dict(details())
-        if token is not None and (made_for := token_generation(job, token)) not in {0, generation}:
-            of_token, generation, more["token"] = self._attempt_of(job, made_for), made_for, token
-            worker_id, attempt = of_token.worker_id, of_token.attempt
+        extra = {} if details is None else dict(details())
+
+        # Only a flawed queue accepts an earlier token. Its events then name the worker that really reported.
+        reported_generation = 0 if token is None else token_generation(job, token)
+        if reported_generation not in {0, generation}:
+            earlier = self._attempt_of(job, reported_generation)
+            worker_id = earlier.worker_id
+            attempt = earlier.attempt
+            generation = reported_generation
+            extra["token"] = token
+
         for kind in kinds:
-            detail = {**detail_of(kind, job), **more}
+            detail = {**detail_of(kind, job), **extra}
             self.dispatcher.post(at, kind, job.id, worker_id, attempt, generation, detail)
 
     def dropped(self, job: Job, at: int) -> None:
@@ -70,18 +80,22 @@ class Recorder:
 
     def refused(self, refusal: Exception, at: int) -> None:
         """Count a refused call and post its event, which names the attempt of its token, if any."""
-        self.counts["refused_tokens"] += isinstance(refusal, StaleTokenError)
+        if isinstance(refusal, StaleTokenError):
+            self.counts["refused_tokens"] += 1
         if not self.dispatcher.listening:
             return
         job = self._find(getattr(refusal, "job_id", ""))
-        worker_id, attempt, generation = None, 0, 0
+        worker_id = None
+        attempt = 0
+        generation = 0
         detail = _refusal_detail(refusal, job)
         if job is not None and isinstance(refusal, StaleTokenError):
             generation = token_generation(job, refusal.token)
         if job is not None and generation:
-            asked = self._attempt_of(job, generation)
-            worker_id, attempt = asked.worker_id, asked.attempt
-            detail["ended_at"] = asked.ended_at
+            record = self._attempt_of(job, generation)
+            worker_id = record.worker_id
+            attempt = record.attempt
+            detail["ended_at"] = record.ended_at
         job_id = None if job is None else job.id
         self.dispatcher.post(at, EventKind.REFUSED, job_id, worker_id, attempt, generation, detail)
 
@@ -146,14 +160,19 @@ def detail_of(kind: EventKind, job: Job) -> dict[str, Any]:  # noqa: PLR0911 - o
 
 def _refusal_detail(refusal: Exception, job: Job | None) -> dict[str, Any]:
     """Return what a refused call tried to do, and why it was refused."""
-    found: dict[str, Any] = {"operation": "submit", "status": None, "token": None}
-    found |= {"reason": "wrong_state", "message": str(refusal)}
+    detail: dict[str, Any] = {
+        "operation": "submit",
+        "status": None,
+        "token": None,
+        "reason": "wrong_state",
+        "message": str(refusal),
+    }
     if isinstance(refusal, IllegalStateError):
-        found |= {"operation": refusal.operation, "status": str(refusal.status)}
+        detail |= {"operation": refusal.operation, "status": str(refusal.status)}
     else:
-        found |= {"reason": "admission", "retry_after_millis": getattr(refusal, "retry_after_millis", 0)}
+        detail |= {"reason": "admission", "retry_after_millis": getattr(refusal, "retry_after_millis", 0)}
     if job is not None and job.status is RUNNING:
-        found |= {"holder": job.worker_id, "held_token": job.token, "lease_until": job.lease_until}
+        detail |= {"holder": job.worker_id, "held_token": job.token, "lease_until": job.lease_until}
     if isinstance(refusal, StaleTokenError):
-        found |= {"token": refusal.token[:LONGEST_NAME], "reason": refusal.reason}
-    return found
+        detail |= {"token": refusal.token[:LONGEST_NAME], "reason": refusal.reason}
+    return detail

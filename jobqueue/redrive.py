@@ -1,6 +1,7 @@
 """The rules of a redrive: which dead letters can be redriven, and when each job of a batch starts again."""
 
 from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple
 
 from jobqueue.arguments import (
     LARGEST_INTEGER,
@@ -14,6 +15,13 @@ from jobqueue.model import DEAD, Job, RedriveRow
 
 NAMED = 10
 """The most job ids that an error message lists."""
+
+
+class Obstacle(NamedTuple):
+    """Why a job can't be redriven: as one word, and as a sentence."""
+
+    reason: str
+    sentence: str
 
 
 def each_once(ids: Iterable[str]) -> dict[str, None]:
@@ -32,14 +40,18 @@ def planned(
         first_run_at: when the first job starts again.
         spread_millis: how much later each job starts than the one before.
     """
-    run_at, left = first_run_at, dict.fromkeys(asked)
+    run_at = first_run_at
+    unknown_ids = dict.fromkeys(asked)  # a set that keeps its order
     for job in known:
-        del left[job.id]
-        found = redrive_obstacle(job, run_at, is_corrected=False, deadline=None)
-        yield job.id, job, run_at, None if found is None else found[0]
-        if found is None:
+        del unknown_ids[job.id]
+        obstacle = redrive_obstacle(job, run_at, is_corrected=False, deadline=None)
+        if obstacle is None:
+            yield job.id, job, run_at, None
             run_at = min(run_at + spread_millis, LARGEST_INTEGER)
-    yield from ((job_id, None, run_at, "unknown") for job_id in left)
+        else:
+            yield job.id, job, run_at, obstacle.reason
+    for job_id in unknown_ids:
+        yield job_id, None, run_at, "unknown"
 
 
 def by_place(row: RedriveRow) -> tuple[bool, int]:
@@ -50,24 +62,24 @@ def by_place(row: RedriveRow) -> tuple[bool, int]:
 
 def partly_done(done: int, asked: int, left: Sequence[str], error: StoreError) -> StoreError:
     """Return the error of a bulk redrive that failed halfway; it says how many jobs were redriven."""
-    names = ", ".join(left[:NAMED]) + ", ..." * (len(left) > NAMED)
+    names = ", ".join(left[:NAMED])
+    if len(left) > NAMED:
+        names += ", ..."
     return StoreError(f"{done} of {asked} jobs were redriven; for {names}: {error}")
 
 
-def redrive_obstacle(
-    job: Job, run_at: int, *, is_corrected: bool, deadline: int | None
-) -> tuple[str, str] | None:
-    """Return why a job can't be redriven, as one word and as a sentence; None if it can."""
+def redrive_obstacle(job: Job, run_at: int, *, is_corrected: bool, deadline: int | None) -> Obstacle | None:
+    """Return why a job can't be redriven; None if it can."""
     if job.status is not DEAD:
-        return "wrong_state", f"it is {job.status}, and only a DEAD job can be redriven"
+        return Obstacle("wrong_state", f"it is {job.status}, and only a DEAD job can be redriven")
     if job.dead_reason == PERMANENT and not is_corrected:
-        return (
+        return Obstacle(
             "permanent",
             "its failure was permanent; pass a corrected payload, or unchanged=True to retry it as it is",
         )
     until = job.deadline if deadline is None else deadline
     if until is not None and until <= run_at:
-        return (
+        return Obstacle(
             "deadline",
             f"its deadline {until} is not after {run_at}, when it would start; pass a later deadline",
         )
@@ -78,8 +90,11 @@ def check_redrive(
     job: Job, run_at: int, *, is_corrected: bool, deadline: int | None, operation: str = "redrive"
 ) -> None:
     """Raise `IllegalStateError` if a job isn't DEAD, or would only die again at once after a redrive."""
-    found = redrive_obstacle(job, run_at, is_corrected=is_corrected, deadline=deadline)
-    if found is not None:
+    obstacle = redrive_obstacle(job, run_at, is_corrected=is_corrected, deadline=deadline)
+    if obstacle is not None:
         raise IllegalStateError(
-            f"cannot {operation} {job.id}: {found[1]}", job_id=job.id, operation=operation, status=job.status
+            f"cannot {operation} {job.id}: {obstacle.sentence}",
+            job_id=job.id,
+            operation=operation,
+            status=job.status,
         )

@@ -22,7 +22,8 @@ def changes_of(event: Event, job: Job, ending: Event | None, lifecycle: Lifecycl
 
     `ending` is the event before: for a scheduled retry or a dead letter it says how the attempt ended.
     """
-    at, details = event.at, event.detail
+    at = event.at
+    details = event.detail
     match event.kind:
         case EventKind.LEASED:
             return lifecycle.leased(job, at, str(event.worker_id), details["lease_until"] - at)
@@ -33,19 +34,30 @@ def changes_of(event: Event, job: Job, ending: Event | None, lifecycle: Lifecycl
         case EventKind.RELEASED if job.deadline is None or at < job.deadline:
             return lifecycle.released(job, at)
         case EventKind.RETRY_SCHEDULED if ending:
-            return lifecycle.to_retry(job, at, *_ending(ending), run_at=details["run_at"])
-        case EventKind.DEAD_LETTERED if job.status is PENDING:
-            return lifecycle.missed(job) if details["reason"] == DEADLINE else lifecycle.exhausted(job, at)
-        case EventKind.DEAD_LETTERED if ending and ending.kind is EventKind.RELEASED:
-            return lifecycle.released(job, at)
-        case EventKind.DEAD_LETTERED if ending:
-            return lifecycle.to_bury(job, at, *_ending(ending), reason=details["reason"])
+            error, outcome = _ending(ending)
+            return lifecycle.to_retry(job, at, error, outcome, run_at=details["run_at"])
+        case EventKind.DEAD_LETTERED:
+            return _changes_of_death(event, job, ending, lifecycle)
         case EventKind.REDRIVEN:
-            run_at, payload, deadline = (details[name] for name in ("run_at", "payload", "deadline"))
-            return lifecycle.redriven(job, at, payload=payload, deadline=deadline, run_at=run_at)
+            return lifecycle.redriven(
+                job, at, payload=details["payload"], deadline=details["deadline"], run_at=details["run_at"]
+            )
         case EventKind.CANCELLED:
             return lifecycle.cancelled(job, at)
     return None
+
+
+def _changes_of_death(event: Event, job: Job, ending: Event | None, lifecycle: Lifecycle) -> Changes | None:
+    """Return the changes that made a job a dead letter, while it waited or when its attempt ended."""
+    reason = event.detail["reason"]
+    if job.status is PENDING:
+        return lifecycle.missed(job) if reason == DEADLINE else lifecycle.exhausted(job, event.at)
+    if ending is None:
+        return None
+    if ending.kind is EventKind.RELEASED:  # at or after its deadline
+        return lifecycle.released(job, event.at)
+    error, outcome = _ending(ending)
+    return lifecycle.to_bury(job, event.at, error, outcome, reason=reason)
 
 
 def redrive_of(event: Event) -> Redrive:
@@ -77,39 +89,55 @@ def _ending(event: Event) -> tuple[str, Outcome]:
 
 def redo_all(events: Iterable[Event], store: Store, lifecycle: Lifecycle, counts: Counter[str]) -> int | None:
     """Repeat the changes that the events record, each at its instant; return the last instant."""
-    ending = None
+    previous = None
     for event in events:
-        _redo(event, ending, store, lifecycle, counts)
-        ending = event
-    if ending is not None:
-        next(iter(store.due(ending.at)), None)  # the last instant is over
-    return None if ending is None else ending.at
+        _advance(store, event.at)
+        job = None if event.job_id is None else store.get(event.job_id)
+        _redo_in_store(event, job, store, counts)
+        if job is not None:
+            _redo_in_job(event, previous, job, store, lifecycle, counts)
+        previous = event
+    if previous is None:
+        return None
+    _advance(store, previous.at)
+    return previous.at
 
 
-def _redo(event: Event, ending: Event | None, store: Store, lifecycle: Lifecycle, counts: Counter[str]) -> None:
+def _advance(store: Store, now: int) -> None:
+    """Let jobs become ready or move up a band until `now`. Expire nothing: expiries have their own events."""
+    next(iter(store.due(now)), None)  # `due` does that work on its way to the first expiry
+
+
+def _redo_in_store(event: Event, job: Job | None, store: Store, counts: Counter[str]) -> None:
+    """Repeat what an event did apart from changing its job's fields."""
     details = event.detail
-    # Jobs become ready or gain a band on the way there; what ends is recorded by events of its own.
-    next(iter(store.due(event.at)), None)
-    job = None if event.job_id is None else store.get(event.job_id)
     match event.kind:
         case EventKind.SUBMITTED:
             store.add(submitted(event), event.at)
             counts[event.kind] += 1
         case EventKind.LEASED:  # picked again, so that slots, turns and credits move as they did
-            types, tenants = (details.get(name) for name in ("types", "tenants"))
-            store.pick(types and frozenset(types), tenants and frozenset(tenants))
+            types = details.get("types")
+            tenants = details.get("tenants")
+            store.pick(frozenset(types) if types else None, frozenset(tenants) if tenants else None)
         case EventKind.PAUSED | EventKind.RESUMED:
             store.set_paused(details["type"], paused=event.kind is EventKind.PAUSED)
         case EventKind.DROPPED if job is not None:
             store.drop(job)
         case EventKind.REDRIVEN:
             store.record(redrive_of(event))
-        case EventKind.REFUSED:
-            counts["refused_tokens"] += details["token"] is not None
-    changes = None if job is None else changes_of(event, job, ending, lifecycle)
-    if job is not None and changes is not None:
-        if ending is not None and ending.kind is EventKind.FAILED:
-            changes["traceback"] = ending.detail.get("traceback")
-        before = job.status
-        store.put(job, changes, event.at)
-        counts.update(kinds_of(before, job))
+        case EventKind.REFUSED if details["token"] is not None:
+            counts["refused_tokens"] += 1
+
+
+def _redo_in_job(  # noqa: PLR0917 - the event, and all that it changes
+    event: Event, previous: Event | None, job: Job, store: Store, lifecycle: Lifecycle, counts: Counter[str]
+) -> None:
+    """Repeat an event's changes to its job, if it made any."""
+    changes = changes_of(event, job, previous, lifecycle)
+    if changes is None:
+        return
+    if previous is not None and previous.kind is EventKind.FAILED:
+        changes["traceback"] = previous.detail.get("traceback")
+    before = job.status
+    store.put(job, changes, event.at)
+    counts.update(kinds_of(before, job))

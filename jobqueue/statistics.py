@@ -1,12 +1,11 @@
 """Statistics of a queue at one instant, counted from its jobs."""
 
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
-from typing import Any
 
 from jobqueue.events import EventKind
-from jobqueue.model import BANDS, DEAD, PENDING, RUNNING, Job, band_of
+from jobqueue.model import BANDS, DEAD, PENDING, RUNNING, Job, JobStatus, band_of
 from jobqueue.scheduling.schedule import Schedule
 
 
@@ -60,13 +59,14 @@ class Stats:
 
 def stats_of(jobs: Iterable[Job], counts: Mapping[str, int], schedule: Schedule, now: int) -> Stats:
     """Compute the `Stats` of these jobs at the instant `now`; `counts` has the totals by event kind."""
-    every = list(jobs)
-    live = [job for job in every if job.status in {PENDING, RUNNING}]
+    all_jobs = list(jobs)
+    live = [job for job in all_jobs if job.status in {PENDING, RUNNING}]
     ready = [job for job in live if job.status is PENDING and job.run_at <= now]
-    started, succeeded = counts.get(EventKind.LEASED, 0), counts.get(EventKind.COMPLETED, 0)
-    dead_ages = sorted((now - (job.failed_at or 0) for job in every if job.status is DEAD), reverse=True)
-    by_status: dict[str, int] = {str(status): 0 for status in type(PENDING)}
-    by_status.update(Counter(str(job.status) for job in every))
+    started = counts.get(EventKind.LEASED, 0)
+    succeeded = counts.get(EventKind.COMPLETED, 0)
+    dead_ages = sorted((now - (job.failed_at or 0) for job in all_jobs if job.status is DEAD), reverse=True)
+    by_status: dict[str, int] = {str(status): 0 for status in JobStatus}
+    by_status.update(Counter(str(job.status) for job in all_jobs))
     return Stats(
         at=now,
         by_status=by_status,
@@ -89,11 +89,13 @@ def stats_of(jobs: Iterable[Job], counts: Mapping[str, int], schedule: Schedule,
     )
 
 
-def _counted(jobs: Iterable[Job], key: Any, names: Iterable[str] = ()) -> dict[str, int]:
+def _counted(jobs: Iterable[Job], key: Callable[[Job], str], names: Iterable[str] = ()) -> dict[str, int]:
+    """Count the jobs by a key. Each of `names` is there, with 0 if no job has it."""
     return {**dict.fromkeys(names, 0), **Counter(key(job) for job in jobs)}
 
 
-def _oldest(jobs: Iterable[Job], key: Any, now: int) -> dict[str, int]:
+def _oldest(jobs: Iterable[Job], key: Callable[[Job], str], now: int) -> dict[str, int]:
+    """Return, for each key, how many milliseconds its oldest job has been ready."""
     ages: dict[str, int] = {}
     for job in jobs:
         ages[key(job)] = max(ages.get(key(job), 0), now - job.ready_since)

@@ -107,7 +107,8 @@ class JobRequest(NamedTuple):
         job.pending_since = now
         job.deadline = self.deadline_millis
         if self.request_key is not None:
-            job.request_key, job.content_hash = self.request_key, self.content_hash()
+            job.request_key = self.request_key
+            job.content_hash = self.content_hash()
         return job
 
 

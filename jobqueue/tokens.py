@@ -46,5 +46,5 @@ def token_generation(job: Job, token: str) -> int:
 
 def quoted(token: str) -> str:
     """Return a token for a message: a well-formed one as it is, any other text quoted and shortened."""
-    honest = token.replace(":", "").isalnum() and token.isascii() and len(token) <= 40  # noqa: PLR2004
-    return token if honest else ascii(token[:40])
+    is_plain = token.replace(":", "").isalnum() and token.isascii() and len(token) <= 40  # noqa: PLR2004
+    return token if is_plain else ascii(token[:40])

@@ -65,17 +65,18 @@ class Answered(dict[str, Any]):
     """
 
     def __missing__(self, name: str) -> Any:
-        raise _foreign(f"has no field {name!a}")
+        raise _bad_answer(f"has no field {name!a}")
 
     def rows(self, name: str, of: type = dict) -> list[Any]:
         """Return a field that must be a list of `of` values; raise `StoreError` if it isn't."""
         found = self[name]
         if not isinstance(found, list) or not all(isinstance(row, of) for row in found):
-            raise _foreign(f"has no valid list in its field {name!a}")
+            raise _bad_answer(f"has no valid list in its field {name!a}")
         return found
 
 
-def _foreign(what: str) -> StoreError:
+def _bad_answer(what: str) -> StoreError:
+    """Return the error for a response that isn't the API's, such as a proxy's."""
     return StoreError(f"the answer {what}: is it from a board? {PERHAPS_DONE}")
 
 
@@ -87,11 +88,12 @@ def from_wire(kind: type[T], value: Any) -> T:
     Submission(job_id='J1', replayed=True)
     """
     if not isinstance(value, Mapping):
-        raise _foreign(f"has no {kind.__name__} object where one is expected")
+        raise _bad_answer(f"has no {kind.__name__} object where one is expected")
     hints: dict[str, Any] = _hints(kind)  # type: ignore[arg-type]
     needed = {field.name for field in fields(kind) if field.default is MISSING}  # type: ignore[arg-type]
-    known = {name: value[camel(name)] for name in hints if name in needed or camel(name) in value}
-    return kind(**{name: _read(hints[name], value) for name, value in known.items()})
+    # A needed field is looked up even if it's missing, so that `Answered` raises its error.
+    sent = {name: value[camel(name)] for name in hints if name in needed or camel(name) in value}
+    return kind(**{name: _read(hints[name], field_value) for name, field_value in sent.items()})
 
 
 def _read(hint: Any, value: Any) -> Any:
@@ -104,10 +106,10 @@ def _read(hint: Any, value: Any) -> Any:
         return from_wire(hint, value)  # type: ignore[arg-type]
     if isinstance(hint, type) and issubclass(hint, StrEnum):
         if value not in set(hint):
-            raise _foreign(f"has an unknown {hint.__name__}")
+            raise _bad_answer(f"has an unknown {hint.__name__}")
         return hint(value)
     if hint in {int, str, bool} and not isinstance(value, hint):
-        raise _foreign(f"has a {type(value).__name__} where {hint.__name__} is expected")
+        raise _bad_answer(f"has a {type(value).__name__} where {hint.__name__} is expected")
     return tuple(value) if get_origin(hint) is tuple else value
 
 

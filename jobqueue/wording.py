@@ -3,7 +3,13 @@
 import re
 
 _SCHEME = re.compile(r"[A-Za-z][A-Za-z0-9+]*:/*")
-_BEFORE_HOST = re.compile(r"(://[^\s:/@]*:).*@|(\w:)[^\s/\\]\S*@", re.DOTALL)
+_BEFORE_HOST = re.compile(
+    r"""
+    (://[^\s:/@]*:) .* @     # in a URL, from the user's name to the last @, since a password can contain one
+    | (\w:) [^\s/\\]\S* @   # user:password@ without a scheme; a slash after the colon starts a path
+    """,
+    re.DOTALL | re.VERBOSE,
+)
 _NAMED = re.compile(r"((?:password|passwd|pwd)\s*=).*", re.IGNORECASE | re.DOTALL)
 
 
@@ -13,7 +19,9 @@ def plural(number: int, one: str, many: str = "") -> str:
     >>> plural(1, "job"), plural(1200, "job"), plural(0, "story", "stories")
     ('1 job', '1,200 jobs', '0 stories')
     """
-    return f"{number:,} {one if number == 1 else many or one + 's'}"
+    if number == 1:
+        return f"{number:,} {one}"
+    return f"{number:,} {many or one + 's'}"
 
 
 def scheme_of(url: str) -> str:
@@ -22,7 +30,8 @@ def scheme_of(url: str) -> str:
     >>> scheme_of("mysql://ada:secret@db/shop"), scheme_of("nowhere:"), scheme_of("password=secret")
     ('mysql://...', 'nowhere:', '...')
     """
-    scheme = found[0][:40] if (found := _SCHEME.match(url)) else ""
+    match = _SCHEME.match(url)
+    scheme = match[0][:40] if match else ""
     return scheme if scheme == url else f"{scheme}..."
 
 
@@ -32,4 +41,5 @@ def masked(text: str) -> str:
     >>> masked("unexpected argument (postgresql://ada:se/c@ret@db/shop)"), masked("jobs.db?password=secret")
     ('unexpected argument (postgresql://ada:***@db/shop)', 'jobs.db?password=***')
     """
-    return _NAMED.sub(r"\1***", _BEFORE_HOST.sub(r"\1\2***@", text))
+    text = _BEFORE_HOST.sub(r"\1\2***@", text)
+    return _NAMED.sub(r"\1***", text)
