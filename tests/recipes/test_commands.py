@@ -179,6 +179,16 @@ def test_an_exercise_goes_from_start_to_solution(shell):
     assert "class WaitingRoom" in shell.run("\n".join(rest))
 
 
+def test_under_pytest_the_readmes_exercise_shows_the_readmes_report(shell):
+    _activate, start, check = printed(page("README.md"), "pytest answers").splitlines()
+    shell.run(start)
+    trusts_the_zombie = find("ex03").text("solution.py").replace(" or token != job.token", "")
+    (shell.folder / "answers/ex03_tokens.py").write_text(trusts_the_zombie)
+    said = shell.run(f"! {check}")
+    assert "1 failed" in said
+    assert "-> accepted   <-- here" in said
+
+
 def test_each_lessons_last_command_starts_its_exercise(shell):
     lines = [code for name in NAMES for _, code in blocks_in(prose(name)) if code.startswith("jobkit start")]
     shell.run("".join(lines))

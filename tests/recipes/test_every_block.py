@@ -10,7 +10,8 @@ from tests.recipes.blocks import blocks_in, page
 COMMANDS, CELERY = "tests/recipes/test_commands.py", "tests/recipes/test_celery_settings.py"
 README, APPLICATION = "tests/worker/test_handlers.py", "tests/worker/test_in_an_application.py"
 RUN_BY = {
-    "README.md": dict.fromkeys(['@handler("greet")', '.submit("greet"', "python producer.py"], README),
+    "README.md": dict.fromkeys(['@handler("greet")', '.submit("greet"', "python producer.py"], README)
+    | {"pytest answers": COMMANDS},
     "docs/before-you-ship.md": dict.fromkeys(
         ["# reports.py", "# app.py", "# api.py", "flask run", "curl -X POST"],
         "tests/recipes/test_slow_report.py",
