@@ -18,6 +18,7 @@ from exercises.grader.classroom.answer_files import Recogniser
 from exercises.grader.classroom.exports import export_of, number_in
 from exercises.grader.classroom.matching import match
 from exercises.grader.classroom.roster import read_roster
+from exercises.grader.classroom.teams import share_with_members
 from exercises.grader.judging.catalogue import find
 from tests.exercises.classes import FILES, RIGHT, STARTER, WRONG, downloaded, jobkit, sorted_out, table_in
 
@@ -811,3 +812,14 @@ def test_a_wrong_only_suggests_the_right_one(tmp_path, others, code):
 def test_the_kits_backup_matters_only_if_it_holds_the_only_work(tmp_path, backup, answer, code):
     files = {"quillada_1_91_ex01_who_is_next.py": answer, f"quillada_1_92_ex01_who_is_next.{backup}": WRONG}
     assert jobkit("grade", downloaded(tmp_path, files), "--dry-run").exit_code == code
+
+
+def test_a_flag_on_one_member_of_a_team_leaves_the_others_alone(tmp_path):
+    rows = [
+        ["Identifier", "Full name", "Status", "Group", "Grade", "Maximum Grade"],
+        ["Participant 1", "Ada Quill", "Submitted for grading", "Red", "", "27.00"],
+        ["Participant 2", "Bo Tern", "No submission", "Red", "", "27.00"],
+    ]
+    found = sorted_out(tmp_path, {"Red/ex01.py": RIGHT})
+    share_with_members(found, [read_roster(written(tmp_path / "sheet.csv", rows))])
+    assert found.flags == ["Bo Tern: The worksheet shows no submission, although Red has one."]

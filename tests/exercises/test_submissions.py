@@ -428,3 +428,19 @@ def test_a_class_in_a_test_file_beside_the_starter_is_not_graded_but_needs_a_loo
     assert [str(submission.path) for submission in found.submissions] == ["ada/ex01.py"]
     [flag] = flags(found)
     assert f"ada/{name}" in flag
+
+
+@pytest.mark.parametrize(("seconds_early", "late"), [(0, []), (1, ["ex01 by 1 min"])])
+def test_work_that_comes_on_the_deadline_is_not_late(tmp_path, seconds_early, late):
+    due = datetime(*NOON).timestamp() - seconds_early  # noqa: DTZ001  a zip file has the local time
+    assert sorted_out(tmp_path, {"ada/ex01.py": (RIGHT, NOON)}, due=due).learners["ada"].late == late
+
+
+def test_the_later_upload_of_a_helper_module_counts(tmp_path):
+    files = {
+        "a_1_95_utils-1.py": "X = 2",
+        "a_1_91_utils.py": "X = 1",
+        "a_1_92_ex01.py": f"import utils\n{RIGHT}",
+    }
+    [submission] = sorted_out(tmp_path, files).submissions
+    assert submission.helpers == {"utils.py": b"X = 2"}
