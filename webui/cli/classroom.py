@@ -2,7 +2,6 @@
 
 import math
 import sys
-from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from datetime import datetime
@@ -16,24 +15,23 @@ from exercises.grader.classroom.autograder import write_autograder
 from exercises.grader.classroom.class_run import Run, WorkerPool
 from exercises.grader.classroom.columns import Request
 from exercises.grader.classroom.download import files_below
+from exercises.grader.classroom.file_names import short_name
 from exercises.grader.classroom.gradebook import Gradebook
 from exercises.grader.classroom.matching import Matches, enrol, enrolled_in, flag_absent, flag_unmatched, match
 from exercises.grader.classroom.notebook import write_notebook
 from exercises.grader.classroom.results import FORMATS, Results, file_names
-from exercises.grader.classroom.roster import read_roster
-from exercises.grader.classroom.similarity import KIT
+from exercises.grader.classroom.roster import Roster, read_roster
 from exercises.grader.classroom.submissions import Sorted, in_order, sort_out
 from exercises.grader.classroom.teams import share_with_members
-from exercises.grader.judging.catalogue import Exercise, catalogue, find
+from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.judging.runner import LARGEST_SEED
-from exercises.grader.lines import Line
 from exercises.grader.process.interpreter import usable_processors
 from jobqueue.wording import plural
+from webui.cli import class_report
 from webui.cli.exercises import explained, warn
 from webui.cli.own_exercises import own_exercises
 from webui.cli.terminal import examples, say, show
 
-MOST_SHOWN = 20
 STOPPED = 130  # what a shell gives for Ctrl-C
 A_FILE = click.Path(path_type=Path, dir_okay=False, exists=True)
 
@@ -140,68 +138,109 @@ def grade(
     """
     if column and not gradebook:
         raise click.UsageError("--column names a column of the gradebook, so it needs --gradebook.")
-    exercises = {one.id: one for one in catalogue()}
+    exercises = {exercise.id: exercise for exercise in catalogue()}
+    # The gradebook is the first of these. The last is the class list, which says who is missing.
     rosters = [read_roster(path, column) for path in (gradebook, roster) if path]
-    until, assigned = due.timestamp() if due else math.inf, [find(one).id for one in only]
-    is_enrolled = enrolled_in(rosters)
+    assigned = [find(name).id for name in only]
+
     found = sort_out(
-        files_below(folder), [*exercises.values()], learner, until, assigned, is_enrolled=is_enrolled
+        files_below(folder),
+        list(exercises.values()),
+        learner,
+        due.timestamp() if due else math.inf,
+        assigned,
+        is_enrolled=enrolled_in(rosters),
     )
-    show(_recognised(found, whole=dry_run))
-    show(
-        Line(f"Skipped as a title in {one.path.name}: {title}", "quiet")
-        for one in rosters
-        for title in one.titles
-    )
+    show(class_report.recognised(found, whole=dry_run))
+    show(class_report.skipped_titles(rosters))
     if not found.submissions and not (learner and found.learners):
         raise _nothing_to_grade(folder, found)
-    share_with_members(found, rosters)
-    matches = [match(found, one) for one in rosters]
-    for one, matched in zip(rosters, matches, strict=True):
-        flag_unmatched(found, one, matched, needs_all=one.path == gradebook)
-    if rosters:
-        enrol(found, matches[-1])
+
+    matches = _match_with_rosters(found, rosters, gradebook)
     book = None
     if gradebook:
         points = {name: exercises[name].points for name in found.assigned}
-        book = Gradebook(rosters[0], Request(points, bool(only), column, max_points, found.title))
-        if not only:
-            _demand_clear_assignment(book, found)
-        say(f"Gradebook from {book.system or 'an unknown system'}: {'; '.join(book.plan())}.")
-        show(_listed("Note", book.notes, "plain", whole=True))
-        found.doubts += [book.doubt] if book.doubt else []
-    for one, matched in zip(rosters, matches, strict=True):
-        flag_absent(
-            found, one, matched, book.awaits_grading if book and book.roster is one else lambda _: False
-        )
-    show(_assigned(found, is_given=bool(only)))
-    show(_lateness(found, due))
+        book = _plan_gradebook(found, rosters[0], Request(points, bool(only), column, max_points, found.title))
+    for class_list, matched in zip(rosters, matches, strict=True):
+        awaits_grading = book.awaits_grading if book and book.roster is class_list else lambda _: False
+        flag_absent(found, class_list, matched, awaits_grading)
+    show(class_report.assigned(found, is_given=bool(only)))
+    show(class_report.lateness(found, due))
+
     if dry_run:
-        show(_who_is_who(found, matches[-1] if matches else None))
-        flags = [f"{label}: {flag}" for label, one in found.learners.items() for flag in one.flags]
-        show(_listed("Needs a look", [*found.doubts, *flags], whole=True))
-        context.exit(1 if flags or found.doubts else 0)
-    to = out if out is not None else folder.resolve().with_name(f"{folder.resolve().name}-grades")
-    handed_in = [label for label, one in found.learners.items() if not one.is_missing]
-    run = Run(
-        found,
-        exercises,
-        Results(to, file_names(sorted(handed_in, key=in_order)), formats or FORMATS),
-        maximum=max_points,
-    )
-    run.results.prepare()
+        show(class_report.who_is_who(found, matches[-1] if matches else None))
+        context.exit(1 if found.doubts or found.flags else 0)
+
+    results = _prepared_results(found, out or _beside(folder), formats or FORMATS)
+    run = Run(found, exercises, results, maximum=max_points)
     pool = WorkerPool(exercises, seed, isolate=not no_isolation)
-    say(_isolation(pool, [exercises[name] for name in found.assigned]))
+    say(class_report.isolation(pool, [exercises[name] for name in found.assigned]))
     with _progress(len(found.submissions)) as bar:
         run.go(pool, jobs or usable_processors(), lambda _: bar.update(1))
-    show(_summary(run))
+
+    show(class_report.summary(run))
     if book and book.columns:
-        show(_fill(book, run, matches[0]))
-    done, words = len(found.submissions) - len(run.ungraded), "Stopped. " if run.stopped else ""
-    show([Line(f"{words}{done} of {len(found.submissions)} graded. Results: {to}", "strong")])
-    _warn_of_left_overs(run.results)
-    needs_a_look = found.doubts or any(record.needs_a_look for record in run.records)
-    context.exit(STOPPED if run.stopped else 1 if needs_a_look else 0)
+        _write_gradebook(book, run, matches[0])
+    show([class_report.last_line(run)])
+    _warn_of_left_overs(results)
+    context.exit(_exit_code(run))
+
+
+def _nothing_to_grade(folder: Path, found: Sorted) -> ExerciseError:
+    if advice := class_report.other_exercise(found):
+        assigned = " or ".join(map(short_name, found.assigned))
+        return ExerciseError(f"No submission in {folder} answers {assigned}. {advice}")
+    names = "ada/ex03_tokens.py or ada_ex03.py"
+    return ExerciseError(f"No submission in {folder} was recognised. Name them like {names}.")
+
+
+def _match_with_rosters(found: Sorted, rosters: Sequence[Roster], gradebook: Path | None) -> list[Matches]:
+    """Match the learners with each roster, flag those who don't fit, and add those who are missing."""
+    share_with_members(found, rosters)
+    matches = [match(found, roster) for roster in rosters]
+    for roster, matched in zip(rosters, matches, strict=True):
+        flag_unmatched(found, roster, matched, needs_all=roster.path == gradebook)
+    if matches:
+        enrol(found, matches[-1])
+    return matches
+
+
+def _plan_gradebook(found: Sorted, export: Roster, request: Request) -> Gradebook:
+    """Choose the gradebook's columns, and say what will go into them."""
+    book = Gradebook(export, request)
+    if not request.is_explicit:
+        _demand_clear_assignment(book, found)
+    say(f"Gradebook from {book.system or 'an unknown system'}: {'; '.join(book.plan())}.")
+    show(class_report.listed("Note", book.notes, "plain", whole=True))
+    if book.doubt:
+        found.doubts.append(book.doubt)
+    return book
+
+
+def _demand_clear_assignment(book: Gradebook, found: Sorted) -> None:
+    """Refuse to count an exercise that few handed in: it would lower everybody else's scaled grade."""
+    counts = found.counts
+    for column in book.columns:
+        usual = max(counts[name] for name in column.exercises)
+        for name in column.exercises:
+            if 2 * counts[name] < usual and column.maximum != book.total(column):
+                raise ExerciseError(
+                    f"Only {counts[name]} of {usual} learners handed in {short_name(name)}. Was it assigned? "
+                    "Name each exercise that counts with --only."
+                )
+
+
+def _beside(download: Path) -> Path:
+    """Return the default folder for the results of a download."""
+    download = download.resolve()
+    return download.with_name(f"{download.name}-grades")
+
+
+def _prepared_results(found: Sorted, folder: Path, formats: Sequence[str]) -> Results:
+    handed_in = [label for label, learner in found.learners.items() if not learner.is_missing]
+    results = Results(folder, file_names(sorted(handed_in, key=in_order)), formats)
+    results.prepare()
+    return results
 
 
 @contextmanager
@@ -211,136 +250,12 @@ def _progress(count: int) -> Iterator["click._termui_impl.ProgressBar[int]"]:
         yield bar
 
 
-def _recognised(found: Sorted, *, whole: bool) -> Iterator[Line]:
-    submissions, learners = plural(len(found.submissions), "submission"), plural(len(found.learners), "learner")
-    yield Line(f"Recognised: {submissions} of {learners}.", "strong")
-    files = dict(found.strays)
-    for learner in found.learners.values() if not whole or not found.submissions else ():
-        files |= learner.not_graded  # a dry run lists them under each learner
-    yield from _listed("  not graded", [f"{path}: {why}" for path, why in files.items()], "quiet", whole=whole)
-    yield Line(f"Layout: {found.layout}.")
-
-
-def _assigned(found: Sorted, *, is_given: bool) -> Iterator[Line]:
-    counts = Counter(one.exercise for one in found.submissions)
-    each = ", ".join(f"{name[:4]} ({counts[name]} handed in)" for name in found.assigned)
-    advice = "" if is_given or len(found.assigned) <= 1 else " If one wasn't, name the others with --only."
-    yield Line(f"Assigned: {each or 'nothing'}.{advice}")
-    if other := _other_exercise(found):
-        yield Line(other)
-
-
-def _nothing_to_grade(folder: Path, found: Sorted) -> ExerciseError:
-    if advice := _other_exercise(found):
-        assigned = " or ".join(one[:4] for one in found.assigned)
-        return ExerciseError(f"No submission in {folder} answers {assigned}. {advice}")
-    names = "ada/ex03_tokens.py or ada_ex03.py"
-    return ExerciseError(f"No submission in {folder} was recognised. Name them like {names}.")
-
-
-def _other_exercise(found: Sorted) -> str:
-    """Return a suggestion for --only, if more learners handed in an unassigned exercise; else ""."""
-    counts = Counter(one.exercise for one in found.submissions)
-    name = max(sorted(found.unassigned), key=lambda one: len(found.unassigned[one]), default=None)
-    if name is None or len(found.unassigned[name]) <= min(counts[one] for one in found.assigned):
-        return ""
-    learners = plural(len(found.unassigned[name]), "learner")
-    return f"{learners} handed in {name[:4]}. Did you mean --only {name[:4]}?"
-
-
-def _demand_clear_assignment(book: Gradebook, found: Sorted) -> None:
-    """Refuse to count an exercise that few handed in: it would lower everybody else's scaled grade."""
-    counts = Counter(one.exercise for one in found.submissions)
-    for column in book.columns:
-        usual = max(counts[name] for name in column.exercises)
-        for name in column.exercises:
-            if 2 * counts[name] < usual and column.maximum != book.total(column):
-                raise ExerciseError(
-                    f"Only {counts[name]} of {usual} learners handed in {name[:4]}. Was it assigned? "
-                    "Name each exercise that counts with --only."
-                )
-
-
-def _lateness(found: Sorted, due: datetime | None) -> Iterator[Line]:
-    if due is not None:
-        yield Line(f"Late means after {due.isoformat(' ', 'seconds')}.")
-        if found.undated:
-            count = plural(found.undated, "submission")
-            yield Line(f"For {count} the download doesn't say when they came, so --due can't mark them.")
-
-
-def _who_is_who(found: Sorted, matches: Matches | None) -> Iterator[Line]:
-    answers: dict[str, list[str]] = {}
-    for one in found.submissions:
-        helpers = f", with {', '.join(one.helpers)}" if one.helpers else ""
-        answers.setdefault(one.learner, []).append(f"  {one.exercise[:4]}: {one.path}{helpers}")
-    for label in sorted(found.learners, key=in_order):
-        learner = found.learners[label]
-        yield Line(f"{learner.name}, id {learner.id}" if learner.id else learner.name, "strong")
-        if learner.team:
-            yield Line(f"  team: {learner.team}")
-        if learner.is_missing:
-            yield Line("  nothing in the download" if learner.flags else "  handed in nothing")
-        elif matches:
-            entry = matches.entries.get(label)
-            yield Line(f"  roster: {entry.name}, by {matches.rules[label]}" if entry else "  roster: no match")
-        yield from map(Line, answers.get(label, ()))
-        yield from (Line(f"  not graded: {path}: {why}", "quiet") for path, why in learner.not_graded.items())
-        yield from (Line(f"  late: {one}") for one in learner.late)
-
-
-def _isolation(pool: WorkerPool, exercises: Sequence[Exercise]) -> str:
-    if pool.obstacle:
-        return f"Answers run with your rights, not isolated: {pool.obstacle}."
-    outside = ", ".join(one.short for one in exercises if not pool.isolates(one))
-    but = f" Those to {outside} don't: they need the server in JOBKIT_PG_DSN." if outside else ""
-    return f"Answers run isolated by bubblewrap: no network, no other learner's files.{but}"
-
-
-def _summary(run: Run) -> Iterator[Line]:
-    records = run.records
-    width = max((len(record.label) for record in records), default=0)
-    for record in records:
-        grades = "  ".join(
-            f"{one.short} {'-' if one.problem else one.points}{'?' if one.undecided else ''}/{one.possible}"
-            for one in record.grades
-        )
-        nothing = "   - handed in, not graded" if record.not_graded else "   - handed in nothing"
-        nothing = "   - nothing in the download" if record.flags and not record.not_graded else nothing
-        points = f"{record.points:>4} of {record.possible:<4}  {grades}" if grades else nothing
-        late = f"  late: {', '.join(record.late)}" if record.late else ""
-        yield Line(f"{record.label:<{width}}  {points}{late}")
-    notes = [f"{one.file}: {one.note}" for record in records for one in record.grades if one.note]
-    flags = [f"{record.label}: {flag}" for record in records for flag in record.all_flags]
-    yield from _listed("Note", notes, "quiet")
-    yield from _listed("Similar", list(_similar_groups(run)), "plain")
-    yield from _listed("No grade", [f"{one.file}: {one.problem}" for _, one in run.ungraded])
-    yield from _listed("Undecided", [f"{one.file}: {one.undecided}" for one in run.undecided])
-    yield from _listed("Needs a look", run.found.doubts, whole=True)  # grades.csv has no row for these
-    yield from _listed("Needs a look", flags)
-
-
-def _similar_groups(run: Run) -> Iterator[str]:
-    for exercise_id, groups in run.groups.items():
-        for group in groups:
-            names = ", ".join(group.learners[:MOST_SHOWN])
-            if len(group.learners) > MOST_SHOWN:
-                names += f" and {len(group.learners) - MOST_SHOWN} more"
-            kit = f", like {KIT}" if group.has_the_kits else ""
-            yield f"{exercise_id[:4]}: {names}{kit}"
-
-
-def _fill(book: Gradebook, run: Run, matches: Matches) -> Iterator[Line]:
-    filled, path = book.filled(run.records, matches.entries), run.results.folder / gradebooks.FILE
+def _write_gradebook(book: Gradebook, run: Run, matches: Matches) -> None:
+    filled = book.filled(run.records, matches.entries)
+    path = run.results.folder / gradebooks.FILE
     path.write_bytes(filled.content)
     run.results.written.add(path)
-    left = [f"{label}: {why}" for label, why in filled.left.items()]
-    yield from _listed("Not in the gradebook", left, whole=True)  # no file has these lines
-    yield from _listed("Replaced", filled.replaced, "plain", whole=True)
-    replaced = f" They replace {plural(len(filled.replaced), 'earlier grade')}." if filled.replaced else ""
-    yield Line(
-        f"Points for {filled.rows} of {len(book.roster.entries)} learners are in {path}.{replaced}", "strong"
-    )
+    show(class_report.gradebook(filled, path, len(book.roster.entries)))
 
 
 def _warn_of_left_overs(results: Results) -> None:
@@ -349,16 +264,16 @@ def _warn_of_left_overs(results: Results) -> None:
         warn(f"{plural(len(left_over), 'file')} in {results.folder} {are} kept, like {left_over[0]}.")
 
 
-def _listed(title: str, items: Sequence[str], tone: str = "bad", *, whole: bool = False) -> Iterator[Line]:
-    shown = items if whole else items[:MOST_SHOWN]
-    yield from (Line(f"{title}: {one}", tone) for one in shown)
-    if len(items) > len(shown):
-        yield Line(f"{title}: {len(items) - len(shown)} more, in grades.csv", tone)
+def _exit_code(run: Run) -> int:
+    if run.stopped:
+        return STOPPED
+    needs_a_look = run.found.doubts or any(record.needs_a_look for record in run.records)
+    return 1 if needs_a_look else 0
 
 
 @click.command(
     epilog=examples(
-        "jobkit notebook ex03 ex03.ipynb            to hand out",
+        "jobkit notebook ex03 ex03.ipynb            target hand out",
         "jobkit notebook --all FOLDER               every exercise",
         "jobkit notebook ex03 source/ex03.ipynb --source    for `nbgrader generate_assignment`",
     )
@@ -377,9 +292,11 @@ def notebook(names: tuple[str, ...], everything: bool, source: bool, replace: bo
     """
     if len(names) != (1 if everything else 2):
         raise ExerciseError("Give a name and a file (jobkit notebook ex03 ex03.ipynb), or --all and a folder.")
-    to = Path(names[-1])
-    every = [(one, to / f"{one.id}.ipynb") for one in catalogue()]
-    pairs = every if everything else [(find(names[0]), to)]
+    target = Path(names[-1])
+    if everything:
+        pairs = [(exercise, target / f"{exercise.id}.ipynb") for exercise in catalogue()]
+    else:
+        pairs = [(find(names[0]), target)]
     for exercise, path in pairs:
         write_notebook(exercise, path, source=source, replace=replace)
         say(f"{path}: {exercise.short} {exercise.title}, {exercise.points} points")
@@ -398,8 +315,9 @@ def autograder(*, names: tuple[str, ...], out: Path | None, replace: bool) -> No
 
     The zip file holds setup.sh, run_autograder and the kit. Upload it to a programming assignment.
     """
-    exercises = list({one.id: one for one in map(find, names)}.values())
-    path = out or Path(f"{'-'.join(one.short for one in exercises)}-autograder.zip")
+    exercises = list({exercise.id: exercise for exercise in map(find, names)}.values())
+    path = out or Path(f"{'-'.join(exercise.short for exercise in exercises)}-autograder.zip")
     write_autograder(exercises, path, replace=replace)
-    say(f"{path}: upload it to a programming assignment of {sum(one.points for one in exercises)} points.")
-    say(f"Learners hand in {', '.join(f'{one.id}.py' for one in exercises)}, or a notebook.")
+    points = sum(exercise.points for exercise in exercises)
+    say(f"{path}: upload it to a programming assignment of {points} points.")
+    say(f"Learners hand in {', '.join(f'{exercise.id}.py' for exercise in exercises)}, or a notebook.")

@@ -6,9 +6,10 @@ Whose file is which:
     layouts.py       how course systems pack submissions; plain_layout.py is for folders that people arranged
     file_names.py    the exercise, person and version in a name
     answer_files.py  which of a learner's files count; own_tests.py sets the learner's own tests aside
+    hand_in.py       notices work among those files that may be overlooked
     submissions.py   puts those together
     roster.py        reads the class list; tables.py reads CSV and Excel, exports.py each system's columns
-    matching.py      matches the learners with that list
+    matching.py      matches the learners with that list, by the rules in name_keys.py
     teams.py         gives a team's submission to its members
 
 Grading:

@@ -26,9 +26,11 @@ from exercises.grader.process.workspace import working_folder
 
 SCRIPTS = Path(__file__).parent / "gradescope"
 PACKAGES = ("jobqueue", "exercises", "webui", "notebooks")
-ASSIGNED, OWN = "assigned.txt", "own_exercises"
+ASSIGNED = "assigned.txt"  # in the zip file: the exercises' ids
+OWN = "own_exercises"  # in the zip file: the teacher's own exercises
 LEARNER = "learner"
-EXECUTABLE_FILE, PLAIN_FILE = 0o100755, 0o100644
+EXECUTABLE_FILE = 0o100755
+PLAIN_FILE = 0o100644
 WHEEL = "Wheel-Version: 1.0\nGenerator: jobkit\nRoot-Is-Purelib: true\nTag: py3-none-any\n"
 
 
@@ -40,13 +42,15 @@ def write_autograder(exercises: Sequence[Exercise], path: Path, *, replace: bool
         OSError: The system doesn't allow it.
     """
     # A checkout on Windows can have other line ends, which bash doesn't accept.
-    scripts = {one.name: one.read_bytes().replace(b"\r\n", b"\n") for one in SCRIPTS.iterdir()}
-    files = {**scripts, **_wheel(), ASSIGNED: "".join(f"{one.id}\n" for one in exercises).encode()}
-    if any(one.server for one in exercises):
+    files = {script.name: script.read_bytes().replace(b"\r\n", b"\n") for script in SCRIPTS.iterdir()}
+    files |= _wheel()
+    files[ASSIGNED] = "".join(f"{exercise.id}\n" for exercise in exercises).encode()
+    if any(exercise.server for exercise in exercises):
         files["requirements.txt"] = b"psycopg[binary]\npixeltable-pgserver\n"
-    for one in exercises:
-        if one.is_own:
-            files |= {f"{OWN}/{name}": content for name, content in _files_in(one.folder)}
+    for exercise in exercises:
+        if exercise.is_own:
+            files |= {f"{OWN}/{name}": content for name, content in _files_in(exercise.folder)}
+
     path.parent.mkdir(parents=True, exist_ok=True)
     try:
         with path.open("wb" if replace else "xb") as file:
@@ -59,7 +63,10 @@ def _wheel() -> dict[str, bytes]:
     """Return a wheel of the installed kit, by file name. It's packed here: an install has no build tools."""
     installed = distribution("jobkit")
     stem = f"jobkit-{installed.version}"
-    files = {name: content for package in PACKAGES for name, content in _files_in(PACKAGE_ROOT / package)}
+    files: dict[str, bytes] = {}
+    for package in PACKAGES:
+        files.update(_files_in(PACKAGE_ROOT / package))
+
     for name in ("METADATA", "entry_points.txt", "licenses/LICENSE"):
         files[f"{stem}.dist-info/{name}"] = (installed.read_text(name) or "").encode()
     files[f"{stem}.dist-info/WHEEL"] = WHEEL.encode()
@@ -85,20 +92,26 @@ def _zipped(files: Mapping[str, bytes]) -> bytes:
         for name, data in files.items():
             member = zipfile.ZipInfo(name)
             member.create_system = 3  # Unix, also when packed on Windows: only then the mode counts
-            member.external_attr = (EXECUTABLE_FILE if data.startswith(b"#!") else PLAIN_FILE) << 16
+            mode = EXECUTABLE_FILE if data.startswith(b"#!") else PLAIN_FILE
+            member.external_attr = mode << 16
             archive.writestr(member, data, zipfile.ZIP_DEFLATED)
     return content.getvalue()
 
 
 def results_for(root: Path) -> str:
     """Grade the submission in Gradescope's folder layout, and return the text of results.json."""
-    own, assigned = root / "source" / OWN, (root / "source" / ASSIGNED).read_text(encoding="utf-8").split()
-    exercises = {one.id: one for one in (*catalogue(EXERCISES), *(catalogue(own) if own.is_dir() else ()))}
+    source = root / "source"
+    assigned = (source / ASSIGNED).read_text(encoding="utf-8").split()
+    exercises = {exercise.id: exercise for exercise in catalogue(EXERCISES)}
+    if (source / OWN).is_dir():
+        exercises |= {exercise.id: exercise for exercise in catalogue(source / OWN)}
+
     try:
         found = sort_out(files_below(root / "submission"), list(exercises.values()), LEARNER, only=assigned)
     except ExerciseError as problem:
         expected = ", ".join(f"{name}.py" for name in assigned)
         return json.dumps({"score": 0, "output": f"Not graded: {problem} Hand in only {expected}."})
+
     found.learners.setdefault(LEARNER, Learner(LEARNER))
     with working_folder() as scratch:
         run = Run(found, exercises, Results(scratch, file_names([LEARNER]), formats=()))

@@ -16,10 +16,10 @@ from typing import Any
 from exercises.grader import ExerciseError
 from exercises.grader.judging.syntax import UNREADABLE, parse
 
-MAGIC = re.compile(
-    r"get_ipython\(\)\.(run_line_magic|run_cell_magic|getoutput|system)\(.*\)$", re.MULTILINE
-)  # what IPython makes of one
+MAGIC = re.compile(r"(?m)get_ipython\(\)\.(run_line_magic|run_cell_magic|getoutput|system)\(.*\)$")
+"""The call that IPython turns a magic or a shell command into."""
 MAGIC_LINE = re.compile(r"(?m)^[ \t]*(\w+ *= *)?[%!]\w")
+CELL_MAGICS = re.compile(r"\A(?:\s*%%.*)*(?:\s*\n)?")  # at the top of a cell, with the blank lines around them
 EXERCISE_LINE = re.compile(r"(?m)^[ \t]*%%exercise\b(.*)$")
 TIMED = re.compile(r"^([ \t]*(?:[\w, ]+= *)?)%time +(?:--[\w-]+ +)?", re.MULTILINE)  # Python follows, and stays
 DEFINITION = re.compile(r"(?m)^[ \t]*(?:class|def) +(\w+)")
@@ -142,19 +142,24 @@ def python_cells(cells: Sequence[Cell]) -> list[Cell]:
     return joined
 
 
-def run_last(some: Sequence[Cell], notebook: Sequence[Cell]) -> Cell | None:
+def run_last(cells: Sequence[Cell], notebook: Sequence[Cell]) -> Cell | None:
     """Return which of some cells was run last; None if the notebook doesn't show that.
 
     Recorded times decide, or else the execution counts. Those start again at 1 in a new kernel, so they prove
     nothing if any two cells of the notebook have the same count.
     """
-    ran = [cell for cell in some if cell.count is not None]
+    ran = [cell for cell in cells if cell.count is not None]
     counts = [cell.count for cell in notebook if cell.count is not None]
     if all(cell.ran_at for cell in ran):
         order = [cell.ran_at or 0 for cell in ran]
+    elif len(set(counts)) == len(counts):
+        order = [cell.count or 0 for cell in ran]
     else:
-        order = [cell.count or 0 for cell in ran] if len({*counts}) == len(counts) else []
-    return ran[order.index(max(order))] if order and order.count(max(order)) == 1 else None
+        return None
+
+    if not order or order.count(max(order)) > 1:
+        return None
+    return ran[order.index(max(order))]
 
 
 def were_run_in_a_row(upper: Cell, lower: Cell, notebook: Sequence[Cell]) -> bool:
@@ -162,15 +167,17 @@ def were_run_in_a_row(upper: Cell, lower: Cell, notebook: Sequence[Cell]) -> boo
 
     The counts of the cells between them prove nothing: those may have been run again, or added, since.
     """
-    steps = sum(cell.is_code and bool(cell.text.strip()) for cell in notebook[upper.number : lower.number])
-    return 0 < (lower.count or 0) - (upper.count or 0) <= steps
+    runnable = [cell for cell in notebook[upper.number : lower.number] if cell.is_code and cell.text.strip()]
+    return 0 < (lower.count or 0) - (upper.count or 0) <= len(runnable)
 
 
 def label_of(cell: Cell, notebook: Sequence[Cell]) -> str:
     """Return what the learner calls a cell: the last line of a text cell above it, and its opening comments."""
-    above = [one.text.strip() for one in notebook[: cell.number - 1][-1:] if not one.is_code]
-    comments = takewhile(lambda line: line.lstrip()[:1] in {"", "#", "%"}, cell.text.split("\n"))
-    return "\n".join([*(text.rpartition("\n")[2] for text in above), *comments])
+    lines = list(takewhile(lambda line: line.lstrip()[:1] in {"", "#", "%"}, cell.text.split("\n")))
+    cells_above = notebook[: cell.number - 1]
+    if cells_above and not cells_above[-1].is_code:
+        lines.insert(0, cells_above[-1].text.strip().split("\n")[-1])
+    return "\n".join(lines)
 
 
 def as_python(cell: str) -> str:
@@ -182,21 +189,34 @@ def as_python(cell: str) -> str:
     Raises:
         BadNotebookError: The cell has line magics, and IPython isn't installed.
     """
-    head = re.match(r"(?:\s*%%.*)*(?:\s*\n)?", cell)[0]  # type: ignore[index]  # it always matches
-    above, cell = "\n" * head.count("\n"), cell[len(head) :]
-    with suppress(*UNREADABLE):
-        parse(cell)
-        return above + cell
+    code = CELL_MAGICS.sub("", cell)
+    blank_lines = "\n" * (cell.count("\n") - code.count("\n"))
+    return blank_lines + (code if _is_python(code) else _without_line_magics(code))
+
+
+def _without_line_magics(code: str) -> str:
+    """Replace each line magic and shell command by `None`. Code that IPython can't read stays as it is."""
     try:
         transformer = importlib.import_module("IPython.core.inputtransformer2").TransformerManager()
-        python = MAGIC.sub("None", transformer.transform_cell(TIMED.sub(r"\1", cell)))
-        return above + re.sub(r"(?m)^None$(?=[\s\S]*^from __future__)", "", python)  # that must come first
+        transformed = transformer.transform_cell(TIMED.sub(r"\1", code))
     except ImportError:
-        if MAGIC_LINE.search(cell):
+        if MAGIC_LINE.search(code):
             raise BadNotebookError("Its magics can only be read with IPython: pip install ipython") from None
+        return code
     except (SyntaxError, ValueError):
-        pass
-    return above + cell
+        return code
+
+    python = MAGIC.sub("None", transformed)
+    # No statement may stand above an import from __future__.
+    return re.sub(r"(?m)^None$(?=[\s\S]*^from __future__)", "", python)
+
+
+def _is_python(text: str) -> bool:
+    try:
+        parse(text)
+    except UNREADABLE:
+        return False
+    return True
 
 
 def without_magics(script: str) -> str:
@@ -208,8 +228,7 @@ def without_magics(script: str) -> str:
     Raises:
         BadNotebookError: It has line magics, and IPython isn't installed.
     """
-    with suppress(*UNREADABLE):
-        parse(script)
+    if _is_python(script):
         return script
     script = re.sub(r"(?m)^[ \t]*%%\w.*$", "", script)
     return as_python(script) if MAGIC_LINE.search(script) else script

@@ -15,6 +15,7 @@ from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager
 from dataclasses import dataclass, field
+from itertools import chain
 from pathlib import Path, PurePosixPath
 from typing import Any
 
@@ -35,12 +36,15 @@ from exercises.grader.process.workspace import remove_tree, working_folder
 from jobqueue.installation import module_command
 
 GRACE_SECONDS = 60.0  # beyond the exercise's own limit: starting Python counts for nobody
-PATIENCE, ALONE = 2, 4  # times as long as in `jobkit check`; the second for what is run once more, alone
+PATIENCE = 2  # an answer gets this many times as long as in `jobkit check`
+PATIENCE_ALONE = 4  # the same, for one that is run once more, alone
 ENDING_SECONDS = 5.0
 LOOK_SECONDS = 0.5
 COMMAND = tuple(module_command("exercises.grader.classroom.single"))
 
 Outcome = tuple[Submission, Grade]
+Done = queue.SimpleQueue[Outcome | BaseException]
+"""Carries each outcome, or the error that prevented it, from the pool's threads to the one that waits."""
 
 
 class WorkerPool:
@@ -59,7 +63,8 @@ class WorkerPool:
             # Why answers can't be isolated; empty if they are.
             self.obstacle = isolation.obstacle(COMMAND, scratch, READY) if isolate else "it was turned off"
         self.seed = secrets.randbelow(runner.LARGEST_SEED) if seed is None else seed
-        self._exercises, self._most_seconds = exercises, most_seconds
+        self._exercises = exercises
+        self._most_seconds = most_seconds
         self._running: set[subprocess.Popen[bytes]] = set()
         self._lock = threading.Lock()
         self._stopped = False
@@ -69,20 +74,22 @@ class WorkerPool:
 
         A submission with an undecided check is graded again at the end, alone and with more time.
         """
-        done: queue.SimpleQueue[Outcome | BaseException] = queue.SimpleQueue()
+        done: Done = queue.SimpleQueue()
         with working_folder() as scratch, self._workers(at_once) as pool:
-            for one in submissions:
-                pool.submit(self._one, one, scratch, done)
-            again: list[Submission] = []
+            for submission in submissions:
+                pool.submit(self._grade_into, done, submission, scratch, PATIENCE)
+
+            undecided: list[Submission] = []
             for _ in submissions:
-                one, grade = _outcome(done)
+                submission, grade = _next_outcome(done)
                 if grade.undecided:
-                    again.append(one)
+                    undecided.append(submission)
                 else:
-                    yield one, grade
-            for one in again:
-                pool.submit(self._one, one, scratch, done, ALONE)
-                yield _outcome(done)
+                    yield submission, grade
+
+            for submission in undecided:
+                pool.submit(self._grade_into, done, submission, scratch, PATIENCE_ALONE)
+                yield _next_outcome(done)
 
     def isolates(self, exercise: Exercise) -> bool:
         """Return whether an exercise's answers run isolated. They can't if they need the teacher's database."""
@@ -104,36 +111,37 @@ class WorkerPool:
             for process in self._running:
                 process.terminate()
 
-    def _one(
-        self,
-        one: Submission,
-        scratch: Path,
-        done: queue.SimpleQueue[Outcome | BaseException],
-        patience: int = PATIENCE,
-    ) -> None:
+    def _grade_into(self, done: Done, submission: Submission, scratch: Path, patience: int) -> None:
         try:
-            done.put((one, self._graded(one, self._exercises[one.exercise], scratch, patience)))
+            done.put((submission, self._graded(submission, scratch, patience)))
         except BaseException as fault:  # the thread that waits for the outcome has to know
             done.put(fault)
 
-    def _graded(self, one: Submission, exercise: Exercise, scratch: Path, patience: int) -> Grade:
-        command: dict[str, Any] = {"file": str(one.path), "content": base64.b64encode(one.content).decode()}
-        command["helpers"] = {name: base64.b64encode(text).decode() for name, text in one.helpers.items()}
-        command |= {"exercise": str(exercise.folder), "patience": patience, "seed": self.seed}
-        seconds = exercise.limits.total_seconds * patience * NET + GRACE_SECONDS
-        file = one.path.as_posix()
-        own = Path(tempfile.mkdtemp(dir=scratch))
+    def _graded(self, submission: Submission, scratch: Path, patience: int) -> Grade:
+        exercise = self._exercises[submission.exercise]
+        request = {
+            "file": str(submission.path),
+            "content": base64.b64encode(submission.content).decode(),
+            "helpers": {name: base64.b64encode(text).decode() for name, text in submission.helpers.items()},
+            "exercise": str(exercise.folder),
+            "patience": patience,
+            "seed": self.seed,
+        }
+        seconds = self._most_seconds or exercise.limits.total_seconds * patience * NET + GRACE_SECONDS
+
+        file = submission.path.as_posix()
+        own_scratch = Path(tempfile.mkdtemp(dir=scratch))
         try:
-            return self._run(json.dumps(command).encode(), exercise, own, self._most_seconds or seconds)
+            return self._run(json.dumps(request).encode(), exercise, own_scratch, seconds)
         except subprocess.TimeoutExpired as late:
             return ungraded(exercise, file, f"The grader gave no result within {late.timeout:.0f} s.")
         except _Failed as failed:
             return ungraded(exercise, file, f"The grader itself failed: {plain_text(str(failed))}")
         finally:
-            remove_tree(str(own))
+            remove_tree(str(own_scratch))
 
-    def _run(self, command: bytes, exercise: Exercise, scratch: Path, seconds: float) -> Grade:
-        process = self._begin(command, exercise, scratch)
+    def _run(self, request: bytes, exercise: Exercise, scratch: Path, seconds: float) -> Grade:
+        process = self._begin(request, exercise, scratch)
         try:
             output, errors = _output(process, seconds)
         except subprocess.TimeoutExpired:
@@ -143,51 +151,49 @@ class WorkerPool:
             with self._lock:
                 self._running.discard(process)
         if process.returncode != 0:
-            last = errors.decode("utf-8", "replace").strip().rpartition("\n")[2]
-            raise _Failed(f"exit code {process.returncode}: {last}")
+            last_line = errors.decode("utf-8", "replace").strip().rpartition("\n")[2]
+            raise _Failed(f"exit code {process.returncode}: {last_line}")
         try:
             return Grade.read(json.loads(output))
         except (ValueError, KeyError, TypeError):
             raise _Failed("its grade cannot be read") from None
 
-    def _begin(self, command: bytes, exercise: Exercise, scratch: Path) -> subprocess.Popen[bytes]:
+    def _begin(self, request: bytes, exercise: Exercise, scratch: Path) -> subprocess.Popen[bytes]:
         temporary = dict.fromkeys(("TMPDIR", "TEMP", "TMP"), str(scratch))
         environment = {**os.environ, "PYTHONPATH": str(PACKAGE_ROOT), "PYTHONUTF8": "1", **temporary}
-        line: Sequence[str] = COMMAND
+        command: Sequence[str] = COMMAND
         if self.isolates(exercise):
-            line, environment = isolation.isolated(COMMAND, scratch, exercise.folder), {}
+            command = isolation.isolated(COMMAND, scratch, exercise.folder)
+            environment = {}
+
         # Ctrl-C reaches every process of the terminal's group; these are ended in turn, by `stop`.
         own_group: dict[str, Any] = {"start_new_session": True}
         if sys.platform == "win32":
             own_group = {"creationflags": subprocess.CREATE_NEW_PROCESS_GROUP}
         pipe = subprocess.PIPE
         # From a file: a notebook is larger than a pipe, and `communicate` doesn't write on after a timeout.
-        with tempfile.TemporaryFile() as given, self._lock:
+        with tempfile.TemporaryFile() as stdin, self._lock:
             if self._stopped:
                 raise _Failed("it was stopped")
-            given.write(command)
-            given.seek(0)
+            stdin.write(request)
+            stdin.seek(0)
             process = subprocess.Popen(  # noqa: S603  our own interpreter
-                line, stdin=given, stdout=pipe, stderr=pipe, cwd=scratch, env=environment, **own_group
+                command, stdin=stdin, stdout=pipe, stderr=pipe, cwd=scratch, env=environment, **own_group
             )
             self._running.add(process)
         return process
 
 
-def _outcome(done: queue.SimpleQueue[Outcome | BaseException]) -> Outcome:
-    outcome = _next(done)
-    if isinstance(outcome, BaseException):
-        raise outcome
-    return outcome
-
-
-def _next(done: queue.SimpleQueue[Outcome | BaseException]) -> Outcome | BaseException:
+def _next_outcome(done: Done) -> Outcome:
     """Wait for the next grade. It waits in short steps, because Windows handles Ctrl-C only between them."""
     while True:
         try:
-            return done.get(timeout=0.5)
+            outcome = done.get(timeout=0.5)
         except queue.Empty:
             continue
+        if isinstance(outcome, BaseException):
+            raise outcome
+        return outcome
 
 
 class _Failed(Exception):  # noqa: N818  becomes a grade's problem
@@ -236,35 +242,42 @@ class Run:
     groups: dict[str, list[Group]] = field(default_factory=dict)  # of similar answers, by exercise
     maximum: float | None = None  # what full marks are scaled to
     stopped: bool = False
-    _of: dict[str, list[Submission]] = field(init=False, default_factory=dict)
+    _by_learner: dict[str, list[Submission]] = field(init=False, default_factory=dict)
 
     def __post_init__(self) -> None:
-        self._of = {label: [] for label, one in self.found.learners.items() if not one.is_missing}
-        for one in self.found.submissions:
-            self._of[one.learner].append(one)
+        self._by_learner = {
+            label: [] for label, learner in self.found.learners.items() if not learner.is_missing
+        }
+        for submission in self.found.submissions:
+            self._by_learner[submission.learner].append(submission)
 
     def go(self, pool: WorkerPool, at_once: int, tell: Callable[[Outcome], None]) -> None:
         """Grade everything; write each learner's files as soon as they are complete, the class's at the end.
 
         After Ctrl-C the finished grades are still written, and the other submissions are marked as not graded.
         """
-        waiting = {learner: len(mine) for learner, mine in self._of.items()}
-        for learner in (learner for learner, count in waiting.items() if not count):
-            self.results.write_learner(self._record(learner))
+        still_to_grade = {label: len(submissions) for label, submissions in self._by_learner.items()}
+        for label, count in still_to_grade.items():
+            if not count:
+                self.results.write_learner(self._record(label))
+
         try:
             with closing(pool.grade(self.found.submissions, at_once)) as outcomes:
-                for one, grade in outcomes:
-                    self.grades[one] = grade
-                    waiting[one.learner] -= 1
-                    if not waiting[one.learner]:
-                        self.results.write_learner(self._record(one.learner))
-                    tell((one, grade))
-            self._compare()
+                for submission, grade in outcomes:
+                    self.grades[submission] = grade
+                    still_to_grade[submission.learner] -= 1
+                    if not still_to_grade[submission.learner]:
+                        self.results.write_learner(self._record(submission.learner))
+                    tell((submission, grade))
+            for exercise_id in self.found.assigned:
+                self._find_similar(self.exercises[exercise_id])
         except KeyboardInterrupt:
             self.stopped = True
-            for learner, missing in waiting.items():
-                if missing and missing < len(self._of[learner]):
-                    self.results.write_learner(self._record(learner))
+            for label, count in still_to_grade.items():
+                is_partly_graded = 0 < count < len(self._by_learner[label])
+                if is_partly_graded:
+                    self.results.write_learner(self._record(label))
+
         course = Course(
             tuple(self.records),
             pool.seed,
@@ -276,62 +289,68 @@ class Run:
         )
         self.results.write_class(course)
 
-    def _compare(self) -> None:
-        """Find similar answers. A group's members share one file, and aren't compared with each other."""
-        for exercise in self.found.assigned:
-            by_file: dict[PurePosixPath, list[Submission]] = {}
-            for one in self.found.submissions:
-                if one.exercise == exercise:
-                    by_file.setdefault(one.path, []).append(one)
-            answers = (
-                Answer(tuple(one.learner for one in group), _source(self.exercises[exercise], group[0]))
-                for group in by_file.values()
-            )
-            similarities = similar(self.exercises[exercise], answers)
-            self.groups[exercise] = similarities.groups
-            for learner, whose in similarities.whose.items():
-                self.similar.setdefault(learner, {})[exercise] = whose
+    def _find_similar(self, exercise: Exercise) -> None:
+        # A team's members share one file, and aren't compared with each other.
+        by_file: dict[PurePosixPath, list[Submission]] = {}
+        for submission in self.found.submissions:
+            if submission.exercise == exercise.id:
+                by_file.setdefault(submission.path, []).append(submission)
+
+        answers = []
+        for team in by_file.values():
+            learners = tuple(submission.learner for submission in team)
+            answers.append(Answer(learners, _source(exercise, team[0])))
+
+        similarities = similar(exercise, answers)
+        self.groups[exercise.id] = similarities.groups
+        for label, whose in similarities.whose.items():
+            self.similar.setdefault(label, {})[exercise.id] = whose
 
     @property
     def records(self) -> list[Record]:
         """A record for each learner, sorted by name. It has no grades if the learner handed in nothing."""
-        return [self._record(one) for one in sorted(self.found.learners, key=in_order)]
+        return [self._record(label) for label in sorted(self.found.learners, key=in_order)]
 
     @property
     def ungraded(self) -> list[tuple[str, Grade]]:
         """The learner's label and the `Grade` of each submission that couldn't be graded."""
-        return [(record.label, grade) for record in self.records for grade in record.problems]
+        problems = []
+        for record in self.records:
+            problems += [(record.label, grade) for grade in record.problems]
+        return problems
 
     @property
     def undecided(self) -> list[Grade]:
         """Every grade with a check that neither passed nor failed."""
-        return [grade for record in self.records for grade in record.undecided]
+        return list(chain.from_iterable(record.undecided for record in self.records))
 
     def _record(self, label: str) -> Record:
-        learner, mine = self.found.learners[label], self._of.get(label, [])
+        learner = self.found.learners[label]
+        submissions = self._by_learner.get(label, [])
+        handed_in = {submission.exercise for submission in submissions}
         return Record(
             learner=learner.name,
-            grades=tuple(map(self._grade, mine)),
+            grades=tuple(map(self._grade, submissions)),
             older=tuple(learner.older),
             late=tuple(learner.late),
             id=learner.id,
             not_graded=tuple((str(path), why) for path, why in learner.not_graded.items()),
             flags=tuple(learner.flags),
             assigned=sum(self.exercises[name].points for name in self.found.assigned),
-            missing=tuple(sorted({*self.found.assigned} - {one.exercise for one in mine})),
+            missing=tuple(sorted(set(self.found.assigned) - handed_in)),
             unique_name=label if label != learner.name else "",
         )
 
-    def _grade(self, one: Submission) -> Grade:
-        if one in self.grades:
-            return self.grades[one]
-        return ungraded(self.exercises[one.exercise], one.path.as_posix(), NOT_REACHED)
+    def _grade(self, submission: Submission) -> Grade:
+        if submission in self.grades:
+            return self.grades[submission]
+        return ungraded(self.exercises[submission.exercise], submission.path.as_posix(), NOT_REACHED)
 
 
-def _source(exercise: Exercise, one: Submission) -> str:
+def _source(exercise: Exercise, submission: Submission) -> str:
     """Return all of a submission's Python: the answer and its helpers."""
     try:
-        answer = answer_text(exercise, one.path.name, one.content)
-        return "\n".join([answer, *map(source_of, one.helpers.values())])
+        answer = answer_text(exercise, submission.path.name, submission.content)
+        return "\n".join([answer, *map(source_of, submission.helpers.values())])
     except ValueError:
         return ""

@@ -5,13 +5,15 @@ docs/reference/grading.md has the rules.
 """
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from itertools import chain
+from typing import NamedTuple
 
 from exercises.grader import ExerciseError
 from exercises.grader.classroom import exports
 from exercises.grader.classroom.exports import AMBIGUOUS, NUMBER, Column, cell, is_grade, number_in
-from exercises.grader.classroom.file_names import EXERCISE, KITS_ID, NameReader, spaced
+from exercises.grader.classroom.file_names import EXERCISE, KITS_ID, NameReader, short_name, spaced
 from exercises.grader.classroom.roster import Roster
 
 OTHER_WORK = re.compile(
@@ -19,14 +21,17 @@ OTHER_WORK = re.compile(
 )
 """Words in a title that suggest other work than the assignment, whatever else the title says."""
 SELF_FILLED = re.compile(
-    r"(?i)roll call|attendance|anwesenheit|asistencia|pr[ée]sences?\b|aanwezigheid"
-    r"|^(?:(?:weighted|course|category|running|grand) )?total$|^overall grade$|^kurs gesamt$|^cursustotaal$"
-    r"|^totale? (?:d\w+ )?c[ou]\w+$|^(?:lesson|workshop|scorm package|h5p|interactive content|external tool): "
+    r"""
+    roll[ ]call | attendance | anwesenheit | asistencia | pr[ée]sences?\b | aanwezigheid
+    | ^(?:(?:weighted|course|category|running|grand)[ ])?total$ | ^overall[ ]grade$
+    | ^kurs[ ]gesamt$ | ^cursustotaal$ | ^totale?[ ](?:d\w+[ ])?c[ou]\w+$  # "Total du cours", "Totale corso"
+    | ^(?:lesson|workshop|scorm[ ]package|h5p|interactive[ ]content|external[ ]tool):[ ]
+    """,
+    re.IGNORECASE | re.VERBOSE,
 )
 """Titles of columns that a course system fills itself: attendance, totals, Moodle's self-grading activities."""
-MORE_NUMBERS = re.compile(
-    r"(?i)\d ?(?:[-\u2013+&,./]|and|to) ?\d\d?(?![\d/.-]| ?p)"
-)  # "ex01-03", "Exercise 3.1"
+# A second number behind an exercise's, as in "ex01-03" or "Exercise 3.1"; but no date, and no "- 10 points".
+MORE_NUMBERS = re.compile(r"(?i)\d ?(?:[-\u2013+&,./]|and|to) ?\d\d?(?![\d/.-]| ?p)")
 MOST_WITH_BONUS = 1.2  # a grade beyond this multiple of the possible points is on another scale
 
 
@@ -105,35 +110,67 @@ def choose_columns(roster: Roster, request: Request) -> Chosen:
     return _Chooser(roster, request).choose()
 
 
+class _Objection(NamedTuple):
+    """What speaks against points in a column, and what the teacher can do."""
+
+    reason: str
+    advice: str
+
+
 class _Chooser:
     """Chooses among the columns of one gradebook, given the teacher's options."""
 
     def __init__(self, roster: Roster, request: Request) -> None:
-        self._roster, self._request, self._system = roster, request, roster.export.system
+        self._roster = roster
+        self._request = request
+        self._system = roster.export.system
         self._headings = [spaced(heading) for heading in roster.table.rows[0]]
-        self._everything, self._names = tuple(request.points), NameReader(request.points)
+        self._assigned = tuple(request.points)
+        self._names = NameReader(self._assigned)
+
+        columns = roster.export.assignments
+        with_points = [column for column in columns if column.is_points]
         # Canvas's totals are there even where a course has no assignment yet.
-        self._assignments = [
-            self._evidence(one)
-            for one in roster.export.assignments
-            if one.is_points or self._system != exports.CANVAS
-        ]
-        self._usable = [one for one in self._assignments if one.column.is_points] or self._assignments
+        if with_points or self._system == exports.CANVAS:
+            columns = tuple(with_points)
+        self._candidates = [self._evidence(column) for column in columns]
+
+    def choose(self) -> Chosen:
+        if wanted := self._request.column:
+            asked_for = self._asked_for(wanted)
+            return self._checked([self._evidence(asked_for)]) if asked_for else Chosen(to_add=wanted)
+        if not self._candidates:
+            return Chosen(to_add=self._title_to_add())
+        if certain := self._certain():
+            return self._checked(certain)
+        return self._only_likely()
+
+    # -- the evidence ------------------------------------------------------------------------------------
 
     def _evidence(self, column: Column) -> Evidence:
-        title, rows = column.title, self._roster.table.rows
-        texts = (cell(rows[entry.row], column.place) for entry in self._roster.entries)
-        grades = [(text, number_in(text)) for text in texts if is_grade(text, self._system)]
+        numbers = []
+        words = []
+        for entry in self._roster.entries:
+            text = cell(self._roster.table.rows[entry.row], column.place)
+            if not is_grade(text, self._system):
+                continue
+            number = number_in(text)
+            if number is None:
+                words.append(text)
+            else:
+                numbers.append(number)
+
+        title = column.title
         return Evidence(
             replace(column, exercises=self._names.folder(title).exercises),
             has_kits_id=bool(KITS_ID.search(title)),
+            # What a name has besides an exercise and words like "Homework" is read as a person.
             is_only_a_name=not self._names.folder(self._plain_title(column)).person,
-            names_one=len({*map(int, EXERCISE.findall(title))}) == 1
-            and not any(MORE_NUMBERS.match(title, one.end() - 1) for one in EXERCISE.finditer(title)),
+            names_one=_names_one_exercise(title),
             is_other_work=bool(OTHER_WORK.search(title)),
             is_self_filled=bool(SELF_FILLED.search(title)),
-            numbers=tuple(number for _, number in grades if number is not None),
-            words=tuple(text for text, number in grades if number is None),
+            numbers=tuple(numbers),
+            words=tuple(words),
         )
 
     def _plain_title(self, column: Column) -> str:
@@ -141,116 +178,88 @@ class _Chooser:
         name = column.title.split(": ", 1)[-1] if self._system == exports.MOODLE_GRADEBOOK else column.title
         return re.sub(r"[:,()[\]]", " ", name)
 
-    def choose(self) -> Chosen:
-        wanted = self._request.column
-        if not wanted and not self._assignments:
-            return Chosen(to_add=self._title_to_add())
-        found = self._asked_for(wanted) if wanted else self._certain()
-        if not found:
-            return Chosen(to_add=wanted) if wanted else self._only_likely()
-        columns = tuple(
-            self._with_maximum(replace(one.column, exercises=self._exercises(one))) for one in found
-        )
-        for evidence, column in zip(found, columns, strict=True):
-            if objection := self._objection(evidence, column):
-                where = f'The column "{column.title}" of {self._roster.path.name}'
-                return Chosen(doubt=f"{where} {objection[0]}, so no gradebook is written. {objection[1]}")
-        return Chosen(columns, notes=tuple(self._namesakes(columns)))
+    # -- finding the columns -----------------------------------------------------------------------------
 
-    def _asked_for(self, wanted: str) -> list[Evidence]:
+    def _asked_for(self, wanted: str) -> Column | None:
         """Find the column that the teacher names: by its whole heading, its title, or words of its title.
 
-        Return it in a list, which is empty if a column of that name is to be added. Raise an error if several
-        columns fit, or if none fits and none can be added.
+        Return None if a column of that name is to be added. Raise an error if several columns fit, or if none
+        fits and none can be added.
         """
-        assignments, words = self._roster.export.assignments, _words(wanted)
-        taken = {*self._roster.people, *(one.place for one in assignments)}
-        others = [Column(n, heading) for n, heading in enumerate(self._headings) if n not in taken]
-        usable = [one for one in assignments if one.is_points]
-        for fitting in (
-            [one for one in (*assignments, *others) if words == _words(self._headings[one.place])],
-            [one for one in usable if words in {_words(one.title), _words(self._plain_title(one))}],
-            [one for one in usable if words in _words(self._headings[one.place])],
-        ):
-            if len(fitting) == 1:
-                return [self._evidence(fitting[0])]
-            if fitting:
-                raise self._which(fitting)
-        if self._system in {exports.CANVAS, exports.BRIGHTSPACE} and not self._assignments:
-            return []
-        raise self._which(usable or assignments or others)
+        assignments = self._roster.export.assignments
+        with_points = [column for column in assignments if column.is_points]
+        known_places = {*self._roster.people, *(column.place for column in assignments)}
+        others = [Column(place, text) for place, text in enumerate(self._headings) if place not in known_places]
+
+        words = _words(wanted)
+        headings = [_words(heading) for heading in self._headings]
+        by_heading = [column for column in (*assignments, *others) if words == headings[column.place]]
+        by_title = [
+            column
+            for column in with_points
+            if words in {_words(column.title), _words(self._plain_title(column))}
+        ]
+        by_some_words = [column for column in with_points if words in headings[column.place]]
+
+        fitting = by_heading or by_title or by_some_words
+        if len(fitting) == 1:
+            return fitting[0]
+        if fitting:
+            raise self._which_column(fitting)
+        if self._system in {exports.CANVAS, exports.BRIGHTSPACE} and not self._candidates:
+            return None
+        raise self._which_column(with_points or assignments or others)
 
     def _certain(self) -> list[Evidence]:
         """Return the columns named after the assignment or its exercises, else a sole empty column, else []."""
-        title, usable = self._request.title, self._usable
         if self._system == exports.WORKSHEET:
-            return usable[:1]
-        if len(titled := [one for one in usable if title and _words(one.column.title) == _words(title)]) == 1:
+            return self._candidates[:1]
+
+        title = self._request.title
+        titled = [evidence for evidence in self._candidates if _words(evidence.column.title) == _words(title)]
+        if title and len(titled) == 1:
             return titled
-        named = [one for one in usable if one.column.exercises and one.is_only_a_name and not one.is_other_work]
-        exact = [one for one in named if one.has_kits_id]
-        placed = {exercise for one in exact for exercise in one.column.exercises}
-        exact += [
-            one for one in named if one.names_one and one.is_empty and placed.isdisjoint(one.column.exercises)
+        if named := self._named_after_exercises():
+            return named
+        if title or len(self._candidates) > 1:
+            return []
+
+        [sole] = self._candidates
+        is_for_another_exercise = sole.has_kits_id and not sole.column.exercises
+        return [sole] if sole.is_empty and not sole.is_other_work and not is_for_another_exercise else []
+
+    def _named_after_exercises(self) -> list[Evidence]:
+        """Return the columns whose titles are only exercises' names; [] if two claim the same exercise."""
+        named = [
+            evidence
+            for evidence in self._candidates
+            if evidence.column.exercises and evidence.is_only_a_name and not evidence.is_other_work
         ]
-        counted = [exercise for one in exact for exercise in one.column.exercises]
-        if counted and len(counted) == len({*counted}):
-            return exact
-        only = usable[0]
-        is_alone = len(usable) == 1 and only.is_empty and not title and not only.is_other_work
-        return [only] if is_alone and (only.column.exercises or not only.has_kits_id) else []
+        chosen = [evidence for evidence in named if evidence.has_kits_id]
+
+        # "Exercise 3" can be the course's own. It counts only if it's empty, and there is no "ex03".
+        with_kits_id = set(_exercises_of(evidence.column for evidence in chosen))
+        empty = [evidence for evidence in named if evidence.names_one and evidence.is_empty]
+        chosen += [evidence for evidence in empty if with_kits_id.isdisjoint(evidence.column.exercises)]
+
+        claimed = _exercises_of(evidence.column for evidence in chosen)
+        return chosen if len(claimed) == len(set(claimed)) else []
 
     def _only_likely(self) -> Chosen:
         """Return a `Chosen` that asks the teacher to confirm the one likely column, or else raise."""
-        columns = [one.column for one in self._usable]
-        empty = [one.column for one in self._usable if one.is_empty]
-        similar = [one for one in empty if one.exercises]
-        likely = similar or [one for one in empty if one.maximum == sum(self._request.points.values())]
+        columns = [evidence.column for evidence in self._candidates]
+        empty = [evidence.column for evidence in self._candidates if evidence.is_empty]
+        by_title = [column for column in empty if column.exercises]
+        by_maximum = [column for column in empty if column.maximum == sum(self._request.points.values())]
+
+        likely = by_title or by_maximum
         if len(likely) != 1:
-            raise self._which(columns)
+            raise self._which_column(columns)
+        hint = "title" if by_title else "maximum"
         return Chosen(
-            doubt=f'Only its {"title" if similar else "maximum"} suggests the column "{likely[0].title}" of '
-            f"{self._roster.path.name}, so no gradebook is written. {self._ask(columns)}"
+            doubt=f'Only its {hint} suggests the column "{likely[0].title}" of {self._roster.path.name}, '
+            f"so no gradebook is written. {self._advice(columns)}"
         )
-
-    def _exercises(self, one: Evidence) -> tuple[str, ...]:
-        """Return the exercises whose points go into a column that was found."""
-        named, request = one.column.exercises, self._request
-        if not request.column and _words(one.column.title) != _words(request.title):
-            return named or self._everything
-        # A course's own "Exercise 1" can be a sheet with several of the kit's exercises on it.
-        is_sheet = request.is_explicit and not one.has_kits_id
-        return named if named and one.names_one and not is_sheet else self._everything
-
-    def _objection(self, one: Evidence, column: Column) -> tuple[str, str] | None:
-        """Return what speaks against points in a column, and what the teacher can do; None if nothing does."""
-        total = sum(self._request.points[exercise] for exercise in column.exercises)
-        if one.is_self_filled and not self._request.column:
-            return (
-                "looks like one that the course system fills itself",
-                "Add the assignment there and export again, or name the column with --column.",
-            )
-        if one.has_kits_id and one.names_one and not one.column.exercises:
-            return "is named after an exercise that isn't graded in this run", "Check --column and --only."
-        if one.words and len(one.words) >= len(one.numbers):
-            return (
-                f'holds grades like "{one.words[0]}" instead of points',
-                "Let the assignment show points and export again, or enter the grades from grades.xlsx.",
-            )
-        if not column.most and max(one.numbers, default=0) > MOST_WITH_BONUS * total:
-            return (
-                f"states no maximum and holds {max(one.numbers):g}, but full marks here are {total}",
-                "Give its maximum with --max-points.",
-            )
-        return None
-
-    def _namesakes(self, columns: Sequence[Column]) -> Iterator[str]:
-        """Yield a note for each unchosen column whose title names an exercise that a chosen column gets."""
-        chosen, placed = {one.place for one in columns}, {name for one in columns for name in one.exercises}
-        for other in (one.column for one in self._usable if one.column.place not in chosen):
-            if shared := placed.intersection(other.exercises):
-                heading = self._headings[other.place]
-                yield f'The column "{heading}" also names {min(shared)[:4]}. It gets no points.'
 
     def _title_to_add(self) -> str:
         path = self._roster.path
@@ -261,11 +270,56 @@ class _Chooser:
                 f"{path} doesn't have the shape of a gradebook from Canvas, Moodle, Blackboard or "
                 "Brightspace. Name the column for the points with --column, or pass the file as --roster."
             )
-        return f"jobkit {' '.join(one[:4] for one in self._everything)}"
+        return f"jobkit {' '.join(map(short_name, self._assigned))}"
+
+    def _advice(self, columns: Sequence[Column]) -> str:
+        """List the values for --column: each title, or the whole heading where two share a title."""
+        titles = [column.title for column in columns]
+        names = [
+            self._headings[column.place] if titles.count(column.title) > 1 else column.title
+            for column in columns
+        ]
+        return "Pass --column with one of: " + ", ".join(f'"{name}"' for name in names) + "."
+
+    def _which_column(self, columns: Sequence[Column]) -> ExerciseError:
+        advice = self._advice(columns) if columns else "It has none besides the learners' own; add one."
+        return ExerciseError(f"Which column of {self._roster.path} gets the points? {advice}")
+
+    # -- checking the columns that were found ------------------------------------------------------------
+
+    def _checked(self, found: Sequence[Evidence]) -> Chosen:
+        """Give each column its exercises and its maximum. An objection to one of them holds all back."""
+        columns = []
+        for evidence in found:
+            column = replace(evidence.column, exercises=self._exercises_for(evidence))
+            columns.append(self._with_maximum(column))
+
+        for evidence, column in zip(found, columns, strict=True):
+            if objection := self._objection(evidence, column):
+                where = f'The column "{column.title}" of {self._roster.path.name}'
+                return Chosen(
+                    doubt=f"{where} {objection.reason}, so no gradebook is written. {objection.advice}"
+                )
+        return Chosen(tuple(columns), notes=tuple(self._notes_on_namesakes(columns)))
+
+    def _exercises_for(self, evidence: Evidence) -> tuple[str, ...]:
+        """Return the exercises whose points go into a column that was found."""
+        request = self._request
+        named = evidence.column.exercises
+        if not named:
+            return self._assigned
+
+        is_the_assignments = request.column or _words(evidence.column.title) == _words(request.title)
+        # A course's own "Exercise 1" can be a sheet with several of the kit's exercises on it.
+        is_sheet = request.is_explicit and not evidence.has_kits_id
+        if is_the_assignments and (is_sheet or not evidence.names_one):
+            return self._assigned
+        return named
 
     def _with_maximum(self, column: Column) -> Column:
         """Return a column with the maximum to scale to; refuse one whose numbers would be misread."""
-        where, given = f'"{column.title}" in {self._roster.path}', self._request.maximum
+        where = f'"{column.title}" in {self._roster.path}'
+        given = self._request.maximum
         if not column.is_points:
             raise ExerciseError(
                 f"{where} is a total, or doesn't show points. Name another column with --column."
@@ -274,20 +328,65 @@ class _Chooser:
             raise ExerciseError(f"The maximum of {where} is {column.most!r}, not a number.")
         if AMBIGUOUS.fullmatch(column.most):
             return _with_separator_settled(column, given, where)
-        if column.most and not column.maximum and not given:
+
+        if column.maximum:
+            if given and given != column.maximum:
+                raise ExerciseError(
+                    f"The maximum of {where} is {column.maximum:g}, but --max-points is {given:g}."
+                )
+            return column
+        if given:
+            return replace(column, most=f"{given:.10g}")
+        if column.most:
             raise ExerciseError(f"The maximum of {where} is 0. Say what full marks are with --max-points.")
-        if column.maximum and given and column.maximum != given:
-            raise ExerciseError(f"The maximum of {where} is {column.maximum:g}, but --max-points is {given:g}.")
-        return column if column.maximum else replace(column, most=f"{given:.10g}" if given else "")
+        return column
 
-    def _ask(self, columns: Sequence[Column]) -> str:
-        titles = [one.title for one in columns]
-        shown = (self._headings[one.place] if titles.count(one.title) > 1 else one.title for one in columns)
-        return "Pass --column with one of: " + ", ".join(f'"{title}"' for title in shown) + "."
+    def _objection(self, evidence: Evidence, column: Column) -> _Objection | None:
+        if evidence.is_self_filled and not self._request.column:
+            return _Objection(
+                "looks like one that the course system fills itself",
+                "Add the assignment there and export again, or name the column with --column.",
+            )
+        if evidence.has_kits_id and evidence.names_one and not evidence.column.exercises:
+            return _Objection(
+                "is named after an exercise that isn't graded in this run", "Check --column and --only."
+            )
+        if evidence.words and len(evidence.words) >= len(evidence.numbers):
+            return _Objection(
+                f'holds grades like "{evidence.words[0]}" instead of points',
+                "Let the assignment show points and export again, or enter the grades from grades.xlsx.",
+            )
 
-    def _which(self, columns: Sequence[Column]) -> ExerciseError:
-        advice = self._ask(columns) if columns else "It has none besides the learners' own; add one."
-        return ExerciseError(f"Which column of {self._roster.path} gets the points? {advice}")
+        full_marks = sum(self._request.points[exercise] for exercise in column.exercises)
+        highest = max(evidence.numbers, default=0)
+        if not column.most and highest > MOST_WITH_BONUS * full_marks:
+            return _Objection(
+                f"states no maximum and holds {highest:g}, but full marks here are {full_marks}",
+                "Give its maximum with --max-points.",
+            )
+        return None
+
+    def _notes_on_namesakes(self, chosen: Sequence[Column]) -> Iterator[str]:
+        """Yield a note for each unchosen column whose title names an exercise that a chosen column gets."""
+        chosen_places = {column.place for column in chosen}
+        placed = set(_exercises_of(chosen))
+        for evidence in self._candidates:
+            shared = placed.intersection(evidence.column.exercises)
+            if shared and evidence.column.place not in chosen_places:
+                heading = self._headings[evidence.column.place]
+                yield f'The column "{heading}" also names {short_name(min(shared))}. It gets no points.'
+
+
+def _exercises_of(columns: Iterable[Column]) -> list[str]:
+    return list(chain.from_iterable(column.exercises for column in columns))
+
+
+def _names_one_exercise(title: str) -> bool:
+    mentions = list(EXERCISE.finditer(title))
+    numbers = {int(mention[1]) for mention in mentions}
+    # The pattern starts at a mention's last digit.
+    has_more_numbers = any(MORE_NUMBERS.match(title, mention.end() - 1) for mention in mentions)
+    return len(numbers) == 1 and not has_more_numbers
 
 
 def _with_separator_settled(column: Column, given: float | None, where: str) -> Column:

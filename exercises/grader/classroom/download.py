@@ -35,6 +35,9 @@ OF_AN_ENVIRONMENT = {"bin", "Scripts", "lib", "lib64", "Lib", "include", "Includ
 UTF8_FLAG = 0x800
 DAMAGED = (zipfile.BadZipFile, zlib.error, lzma.LZMAError, RuntimeError, OSError, EOFError, ValueError)
 
+Parts = tuple[str, ...]
+"""A path inside a zip file, as the names of its folders and of the file."""
+
 
 @dataclass(slots=True)
 class Listing:
@@ -94,42 +97,46 @@ class _RefusedError(Exception):
 class _Reader:
     """Reads folders and zip files into a `Listing`, and enforces the limits on their number and size."""
 
-    def __init__(self, listing: Listing, most: int) -> None:
-        self.listing, self._most, self._bytes = listing, most, 0
+    def __init__(self, listing: Listing, most_files: int) -> None:
+        self.listing = listing
+        self._most_files = most_files
+        self._bytes_read = 0
+
+    @property
+    def _file_count(self) -> int:
+        return len(self.listing.files) + len(self.listing.refused)
 
     def add_folder(self, root: Path) -> None:
-        def shown(path: Path) -> PurePosixPath:
+        def relative(path: Path) -> PurePosixPath:
             return PurePosixPath(_spelled(path.relative_to(root).as_posix()))
 
-        def unreadable(problem: OSError) -> None:
-            self.listing.refused[shown(Path(problem.filename or root))] = (
-                f"it can't be read: {problem.strerror}"
-            )
+        def note_unreadable(problem: OSError) -> None:
+            path = relative(Path(problem.filename or root))
+            self.listing.refused[path] = f"it can't be read: {problem.strerror}"
 
-        clones: set[Path] = set()
-        for place, folders, names in os.walk(root, onerror=unreadable):
-            here = Path(place)
-            if ".git" in (*folders, *names) or here.parent in clones:
-                clones.add(here)
+        in_clones: set[Path] = set()
+        for folder_path, folders, names in os.walk(root, onerror=note_unreadable):
+            here = Path(folder_path)
+            if ".git" in (*folders, *names) or here.parent in in_clones:
+                in_clones.add(here)
             if here != root and "grades.json" in names and "learners" in folders:  # an earlier run's results
                 folders.clear()
                 continue
-            foreign = OF_THE_KIT if {*folders} >= KIT_FOLDERS else set()
-            foreign = foreign | OF_AN_ENVIRONMENT if "pyvenv.cfg" in names else foreign
-            folders[:] = sorted(one for one in {*folders} - foreign if not _is_passed_over([one]))
-            paths = [here / name for name in sorted(names) if not _is_passed_over([name])]
-            self._demand_room(len(paths), 0)
-            for path in (*paths, *(here / one for one in folders)):
+
+            folders[:] = _folders_to_enter(folders, names)  # os.walk enters only those that stay in its list
+            files = [here / name for name in sorted(names) if not _is_passed_over(name)]
+            self._demand_room(files=len(files))
+            for path in (*files, *(here / folder for folder in folders)):
                 if path.is_symlink():
-                    self.listing.refused[shown(path)] = "it's a link, and links aren't followed"
+                    self.listing.refused[relative(path)] = "it's a link, and links aren't followed"
                 elif not path.is_dir():
-                    self._add_file(path, self._unused(shown(path)), is_dated=here not in clones)
+                    self._add_file(path, self._free_path(relative(path)), is_dated=here not in in_clones)
 
     def _add_file(self, file: Path, path: PurePosixPath, *, is_dated: bool) -> None:
         try:
             status = file.stat()
-            if self._wants(path, status.st_size):
-                self._demand_room(0, status.st_size)
+            if self._admit(path, status.st_size):
+                self._demand_room(size=status.st_size)
                 self._add(path, read_regular(file, largest(path.name)), depth=0)
             if is_dated:
                 self.listing.saved_at[path] = status.st_mtime
@@ -141,77 +148,88 @@ class _Reader:
             archive = zipfile.ZipFile(file)
         except DAMAGED:
             raise _RefusedError("it isn't a zip file, or it's damaged") from None
-        with archive:
-            named = [(_parts(one), one) for one in archive.infolist()]
-            clones = {parts[: parts.index(".git")] for parts, _ in named if ".git" in parts}
-            kits = _kits(parts for parts, _ in named)
-            members = [
-                (parts, one)
-                for parts, one in named
-                if parts
-                and not one.filename.endswith(("/", "\\"))
-                and not _is_passed_over(parts)
-                and not any(parts[:end] in kits and parts[end] in OF_THE_KIT for end in range(len(parts)))
-            ]
-            # The directory has the sizes, and zipfile reads no more than it says: a bomb is refused unopened.
-            sizes = (one.file_size for parts, one in members if one.file_size <= largest(parts[-1]))
-            self._demand_room(len(members), sum(sizes))
-            for parts, one in members:
-                path = self._unused(below.joinpath(*parts))
-                if not any(parts[:end] in clones for end in range(len(parts))):
-                    with suppress(ValueError, OverflowError, OSError):
-                        self.listing.saved_at[path] = datetime(*one.date_time).timestamp()  # noqa: DTZ001  a zip file has the local time
-                try:
-                    if self._wants(path, one.file_size):
-                        with archive.open(one) as member:
-                            self._add(path, member.read(one.file_size), depth)
-                except DAMAGED:
-                    self.listing.refused[path] = "it can't be unpacked: it's damaged, or has a password"
 
-    def _wants(self, path: PurePosixPath, size: int) -> bool:
+        with archive:
+            paths = {member: _parts(member) for member in archive.infolist()}
+            clones = {parts[: parts.index(".git")] for parts in paths.values() if ".git" in parts}
+            kit_folders = _kit_folders(paths.values())
+            wanted = {
+                member: parts
+                for member, parts in paths.items()
+                if _is_learners_file(member, parts) and not _is_inside(parts, kit_folders)
+            }
+
+            # The directory has the sizes, and zipfile reads no more than it says: a bomb is refused unopened.
+            sizes = [
+                member.file_size for member, parts in wanted.items() if member.file_size <= largest(parts[-1])
+            ]
+            self._demand_room(files=len(wanted), size=sum(sizes))
+            for member, parts in wanted.items():
+                path = self._free_path(below.joinpath(*parts))
+                if not _is_inside(parts[:-1], clones):
+                    with suppress(ValueError, OverflowError, OSError):
+                        self.listing.saved_at[path] = datetime(*member.date_time).timestamp()  # noqa: DTZ001  a zip file has the local time
+                self._add_member(archive, member, path, depth)
+
+    def _add_member(
+        self, archive: zipfile.ZipFile, member: zipfile.ZipInfo, path: PurePosixPath, depth: int
+    ) -> None:
+        try:
+            if self._admit(path, member.file_size):
+                with archive.open(member) as file:
+                    self._add(path, file.read(member.file_size), depth)
+        except DAMAGED:
+            self.listing.refused[path] = "it can't be unpacked: it's damaged, or has a password"
+
+    def _admit(self, path: PurePosixPath, size: int) -> bool:
         """Return whether to read a file. If not, list it as too large or as a file without content."""
         limit = largest(path.name)
-        if 0 < limit < size and not re.search(r"(?i)(?<!\.py)(?<!\.ipynb)\.txt$", path.name):
+        if limit and size <= limit:
+            return True
+
+        is_mere_text = re.search(r"(?i)(?<!\.py)(?<!\.ipynb)\.txt$", path.name)  # such as a long log
+        if limit and not is_mere_text:
             self.listing.refused[path] = (
                 f"it has {_size(size)}, and the limit for such a file is {_size(limit)}"
             )
-        elif not limit or size > limit:
+        else:
             self.listing.files[path] = b""
-        return bool(limit) and size <= limit
+        return False
 
     def _add(self, path: PurePosixPath, content: bytes, depth: int) -> None:
-        self._bytes += len(content)
+        self._bytes_read += len(content)
         if path.suffix.lower() != ".zip":
             self.listing.files[path] = content
         elif depth >= DEEPEST_ZIP:
             self.listing.refused[path] = f"zip files are opened {DEEPEST_ZIP} deep, and it's deeper"
         else:
-            before = len(self.listing.files) + len(self.listing.refused)
+            count_before = self._file_count
             try:
                 self.add_zip(io.BytesIO(content), path, depth + 1)
             except _RefusedError as refused:  # one learner's zip file doesn't stop the class
                 self.listing.refused[path] = str(refused)
-            if before == len(self.listing.files) + len(self.listing.refused):
+            if self._file_count == count_before:
                 self.listing.refused[path] = "it's empty"
 
-    def _demand_room(self, files: int, size: int) -> None:
-        if len(self.listing.files) + len(self.listing.refused) + files > self._most:
-            raise _RefusedError(f"it takes the download past the limit of {self._most:,} files")
-        if self._bytes + size > MOST_UNPACKED_BYTES:
+    def _demand_room(self, *, files: int = 0, size: int = 0) -> None:
+        if self._file_count + files > self._most_files:
+            raise _RefusedError(f"it takes the download past the limit of {self._most_files:,} files")
+        if self._bytes_read + size > MOST_UNPACKED_BYTES:
             raise _RefusedError(
                 f"unpacked, it takes the download past the limit of {_size(MOST_UNPACKED_BYTES)}"
             )
 
-    def _unused(self, path: PurePosixPath) -> PurePosixPath:
+    def _free_path(self, path: PurePosixPath) -> PurePosixPath:
         """Return a path, with a number added if it's taken: a zip file can hold one name twice."""
-        free, number = path, len(self.listing.files)
+        free = path
+        number = len(self.listing.files)  # not 1, so that many files of one name don't try the same numbers
         while free in self.listing.files:
             number += 1
             free = path.with_name(f"{path.stem} copy{number}{path.suffix}")
         return free
 
 
-def _parts(member: zipfile.ZipInfo) -> tuple[str, ...]:
+def _parts(member: zipfile.ZipInfo) -> Parts:
     name = member.filename
     if not member.flag_bits & UTF8_FLAG:  # macOS writes UTF-8 without saying so; zipfile then takes it as cp437
         with suppress(UnicodeError):
@@ -227,18 +245,43 @@ def _spelled(name: str) -> str:
     return unicodedata.normalize("NFC", name.replace("\\", "/"))
 
 
-def _is_passed_over(parts: Sequence[str]) -> bool:
-    return any(part.startswith(".") or part.lower() in LEFT_BY_TOOLS for part in parts)
+def _is_passed_over(name: str) -> bool:
+    return name.startswith(".") or name.lower() in LEFT_BY_TOOLS
 
 
-def _kits(paths: Iterable[tuple[str, ...]]) -> set[tuple[str, ...]]:
-    """Return the folders in a zip file that are a copy of the kit."""
-    found: dict[tuple[str, ...], set[str]] = {}
+def _folders_to_enter(folders: Sequence[str], file_names: Sequence[str]) -> list[str]:
+    """Return a folder's subfolders, without those of tools, of a copy of the kit, or of an environment."""
+    wanted = {folder for folder in folders if not _is_passed_over(folder)}
+    if KIT_FOLDERS.issubset(folders):
+        wanted -= OF_THE_KIT
+    if "pyvenv.cfg" in file_names:
+        wanted -= OF_AN_ENVIRONMENT
+    return sorted(wanted)
+
+
+def _is_learners_file(member: zipfile.ZipInfo, parts: Parts) -> bool:
+    is_folder = not parts or member.filename.endswith(("/", "\\"))
+    return not is_folder and not any(map(_is_passed_over, parts))
+
+
+def _is_inside(parts: Parts, folders: set[Parts]) -> bool:
+    """Return whether a path is one of the folders, or is below one."""
+    return any(parts[:end] in folders for end in range(len(parts) + 1))
+
+
+def _kit_folders(paths: Iterable[Parts]) -> set[Parts]:
+    """Return the folders in a zip file that belong to a copy of the kit."""
+    telltales: dict[Parts, set[str]] = {}
     for parts in paths:
-        for place, part in enumerate(parts[:-1]):
-            if part in KIT_FOLDERS:
-                found.setdefault(parts[:place], set()).add(part)
-    return {folder for folder, names in found.items() if names == KIT_FOLDERS}
+        for depth, folder in enumerate(parts[:-1]):
+            if folder in KIT_FOLDERS:
+                telltales.setdefault(parts[:depth], set()).add(folder)
+
+    kit_folders: set[Parts] = set()
+    for root, folders in telltales.items():
+        if folders == KIT_FOLDERS:
+            kit_folders.update((*root, folder) for folder in OF_THE_KIT)
+    return kit_folders
 
 
 def _size(size: int) -> str:

@@ -10,8 +10,11 @@ from dataclasses import dataclass, field
 
 from exercises.grader.classroom.file_names import letters, spaced
 
-CANVAS, BLACKBOARD, BRIGHTSPACE = "Canvas", "Blackboard", "Brightspace"
-WORKSHEET, MOODLE_GRADEBOOK = "Moodle", "Moodle's gradebook"
+CANVAS = "Canvas"
+BLACKBOARD = "Blackboard"
+BRIGHTSPACE = "Brightspace"
+WORKSHEET = "Moodle"  # one assignment's grading worksheet, which has the same ids as its download
+MOODLE_GRADEBOOK = "Moodle's gradebook"
 
 _EXPONENT = r"(?:[eE][-+]?\d\d?)?"  # a spreadsheet can save 100 as 1.00E+02
 NUMBER = re.compile(rf"\d+(?:[.,]\d+)?{_EXPONENT}")
@@ -35,8 +38,11 @@ _POINTS = re.compile(rf"(?:(?<![\w.,])(?:-?[.,](?=\d)|-))?{NUMBER.pattern}")  # 
 _THOUSANDS = re.compile(r"(?<=\d)(?:[.,](?=\d{3}[.,]\d)|[ '](?=\d{3}(?!\d)))")
 _LETTER_GRADE = re.compile(r"[A-F][+-]?")
 _KNOWN_PARTICIPANT = re.compile(r"(?i)participante?|partecipante|teilnehmer(?:/in|in)?|deelnemer")
+# The heading of an assignment's column, in each system.
 _ASSIGNMENTS = {
+    # like "ex01 (4711)"
     CANVAS: re.compile(r"(?P<title>.+) \(\d+\)"),
+    # like "ex01 Points Grade <Numeric MaxPoints:10>"
     BRIGHTSPACE: re.compile(
         rf"(?i)(?P<title>.+) Points Grade(?: <(?:.*MaxPoints: ?(?P<most>[\d.,]+{_EXPONENT}))?.*>)?"
     ),
@@ -45,6 +51,7 @@ _ASSIGNMENTS = {
         rf"(?P<title>.+?) ?\[[^][]*?(?P<most>\d+(?:[.,]\d+|[ ']\d{{3}})*{_EXPONENT}) ?"
         r"(?P<shown_as>[^][\d]*)\] ?\| ?\d+"
     ),
+    # like "Assignment: ex01 (Real)"
     MOODLE_GRADEBOOK: re.compile(r"(?P<title>.+) \((?P<shown_as>[^()\d]+)\)"),
 }
 _NOT_POINTS = re.compile(r"(?i)percent|pro[zc]ent|pourcent|porcent|lett|letra|buchst|text|complete|feedback")
@@ -105,7 +112,7 @@ def is_grade(text: str, system: str) -> bool:
 def number_in(grade: str) -> float | None:
     """Return the points in a cell; None for a word, a letter or a percentage.
 
-    >>> [number_in(one) for one in ("31,20", "1,000.00", "Needs Grading(30.00)", "B+", "85 %")]
+    >>> [number_in(text) for text in ("31,20", "1,000.00", "Needs Grading(30.00)", "B+", "85 %")]
     [31.2, 1000.0, 30.0, None, None]
     """
     found = _POINTS.search(_THOUSANDS.sub("", grade))
@@ -131,11 +138,13 @@ def points_possible(rows: Sequence[list[str]]) -> list[str]:
 
 def export_of(rows: Sequence[list[str]]) -> Export:
     """Recognise the course system and the columns of a table whose first row has the headings."""
-    headings, body = [spaced(one) for one in rows[0]], [row for row in rows[1:] if "".join(row).strip()]
-    known = [*map(letters, headings)]
-    if {"id", "section", "sisloginid"} <= {*known} or known[:2] == ["student", "id"]:
+    headings = [spaced(heading) for heading in rows[0]]
+    keys = [letters(heading) for heading in headings]
+    body = [row for row in rows[1:] if "".join(row).strip()]
+
+    if {"id", "section", "sisloginid"} <= set(keys) or keys[:2] == ["student", "id"]:
         return Export(CANVAS, {}, tuple(_assignments(CANVAS, headings, points_possible(body))))
-    if "endoflineindicator" in known or "orgdefinedid" in known:
+    if "endoflineindicator" in keys or "orgdefinedid" in keys:
         return Export(BRIGHTSPACE, {}, tuple(_assignments(BRIGHTSPACE, headings)))
     if len(headings) > 1 and any(map(_ASSIGNMENTS[BLACKBOARD].fullmatch, headings)):
         people = dict(enumerate(("last", "first", "login", "id")))
@@ -143,14 +152,16 @@ def export_of(rows: Sequence[list[str]]) -> Export:
     return _worksheet(headings, body) or _moodle_gradebook(headings, body) or Export()
 
 
-def _assignments(system: str, headings: Sequence[str], possible: Sequence[str] = ()) -> Iterator[Column]:
+def _assignments(system: str, headings: Sequence[str], maximums: Sequence[str] = ()) -> Iterator[Column]:
+    """Yield the columns with grades. Canvas has their `maximums` in a row; others have them in the headings."""
     for place, heading in enumerate(headings):
-        most = _without_thousands(cell(possible, place))
+        most = _without_thousands(cell(maximums, place))
         if found := _ASSIGNMENTS[system].fullmatch(heading):
             parts = found.groupdict()
-            is_points = not _NOT_POINTS.search(parts.get("shown_as", "")) and not _TOTAL.search(heading)
             most = _without_thousands(parts.get("most") or most)
-            most = re.sub(r"[.,](?=\d{3}(?!\d))", "", most) if system == BLACKBOARD else most  # 1,000
+            if system == BLACKBOARD:  # its 1,000 is read as a thousand
+                most = re.sub(r"[.,](?=\d{3}(?!\d))", "", most)
+            is_points = not _NOT_POINTS.search(parts.get("shown_as", "")) and not _TOTAL.search(heading)
             yield Column(place, found["title"], most, is_points)
         elif letters(most) == "readonly":
             yield Column(place, heading, is_points=False)
@@ -159,40 +170,64 @@ def _assignments(system: str, headings: Sequence[str], possible: Sequence[str] =
 
 
 def _addresses(headings: Sequence[str], body: Sequence[list[str]]) -> dict[int, str]:
-    places = range(len(headings))
-    return {n: "login" for n in places if body and all(re.fullmatch(r"\S+@\S+", cell(row, n)) for row in body)}
+    """Return the columns in which everybody has an email address, as entries for `Export.people`."""
+    columns = {}
+    for place in range(len(headings)):
+        if body and all(re.fullmatch(r"\S+@\S+", cell(row, place)) for row in body):
+            columns[place] = "login"
+    return columns
 
 
 def _worksheet(headings: Sequence[str], body: Sequence[list[str]]) -> Export | None:
     """Read Moodle's grading worksheet: identifier, name, ..., status, group, grade, and one maximum for all."""
-    known = [*map(letters, headings)]
-    first = known.index("identifier") if "identifier" in known else 0
-    people_rows = [(found["word"], row) for row in body if (found := PARTICIPANT.fullmatch(cell(row, first)))]
-    words = {word for word, _ in people_rows}
-    if len(words) != 1 or 2 * len(people_rows) < len(body):  # somebody can have added a row of totals
+    keys = [letters(heading) for heading in headings]
+    id_place = keys.index("identifier") if "identifier" in keys else 0
+
+    # Every learner is called "Participant 11", with the same word. Somebody can have added a row of totals.
+    rows = []
+    words = set()
+    for row in body:
+        if participant := PARTICIPANT.fullmatch(cell(row, id_place)):
+            rows.append(row)
+            words.add(participant["word"])
+    if len(words) != 1 or 2 * len(rows) < len(body):
         return None
-    body = [row for _, row in people_rows]
-    for place in range(1, len(headings)):
-        values = {_without_thousands(cell(row, place)) for row in body}
-        is_alike = len(values) == 1 and re.fullmatch(r"\d+[.,]\d\d", min(values))
-        is_followed = {
-            _without_thousands(cell(row, place + 1)) for row in body
-        } == values  # all have full marks
-        if known[place] == "maximumgrade" or ("maximumgrade" not in known and is_alike and not is_followed):
-            grade = known.index("grade") if "grade" in known else place - 1
-            names = [cell(row, 1) for row in body]
-            # With anonymous grading there is no name, and the second column is the status.
-            has_names = grade > 2 and 2 * len({*names}) > len(names)  # noqa: PLR2004
-            people = {first: "id"} | ({1: "name"} if has_names and not first and known[1] != "status" else {})
-            return Export(
-                WORKSHEET, people | _addresses(headings, body), (Column(grade, headings[grade], max(values)),)
-            )
-    return Export(WORKSHEET, {first: "id"}) if _KNOWN_PARTICIPANT.fullmatch(min(words)) else None
+
+    people = {id_place: "id"}
+    maximum_place = _place_of_maximum(keys, rows)
+    if maximum_place is None:
+        return Export(WORKSHEET, people) if _KNOWN_PARTICIPANT.fullmatch(words.pop()) else None
+    grade_place = keys.index("grade") if "grade" in keys else maximum_place - 1
+
+    # With anonymous grading there is no name, and the second column is the status. Names are mostly distinct.
+    has_room_for_names = id_place == 0 and grade_place > 2 and keys[1] != "status"  # noqa: PLR2004
+    if has_room_for_names and 2 * len({cell(row, 1) for row in rows}) > len(rows):
+        people[1] = "name"
+    grade = Column(grade_place, headings[grade_place], max(_numbers_at(maximum_place, rows)))
+    return Export(WORKSHEET, people | _addresses(headings, rows), (grade,))
+
+
+def _place_of_maximum(keys: Sequence[str], rows: Sequence[list[str]]) -> int | None:
+    """Find a worksheet's maximum: by its English heading, or as the one number that every row has."""
+    if "maximumgrade" in keys:
+        return keys.index("maximumgrade") or None  # the first column is the learners'
+    for place in range(1, len(keys)):
+        values = _numbers_at(place, rows)
+        is_one_number = len(values) == 1 and re.fullmatch(r"\d+[.,]\d\d", min(values))
+        # If everybody has full marks already, this is the grade, and the maximum comes next.
+        if is_one_number and _numbers_at(place + 1, rows) != values:
+            return place
+    return None
+
+
+def _numbers_at(place: int, rows: Sequence[list[str]]) -> set[str]:
+    return {_without_thousands(cell(row, place)) for row in rows}
 
 
 def _moodle_gradebook(headings: Sequence[str], body: Sequence[list[str]]) -> Export | None:
     """Read Moodle's gradebook: two names, ..., `Assignment: ex01 (Real)`, ..., and when it was downloaded."""
     columns = list(_assignments(MOODLE_GRADEBOOK, headings))
+    # The last column is a Unix time.
     is_stamped = bool(body) and all(re.fullmatch(r"1\d{9}", cell(row, len(headings) - 1)) for row in body)
     is_english = any(heading.endswith(" (Real)") for heading in headings)
     if not columns or not (is_stamped or is_english):

@@ -4,6 +4,7 @@ import re
 import unicodedata
 from collections.abc import Iterable
 from dataclasses import dataclass
+from typing import NamedTuple
 
 GAP = r"[ _.+-]"
 ENDINGS = re.compile(r"(?i)(\.(py|ipynb|txt|json|zip|pdf|docx?|html?|md|png|jpe?g|rar|7z|tar|gz|tgz))+$")
@@ -11,11 +12,13 @@ ENDINGS = re.compile(r"(?i)(\.(py|ipynb|txt|json|zip|pdf|docx?|html?|md|png|jpe?
 EXERCISE = re.compile(rf"(?:(?<![^\W\d_])|(?<=[a-z])(?=Ex))(?i:exercise|ex){GAP}?(\d{{1,2}})(?!\d)")
 KITS_ID = re.compile(r"(?i)(?<![a-z])ex\d\d(?!\d)")  # any course can have an "Exercise 1" of its own
 # These are cut off a name. None is a surname, so cutting them can't make one person of two.
-_EXTRA = (
-    rf"final|draft|fixed|corrected|revised|updated|backup|solutions?|answers?|submissions|test|(?:v|version|attempt){GAP}?\d\d?"
-    rf"|(?:hw|homework|assignment|week|lab|pset|sheet){GAP}?\d?\d?"
-)
-EXTRA = re.compile(rf"(?i)^(?:{_EXTRA})(?:{GAP}+|$)|{GAP}+(?:{_EXTRA})$")
+_EXTRA = rf"""
+    final | draft | fixed | corrected | revised | updated | backup
+    | solutions? | answers? | submissions | test
+    | (?:v|version|attempt){GAP}?\d\d?                          # v2
+    | (?:hw|homework|assignment|week|lab|pset|sheet){GAP}?\d?\d?  # hw, week 3
+"""
+EXTRA = re.compile(rf"^(?:{_EXTRA})(?:{GAP}+|$) | {GAP}+(?:{_EXTRA})$", re.IGNORECASE | re.VERBOSE)
 SECOND_FILE = re.compile(rf"(?i) ?\(\d+\)$|(?:^|{GAP}+)(?:copy|[ck]opi[ae]) ?\d*$|^copy of ")
 PLAIN_LETTERS = str.maketrans(
     {"ø": "o", "ł": "l", "đ": "d", "ð": "d", "\u0131": "i", "æ": "ae", "œ": "oe", "þ": "th"}
@@ -28,6 +31,13 @@ NOBODY = re.compile(
     r"|data|tests?|untitled|starter|submission|resubmissions?|uploads?|downloads?|archive|exercises?|notebooks?)"
     rf"{GAP}*)+|untitled\d+|"
 )
+
+
+class Version(NamedTuple):
+    """The version in a name, such as "final" or "v2". A later one is greater. Without a number, it's 0."""
+
+    is_final: bool
+    number: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,7 +62,7 @@ class Name:
     is_late: bool
     is_test: bool
     is_old: bool
-    version: tuple[bool, int]
+    version: Version
 
 
 class NameReader:
@@ -60,7 +70,7 @@ class NameReader:
 
     >>> names = NameReader(["ex01_who_is_next"])
     >>> files = ("Ada-4711 EX1 (2).py", "ex01-who-is-next_ada_v2.py.txt", "ex_01 copy.py")
-    >>> [names.file(one).person for one in files]
+    >>> [names.file(name).person for name in files]
     ['Ada-4711', 'ada', '']
     >>> names.folder("Kim Late").person, names.folder("Homework 1").person, names.file("alex01.py").exercises
     ('Kim Late', '', ())
@@ -68,12 +78,15 @@ class NameReader:
 
     def __init__(self, exercises: Iterable[str], classes: Iterable[str] = ()) -> None:
         """Take the exercises' ids and class names. With those, waiting_room.py isn't taken for a person."""
-        self._ids = {int(one[2:4]): one for one in exercises}
-        topics = [one.split("_")[1:] for one in self._ids.values()]
-        topics += [re.findall(r"[A-Z]?[a-z0-9]+", one) or [one] for one in classes]
-        whole = "|".join(f"{GAP}?".join(map(re.escape, words)) for words in topics if words) or "(?!)"
-        self._topic = re.compile(rf"(?i)(?:^|{GAP}+)(?:{whole})(?={GAP}|\(|$)")
+        self._ids_by_number = {int(exercise_id[2:4]): exercise_id for exercise_id in exercises}
         self._folders: dict[str, Name] = {}
+
+        # A topic is a list of words: who, is, next from ex01_who_is_next, and Waiting, Room from WaitingRoom.
+        topics = [exercise_id.split("_")[1:] for exercise_id in self._ids_by_number.values()]
+        topics += [re.findall(r"[A-Z]?[a-z0-9]+", name) or [name] for name in classes]
+        patterns = [f"{GAP}?".join(map(re.escape, words)) for words in topics if words]
+        any_topic = "|".join(patterns) or "(?!)"  # an empty pattern would match everywhere
+        self._topic = re.compile(rf"(?i)(?:^|{GAP}+)(?:{any_topic})(?={GAP}|\(|$)")
 
     def file(self, name: str) -> Name:
         """Return the exercise, person and version in a file's name."""
@@ -88,39 +101,64 @@ class NameReader:
     def _read(self, name: str, *, is_file: bool) -> Name:
         text = ENDINGS.sub("", spaced(name))
         numbers = [int(digits) for digits in EXERCISE.findall(text)]
-        exercises = tuple(dict.fromkeys(self._ids[one] for one in numbers if one in self._ids))
-        text, late_marks = CALLED_LATE.subn("", text) if not text.isupper() else (text, 0)
+        exercises = [self._ids_by_number[number] for number in numbers if number in self._ids_by_number]
+
+        # In a name that is all in capitals, LATE can be a surname.
+        has_late_mark = not text.isupper() and bool(CALLED_LATE.search(text))
+        if has_late_mark:
+            text = CALLED_LATE.sub("", text)
+
+        # The person stands before the first exercise, or else behind the last.
         before, *rest = EXERCISE.split(text)
         after = rest[-1] if rest else ""
-        in_front = self._person(before, is_file=is_file)
-        behind = self._person(after, is_file=is_file)
-        if re.fullmatch(r"\d{1,2}(\D+\d{1,2})*", behind):  # ex01-2.py is a second file, not learner 2
-            behind = ""
-        remarks = f" {after if in_front else before + ' ' + after} ".lower()
-        counts = re.findall(rf"(?:\(|{GAP}(?:v|version|attempt)?)(\d{{1,2}})(?=\)|{GAP})", remarks)
+        person_before = self._person(before, is_file=is_file)
+        person_after = self._person(after, is_file=is_file)
+        if re.fullmatch(r"\d{1,2}(\D+\d{1,2})*", person_after):  # ex01-2.py is a second file, not learner 2
+            person_after = ""
 
-        def says(words: str) -> bool:
-            return bool(re.search(rf"{GAP}(?:{words})\d*{GAP}", remarks))
-
-        is_final = says("final|fixed|corrected|revised|updated|new|latest") and not says(NOT_YET)
+        remarks = (f" {after} " if person_before else f" {before} {after} ").lower()
+        late_is_a_remark = not person_after and (bool(numbers) or not person_before)
         return Name(
-            exercises=exercises,
+            exercises=tuple(dict.fromkeys(exercises)),
             is_numbered=bool(numbers),
-            person=in_front or behind,
-            person_first=bool(in_front and numbers),
-            is_late=bool(late_marks) or (says("late") and not behind and bool(numbers or not in_front)),
+            person=person_before or person_after,
+            person_first=bool(person_before and numbers),
+            is_late=has_late_mark or (late_is_a_remark and _has_word(remarks, "late")),
             is_test=bool(re.search(rf"(?i)(?:^|{GAP})tests?(?:{GAP}|$)", text)),
-            is_old=says("old|draft|backup"),
-            version=(is_final, max(map(int, counts), default=0)),
+            is_old=_has_word(remarks, "old|draft|backup"),
+            version=_version_in(remarks),
         )
 
     def _person(self, part: str, *, is_file: bool) -> str:
-        left, before = self._topic.sub("", part), None
-        while left != before:
-            before = left
-            left = EXTRA.sub("", left.strip(" _.+-"))
-            left = SECOND_FILE.sub("", left) if is_file else left
-        return "" if NOBODY.fullmatch(left) else left
+        """Return what is left of a part of a name without its topic and extra words; "" if that's nobody."""
+        person = self._topic.sub("", part)
+        previous = None
+        while person != previous:  # cutting one word off can bring the next to the end: ada_final_v2
+            previous = person
+            person = EXTRA.sub("", person.strip(" _.+-"))
+            if is_file:
+                person = SECOND_FILE.sub("", person)
+        return "" if NOBODY.fullmatch(person) else person
+
+
+def _has_word(remarks: str, words: str) -> bool:
+    """Return whether a text has one of the `words`, which are a pattern like "old|draft"."""
+    return bool(re.search(rf"{GAP}(?:{words})\d*{GAP}", remarks))
+
+
+def _version_in(remarks: str) -> Version:
+    is_called_final = _has_word(remarks, "final|fixed|corrected|revised|updated|new|latest")
+    numbers = re.findall(rf"(?:\(|{GAP}(?:v|version|attempt)?)(\d{{1,2}})(?=\)|{GAP})", remarks)  # (2), _v2, -2
+    return Version(is_called_final and not _has_word(remarks, NOT_YET), max(map(int, numbers), default=0))
+
+
+def short_name(exercise_id: str) -> str:
+    """Return an exercise's name for a message.
+
+    >>> short_name("ex03_tokens")
+    'ex03'
+    """
+    return exercise_id[: len("ex03")]
 
 
 def spaced(text: str) -> str:
@@ -129,8 +167,9 @@ def spaced(text: str) -> str:
     >>> spaced("2:15\u202fPM \u00a0x\u200b")
     '2:15 PM x'
     """
-    visible = text if text.isascii() else "".join(c for c in text if unicodedata.category(c) != "Cf")
-    return " ".join(visible.split())
+    if not text.isascii():
+        text = "".join(character for character in text if unicodedata.category(character) != "Cf")
+    return " ".join(text.split())
 
 
 def folded(name: str) -> str:
@@ -144,7 +183,9 @@ def letters(text: str) -> str:
     >>> letters("Łukasz O'Marrón")
     'lukaszomarron'
     """
-    return "".join(filter(str.isalnum, unicodedata.normalize("NFKD", text.casefold().translate(PLAIN_LETTERS))))
+    # NFKD splits a letter from its accent, which then isn't alphanumeric.
+    decomposed = unicodedata.normalize("NFKD", text.casefold().translate(PLAIN_LETTERS))
+    return "".join(filter(str.isalnum, decomposed))
 
 
 def words_of(name: str) -> list[str]:

@@ -14,7 +14,7 @@ from exercises.grader.classroom.exports import (
     number_in,
     points_possible,
 )
-from exercises.grader.classroom.file_names import letters
+from exercises.grader.classroom.file_names import letters, short_name
 from exercises.grader.classroom.record import Record, scaled
 from exercises.grader.classroom.roster import Entry, Roster
 
@@ -52,66 +52,76 @@ class Gradebook:
     """
 
     def __init__(self, roster: Roster, request: Request) -> None:
-        self.roster, self._points, self.system = roster, request.points, roster.export.system
+        self.roster = roster
+        self.system = roster.export.system
+        self._points = request.points
         self._rows = [list(row) for row in roster.table.rows]
-        chosen = choose_columns(roster, request)
-        self.doubt, self.notes = chosen.doubt, chosen.notes
-        self.columns = (self._added(chosen.to_add, request.maximum),) if chosen.to_add else chosen.columns
 
-    def _added(self, title: str, maximum: float | None) -> Column:
+        chosen = choose_columns(roster, request)
+        self.doubt = chosen.doubt
+        self.notes = chosen.notes
+        self.columns = (self._add_column(chosen.to_add, request.maximum),) if chosen.to_add else chosen.columns
+
+    def _add_column(self, title: str, maximum: float | None) -> Column:
         """Add a gradebook column and return it. Canvas and Brightspace can import it as an assignment."""
-        known, possible = [*map(letters, self._rows[0])], points_possible(self._rows)
+        headings = [letters(heading) for heading in self._rows[0]]
+        # Brightspace's last column has to stay the last.
+        place = headings.index("endoflineindicator") if "endoflineindicator" in headings else len(headings)
         most = f"{maximum or sum(self._points.values()):.10g}"
-        place = known.index("endoflineindicator") if "endoflineindicator" in known else len(known)
+
+        row_of_maximums = points_possible(self._rows)
         for row in filter(None, self._rows):
-            row.extend([""] * (len(known) - len(row)))
-            row.insert(place, most if row is possible else "")
+            row.extend([""] * (len(headings) - len(row)))
+            row.insert(place, most if row is row_of_maximums else "")
         self._rows[0][place] = f"{title} Points Grade" if self.system == exports.BRIGHTSPACE else title
         return Column(place, title, most, exercises=tuple(self._points))
 
     def total(self, column: Column) -> int:
         """Return the possible points of the exercises that go into a column."""
-        return sum(self._points[one] for one in column.exercises)
+        return sum(self._points[exercise] for exercise in column.exercises)
 
     def plan(self) -> Iterator[str]:
         """Yield a phrase for each column: which exercises go into it, and how their points are scaled."""
         for column in self.columns:
+            phrase = f'{" + ".join(map(short_name, column.exercises))} into "{column.title}"'
             total = self.total(column)
-            how = (
-                f", scaled from {total} to {column.maximum:g} points"
-                if column.maximum not in {0, total}
-                else ""
-            )
-            how = how if column.most else ", not scaled: the file gives no maximum (--max-points does)"
-            yield f'{" + ".join(one[:4] for one in column.exercises)} into "{column.title}"{how}'
-        placed = {exercise for column in self.columns for exercise in column.exercises}
-        yield from (f"{exercise[:4]} has no column" for exercise in self._points if exercise not in placed)
+            if not column.most:
+                phrase += ", not scaled: the file gives no maximum (--max-points does)"
+            elif column.maximum not in {0, total}:
+                phrase += f", scaled from {total} to {column.maximum:g} points"
+            yield phrase
+
+        for exercise in self._points:
+            if not any(exercise in column.exercises for column in self.columns):
+                yield f"{short_name(exercise)} has no column"
 
     def awaits_grading(self, entry: Entry) -> bool:
         """Return whether Blackboard marks this learner's work as ungraded, by a word instead of points."""
         texts = [cell(self._rows[entry.row], column.place) for column in self.columns]
-        is_waiting = any(text not in NO_GRADE and not is_grade(text, self.system) for text in texts)
-        return self.system == exports.BLACKBOARD and is_waiting and not any(map(EXCUSED.match, texts))
+        if self.system != exports.BLACKBOARD or any(map(EXCUSED.match, texts)):
+            return False
+        return any(text not in NO_GRADE and not is_grade(text, self.system) for text in texts)
 
     def filled(self, records: Sequence[Record], entries: Mapping[str, Entry]) -> Filled:
         """Return the gradebook with the points filled in. `entries` has each learner's row, by label."""
-        width, filled = len(self._rows[0]), Filled()
-        rows = [[*row, *[""] * (width - len(row))] for row in self._rows]
-        for record in (one for one in records if one.grades or one.flags):
+        width = len(self._rows[0])
+        rows = [row + [""] * (width - len(row)) for row in self._rows]
+
+        filled = Filled()
+        for record in records:
+            if not record.grades and not record.flags:  # they handed in nothing
+                continue
             entry = entries.get(record.label)
-            if record.needs_a_look or entry is None:
-                filled.left[record.label] = "it needs a look" if record.needs_a_look else "no row fits"
+            if record.needs_a_look:
+                filled.left[record.label] = "it needs a look"
+            elif entry is None:
+                filled.left[record.label] = "no row fits"
             elif entry.is_locked:
                 filled.left[record.label] = "the row is locked: its grade can't be changed in Moodle"
             else:
                 self._fill_row(rows[entry.row], record, filled)
-        uploaded = self._uploaded()
-        kept = ([row[place] for place in uploaded] for row in rows)
-        # An importer takes an empty row for a learner that it can't find.
-        table = replace(self.roster.table, rows=[row for row in kept if any(row)])
-        if self.system == exports.BLACKBOARD:  # it takes a .csv file only in this form
-            table = replace(table, separator=",", encoding="utf-8-sig", quotes_all=True)
-        filled.content = table.as_bytes()
+
+        filled.content = self._as_upload(rows)
         return filled
 
     def _fill_row(self, row: list[str], record: Record, filled: Filled) -> None:
@@ -119,28 +129,47 @@ class Gradebook:
         has_points = False
         for column in self.columns:
             earned = [grade.points for grade in record.grades if grade.exercise in column.exercises]
+            if not earned:
+                continue
             old = cell(row, column.place)
-            if earned and EXCUSED.match(old):
+            if EXCUSED.match(old):
                 filled.left[record.label] = "excused"
-            elif earned:
-                new = self._written(sum(earned), column)
-                if is_grade(old, self.system) and number_in(old) != number_in(new):
-                    filled.replaced.append(f'{record.label}: from {old} to {new} in "{column.title}"')
-                row[column.place], has_points = new, True
-        filled.rows += has_points
+                continue
 
-    def _uploaded(self) -> list[int]:
+            new = self._cell_text(sum(earned), column)
+            if is_grade(old, self.system) and number_in(old) != number_in(new):
+                filled.replaced.append(f'{record.label}: from {old} to {new} in "{column.title}"')
+            row[column.place] = new
+            has_points = True
+
+        if has_points:
+            filled.rows += 1
+
+    def _as_upload(self, rows: Sequence[list[str]]) -> bytes:
+        places = self._places_to_upload()
+        narrowed = [[row[place] for place in places] for row in rows]
+        # An importer takes an empty row for a learner that it can't find.
+        table = replace(self.roster.table, rows=[row for row in narrowed if any(row)])
+        if self.system == exports.BLACKBOARD:  # it takes a .csv file only in this form
+            table = replace(table, separator=",", encoding="utf-8-sig", quotes_all=True)
+        return table.as_bytes()
+
+    def _places_to_upload(self) -> list[int]:
         """Return the indexes of the columns to upload. Other assignments are left out, to keep newer grades."""
-        places = range(len(self._rows[0]))
+        headings = self._rows[0]
+        places = range(len(headings))
         if self.system in {"", exports.WORKSHEET}:
             return list(places)
-        kept = {*self.roster.people, *(column.place for column in self.columns)}
-        if self.system == exports.MOODLE_GRADEBOOK:  # by the last column, it notices grades that have changed
-            graded = [one.place for one in self.roster.export.assignments]
-            kept |= {*places[: min(graded)], *places[max(graded) + 1 :]}
-        return [place for place in places if place in kept or letters(self._rows[0][place]) in NEEDED_HEADINGS]
 
-    def _written(self, points: int, column: Column) -> str:
+        kept = {*self.roster.people, *(column.place for column in self.columns)}
+        kept.update(place for place in places if letters(headings[place]) in NEEDED_HEADINGS)
+        if self.system == exports.MOODLE_GRADEBOOK:  # by the last column, it notices grades that have changed
+            graded = [column.place for column in self.roster.export.assignments]
+            kept.update(place for place in places if not min(graded) <= place <= max(graded))
+        return [place for place in places if place in kept]
+
+    def _cell_text(self, points: int, column: Column) -> str:
+        """Scale points to a column's maximum, and write them with the same decimal mark."""
         total = self.total(column)
         text = scaled(points, total, column.maximum or total)
         return text.replace(".", ",") if "," in column.most else text

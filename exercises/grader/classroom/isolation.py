@@ -74,22 +74,33 @@ def isolated(command: Sequence[str], scratch: Path, *readable: Path) -> list[str
     if sys.platform == "linux" and os.getuid() == 0:  # root would keep its capabilities; PostgreSQL refuses it
         line += ["--unshare-user", "--uid", NOBODY, "--gid", NOBODY, "--cap-drop", "ALL"]
     line += ["--proc", "/proc", "--dev", "/dev", "--bind", str(scratch), "/tmp"]  # noqa: S108
-    mounts = dict.fromkeys(map(str, (*SYSTEM, *SYSTEM_FILES, *_python(), *readable)))
-    line += [word for path in mounts for word in ("--ro-bind-try", path, path)]
+
+    mounts = dict.fromkeys(map(str, (*SYSTEM, *SYSTEM_FILES, *_python(), *readable)))  # in order, each once
+    for path in mounts:
+        line += ["--ro-bind-try", path, path]
+
     link = Path(sys.executable)
     while link.is_symlink():  # the way to the interpreter can lead through any folder, such as ~/.local/bin
         if not any(map(link.is_relative_to, mounts)):
             line += ["--symlink", str(link.resolve()), str(link)]
         link = Path(os.path.normpath(link.parent / link.readlink()))
-    environment = {"PATH": "/usr/bin:/bin", "HOME": "/tmp", "PYTHONPATH": str(PACKAGE_ROOT), "PYTHONUTF8": "1"}  # noqa: S108
-    environment["PYTHONUSERBASE"] = site.getuserbase()  # where `pip install --user` puts packages
-    line += [word for name, value in environment.items() for word in ("--setenv", name, value)]
+
+    environment = {
+        "PATH": "/usr/bin:/bin",
+        "HOME": "/tmp",  # noqa: S108
+        "PYTHONPATH": str(PACKAGE_ROOT),
+        "PYTHONUTF8": "1",
+        "PYTHONUSERBASE": site.getuserbase(),  # where `pip install --user` puts packages
+    }
+    for name, value in environment.items():
+        line += ["--setenv", name, value]
     return [*line, "--remount-ro", "/", "--chdir", "/tmp", "--", *command]  # noqa: S108
 
 
 def _python() -> Iterator[Path]:
     """Yield the paths that an isolated process has to read: this Python, its packages and the kit."""
     homes = [Path(sys.prefix), Path(sys.base_prefix), Path(sys.executable).resolve().parents[1]]
-    yield from (home / part for home in homes for part in OF_A_PYTHON)
+    for home in homes:
+        yield from (home / part for part in OF_A_PYTHON)
     yield from map(Path, (*site.getsitepackages(), site.getusersitepackages()))
     yield from (PACKAGE_ROOT / package for package in ("exercises", "jobqueue"))

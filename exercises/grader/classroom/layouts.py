@@ -5,13 +5,13 @@ Gradescope are closed, so their readers follow what open tools for their downloa
 """
 
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime
 from os.path import commonprefix
 from pathlib import PurePosixPath
-from typing import Any
+from typing import Any, NamedTuple
 
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.download import GRADESCOPE_METADATA, Listing
@@ -55,42 +55,74 @@ class Upload:
     is_receipt: bool = False
     assignment: str = ""
 
+    @property
+    def order(self) -> tuple[float, int]:
+        """A key that sorts one learner's uploads from the earliest to the latest."""
+        return self.submitted_at or 0, self.number
+
 
 def recognise_layout(listing: Listing) -> tuple[str, list[Upload]]:
     """Return the course system whose naming fits the most files, and its uploads; else `PLAIN` and []."""
-    found = [(system, list(read(listing))) for system, read in READERS.items()]
-    return max([(PLAIN, list[Upload]()), *found], key=lambda one: len(one[1]))
+    layout = PLAIN
+    most_uploads: list[Upload] = []
+    for system, read in READERS.items():
+        uploads = list(read(listing))
+        if len(uploads) > len(most_uploads):
+            layout = system
+            most_uploads = uploads
+    return layout, most_uploads
 
 
-Part = tuple[PurePosixPath, re.Match[str], PurePosixPath]
+class _Hit(NamedTuple):
+    """A file with a course system's name somewhere in its path. `own_path` is as the learner named it."""
+
+    path: PurePosixPath
+    match: re.Match[str]
+    own_path: PurePosixPath
 
 
-def _matching(listing: Listing, pattern: re.Pattern[str]) -> Iterator[Part]:
-    """Yield each path that has a part matching the pattern, the match, and the path as the learner named it."""
+def _matching(listing: Listing, pattern: re.Pattern[str]) -> list[_Hit]:
+    """Return the files whose name, or the name of a folder above them, matches the pattern."""
+    hits = []
     for path in (*listing.files, *listing.refused):
-        for place, part in enumerate(path.parts):
+        for depth, part in enumerate(path.parts):
             if match := pattern.fullmatch(spaced(part)):
-                own = PurePosixPath(match.groupdict().get("file") or "", *path.parts[place + 1 :])
-                yield path, match, own if own.name else PurePosixPath(path.name)
+                own_path = PurePosixPath(match.groupdict().get("file") or "", *path.parts[depth + 1 :])
+                hits.append(_Hit(path, match, own_path if own_path.name else PurePosixPath(path.name)))
                 break
+    return hits
+
+
+def _are_few(hits: Sequence[_Hit], listing: Listing) -> bool:
+    """Return whether a pattern fits less than half of the download's files."""
+    return 2 * len(hits) < len(listing.files)
 
 
 CANVAS = re.compile(
-    r"(?i)(?:(?!late_|anon_)(?P<name>[^\W\d][^\s.]*?)_|_)??(?P<late>late_)?(?P<id>anon_[^\W_]+|[1-9]\d*)"
-    r"_(?:(?P<number>[1-9]\d*)_(?P<file>.+)|(?:text|link)\.html)"
+    r"""
+    (?: (?!late_|anon_) (?P<name>[^\W\d][^\s.]*?)_ | _ )??        # quillada_, unless grading is anonymous
+    (?P<late>late_)?
+    (?P<id> anon_[^\W_]+ | [1-9]\d* )_
+    (?: (?P<number>[1-9]\d*)_(?P<file>.+) | (?:text|link)\.html )  # an upload, or a text or link typed in
+    """,
+    re.IGNORECASE | re.VERBOSE,
 )
 
 
 def canvas(listing: Listing) -> Iterator[Upload]:
     """Yield Canvas's uploads: `quillada_LATE_4711_90001_ex01.py`, or anonymous `anon_x7Kq2_90001_ex01.py`."""
-    parts = [one for one in _matching(listing, CANVAS) if not EXERCISE.search(one[1]["name"] or "")]
+    hits = [hit for hit in _matching(listing, CANVAS) if not EXERCISE.search(hit.match["name"] or "")]
+
     # People put numbers into names too, such as a date. Canvas names every file so, with one name for each id.
-    people = {(match["id"], (match["name"] or "").casefold()) for _, match, _ in parts}
-    if len(dict(people)) < len(people) or 2 * len(parts) < len(listing.files):
+    ids = {hit.match["id"] for hit in hits}
+    ids_with_names = {(hit.match["id"], (hit.match["name"] or "").casefold()) for hit in hits}
+    if len(ids_with_names) > len(ids) or _are_few(hits, listing):
         return
-    for path, match, own in parts:
-        name, number = match["name"] or match["id"], int(match["number"] or 0)
-        yield Upload(path, name, match["id"], own, is_late=bool(match["late"]), number=number)
+
+    for path, match, own_path in hits:
+        name = match["name"] or match["id"]
+        number = int(match["number"] or 0)
+        yield Upload(path, name, match["id"], own_path, is_late=bool(match["late"]), number=number)
 
 
 MOODLE = re.compile(r"(?i)(?P<name>.+?)_(?P<id>\d+)_assignsubmission_[a-z]+(?:_(?P<file>.*)|\.zip)?")
@@ -98,78 +130,116 @@ MOODLE = re.compile(r"(?i)(?P<name>.+?)_(?P<id>\d+)_assignsubmission_[a-z]+(?:_(
 
 def moodle(listing: Listing) -> Iterator[Upload]:
     """Yield Moodle's uploads: `Ada Quill_101_assignsubmission_file/ex01.py`, with or without folders."""
-    for path, match, own in _matching(listing, MOODLE):
-        yield Upload(path, match["name"], match["id"], own)
+    for path, match, own_path in _matching(listing, MOODLE):
+        yield Upload(path, match["name"], match["id"], own_path)
 
 
 BLACKBOARD = re.compile(
-    r"(?i)(?P<head>.+?_.+?)_[^\W\d_][^\d_]*_(?P<at>\d{4}(?:-\d\d){5})(?:_(?P<file>.+)|\.txt)"
+    r"""
+    (?P<head>.+?_.+?)_              # the assignment's title, and the username
+    [^\W\d_][^\d_]*_                # "attempt", in the course's language
+    (?P<at>\d{4}(?:-\d\d){5})
+    (?: _(?P<file>.+) | \.txt )     # an upload, or the attempt's receipt
+    """,
+    re.IGNORECASE | re.VERBOSE,
 )
-"""Matches a Blackboard file name. The word before the time is "attempt" in the course's language."""
+# A receipt starts like "Name: Ada Quill (aquill)".
 RECEIPT = re.compile(r"\A[^:\n]+: *(?P<name>.+?) \((?P<user>[^()\n]+)\)\s*$", re.MULTILINE)
 
 
 def blackboard(listing: Listing) -> Iterator[Upload]:
     """Yield Blackboard's uploads: `HW 1_aquill_attempt_2026-03-01-12-00-00_ex01.py`. Receipts give names."""
-    parts = list(_matching(listing, BLACKBOARD))
+    hits = _matching(listing, BLACKBOARD)
+    people = _people_in_receipts(listing, hits)
     # Both title and username can hold underscores. The receipt tells; else the title is what all names share.
-    shared = commonprefix([match["head"].rpartition("_")[0] + "_" for _, match, _ in parts])  # noqa: RUF071  no paths
-    people = {}
-    for path, match, _ in parts:
-        with suppress(ValueError):
-            receipt = not match["file"] and RECEIPT.match(source_of(listing.files.get(path, b"")))
-            if receipt and match["head"].casefold().endswith(f"_{receipt['user'].casefold()}"):
-                people[match["head"]] = spaced(receipt["name"]), receipt["user"]
-    for path, match, own in parts:
+    shared = commonprefix([hit.match["head"].rpartition("_")[0] + "_" for hit in hits])  # noqa: RUF071  no paths
+
+    for path, match, own_path in hits:
         head = match["head"]
-        user = head[(shared.rfind("_") if "_" in shared else head.find("_")) + 1 :]
-        name, user = people.get(head, (user, user))
-        at = _instant(*map(int, match["at"].split("-")))
-        title = head[: -len(user) - 1]
+        if head in people:
+            name, username = people[head]
+        else:
+            title_end = shared.rfind("_") if "_" in shared else head.find("_")
+            name = username = head[title_end + 1 :]
         yield Upload(
-            path, name, user.lower(), own, submitted_at=at, is_receipt=not match["file"], assignment=title
+            path,
+            name,
+            username.lower(),
+            own_path,
+            submitted_at=_instant(*map(int, match["at"].split("-"))),
+            is_receipt=not match["file"],
+            assignment=head[: -len(f"_{username}")],
         )
 
 
+def _people_in_receipts(listing: Listing, hits: Sequence[_Hit]) -> dict[str, tuple[str, str]]:
+    """Return the name and the username in each of Blackboard's receipts, by the head of its file name."""
+    people = {}
+    for path, match, _ in hits:
+        if match["file"]:
+            continue
+        try:
+            receipt = RECEIPT.match(source_of(listing.files.get(path, b"")))
+        except ValueError:  # it isn't text
+            continue
+        if receipt and match["head"].casefold().endswith(f"_{receipt['user'].casefold()}"):
+            people[match["head"]] = spaced(receipt["name"]), receipt["user"]
+    return people
+
+
 BRIGHTSPACE = re.compile(
-    r"(?P<id>\d+)-(?P<assignment>\d+) - (?P<name>.+?) ?- "
-    r"(?P<at>(?:(?! - ).)*\b20\d\d\b.*?)(?: - (?P<file>.+)|\.zip)?"
+    r"""
+    (?P<id>\d+)-(?P<assignment>\d+) [ ]-[ ]
+    (?P<name>.+?) [ ]?-[ ]
+    (?P<at> (?:(?![ ]-[ ]).)* \b20\d\d\b .*? )  # a date in any format, known by its year
+    (?: [ ]-[ ](?P<file>.+) | \.zip )?
+    """,
+    re.VERBOSE,
 )
 # How months begin in English, German, French, Spanish, Portuguese and Dutch.
 MONTHS = (
     "jan|ene", "f[eé][bv]", "m[aä]r|mrt", "a[pvb]r", "ma[yi]|mei", "jui?n",
     "jui?l", "a[ou][gtuû]|ago", "se[pt]", "o[cku]t", "nov", "d[eéi][cz]",
 )  # fmt: skip
-CLOCK = re.compile(r"(?i)(\d{1,2})[ :_.h]?(\d\d)(?: ?([ap])\.? ?m\.?)?$")
+CLOCK = re.compile(r"(?i)(?P<hour>\d{1,2})[ :_.h]?(?P<minute>\d\d)(?: ?(?P<half>[ap])\.? ?m\.?)?$")
 
 
 def brightspace(listing: Listing) -> Iterator[Upload]:
     """Yield Brightspace's uploads: `4711-8800 - Ada Quill - Mar 1, 2026 215 PM/ex01.py` (assignment 8800)."""
-    parts = list(_matching(listing, BRIGHTSPACE))
-    dates = {match["at"] for _, match, _ in parts}
-    both = [{date: _brightspace_time(date, is_day_first=one) for date in dates} for one in (True, False)]
+    hits = _matching(listing, BRIGHTSPACE)
+    dates_by_learner: dict[str, set[str]] = {}
+    for hit in hits:
+        dates_by_learner.setdefault(hit.match["id"], set()).add(hit.match["at"])
+
     # One download has one date format, so a single 14 in it shows where the day stands.
-    known = [{date: at for date, at in one.items() if at is not None} for one in both]
-    readings = [one for one in known if len(one) == max(map(len, known))]
-    attempts: dict[str, set[str]] = {}
-    for _, match, _ in parts:
-        attempts.setdefault(match["id"], set()).add(match["at"])
-    for path, match, own in parts:
-        upload, date, mine = (
-            Upload(path, match["name"], match["id"], own, assignment=match["assignment"]),
-            match["at"],
-            attempts[match["id"]],
-        )
-        first, last = (
-            {one: times[one] for one in mine if one in times} for times in (readings[0], readings[-1])
-        )
-        order = sorted(first, key=lambda one: (first[one], one))
-        if date not in first or order != sorted(last, key=lambda one: (last[one], one)):
+    all_dates = {hit.match["at"] for hit in hits}
+    fit_day_first = len(_times(all_dates, is_day_first=True))
+    fit_month_first = len(_times(all_dates, is_day_first=False))
+
+    for path, match, own_path in hits:
+        upload = Upload(path, match["name"], match["id"], own_path, assignment=match["assignment"])
+        date = match["at"]
+        own_dates = dates_by_learner[upload.id]
+        times = _times(own_dates, is_day_first=fit_day_first >= fit_month_first)
+        other_times = _times(own_dates, is_day_first=False) if fit_day_first == fit_month_first else times
+
+        order = _earliest_first(times)
+        if date not in times or order != _earliest_first(other_times):
             yield replace(upload, undated_attempt=date)
-        elif first == last:
-            yield replace(upload, submitted_at=first[date])
+        elif times == other_times:
+            yield replace(upload, submitted_at=times[date])
         else:  # the dates are unknown, but their order is the same in both readings
             yield replace(upload, number=order.index(date) + 1)
+
+
+def _times(dates: Iterable[str], *, is_day_first: bool) -> dict[str, float]:
+    """Return the instant of each date that can be read in this format."""
+    times = {date: _brightspace_time(date, is_day_first=is_day_first) for date in dates}
+    return {date: instant for date, instant in times.items() if instant is not None}
+
+
+def _earliest_first(times: Mapping[str, float]) -> list[str]:
+    return sorted(times, key=lambda date: (times[date], date))
 
 
 def _brightspace_time(text: str, *, is_day_first: bool) -> float | None:
@@ -177,19 +247,26 @@ def _brightspace_time(text: str, *, is_day_first: bool) -> float | None:
     clock = CLOCK.search(text)
     if clock is None:
         return None
-    date, hour, half = text[: clock.start()], int(clock[1]), (clock[3] or "").lower()
-    hour = hour % 12 + 12 * (half == "p") if half else hour
-    numbers = [int(one) for one in re.findall(r"\d+", date)]
-    month = next((n for n, names in enumerate(MONTHS, 1) if re.search(rf"(?i)\b(?:{names})", date)), None)
-    match month, numbers:
-        case int(), [_, _]:
-            return _instant(max(numbers), month, min(numbers), hour, int(clock[2]))
-        case None, [year, month_number, day] if year == max(numbers):
-            return _instant(year, month_number, day, hour, int(clock[2]))
-        case None, [first, second, year] if year == max(numbers):
+    hour = int(clock["hour"])
+    minute = int(clock["minute"])
+    if clock["half"]:
+        hour %= 12  # 12 AM is midnight, and 12 PM is noon
+        if clock["half"].lower() == "p":
+            hour += 12
+
+    date = text[: clock.start()]
+    numbers = [int(digits) for digits in re.findall(r"\d+", date)]
+    named_months = [month for month, names in enumerate(MONTHS, 1) if re.search(rf"(?i)\b(?:{names})", date)]
+    match named_months, numbers:
+        case [month, *_], [_, _]:
+            day, year = sorted(numbers)
+            return _instant(year, month, day, hour, minute)
+        case [], [year, month, day] if year == max(numbers):
+            return _instant(year, month, day, hour, minute)
+        case [], [first, second, year] if year == max(numbers):
             # Where dates are written with dots, the day comes first.
-            day, month_number = (first, second) if is_day_first or "." in date else (second, first)
-            return _instant(year, month_number, day, hour, int(clock[2]))
+            day, month = (first, second) if is_day_first or "." in date else (second, first)
+            return _instant(year, month, day, hour, minute)
     return None
 
 
@@ -205,28 +282,47 @@ GRADESCOPE = re.compile(r"submission_(?P<id>\d+)")
 
 def gradescope(listing: Listing) -> Iterator[Upload]:
     """Yield Gradescope's uploads: `submission_901/ex01.py`. `submission_metadata.yml` names the learners."""
-    metadata: dict[str, Any] = {}
     indexes = [path for path in listing.files if path.name == GRADESCOPE_METADATA]
+    metadata: dict[str, Any] = {}
     for path in indexes:
         metadata |= _metadata(path, listing.files[path])
-    parts = list(_matching(listing, GRADESCOPE))
+
+    hits = _matching(listing, GRADESCOPE)
     # Without the metadata, only the outermost folders count: a learner's own can be called submission_2.
-    if not metadata and len({path.parts[: -len(own.parts) - 1] for path, _, own in parts}) > 1:
+    parents = {hit.path.parts[: -len(hit.own_path.parts) - 1] for hit in hits}
+    if not hits or (not metadata and (len(parents) > 1 or _are_few(hits, listing))):
         return
-    if not metadata and 2 * len(parts) < len(listing.files):
-        return
+
     # A submission that only the metadata knows gets that file, so that its learner has a row.
-    absent = map(GRADESCOPE.fullmatch, sorted(metadata.keys() - {match[0] for _, match, _ in parts}))
-    for path, match, own in (*parts, *((indexes[0], one, indexes[0]) for one in absent if one and parts)):
-        about = metadata.get(match[0]) or {}
-        doubt = f"{path.name} lists {match[0]}, but the download doesn't have it." if path in indexes else ""
-        at = None
-        with suppress(ValueError):
-            at = datetime.fromisoformat(re.sub(r" (?=[Z+-])", "", about.get(":created_at", ""))).timestamp()
-        for one in about.get(":submitters") or [{}]:
-            email = one.get(":email", "")
-            name, id = spaced(one.get(":name", "")) or match[0], one.get(":sid") or email or match["id"]
-            yield Upload(path, name, id, own, email, submitted_at=at, doubt=doubt, is_receipt=bool(doubt))
+    for folder in sorted(metadata.keys() - {hit.match[0] for hit in hits}):
+        if match := GRADESCOPE.fullmatch(folder):
+            hits.append(_Hit(indexes[0], match, indexes[0]))
+
+    for hit in hits:
+        yield from _for_each_submitter(hit, metadata.get(hit.match[0]) or {}, is_absent=hit.path in indexes)
+
+
+def _for_each_submitter(hit: _Hit, about: Mapping[str, Any], *, is_absent: bool) -> Iterator[Upload]:
+    """Yield a file of Gradescope's once for each member of its group. `about` is its submission's metadata."""
+    folder = hit.match[0]
+    doubt = f"{hit.path.name} lists {folder}, but the download doesn't have it." if is_absent else ""
+    submitted_at = None
+    with suppress(ValueError):
+        created_at = re.sub(r" (?=[Z+-])", "", about.get(":created_at", ""))  # no space before the time zone
+        submitted_at = datetime.fromisoformat(created_at).timestamp()
+
+    for submitter in about.get(":submitters") or [{}]:
+        email = submitter.get(":email", "")
+        yield Upload(
+            hit.path,
+            name=spaced(submitter.get(":name", "")) or folder,
+            id=submitter.get(":sid") or email or hit.match["id"],
+            own_path=hit.own_path,
+            email=email,
+            submitted_at=submitted_at,
+            doubt=doubt,
+            is_receipt=is_absent,
+        )
 
 
 def _metadata(path: PurePosixPath, content: bytes) -> dict[str, Any]:

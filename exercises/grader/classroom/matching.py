@@ -3,150 +3,22 @@
 import re
 import unicodedata
 from collections import Counter
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cache
+from itertools import chain
 
+from exercises.grader.classroom import name_keys as keys
 from exercises.grader.classroom.exports import BLACKBOARD
-from exercises.grader.classroom.file_names import letters, words_of
+from exercises.grader.classroom.file_names import letters, short_name
+from exercises.grader.classroom.name_keys import Rule
 from exercises.grader.classroom.roster import Entry, Roster
 from exercises.grader.classroom.submissions import Learner, Sorted
 
-UMLAUTS = str.maketrans({"ä": "ae", "ö": "oe", "ü": "ue", "ø": "oe", "å": "aa"})  # codespell:ignore ue
-WITHOUT_ACCENTS, WITHOUT_MIDDLE_NAMES = "name, without accents", "name, without middle names"
-PART_OF_THE_NAME, LOGIN_IN_THE_NAME = "part of the name", "login in the name"
+NEAR_MATCHES = {keys.WITHOUT_ACCENTS, keys.WITHOUT_MIDDLE_NAMES, keys.PART_OF_THE_NAME}
 
-
-def _orders(words: Sequence[str]) -> set[str]:
-    """Return each rotation of a name's words, joined without spaces: Canvas writes Ada Quill as quillada."""
-    return {"".join(filter(str.isalnum, "".join((*words[n:], *words[:n])))) for n in range(len(words))}
-
-
-def _as_written(name: str) -> set[str]:
-    return _orders(words_of(name))
-
-
-def _without_accents(name: str) -> set[str]:
-    # Canvas has also dropped accented letters whole.
-    spellings = (name, name.casefold().translate(UMLAUTS), name.encode("ascii", "ignore").decode())
-    return {letters(one) for spelling in spellings for one in _as_written(spelling)} - {""}
-
-
-def _shortened(name: str) -> set[str]:
-    """Return the name without its middle names, or with their initials, or without a second surname."""
-    words = words_of(name)
-    if len(words) < 3:  # noqa: PLR2004  first, middle, last
-        return set()
-    first, *middle, last = words
-    short = ([first, last], [first, *(one[0] for one in middle), last], [first, *words[2:]], words[:-1])
-    return {letters(one) for words in short for one in _orders(words)}
-
-
-def _single_words(name: str) -> set[str]:
-    return {letters(word) for word in words_of(name) if len(word) > 1}
-
-
-def _id_key(id: str) -> str:
-    return id.casefold().lstrip("0") or id
-
-
-def _logins(entry: Entry) -> set[str]:
-    return {letters(one) for login in entry.logins for one in (login, login.partition("@")[0])}
-
-
-def _exact_logins(entry: Entry) -> set[str]:
-    return {one.casefold() for login in entry.logins for one in (login, login.partition("@")[0])}
-
-
-def _any_logins(entry: Entry) -> set[str]:
-    """Return a roster entry's logins, and its non-numeric ids, which some systems use as logins."""
-    return _exact_logins(entry) | {one.casefold() for one in entry.ids if not one.isdecimal()}
-
-
-def _parts(name: str) -> set[str]:
-    """Return each part of a name that could be a login. A login can itself have dots, dashes and underscores.
-
-    >>> sorted(_parts("Lark(b.lark)"))
-    ['b', 'b.lark', 'lark']
-    """
-    pieces = [re.split(r"([._-])", run) for run in re.findall(r"[\w.@+-]+", name.casefold())]
-    return {
-        "".join(one[a : b + 1]) for one in pieces for a in range(0, len(one), 2) for b in range(a, len(one), 2)
-    } - {""}
-
-
-Rule = tuple[str, Callable[[Learner], Iterable[str]], Callable[[Entry], Iterable[str]]]
-
-
-def _rules(*, has_same_ids: bool) -> list[Rule]:
-    """Return the matching rules, the surest first. A learner and an entry match if they share a rule's key."""
-
-    def id_with_name(name: str, ids: Iterable[str]) -> set[str]:
-        # Another system's number can be the same by chance, so the name has to fit too.
-        return {f"{_id_key(id)} {one}" for id in ids for one in _without_accents(name) | _shortened(name)}
-
-    def login(one: Learner) -> set[str]:
-        return {letters(text) for text in (one.email, one.id or one.name) if text and not text.isdecimal()}
-
-    def exact_login(one: Learner) -> set[str]:
-        return {text.casefold() for text in (one.email, one.id or one.name) if text and not text.isdecimal()}
-
-    def id_in_name(one: Learner) -> set[str]:
-        """Return the roster-matching keys of a learner whose folder name has an id, like `4712_Lark_Bo`."""
-        ids = re.findall(r"[^\W_]*\d[^\W_]*", one.name)
-        return {key for id in ids for key in id_with_name(one.name.replace(id, " "), [id])}
-
-    own_ids: Rule = (
-        "id",
-        lambda one: [_id_key(one.id)] if one.id else [],
-        lambda one: map(_id_key, one.ids[:1]),
-    )
-    return [
-        *([own_ids] if has_same_ids else []),
-        (
-            "id and name",
-            lambda one: id_with_name(one.name, [one.id]) if one.id else id_in_name(one),
-            lambda one: id_with_name(one.name, one.ids),
-        ),
-        ("login", lambda one: exact_login(one) if one.id else [], _exact_logins),
-        ("login", lambda one: login(one) if one.id else [], _logins),
-        ("name", lambda one: [" ".join(words_of(one.name))], lambda one: [" ".join(words_of(one.name))]),
-        ("name", lambda one: _as_written(one.name), lambda one: _as_written(one.name)),
-        ("login", exact_login, _exact_logins),
-        ("login", login, _logins),
-        (LOGIN_IN_THE_NAME, lambda one: [] if one.id else _parts(one.name), _any_logins),
-        ("id", lambda one: [_id_key(one.name)], lambda one: map(_id_key, one.ids)),
-        (
-            WITHOUT_ACCENTS,
-            lambda one: _without_accents(one.name),
-            lambda one: _without_accents(one.name),
-        ),
-        (
-            WITHOUT_MIDDLE_NAMES,
-            lambda one: _without_accents(one.name),
-            lambda one: _shortened(one.name),
-        ),
-        (
-            WITHOUT_MIDDLE_NAMES,
-            lambda one: _shortened(one.name),
-            lambda one: _without_accents(one.name),
-        ),
-        (PART_OF_THE_NAME, lambda one: [letters(one.name)], lambda one: _single_words(one.name)),
-    ]
-
-
-def enrolled_in(rosters: Sequence[Roster]) -> Callable[[str], bool]:
-    """Return a function that tells whether the name of a file or folder fits anybody on the rosters."""
-    entries = [entry for roster in rosters for entry in roster.entries]
-    rules = _rules(has_same_ids=False) if entries else []
-
-    @cache
-    def keys(of_entry: Callable[[Entry], Iterable[str]]) -> set[str]:
-        return {key for entry in entries for key in of_entry(entry)}
-
-    return lambda name: any(
-        not keys(of_entry).isdisjoint(of_learner(Learner(name))) for _, of_learner, of_entry in rules
-    )
+Index = dict[str, set[Entry]]
+"""A roster's entries, by each key that they have."""
 
 
 @dataclass(slots=True)
@@ -160,148 +32,207 @@ class Matches:
     unknown: list[str] = field(default_factory=list)  # handed in, and not on the roster
     missing: list[Entry] = field(default_factory=list)  # on the roster, and handed in nothing
 
+    def take_back(self, label: str) -> Entry:
+        """Undo a learner's match, and return the entry that they had."""
+        del self.rules[label]
+        return self.entries.pop(label)
+
+
+def enrolled_in(rosters: Sequence[Roster]) -> Callable[[str], bool]:
+    """Return a function that tells whether the name of a file or folder fits anybody on the rosters."""
+    entries = list(chain.from_iterable(roster.entries for roster in rosters))
+    rules = keys.rules(has_same_ids=False) if entries else []
+
+    @cache
+    def index(rule: Rule) -> Index:
+        return _index(entries, rule.entry_keys)
+
+    def is_enrolled(name: str) -> bool:
+        return any(_look_up(index(rule), rule.learner_keys(Learner(name))) for rule in rules)
+
+    return is_enrolled
+
+
+def _index(entries: Iterable[Entry], keys_of: Callable[[Entry], Iterable[str]]) -> Index:
+    index: Index = {}
+    for entry in entries:
+        for key in keys_of(entry):
+            index.setdefault(key, set()).add(entry)
+    return index
+
+
+def _look_up(index: Index, wanted_keys: Iterable[str]) -> frozenset[Entry]:
+    return frozenset(chain.from_iterable(index.get(key, ()) for key in wanted_keys))
+
 
 def match(found: Sorted, roster: Roster) -> Matches:
     """Match learners with a roster's entries. A pair matches only if neither of them fits anybody else."""
-    matches, has_same_ids = Matches(), roster.has_ids_of(found.layout)
-    waiting = {label: one for label, one in found.learners.items() if not one.is_missing}
+    matches = Matches()
+    has_same_ids = roster.has_ids_of(found.layout)
+    waiting = {label: learner for label, learner in found.learners.items() if not learner.is_missing}
     taken: set[Entry] = set()
-    for rule, of_learner, of_entry in _rules(has_same_ids=has_same_ids):
+
+    # The first rule by which a learner fits anybody decides, even if its result is unclear.
+    for rule in keys.rules(has_same_ids=has_same_ids):
         if not waiting:
             break
-        index: dict[str, set[Entry]] = {}
-        for entry in roster.entries:
-            for key in of_entry(entry):
-                index.setdefault(key, set()).add(entry)
-        claims: dict[frozenset[Entry], list[str]] = {}
-        for label, learner in waiting.items():
-            fitting = frozenset(entry for key in of_learner(learner) for entry in index.get(key, ()))
-            # Under the same system another id is another person, whatever the name.
-            if has_same_ids and learner.id and rule != "id":
-                fitting = frozenset(entry for entry in fitting if not entry.ids)
-            if fitting:
-                claims.setdefault(
-                    fitting - taken if rule == "name" and fitting - taken else fitting, []
-                ).append(label)
-        claimed = Counter(entry for fitting in claims for entry in fitting)
+        claims = _claims(rule, waiting, roster, taken, has_same_ids=has_same_ids)
+        claim_counts = Counter(chain.from_iterable(claims))
         for fitting, labels in claims.items():
             entries = sorted(fitting, key=lambda entry: entry.row)
+            are_free = all(entry not in taken and claim_counts[entry] == 1 for entry in entries)
             # A list that has Wei Lark twice, and nothing else about them, fits two Wei Larks in any order.
-            are_alike = len({(entry.name, entry.id) for entry in entries}) == 1 and len(labels) == len(entries)
-            if are_alike and not fitting & taken and all(claimed[entry] == 1 for entry in entries):
+            if are_free and _are_identical(entries) and len(labels) == len(entries):
                 matches.entries |= dict(zip(labels, entries, strict=True))
-                matches.rules |= dict.fromkeys(labels, rule)
+                matches.rules |= dict.fromkeys(labels, rule.name)
                 taken |= fitting
             else:
                 matches.unclear |= dict.fromkeys(labels, entries)
             for label in labels:
                 del waiting[label]
     matches.unknown = list(waiting)
+
+    unmatched = [entry for entry in roster.entries if entry not in taken]
     _dispute(found, roster, matches)
-    _doubt_logins(found, matches, [entry for entry in roster.entries if entry not in taken])
-    undecided = Counter(tuple(entries) for entries in matches.unclear.values())
-    maybe = {entry for entries, learners in undecided.items() for entry in _maybe_there(entries, learners)}
-    matches.missing = [entry for entry in roster.entries if entry not in taken and entry not in maybe]
+    _doubt_logins(found, matches, unmatched)
+    maybe_there = _maybe_there(matches.unclear)
+    matches.missing = [entry for entry in unmatched if entry not in maybe_there]
     return matches
+
+
+def _claims(
+    rule: Rule, learners: Mapping[str, Learner], roster: Roster, taken: set[Entry], *, has_same_ids: bool
+) -> dict[frozenset[Entry], list[str]]:
+    """Return the labels of the learners who fit anybody by a rule, grouped by the entries that they fit."""
+    index = _index(roster.entries, rule.entry_keys)
+    claims: dict[frozenset[Entry], list[str]] = {}
+    for label, learner in learners.items():
+        fitting = _look_up(index, rule.learner_keys(learner))
+        # Under the same system another id is another person, whatever the name.
+        if has_same_ids and learner.id and rule.name != keys.ID:
+            fitting = frozenset(entry for entry in fitting if not entry.ids)
+        # Of two namesakes, one may have been found by a surer rule. That leaves the other.
+        if rule.name == keys.NAME and fitting - taken:
+            fitting -= taken
+        if fitting:
+            claims.setdefault(fitting, []).append(label)
+    return claims
+
+
+def _are_identical(entries: Iterable[Entry]) -> bool:
+    return len({(entry.name, entry.id) for entry in entries}) == 1
+
+
+def _maybe_there(unclear: Mapping[str, list[Entry]]) -> set[Entry]:
+    """Return the roster entries not to count as missing, because ambiguous submissions may be theirs.
+
+    Of identical entries, only as many are returned as there are such learners.
+    """
+    maybe_there: set[Entry] = set()
+    for entries, learner_count in Counter(map(tuple, unclear.values())).items():
+        maybe_there.update(entries[:learner_count] if _are_identical(entries) else entries)
+    return maybe_there
+
+
+# -- what speaks against a match -------------------------------------------------------------------------
 
 
 def _dispute(found: Sorted, roster: Roster, matches: Matches) -> None:
     """Move each match to `disputed` where the name, the id and the login point to different people."""
-    by_name: dict[str, set[Entry]] = {}
-    for entry in roster.entries:
-        for key in _as_written(entry.name):
-            by_name.setdefault(key, set()).add(entry)
-    by_id = {_id_key(id): entry for entry in roster.entries for id in entry.ids}
+    is_one_system = roster.is_from(found.layout)
+    by_name = _index(roster.entries, lambda entry: keys.as_written(entry.name))
+    by_id = _index(roster.entries, lambda entry: map(keys.id_key, entry.ids))
+
     for label, entry in list(matches.entries.items()):
-        learner, rule = found.learners[label], matches.rules[label]
-        owner = by_id.get(_id_key(learner.id), entry) if found.layout == "Gradescope" else entry
-        if owner != entry and _id_key(learner.id) not in map(_id_key, entry.ids):  # learners type that id
+        learner = found.learners[label]
+        rule = matches.rules[label]
+        id_owners = by_id.get(keys.id_key(learner.id))
+        if found.layout == "Gradescope" and id_owners and entry not in id_owners:  # learners type that id
+            owner = max(id_owners, key=lambda owner: owner.row)
             why = f"{learner.id} is {owner.name}, a different name"
-        elif rule == LOGIN_IN_THE_NAME:
+        elif rule == keys.LOGIN_IN_THE_NAME:
             why = _against_login_in_name(learner, entry, by_name)
-        elif rule in {"id", "login"}:
-            why = _against_id(learner, entry, by_name, is_one_system=roster.is_from(found.layout))
+        elif rule in {keys.ID, keys.LOGIN}:
+            why = _against_id(learner, entry, by_name, is_one_system=is_one_system)
         else:
-            why = _against_name(learner, entry, rule, found.layout, is_one_system=roster.is_from(found.layout))
+            why = _against_name(learner, entry, rule, found.layout, is_one_system=is_one_system)
         if why:
-            matches.disputed[label] = matches.entries.pop(label), why
-            del matches.rules[label]
+            matches.disputed[label] = matches.take_back(label), why
 
 
-def _against_id(learner: Learner, entry: Entry, by_name: dict[str, set[Entry]], *, is_one_system: bool) -> str:
+def _against_id(learner: Learner, entry: Entry, by_name: Index, *, is_one_system: bool) -> str:
     """Return a warning if a learner who matched by id or login has a different name; else ""."""
-    if not learner.id or letters(learner.name) in {letters(learner.id), *_logins(entry)} or not entry.has_name:
+    name_is_a_login = letters(learner.name) in {letters(learner.id), *keys.logins(entry)}
+    if not learner.id or name_is_a_login or not entry.has_name:
+        return ""  # there are no two names to compare
+
+    in_download = keys.without_accents(learner.name) | keys.shortened(learner.name)
+    on_roster = keys.without_accents(entry.name)
+    if in_download & (on_roster | keys.shortened(entry.name)):
         return ""
-    ours, theirs = _without_accents(learner.name), _without_accents(entry.name)
-    if (ours | _shortened(learner.name)) & (theirs | _shortened(entry.name)):
+    if letters(learner.name).endswith(tuple(on_roster)):  # behind the name of a group
         return ""
-    if any(letters(learner.name).endswith(one) for one in theirs):  # behind the name of a group
-        return ""
-    is_anothers = any(key in by_name for key in _as_written(learner.name))
-    is_unlike = not _single_words(learner.name) & _single_words(entry.name)
-    return (
-        f"{learner.id} is {entry.name}, a different name" if is_one_system or is_anothers or is_unlike else ""
-    )
+
+    is_somebody_elses = _look_up(by_name, keys.as_written(learner.name))
+    shares_a_word = keys.single_words(learner.name) & keys.single_words(entry.name)
+    if is_one_system or is_somebody_elses or not shares_a_word:
+        return f"{learner.id} is {entry.name}, a different name"
+    return ""
 
 
-def _against_login_in_name(learner: Learner, entry: Entry, by_name: dict[str, set[Entry]]) -> str:
+def _against_login_in_name(learner: Learner, entry: Entry, by_name: Index) -> str:
     """Return a warning if the name and the login in `Lark, Bo(blark)` seem to be different people; else ""."""
-    login = max(_any_logins(entry) & _parts(learner.name), key=len)
-    rest = re.sub(r"[^\w,]|\d", " ", " ".join(learner.name.casefold().rsplit(login, 1)))
-    named = {one for key in _as_written(rest) for one in by_name.get(key, ())}
-    own = _single_words(entry.name)
+    login = max(keys.logins_and_ids(entry) & keys.login_parts(learner.name), key=len)
+    without_login = " ".join(learner.name.casefold().rsplit(login, 1))
+    name = re.sub(r"[^\w,]|\d", " ", without_login)
+
+    bearers = _look_up(by_name, keys.as_written(name))
+    is_somebody_elses = bearers and entry not in bearers
     # `Ada Lark` isn't Ada Quill, although her login is ada.
-    is_chance = letters(login) in own and _single_words(rest) and not _single_words(rest) <= own
-    return f"{login} is {entry.name}, a different name" if (named and entry not in named) or is_chance else ""
+    entry_words = keys.single_words(entry.name)
+    is_chance = letters(login) in entry_words and keys.single_words(name) - entry_words
+    return f"{login} is {entry.name}, a different name" if is_somebody_elses or is_chance else ""
 
 
 def _against_name(learner: Learner, entry: Entry, rule: str, layout: str, *, is_one_system: bool) -> str:
     """Say why a name that has matched may be another person's; empty if nothing suggests that."""
-    is_near = rule in {WITHOUT_ACCENTS, WITHOUT_MIDDLE_NAMES, PART_OF_THE_NAME}
-    if (
-        is_one_system
-        and is_near
-        and not _as_written(unicodedata.normalize("NFC", learner.name)) & _as_written(entry.name)
-    ):
-        return f"the nearest name is {entry.name}, but one system spells a name one way"
+    if is_one_system and rule in NEAR_MATCHES:
+        composed = unicodedata.normalize("NFC", learner.name)
+        if keys.as_written(composed).isdisjoint(keys.as_written(entry.name)):
+            return f"the nearest name is {entry.name}, but one system spells a name one way"
+
+    # The rules for logins came first and didn't fit. So if both have one, those differ.
     login = learner.id if layout == BLACKBOARD else learner.email
-    same_kind = [one for one in entry.logins if ("@" in one) == ("@" in login)]
-    if login and same_kind and rule != "id and name":
-        return f"{entry.name} is {same_kind[0]}, not {login}"
+    comparable = [other for other in entry.logins if ("@" in other) == ("@" in login)]
+    if login and comparable and rule != keys.ID_AND_NAME:
+        return f"{entry.name} is {comparable[0]}, not {login}"
     return ""
 
 
 def _doubt_logins(found: Sorted, matches: Matches, unmatched: Iterable[Entry]) -> None:
     """Mark a folder like `ada` as unclear if it matched a login, while another Ada has no submission."""
-    by_word: dict[str, list[Entry]] = {}
-    for entry in unmatched:
-        for word in _single_words(entry.name):
-            by_word.setdefault(word, []).append(entry)
+    by_word = _index(unmatched, lambda entry: keys.single_words(entry.name))
     for label, rule in list(matches.rules.items()):
         learner = found.learners[label]
-        if rule == "login" and not learner.id and (others := by_word.get(letters(learner.name))):
-            matches.unclear[label] = [matches.entries.pop(label), *others]
-            del matches.rules[label]
+        namesakes = sorted(by_word.get(letters(learner.name), ()), key=lambda entry: entry.row)
+        if rule == keys.LOGIN and not learner.id and namesakes:
+            matches.unclear[label] = [matches.take_back(label), *namesakes]
 
 
-def _maybe_there(entries: Sequence[Entry], learners: int) -> Sequence[Entry]:
-    """Return the roster entries not to count as missing, because ambiguous submissions may be theirs.
-
-    Of identical entries, only as many are returned as there are such learners.
-    """
-    return entries[:learners] if len({(entry.name, entry.id) for entry in entries}) == 1 else entries
+# -- what the matches mean for the learners --------------------------------------------------------------
 
 
 def enrol(found: Sorted, matches: Matches) -> None:
     """Copy ids and lateness from the roster to the learners, and add the people who handed in nothing."""
-    late: dict[str, list[str]] = {}
-    for one in found.submissions:
-        late.setdefault(one.learner, []).append(one.exercise[:4])
+    handed_in: dict[str, list[str]] = {}
+    for submission in found.submissions:
+        handed_in.setdefault(submission.learner, []).append(short_name(submission.exercise))
+
     for label, entry in matches.entries.items():
         learner = found.learners[label]
         learner.id = learner.id or entry.id
         if entry.is_late and not learner.late:
-            learner.late = late.get(label, [])
+            learner.late = handed_in.get(label, [])
     for entry in matches.missing:
         found.add(Learner(entry.name, entry.id, is_missing=True))
 
@@ -316,23 +247,22 @@ def flag_absent(
     for label, entry in matches.entries.items():
         if entry.status.startswith("Draft") and label in found.learners:
             found.learners[label].flags.append(f"{roster.path.name} shows this work as a draft, not submitted.")
-    # In any language: the status of those who have a folder, and not a file that came by email.
-    submitted = {entry.status for label, entry in matches.entries.items() if matches.rules[label] == "id"} - {
-        ""
-    }
 
-    def has_submitted(entry: Entry) -> bool:
-        return entry.has_submitted or entry.status in submitted or awaits_grading(entry)
+    # "Submitted" in any language: the status of those who have a folder, and not a file that came by email.
+    matched_by_id = [entry for label, entry in matches.entries.items() if matches.rules[label] == keys.ID]
+    submitted_statuses = {entry.status for entry in matched_by_id if entry.status}
 
-    words = (
+    flag = (
         f"{roster.path.name} shows a submission, but the download has none. Is it older, or only one group's?"
     )
-    rows = {(one.name, one.id): one for one in found.learners.values() if one.is_missing}
-    for entry in filter(has_submitted, matches.missing):
-        if (entry.name, entry.id) in rows:
-            rows[entry.name, entry.id].flags.append(words)
-        else:  # the rows are those of another roster
-            found.doubts.append(f"{entry.name}: {words}")
+    missing = {(learner.name, learner.id): learner for learner in found.learners.values() if learner.is_missing}
+    for entry in matches.missing:
+        if not (entry.has_submitted or entry.status in submitted_statuses or awaits_grading(entry)):
+            continue
+        if learner := missing.get((entry.name, entry.id)):
+            learner.flags.append(flag)
+        else:  # the missing learners were taken from another roster
+            found.doubts.append(f"{entry.name}: {flag}")
 
 
 def flag_unmatched(found: Sorted, roster: Roster, matches: Matches, *, needs_all: bool) -> None:
@@ -340,16 +270,18 @@ def flag_unmatched(found: Sorted, roster: Roster, matches: Matches, *, needs_all
 
     One who isn't on the roster is flagged only with `needs_all`, or if somebody on it has no submission.
     """
-    owners = {entry: label for label, entry in matches.entries.items()}
+    file_name = roster.path.name
+    owners = {entry: found.learners[label] for label, entry in matches.entries.items()}
     for label, entries in matches.unclear.items():
-        if len(entries) == 1 and entries[0] in owners:  # one person, perhaps, with two submissions
-            found.learners[owners[entries[0]]].flags.append(
-                f"In {roster.path.name}, {label} fits their row too."
-            )
-        names = " or ".join(f"{one.name} ({one.id})" if one.id else one.name for one in entries[:5])
-        rival = "" if len(entries) > 1 else ", and so does another learner"
-        found.learners[label].flags.append(f"In {roster.path.name} this learner fits {names}{rival}.")
+        fits = " or ".join(f"{entry.name} ({entry.id})" if entry.id else entry.name for entry in entries[:5])
+        if len(entries) == 1:
+            fits += ", and so does another learner"
+            if owner := owners.get(entries[0]):  # one person, perhaps, with two submissions
+                owner.flags.append(f"In {file_name}, {label} fits their row too.")
+        found.learners[label].flags.append(f"In {file_name} this learner fits {fits}.")
+
     for label, (_, why) in matches.disputed.items():
-        found.learners[label].flags.append(f"In {roster.path.name}, {why}.")
-    for label in matches.unknown if needs_all or matches.missing else ():
-        found.learners[label].flags.append(f"Not found in {roster.path.name}.")
+        found.learners[label].flags.append(f"In {file_name}, {why}.")
+    if needs_all or matches.missing:
+        for label in matches.unknown:
+            found.learners[label].flags.append(f"Not found in {file_name}.")

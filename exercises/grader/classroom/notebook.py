@@ -47,7 +47,7 @@ def notebook(exercise: Exercise, *, source: bool = False) -> dict[str, Any]:
         _cell("task", exercise.text("task.md").rstrip("\n"), "markdown", locked=True),
         _cell("how", HOW, "markdown", locked=True),
         _cell("answer", with_marks(starter) if source else starter, "code", solution=True),
-        _cell("points", _test(exercise), "code", locked=True, points=exercise.points),
+        _cell("points", TEST.format(short=exercise.short), "code", locked=True, points=exercise.points),
     ]
     for cell in cells:
         cell["metadata"]["nbgrader"]["grade_id"] = f"{exercise.id}_{cell['id']}"
@@ -86,19 +86,25 @@ def write_notebook(exercise: Exercise, path: Path, *, source: bool = False, repl
         raise ExerciseError(f"{path} already exists. Choose another name, or use --replace.") from None
 
 
-def _test(exercise: Exercise) -> str:
-    return TEST.format(short=exercise.short)
-
-
 def _cell(
     name: str, text: str, kind: str, *, solution: bool = False, locked: bool = False, points: int | None = None
 ) -> dict[str, Any]:
-    meta: dict[str, Any] = {"schema_version": 3, "grade": points is not None, "solution": solution}
-    meta |= {"locked": locked, "task": False}
+    nbgrader: dict[str, Any] = {
+        "schema_version": 3,
+        "grade": points is not None,
+        "solution": solution,
+        "locked": locked,
+        "task": False,
+    }
     if points is not None:
-        meta["points"] = points
-    cell: dict[str, Any] = {"id": name, "cell_type": kind, "source": text.splitlines(keepends=True)}
-    cell["metadata"] = {"nbgrader": meta}
+        nbgrader["points"] = points
+
+    cell: dict[str, Any] = {
+        "id": name,
+        "cell_type": kind,
+        "source": text.splitlines(keepends=True),
+        "metadata": {"nbgrader": nbgrader},
+    }
     if locked:
         cell["metadata"] |= {"deletable": False, "editable": False}
     if kind == "code":

@@ -10,7 +10,14 @@ from dataclasses import replace
 from itertools import chain
 from pathlib import PurePosixPath
 
-from exercises.grader.classroom.answer_files import A_TEST_FILE, UPLOADED_AGAIN, Finding, Recogniser, has_work
+from exercises.grader.classroom.answer_files import (
+    A_TEST_FILE,
+    UPLOADED_AGAIN,
+    Finding,
+    Findings,
+    Recogniser,
+    has_work,
+)
 from exercises.grader.classroom.layouts import Upload
 
 PYTEST_NAME = re.compile(rf"(?i)(?:test_.*|.*_test{UPLOADED_AGAIN}?)\.py(?:\.txt)?")
@@ -18,11 +25,11 @@ PYTEST_NAME = re.compile(rf"(?i)(?:test_.*|.*_test{UPLOADED_AGAIN}?)\.py(?:\.txt
 
 def own_tests(
     people: Sequence[Sequence[Upload]],
-    findings: Mapping[PurePosixPath, Finding],
+    findings: Findings,
     files: Mapping[PurePosixPath, bytes],
     recogniser: Recogniser,
     only: Collection[str],
-) -> dict[PurePosixPath, Finding]:
+) -> Findings:
     """Return a corrected finding for each test file that is beside an answer, and looks like one itself.
 
     Args:

@@ -8,7 +8,7 @@ Where folders can't show that, as with `Mon/ada` and `ada/heap`, the roster deci
 
 import re
 from collections import Counter
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import PurePosixPath
 
@@ -31,13 +31,23 @@ _MONTH_NAME = (
 )
 # What people put behind their name when they hand in again. After a space, Late or New is a surname.
 AGAIN = re.compile(
-    r"(?i)(?:[ _.(-]+(?:re-?sub\w*|redo|retry|revised|revision|corrected"
-    r"|corrections?|again|copy|latest|update|fix"
-    rf"|20\d\d[ _.-]{_MONTH}[ _.-]{_DAY}(?:[ _.T-]\d[\d_.-]*)?|20\d\d(?:0[1-9]|1[0-2])[0-3]\d"
-    rf"|{_DAY}[ _.-]{_DAY}(?:[ _.-]20\d\d)?|{_MONTH_NAME}[ _.-]?{_DAY}|{_DAY}[ _.-]?{_MONTH_NAME})"
-    r"|[_(-](?:new|old|late|second))(?:[ _-]?\d)?\)?$"
+    rf"""
+    (?: [ _.(-]+
+        (?: re-?sub\w* | redo | retry | revised | revision | corrected | corrections? | again | copy
+          | latest | update | fix
+          | 20\d\d[ _.-]{_MONTH}[ _.-]{_DAY} (?:[ _.T-]\d[\d_.-]*)?  # 2026-03-01, perhaps with a time
+          | 20\d\d(?:0[1-9]|1[0-2])[0-3]\d                           # 20260301
+          | {_DAY}[ _.-]{_DAY} (?:[ _.-]20\d\d)?                     # 1.3.2026 or 3-1
+          | {_MONTH_NAME}[ _.-]?{_DAY} | {_DAY}[ _.-]?{_MONTH_NAME}
+        )
+      | [_(-](?:new|old|late|second)
+    )
+    (?:[ _-]?\d)? \)? $
+    """,
+    re.IGNORECASE | re.VERBOSE,
 )
 LONGEST_NAME = 100
+ADVICE = "Pass a --roster that has the learner, or rename the folders."
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,15 +59,49 @@ class _Step:
     is_folder: bool
     person_first: bool
 
+    @property
+    def is_likely_a_person(self) -> bool:
+        """Whether it's a folder, or stands before an exercise. In ex01_heap.py, `heap` may be a remark."""
+        return self.is_folder or self.person_first
+
+
+Key = tuple[str, ...]
+"""The start of a trail, with its names folded. It stands for a folder, or for the files with one name."""
+
 
 @dataclass(frozen=True, slots=True)
 class _File:
+    """A file with the trail of names that leads to it. A level is an index into that trail."""
+
     path: PurePosixPath
     exercises: Sequence[str]  # that it answers
     trail: tuple[_Step, ...]
-    keys: tuple[str, ...]  # the trail's names, folded
+    keys: Key  # the trail's names, folded
     is_numbered: bool
     is_late: bool
+
+    def ends_at(self, level: int) -> bool:
+        """Return whether the name at this level is the last of its trail."""
+        return len(self.trail) == level + 1
+
+
+Groups = Mapping[Key, list[_File]]
+
+
+@dataclass(slots=True)
+class _Learner:
+    """A name that is taken for a learner, with the files below it, and why the teacher should check that."""
+
+    level: int
+    files: list[_File]
+    doubt: str
+
+    @property
+    def name(self) -> str:
+        return self.files[0].trail[self.level].name
+
+    def add_doubt(self, doubt: str) -> None:
+        self.doubt = f"{self.doubt} {doubt}".strip()
 
 
 def plain(
@@ -74,190 +118,248 @@ def plain(
         wrappers: Folders that are known to be no learner's.
         is_enrolled: Tells whether a name fits somebody on the roster.
     """
-    files = [_traced(path, exercises, names, wrappers) for path, exercises in answers.items()]
-    if any(one.trail and one.exercises for one in files):
-        shared = {*wrappers, *(folder for one in files if one.trail for folder in one.path.parents)}
-        files = [one if one.trail or not one.exercises else _taken_literally(one, shared) for one in files]
-    learners: list[tuple[int, list[_File], str]] = []
-    doubts: dict[tuple[str, ...], str] = {}  # by the names that lead to a folder
-    level = 0
-    while groups := _grouped(files, level):
-        files = []
-        wraps = _wrapping(groups, level)
-        by_roster = _wrapping_by_roster(groups, level, is_enrolled)
-        doubts |= {key: why for key, why in _doubts(groups, level, wraps).items() if key not in by_roster}
-        for key, group in groups.items():
-            if by_roster.get(key, key in wraps):
-                files += group
-            elif any(one.exercises or one.is_numbered or one.trail[level].is_folder for one in group):
-                crowd = [] if key in by_roster else sorted(_crowd(group, level))
-                doubt = doubts.get(key) or doubts.get(key[:-1], "")
-                if crowd:
-                    doubt = f"The folder may hold the work of several people: {', '.join(crowd[:5])}."
-                learners.append((level, group, doubt))
-        level += 1
-    twice = _listed_twice({group[0].trail[level].name for level, group, _ in learners}, is_enrolled)
-    learners = [
-        (level, group, f"{doubt} {twice.get(group[0].trail[level].name, '')}".strip())
-        for level, group, doubt in learners
-    ]
-    namesakes = Counter(group[0].keys[level] for level, group, _ in learners)
-    return [
-        upload
-        for level, group, doubt in learners
-        for upload in _uploads(group, level, doubt, has_namesake=namesakes[group[0].keys[level]] > 1)
-    ]
+    files = [_with_trail(path, exercises, names, wrappers) for path, exercises in answers.items()]
+    if any(file.trail and file.exercises for file in files):
+        files = _with_generic_names(files, wrappers)
+
+    learners = _learners(files, is_enrolled)
+    same_person = _listed_twice({learner.name for learner in learners}, is_enrolled)
+    name_counts = Counter(folded(learner.name) for learner in learners)
+
+    uploads = []
+    for learner in learners:
+        learner.add_doubt(same_person.get(learner.name, ""))
+        id = ""
+        if name_counts[folded(learner.name)] > 1:
+            learner.add_doubt("Another folder has a learner of this name too; each has a row.")
+            id = "/".join(step.name for step in learner.files[0].trail[: learner.level + 1])
+        for file in learner.files:
+            home = file.trail[learner.level].home
+            uploads.append(
+                Upload(
+                    file.path, learner.name, id, file.path, is_late=file.is_late, doubt=learner.doubt, home=home
+                )
+            )
+    return uploads
 
 
-def _traced(
+def _with_trail(
     path: PurePosixPath, exercises: Sequence[str], names: NameReader, wrappers: Collection[PurePosixPath]
 ) -> _File:
-    read = [*map(names.folder, path.parts[:-1]), names.file(path.name)]
-    if path.suffix.lower() == ".zip":  # it couldn't be opened, and stands for a folder
-        read[-1] = names.folder(path.name)
+    is_zip = path.suffix.lower() == ".zip"  # it couldn't be opened, and stands for a folder
+    file_name = names.folder(path.name) if is_zip else names.file(path.name)
+    all_names = [*map(names.folder, path.parts[:-1]), file_name]
+
     trail: list[_Step] = []
-    for place, name in enumerate(read):
-        if wrappers and PurePosixPath(*path.parts[: place + 1]) in wrappers:
+    for depth, name in enumerate(all_names, 1):
+        parts = path.parts[:depth]
+        if wrappers and PurePosixPath(*parts) in wrappers:
+            continue
+        if not name.person or len(name.person) > LONGEST_NAME or not name.person.isprintable():
             continue
         # In `Ada Quill/ada_ex01.py` the file names nobody new.
-        is_repeated = trail and {*folded(name.person).split()} <= {*folded(trail[-1].name).split()}
-        if name.person and not is_repeated and len(name.person) <= LONGEST_NAME and name.person.isprintable():
-            is_folder = place < len(read) - 1 or path.suffix.lower() == ".zip"
-            trail.append(_Step(name.person, path.parts[: place + is_folder], is_folder, name.person_first))
+        if trail and set(folded(name.person).split()) <= set(folded(trail[-1].name).split()):
+            continue
+        is_folder = is_zip or depth < len(all_names)
+        trail.append(_Step(name.person, parts if is_folder else parts[:-1], is_folder, name.person_first))
+
     keys = tuple(folded(step.name) for step in trail)
-    return _File(path, exercises, tuple(trail), keys, read[-1].is_numbered, any(one.is_late for one in read))
+    is_late = any(name.is_late for name in all_names)
+    return _File(path, exercises, tuple(trail), keys, file_name.is_numbered, is_late)
 
 
-def _taken_literally(file: _File, shared: Collection[PurePosixPath]) -> _File:
-    """Return the file with a generic word in its path taken as its learner's name, like `main/ex01.py`."""
-    for path in (*reversed(file.path.parents[:-1]), file.path):
+def _with_generic_names(files: Sequence[_File], wrappers: Collection[PurePosixPath]) -> list[_File]:
+    """Give a trail to each answer that has none. Beside `ada/ex01.py`, `main/ex01.py` is somebody's too."""
+    shared_folders = set(wrappers)
+    for file in files:
+        if file.trail:
+            shared_folders.update(file.path.parents)
+    return [
+        _taken_literally(file, shared_folders) if file.exercises and not file.trail else file for file in files
+    ]
+
+
+def _taken_literally(file: _File, shared_folders: Collection[PurePosixPath]) -> _File:
+    """Return the file with the outermost word of its own path taken as its learner's name."""
+    outermost_first = list(reversed(file.path.parents[:-1]))
+    if file.is_numbered:
+        outermost_first.append(file.path)
+
+    for path in outermost_first:
         name = EXERCISE.split(ENDINGS.sub("", spaced(path.name)))[0].strip(" _.+-")
-        if path not in shared and name and name.isprintable() and (path != file.path or file.is_numbered):
-            is_folder = path != file.path
-            step = _Step(name, path.parts if is_folder else path.parts[:-1], is_folder, not is_folder)
-            return replace(file, trail=(step,), keys=(folded(name),), is_late=False)
+        if path in shared_folders or not name or not name.isprintable():
+            continue
+        if path == file.path:
+            step = _Step(name, path.parts[:-1], is_folder=False, person_first=True)
+        else:
+            step = _Step(name, path.parts, is_folder=True, person_first=False)
+        return replace(file, trail=(step,), keys=(folded(name),), is_late=False)
     return file
 
 
-def _grouped(files: Iterable[_File], level: int) -> dict[tuple[str, ...], list[_File]]:
-    groups: dict[tuple[str, ...], list[_File]] = {}
-    for one in files:
-        if len(one.keys) > level:
-            groups.setdefault(one.keys[: level + 1], []).append(one)
+def _learners(files: list[_File], is_enrolled: Callable[[str], bool]) -> list[_Learner]:
+    """Go down the trails level by level. A name is either a learner, or a wrapper whose files go on."""
+    learners = []
+    doubts: dict[Key, str] = {}
+    level = 0
+    while groups := _grouped(files, level):
+        answers = _grouped([file for file in files if file.exercises], level)
+        wrappers = _wrappers(answers, level)
+        by_roster = _wrappers_by_roster(groups, level, is_enrolled)
+        doubts |= {key: why for key, why in _doubts(answers, level, wrappers).items() if key not in by_roster}
+
+        files = []
+        for key, group in groups.items():
+            is_wrapper = by_roster.get(key, key in wrappers)
+            if is_wrapper:
+                files += group
+            elif any(file.exercises or file.is_numbered or file.trail[level].is_folder for file in group):
+                # A doubt about a wrapper goes to the learners in it.
+                doubt = doubts.get(key) or doubts.get(key[:-1], "")
+                if key not in by_roster and (people := sorted(_people_inside(group, level))):
+                    doubt = f"The folder may hold the work of several people: {', '.join(people[:5])}."
+                learners.append(_Learner(level, group, doubt))
+        level += 1
+    return learners
+
+
+def _grouped(files: Iterable[_File], level: int) -> Groups:
+    """Group files by their trails down to this level. A file with a shorter trail is left out."""
+    groups: dict[Key, list[_File]] = {}
+    for file in files:
+        if len(file.keys) > level:
+            groups.setdefault(file.keys[: level + 1], []).append(file)
     return groups
 
 
-def _wrapping(groups: Mapping[tuple[str, ...], list[_File]], level: int) -> set[tuple[str, ...]]:
-    """Return the folders at this depth that aren't learners but contain learners, such as sections."""
-    answers = {key: mine for key, group in groups.items() if (mine := [one for one in group if one.exercises])}
-    direct = {key for key, mine in answers.items() if any(len(one.keys) == level + 1 for one in mine)}
-    crowds = {key: crowd for key, mine in answers.items() if (crowd := _crowd(mine, level))}
-    people = len(set[str]().union(*crowds.values()))
+def _wrappers(answers: Groups, level: int) -> set[Key]:
+    """Return the folders at this level that aren't learners but contain learners, such as sections."""
+    with_own_answer = {key for key, files in answers.items() if any(file.ends_at(level) for file in files)}
+    without_own_answer = answers.keys() - with_own_answer
+    crowded = set()
+    people: set[str] = set()
+    for key, files in answers.items():
+        if inside := _people_inside(files, level):
+            crowded.add(key)
+            people |= inside
+
     # The level decides together: one learner with two project folders isn't a section, and a section with a
     # single learner is one.
-    if people > len(direct | crowds.keys()) and people >= len(answers):
-        return crowds.keys() | (answers.keys() - direct)
-    return {
-        key
-        for key in answers.keys() - direct
-        if SECTION.fullmatch(key[-1])
-        or (len(answers) == 1 and all(one.trail[level + 1].is_folder for one in answers[key]))
-    }
+    if len(people) > len(with_own_answer | crowded) and len(people) >= len(answers):
+        return crowded | without_own_answer
+
+    wrappers = set()
+    for key in without_own_answer:
+        holds_only_folders = all(file.trail[level + 1].is_folder for file in answers[key])
+        if SECTION.fullmatch(key[-1]) or (len(answers) == 1 and holds_only_folders):
+            wrappers.add(key)
+    return wrappers
 
 
-def _wrapping_by_roster(
-    groups: Mapping[tuple[str, ...], list[_File]], level: int, is_enrolled: Callable[[str], bool]
-) -> dict[tuple[str, ...], bool]:
+def _wrappers_by_roster(groups: Groups, level: int, is_enrolled: Callable[[str], bool]) -> dict[Key, bool]:
     """Return whether each folder holds learners (True) or is one (False), where the roster shows that."""
-    decided = {}
+    is_wrapper = {}
     for key, group in groups.items():
-        answers = [one for one in group if one.exercises]
-        below = {step.name for one in answers for step in one.trail[level + 1 :]}
-        if not below:
+        answers = [file for file in group if file.exercises]
+        names_below: set[str] = set()
+        for answer in answers:
+            names_below.update(step.name for step in answer.trail[level + 1 :])
+        if not names_below:
             continue
-        is_learner, has_learners = is_enrolled(group[0].trail[level].name), any(map(is_enrolled, below))
-        has_own_answer = any(len(one.keys) == level + 1 for one in answers)
-        if is_learner != has_learners and (is_learner or not has_own_answer):
-            decided[key] = has_learners
-    return decided
+
+        is_learner = is_enrolled(group[0].trail[level].name)
+        has_learners = any(map(is_enrolled, names_below))
+        has_own_answer = any(answer.ends_at(level) for answer in answers)
+        if is_learner and not has_learners:
+            is_wrapper[key] = False
+        elif has_learners and not is_learner and not has_own_answer:
+            is_wrapper[key] = True
+    return is_wrapper
 
 
-def _doubts(
-    groups: Mapping[tuple[str, ...], list[_File]], level: int, wraps: Collection[tuple[str, ...]]
-) -> dict[tuple[str, ...], str]:
-    """Return a warning for each folder at this depth that could be either a section or a learner."""
-    answers = {key: mine for key, group in groups.items() if (mine := [one for one in group if one.exercises])}
+def _doubts(answers: Groups, level: int, wrappers: Collection[Key]) -> dict[Key, str]:
+    """Return a warning for each folder at this level that could be either a section or a learner."""
     if len(answers) <= 1 or any(SECTION.fullmatch(key[-1]) for key in answers):
         return {}
-    advice = "Pass a --roster that has the learner, or rename the folders."
-    if wraps:
-        if any(
-            LIKE_A_SECTION.fullmatch(key[-1]) or len(_crowd(answers[key], level)) > MOST_PROJECTS
-            for key in wraps
-        ):
-            return {}
-        return {
-            key: f"{answers[key][0].trail[level].name} is read as a section, but may be the learner. {advice}"
-            for key in wraps
-        }
-    inner: dict[tuple[str, ...], str] = {}
-    for key, mine in answers.items():
-        steps = [step for one in mine for step in one.trail[level + 1 : level + 2]]
-        if len(steps) < len(mine) or not all(step.is_folder or step.person_first for step in steps):
+    if wrappers:
+        return _doubts_about_wrappers(answers, level, wrappers)
+    return _doubts_about_learners(answers, level)
+
+
+def _doubts_about_wrappers(answers: Groups, level: int, wrappers: Collection[Key]) -> dict[Key, str]:
+    doubts = {}
+    for key in wrappers:
+        if LIKE_A_SECTION.fullmatch(key[-1]) or len(_people_inside(answers[key], level)) > MOST_PROJECTS:
+            return {}  # one clear section settles the whole level
+        name = answers[key][0].trail[level].name
+        doubts[key] = f"{name} is read as a section, but may be the learner. {ADVICE}"
+    return doubts
+
+
+def _doubts_about_learners(answers: Groups, level: int) -> dict[Key, str]:
+    inner_names: dict[Key, str] = {}
+    for key, files in answers.items():
+        if any(file.ends_at(level) or not file.trail[level + 1].is_likely_a_person for file in files):
             return {}  # this name has an answer of its own, so the level is the learners'
-        inner[key] = steps[0].name
+        inner_names[key] = files[0].trail[level + 1].name
+
     # A project's name comes again in other learners' folders, or repeats its learner's name.
-    if len({*map(folded, inner.values())}) < len(inner) or any(
-        word in folded(name) for key, name in inner.items() for word in re.findall(r"\w{3,}", key[-1])
-    ):
+    if len(set(map(folded, inner_names.values()))) < len(inner_names):
         return {}
-    return {key: f"This may be a section, and {name} the learner. {advice}" for key, name in inner.items()}
+    for key, name in inner_names.items():
+        if any(word in folded(name) for word in re.findall(r"\w{3,}", key[-1])):
+            return {}
+    return {
+        key: f"This may be a section, and {name} the learner. {ADVICE}" for key, name in inner_names.items()
+    }
 
 
 def _listed_twice(names: Collection[str], is_enrolled: Callable[[str], bool]) -> dict[str, str]:
     """Return a warning for each name that differs from another only by a date or a word like `resubmission`."""
-    whole = {*map(folded, names)}
+    folded_names = set(map(folded, names))
     by_stem: dict[str, list[str]] = {}
     for name in sorted(names):
         stem = name
-        while (shorter := AGAIN.sub("", stem)) != stem:
-            stem = shorter
+        while AGAIN.search(stem):
+            stem = AGAIN.sub("", stem)
         # `ada_2` counts only beside `ada`: `student_1` and `student_2` are two people.
         unnumbered = folded(re.sub(r"[ _-]\d$", "", stem))
-        by_stem.setdefault(unnumbered if unnumbered in whole else folded(stem), []).append(name)
-    return {
-        name: f"This may be the same person as {alike[1] if name == alike[0] else alike[0]}; each has a row."
-        for stem, alike in by_stem.items()
-        if any(map(str.isalpha, stem)) and len({*map(folded, alike)}) > 1 and not all(map(is_enrolled, alike))
-        for name in alike
-    }
+        by_stem.setdefault(unnumbered if unnumbered in folded_names else folded(stem), []).append(name)
+
+    warnings = {}
+    for stem, alike in by_stem.items():
+        is_a_name = any(map(str.isalpha, stem))
+        if not is_a_name or len(set(map(folded, alike))) == 1 or all(map(is_enrolled, alike)):
+            continue
+        for name in alike:
+            other = alike[1] if name == alike[0] else alike[0]
+            warnings[name] = f"This may be the same person as {other}; each has a row."
+    return warnings
 
 
-def _crowd(group: Sequence[_File], level: int) -> set[str]:
+def _people_inside(group: Sequence[_File], level: int) -> set[str]:
     """Return the names inside a folder if they seem to be several people; otherwise an empty set."""
-    answers = [one for one in group if one.exercises]
-    below = [one for one in answers if len(one.keys) > level + 1]
+    answers = [file for file in group if file.exercises]
+    below = [answer for answer in answers if not answer.ends_at(level)]
     if len(below) < len(answers):  # beside ex01.py, the second word of ex01_heap.py is a remark
-        below = [one for one in below if one.trail[level + 1].is_folder or one.trail[level + 1].person_first]
-    by_exercise: dict[str, set[str]] = {}
-    for one in below:
-        for exercise in one.exercises:
-            by_exercise.setdefault(exercise, set()).add(one.keys[level + 1])
-        if one.trail[level + 1].person_first:
-            by_exercise.setdefault("signed", set()).add(one.keys[level + 1])
-    deeper = {key[-1]: _crowd(inner, level + 1) for key, inner in _grouped(below, level + 1).items()}
-    if not any(deeper.values()) and all(len(people) == 1 for people in by_exercise.values()):
-        return set()
-    return set[str]().union(*(crowd or {name} for name, crowd in deeper.items()))
+        below = [answer for answer in below if answer.trail[level + 1].is_likely_a_person]
 
+    # Two names are two people if both answer one exercise, or both sign their files, as in ada_ex01.py.
+    names_by_exercise: dict[str, set[str]] = {}
+    signers = set()
+    for answer in below:
+        name = answer.keys[level + 1]
+        for exercise_id in answer.exercises:
+            names_by_exercise.setdefault(exercise_id, set()).add(name)
+        if answer.trail[level + 1].person_first:
+            signers.add(name)
+    are_several = len(signers) > 1 or any(len(names) > 1 for names in names_by_exercise.values())
 
-def _uploads(group: Sequence[_File], level: int, doubt: str, *, has_namesake: bool) -> Iterator[Upload]:
-    trail = group[0].trail[: level + 1]
-    learner = Upload(PurePosixPath(), trail[-1].name, "", PurePosixPath(), doubt=doubt)
-    if has_namesake:
-        doubt = f"{doubt} Another folder has a learner of this name too; each has a row.".strip()
-        learner = replace(learner, id="/".join(step.name for step in trail), doubt=doubt)
-    for one in group:
-        yield replace(
-            learner, path=one.path, own_path=one.path, is_late=one.is_late, home=one.trail[level].home
-        )
+    people: set[str] = set()
+    for key, inner_group in _grouped(below, level + 1).items():
+        if deeper := _people_inside(inner_group, level + 1):
+            are_several = True
+            people |= deeper
+        else:
+            people.add(key[-1])
+    return people if are_several else set()

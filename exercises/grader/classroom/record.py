@@ -72,7 +72,7 @@ class Grade:
     @classmethod
     def read(cls, saved: dict[str, Any]) -> Self:
         """Build a grade from its JSON form."""
-        checks = tuple(CheckMark(**{**one, "finding": tuple(one["finding"])}) for one in saved["checks"])
+        checks = tuple(CheckMark(**{**mark, "finding": tuple(mark["finding"])}) for mark in saved["checks"])
         lines = tuple((text, tone) for text, tone in saved["report"])
         return cls(**{**saved, "checks": checks, "report": lines})
 
@@ -129,12 +129,12 @@ class Record:
 
     def as_json(self) -> dict[str, Any]:
         """Return the record as a dictionary that can be saved as JSON."""
-        sums = {"points": self.points, "possible": self.possible}
         return {
             "version": VERSION,
             "learner": self.learner,
-            **sums,
-            "grades": [asdict(one) for one in self.grades],
+            "points": self.points,
+            "possible": self.possible,
+            "grades": [asdict(grade) for grade in self.grades],
             "older": list(self.older),
             "late": list(self.late),
             "id": self.id,
@@ -147,8 +147,9 @@ class Record:
     @classmethod
     def read(cls, saved: dict[str, Any]) -> Self:
         """Build a record from the JSON form that `as_json` returns."""
-        grades = tuple(Grade.read(one) for one in saved["grades"])
-        name, label = saved["learner"], saved.get("label", saved["learner"])
+        grades = tuple(Grade.read(grade) for grade in saved["grades"])
+        name = saved["learner"]
+        label = saved.get("label", name)
         return cls(
             learner=name,
             grades=grades,
@@ -157,7 +158,7 @@ class Record:
             id=saved.get("id", ""),
             not_graded=tuple(saved.get("not_graded", {}).items()),
             flags=tuple(saved.get("flags", ())),
-            assigned=saved["possible"] if saved["possible"] != sum(one.possible for one in grades) else 0,
+            assigned=saved["possible"] if saved["possible"] != sum(grade.possible for grade in grades) else 0,
             missing=tuple(saved.get("missing", ())),
             unique_name=label if label != name else "",
         )
@@ -217,23 +218,31 @@ def without_hidden(result: Result, exercise: Exercise) -> Result:
     hidden = {check.name: check.hidden for check in exercise.checks if check.hidden}
     if not hidden:
         return result
-    checks = tuple(_closed(one, hidden[one.name]) if one.name in hidden else one for one in result.checks)
+    checks = tuple(
+        _without_details(check, hidden[check.name]) if check.name in hidden else check
+        for check in result.checks
+    )
     diagnosis = result.diagnosis if result.diagnosis and result.diagnosis.check not in hidden else None
     return Result(result.exercise, result.path, checks, diagnosis)
 
 
-def _closed(check: CheckResult, family: str) -> CheckResult:
+def _without_details(check: CheckResult, family: str) -> CheckResult:
     failed = check.verdict in {Verdict.FAIL, Verdict.STOPPED}
     reason = f"The hidden family {family!r} fails." if failed else check.reason
     return CheckResult(check.name, check.task, check.points, check.promise, check.verdict, check.about, reason)
 
 
 def _mark(check: CheckResult, path: str) -> CheckMark:
-    earned = check.points if check.verdict is Verdict.PASS else 0
-    finding = _finding(check, path) if check.verdict is not Verdict.PASS else ()
-    line = check.line.number if check.line and finding else 0
+    passed = check.verdict is Verdict.PASS
     return CheckMark(
-        check.name, check.task, check.promise, str(check.verdict), earned, check.points, finding, line
+        name=check.name,
+        task=check.task,
+        promise=check.promise,
+        verdict=str(check.verdict),
+        earned=check.points if passed else 0,
+        points=check.points,
+        finding=() if passed else _finding(check, path),
+        line=check.line.number if check.line and not passed else 0,
     )
 
 

@@ -20,21 +20,31 @@ from exercises.grader.classroom.formats.table import junit, table, workbook
 from exercises.grader.classroom.record import VERSION, Course, Record
 
 SIGN = "grades.json"  # a folder that has it is ours
-RESERVED = re.compile(
-    r"(con|prn|aux|nul|com\d|lpt\d)(\..*)?", re.IGNORECASE
-)  # Windows opens devices under these
+RESERVED = re.compile(r"(?i)(con|prn|aux|nul|com\d|lpt\d)(\..*)?")  # Windows opens devices under these
 NOT_IN_NAMES = re.compile(r'[<>:"/\\|?*%\x00-\x1f]')
-LONGEST_NAME, LONGEST_BYTES = 80, 200
+LONGEST_NAME = 80
+LONGEST_BYTES = 200
 
 Texts = Mapping[str, str | bytes]
 
 
 def _as_json(course: Course) -> str:
-    learners = [record.as_json() for record in course.records]
-    results = {"version": VERSION, "seed": course.seed, "learners": learners, "similar": course.similar}
-    results["doubts"] = course.doubts
+    results = {
+        "version": VERSION,
+        "seed": course.seed,
+        "learners": [record.as_json() for record in course.records],
+        "similar": course.similar,
+        "doubts": course.doubts,
+    }
     return json.dumps(results, indent=2, ensure_ascii=False) + "\n"
 
+
+def _for_github(record: Record, name: str) -> Texts:
+    result = github(record)
+    return {f"github/{name}.json": result, f"github/{name}.output": as_output(result)}
+
+
+# For each format, a function that returns its files: their contents, by their paths in the results folder.
 
 OF_THE_CLASS: dict[str, Callable[[Course], Texts]] = {
     "json": lambda course: {SIGN: _as_json(course)},
@@ -51,10 +61,7 @@ OF_A_LEARNER: dict[str, Callable[[Record, str], Texts]] = {
     },
     "html": lambda record, name: {f"learners/{name}.html": page(record)},
     "gradescope": lambda record, name: {f"gradescope/{name}/results.json": gradescope(record)},
-    "github": lambda record, name: {
-        f"github/{name}.json": (result := github(record)),
-        f"github/{name}.output": as_output(result),
-    },
+    "github": _for_github,
 }
 FORMATS = ("json", "csv", "html", "junit", "gradescope", "github")
 
@@ -68,16 +75,22 @@ def file_names(learners: Sequence[str]) -> dict[str, str]:
     names: dict[str, str] = {}
     taken: set[str] = set()
     for learner in learners:
-        name = NOT_IN_NAMES.sub("_", learner)[:LONGEST_NAME].encode()[:LONGEST_BYTES].decode(errors="ignore")
-        name = re.sub(r"[. ]+$|^[. ]+", lambda found: "_" * len(found[0]), name) or "_"
-        name = f"_{name}" if RESERVED.fullmatch(name) else name
-        number, free = 1, name
-        while free.casefold() in taken:
+        name = stem = _valid_name(learner)
+        number = 1
+        while name.casefold() in taken:
             number += 1
-            free = f"{name}-{number}"
-        taken.add(free.casefold())
-        names[learner] = free
+            name = f"{stem}-{number}"
+        taken.add(name.casefold())
+        names[learner] = name
     return names
+
+
+def _valid_name(learner: str) -> str:
+    name = NOT_IN_NAMES.sub("_", learner)[:LONGEST_NAME]
+    name = name.encode()[:LONGEST_BYTES].decode(errors="ignore")  # the cut can split a character
+    # A dot at the start hides a file, and Windows drops dots and spaces at the end.
+    name = re.sub(r"[. ]+$|^[. ]+", lambda found: "_" * len(found[0]), name) or "_"
+    return f"_{name}" if RESERVED.fullmatch(name) else name
 
 
 @dataclass(slots=True)
@@ -107,27 +120,24 @@ class Results:
 
     def write_learner(self, record: Record) -> None:
         """Write one learner's result files, in each chosen format."""
-        for name, made in OF_A_LEARNER.items():
+        for name, files_of in OF_A_LEARNER.items():
             if name == "json" or name in self.formats:
-                self._write(made(record, self.names[record.label]))
+                self._write(files_of(record, self.names[record.label]))
 
     def write_class(self, course: Course) -> None:
         """Write the result files that cover the whole class, in each chosen format."""
         pages = {learner: f"learners/{name}.html" for learner, name in self.names.items()}
         course = replace(course, pages=pages if "html" in self.formats else {})
-        for name, made in OF_THE_CLASS.items():
+        for name, files_of in OF_THE_CLASS.items():
             if name == "json" or name in self.formats:
-                self._write(made(course))
+                self._write(files_of(course))
 
     def left_over(self) -> list[Path]:
         """Return the files that an earlier run wrote and this one didn't. They may be out of date."""
-        there = {
-            path
-            for kind in ("learners", "gradescope", "github")
-            for path in (self.folder / kind).rglob("*")
-            if path.is_file()
-        }
-        return sorted({*there, *self.folder.glob("gradebook.csv")} - self.written)
+        existing = set(self.folder.glob("gradebook.csv"))
+        for subfolder in ("learners", "gradescope", "github"):
+            existing.update(path for path in (self.folder / subfolder).rglob("*") if path.is_file())
+        return sorted(existing - self.written)
 
     def _write(self, texts: Texts) -> None:
         for name, text in texts.items():

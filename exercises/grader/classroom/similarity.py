@@ -22,7 +22,8 @@ NOT_COMPARED = {"ctx", "annotation", "type_comment", "kind"}
 NOT_WORK = (ast.ClassDef, ast.FunctionDef, ast.Import, ast.ImportFrom, ast.Pass)
 
 Statement = tuple[str, ...]
-Bag = frozenset[tuple[Statement, int]]  # a statement that comes twice is in it with 0 and with 1
+Item = tuple[Statement, int]  # a statement that comes twice is in a bag with 0 and with 1
+Bag = frozenset[Item]
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,7 +74,7 @@ def similar(exercise: Exercise, answers: Iterable[Answer]) -> Similarities:
 
 def _bag(source: str, starter: Counter[Statement]) -> Bag:
     """Return the statements that an answer adds to the starter's."""
-    numbered: list[tuple[Statement, int]] = []
+    numbered: list[Item] = []
     for statement, count in (_statements(source) - starter).items():
         numbered += [(statement, number) for number in range(count)]
     return frozenset(numbered)
@@ -132,21 +133,26 @@ def _learners(bags: Iterable[Bag], by_bag: Mapping[Bag, list[Answer]]) -> list[s
 
 def _alike(bags: Collection[Bag]) -> dict[Bag, set[Bag]]:
     """Return for each bag of statements the bags that are similar to it, itself included."""
-    holders: dict[object, list[Bag]] = {}
+    holders: dict[Item, list[Bag]] = {}
     for bag in bags:
-        for statement in bag:
-            holders.setdefault(statement, []).append(bag)
+        for item in bag:
+            holders.setdefault(item, []).append(bag)
+
     alike = {bag: {bag} for bag in bags}
     for bag in bags:
+        weight = _weight(bag)
+
         # A bag that holds nearly all of this one holds one of its rarest statements, so few are compared.
-        whole, seen, candidates = _weight(bag), 0, set[Bag]()
-        for statement in sorted(bag, key=lambda one: len(holders[one])):
-            if seen > (1 - ALIKE) * whole:
+        candidates: set[Bag] = set()
+        rare_weight = 0
+        for statement, number in sorted(bag, key=lambda item: len(holders[item])):
+            if rare_weight > (1 - ALIKE) * weight:
                 break
-            seen += len(statement[0])
-            candidates.update(holders[statement])
+            rare_weight += len(statement)
+            candidates.update(holders[statement, number])
+
         for other in candidates - alike[bag]:
-            if _weight(bag & other) >= ALIKE * whole:
+            if _weight(bag & other) >= ALIKE * weight:
                 alike[bag].add(other)
                 alike[other].add(bag)
     return alike
@@ -159,10 +165,8 @@ def _weight(bag: Bag) -> int:
 
 def _statements(source: str) -> Counter[Statement]:
     try:
-        nodes = ast.walk(parse(source))
-        return Counter(
-            tuple(_tokens(one, {})) for one in nodes if isinstance(one, ast.stmt) and _does_something(one)
-        )
+        statements = [node for node in ast.walk(parse(source)) if isinstance(node, ast.stmt)]
+        return Counter(tuple(_tokens(statement, {})) for statement in statements if _does_something(statement))
     except UNREADABLE:
         return Counter()
 
@@ -185,8 +189,9 @@ def _tokens(node: object, names: dict[str, str]) -> Iterator[str]:
         case ast.AST():
             yield type(node).__name__
             for field, value in ast.iter_fields(node):
-                for one in value if isinstance(value, list) else [value]:
-                    if field not in NOT_COMPARED and not isinstance(one, ast.stmt):
-                        yield from _tokens(one, names)
+                children = value if isinstance(value, list) else [value]
+                for child in children:
+                    if field not in NOT_COMPARED and not isinstance(child, ast.stmt):
+                        yield from _tokens(child, names)
         case str():
             yield names.setdefault(node, str(len(names)))

@@ -13,6 +13,7 @@ import sys
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path, PurePosixPath
+from typing import NamedTuple
 
 from exercises.grader.classroom.answer_cells import Answer, Notebook, defined
 from exercises.grader.classroom.cells import BadNotebookError, without_magics
@@ -55,7 +56,21 @@ def grade(
     except ValueError as problem:
         return ungraded(exercise, str(file), f"Python can't read it as text: {problem}")
     grader = _Grader(exercise, file, seed, modules)
-    return grader.of_notebook(notebook) if notebook else grader.of_text(script)
+    return grader.of_notebook(notebook) if notebook else grader.of_script(script)
+
+
+class _Origin(NamedTuple):
+    """The notebook that a text comes from, and its answer there."""
+
+    notebook: Notebook
+    answer: Answer
+
+
+class _Repair(NamedTuple):
+    """A changed text of an answer, and the note for the teacher if that text is the one that counts."""
+
+    source: str
+    note: str
 
 
 @dataclass(slots=True)
@@ -68,75 +83,88 @@ class _Grader:
     modules: Mapping[str, str]
     _results: dict[str, Result] = field(default_factory=dict)
 
+    def of_script(self, source: str) -> Grade:
+        """Grade the text of a .py file."""
+        return self._of_text(source, None)
+
     def of_notebook(self, notebook: Notebook) -> Grade:
         """Grade each answer in a notebook, and return the grade of the one that counts."""
         grades = {answer: self._with_later_cells(notebook, answer) for answer in notebook.answers}
-        never_ran = [answer for answer, one in grades.items() if one.problem or (one.flag and not one.points)]
-        choice = notebook.choose({answer: one.points for answer, one in grades.items()}, never_ran)
-        made = grades[choice.answer]
-        if made.note == UNTOUCHED and (cell := notebook.stray_work()):
+        points = {answer: grade.points for answer, grade in grades.items()}
+        never_ran = [answer for answer, grade in grades.items() if _never_ran(grade)]
+        choice = notebook.choose(points, never_ran)
+
+        chosen = grades[choice.answer]
+        if chosen.note == UNTOUCHED and (cell := notebook.stray_work()):
             kind = ", which is a Markdown cell and not code" if cell.kind == "markdown" else ""
-            return replace(made, flag=f"{UNTOUCHED} The answer may be in cell {cell.number}{kind}.")
-        return replace(made, note=f"{choice.note} {made.note}".strip(), flag=choice.flag or made.flag)
+            return replace(chosen, flag=f"{UNTOUCHED} The answer may be in cell {cell.number}{kind}.")
+        return replace(chosen, note=f"{choice.note} {chosen.note}".strip(), flag=choice.flag or chosen.flag)
 
     def _with_later_cells(self, notebook: Notebook, answer: Answer) -> Grade:
         """Grade an answer alone, and with the cells that continue it. Those count if they earn more points."""
-        alone = self.of_text(answer.source, (notebook, answer))
+        origin = _Origin(notebook, answer)
+        alone = self._of_text(answer.source, origin)
         continued = notebook.continued(answer)
         is_patched = notebook.is_patched(answer)
         if continued is None or (alone.passed and not is_patched):
             return alone
-        whole = self.of_text(continued, (notebook, answer))
+
+        whole = self._of_text(continued, origin)
         if whole.points > alone.points:
             return replace(whole, note=whole.note or "Graded with the other cells that continue the answer.")
         if not is_patched:
             return alone
         if whole.problem or whole.points < alone.points:
-            then = "doesn't run" if whole.problem else f"gets {whole.points}"
-            return replace(
-                alone, flag=f"Its answer cell gets {alone.points} points, but with the later cells it {then}."
-            )
+            outcome = "doesn't run" if whole.problem else f"gets {whole.points}"
+            flag = f"Its answer cell gets {alone.points} points, but with the later cells it {outcome}."
+            return replace(alone, flag=flag)
         return whole
 
-    def of_text(self, source: str, found_in: tuple[Notebook, Answer] | None = None) -> Grade:
+    def _of_text(self, source: str, origin: _Origin | None) -> Grade:
         """Grade an answer's source. If it can't run, retry without stray code, or with the cells it needs."""
         exercise = self.exercise
         for text in (source, *self.modules.values()):
             if objection := provenance.objection(exercise, text):
                 return ungraded(exercise, str(self.file), objection[0])  # never a silent 0
+
         source, note = _with_wanted_names(exercise, source)
         result = self._run(source)
-        other_code = found_in[0].other_code(found_in[1]) if found_in else ""
+        if repair := self._repair(source, result, origin):
+            second_result = self._run(repair.source)
+            if second_result.points > result.points:
+                result = second_result
+                note = repair.note
+
+        if origin and (error := _needs_other_cells(result, origin)):
+            problem = f"Its answer cell doesn't run by itself; try it in Jupyter. {error}"
+            return ungraded(exercise, result.path, problem)
+
+        starter_shape = provenance.shape_of(exercise.text("starter.py"))
+        is_untouched = not result.points and provenance.shape_of(source) == starter_shape
+        flag = _missing_import_or_file(result)
+        if not flag and not result.points and not is_untouched:
+            flag = _why_it_never_ran(result)
+        return replace(
+            graded(result, exercise),
+            likeness=likeness(exercise, source),
+            note=UNTOUCHED if is_untouched else note or _load_failure(result),
+            flag=flag,
+        )
+
+    def _repair(self, source: str, result: Result, origin: _Origin | None) -> _Repair | None:
+        """Return a second text to try if an answer couldn't run to its end; otherwise None."""
+        if origin and _needs_other_cells(result, origin):
+            note = "Graded with what it needs from the notebook's other cells, and nothing else."
+            return _Repair(origin.notebook.with_what_it_needs(origin.answer, source), note)
+
+        load_failure = _load_failure(result)
         is_cut_short = any(check.verdict in {Verdict.STOPPED, Verdict.INCONCLUSIVE} for check in result.checks)
-        if found_in and _needs_other_cells(result, other_code):
-            again = self._run(found_in[0].with_what_it_needs(found_in[1], source))
-            if again.points > result.points:
-                result = again
-                note = "Graded with what it needs from the notebook's other cells, and nothing else."
-        elif is_cut_short or _load_failure(result):
-            spaced = source.replace("\u00a0", " ")  # pasted from a page or a chat; Python accepts none
-            if (again := self._run(trimmed(exercise, spaced))).points > result.points:
-                how = "without its prints and the code around the answer"
-                how = how if spaced == source else "with plain spaces"
-                note = f"Graded {how}. As handed in: {_load_failure(result) or 'It was stopped.'}"
-                result = again
-        if not result.points and provenance.shape_of(source) == provenance.shape_of(
-            exercise.text("starter.py")
-        ):
-            note = UNTOUCHED
-        if found_in and (why := _needs_other_cells(result, other_code)):
-            return ungraded(
-                exercise, result.path, f"Its answer cell doesn't run by itself; try it in Jupyter. {why}"
-            )
-        made = replace(
-            graded(result, exercise), likeness=likeness(exercise, source), note=note or _load_failure(result)
-        )
-        missing = next(
-            (found for one in result.checks if (found := NOT_THERE.search(f"{one.reason}{one.got}"))), None
-        )
-        if missing:
-            return replace(made, flag=f"It needs something that isn't here: {missing[0]}")
-        return made if result.points or note == UNTOUCHED else replace(made, flag=_why_it_never_ran(result))
+        if not load_failure and not is_cut_short:
+            return None
+        spaced = source.replace("\u00a0", " ")  # pasted from a page or a chat; Python accepts none
+        how = "without its prints and the code around the answer" if spaced == source else "with plain spaces"
+        note = f"Graded {how}. As handed in: {load_failure or 'It was stopped.'}"
+        return _Repair(trimmed(self.exercise, spaced), note)
 
     def _run(self, source: str) -> Result:
         if source not in self._results:
@@ -149,27 +177,37 @@ class _Grader:
 
 def _with_wanted_names(exercise: Exercise, source: str) -> tuple[str, str]:
     """Add an alias for a class spelled like `Waitingroom` or `waiting_room`. Return the text and a note."""
-    own = re.findall(r"(?m)^(?:class|def) +(\w+)", source)
-    renamed = {
-        wanted: name
-        for wanted in defined(exercise)
-        for name in own
-        if wanted not in own
-        and letters(name) == letters(wanted)
-        and not re.search(rf"(?m)^{wanted} *=", source)
-    }
-    lines = "".join(f"\n{wanted} = {name}\n" for wanted, name in renamed.items())
-    return source + lines, " ".join(f"Its {name} is graded as {wanted}." for wanted, name in renamed.items())
+    own_names = re.findall(r"(?m)^(?:class|def) +(\w+)", source)
+    by_letters = {letters(name): name for name in own_names}
+
+    notes = []
+    for wanted in defined(exercise):
+        is_there = wanted in own_names or re.search(rf"(?m)^{wanted} *=", source)
+        if not is_there and (misspelled := by_letters.get(letters(wanted))):
+            source += f"\n{wanted} = {misspelled}\n"
+            notes.append(f"Its {misspelled} is graded as {wanted}.")
+    return source, " ".join(notes)
+
+
+def _never_ran(grade: Grade) -> bool:
+    return bool(grade.problem or (grade.flag and not grade.points))
+
+
+def _missing_import_or_file(result: Result) -> str:
+    """Return a flag if a check failed for lack of a module or a file; otherwise ""."""
+    for check in result.checks:
+        if error := NOT_THERE.search(f"{check.reason}{check.got}"):
+            return f"It needs something that isn't here: {error[0]}"
+    return ""
 
 
 def _why_it_never_ran(result: Result) -> str:
     """Return a flag for a result of 0 points if no check could run the learner's code; otherwise ""."""
     if why := _load_failure(result):
-        is_syntax = why.startswith("Python cannot read")
-        newer = (
-            f" It was read by Python {sys.version_info[0]}.{sys.version_info[1]}; a newer one may accept it."
-        )
-        return f"It never ran, so 0 isn't its grade. {why}{newer if is_syntax else ''}"
+        if why.startswith("Python cannot read"):
+            version = f"{sys.version_info.major}.{sys.version_info.minor}"
+            why += f" It was read by Python {version}; a newer one may accept it."
+        return f"It never ran, so 0 isn't its grade. {why}"
     if not any(check.verdict in {Verdict.FAIL, Verdict.STOPPED} for check in result.checks):
         return f"No check could run it, so 0 isn't its grade. {result.checks[0].reason}"
     return ""
@@ -178,25 +216,33 @@ def _why_it_never_ran(result: Result) -> str:
 def _load_failure(result: Result) -> str:
     """Return why the file couldn't be loaded, or "". All checks then fail with that same reason."""
     reasons = {check.reason for check in result.checks}
-    return reasons.pop() if len(reasons) == 1 and not result.points and not result.checks[0].trace else ""
+    if len(reasons) != 1 or result.points or result.checks[0].trace:
+        return ""
+    return reasons.pop()
 
 
-def _needs_other_cells(result: Result, other_code: str) -> str:
+def _needs_other_cells(result: Result, origin: _Origin) -> str:
     """Return the error if an answer fails to load or lacks a name that another cell defines; otherwise ""."""
     for check in result.checks:
         missing = re.search(r"NameError: name '(\w+)'", check.got)
-        name = re.escape(missing[1]) if missing else "(?!)"
-        if re.search(
-            rf"(?m)^(?:(?:from .*)?import .*\b{name}\b|(?:def|class) {name}\b|{name}\b.*=)", other_code
-        ):
+        if missing and _defines(origin.notebook.other_code(origin.answer), missing[1]):
             return check.got
     return _load_failure(result) if result.checks[0].verdict is Verdict.FAIL else ""
 
 
+def _defines(code: str, name: str) -> bool:
+    """Return whether code imports, defines or assigns a name at its top level."""
+    return bool(
+        re.search(rf"(?m)^(?:(?:from .*)?import .*\b{name}\b|(?:def|class) {name}\b|{name}\b.*=)", code)
+    )
+
+
 def likeness(exercise: Exercise, source: str) -> str:
     """Return a hash that is equal for texts that differ only in names, comments and layout."""
-    starter, shape = provenance.shape_of(exercise.text("starter.py")), provenance.shape_of(source)
-    return "" if shape in {None, starter} else hashlib.sha256(str(shape).encode()).hexdigest()[:16]
+    shape = provenance.shape_of(source)
+    if shape is None or shape == provenance.shape_of(exercise.text("starter.py")):
+        return ""
+    return hashlib.sha256(str(shape).encode()).hexdigest()[:16]
 
 
 def main() -> None:
@@ -206,14 +252,14 @@ def main() -> None:
         sys.stdout.buffer.write(READY.encode())
         return
     request = json.loads(command)
-    made = grade(
+    result = grade(
         patient(load(Path(request["exercise"])), request["patience"]),
         PurePosixPath(request["file"]),
         base64.b64decode(request["content"]),
         request["seed"],
         {name: base64.b64decode(text) for name, text in request["helpers"].items()},
     )
-    sys.stdout.buffer.write(json.dumps(asdict(made)).encode())
+    sys.stdout.buffer.write(json.dumps(asdict(result)).encode())
 
 
 if __name__ == "__main__":

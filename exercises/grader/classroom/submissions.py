@@ -4,19 +4,31 @@ import math
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import chain
 from pathlib import PurePosixPath
 
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.answer_files import PYTHON, Candidate, Finding, Recogniser, choose, helpers_of
+from exercises.grader.classroom.answer_files import (
+    PYTHON,
+    Candidate,
+    Finding,
+    Findings,
+    Recogniser,
+    choose,
+    helpers_of,
+)
 from exercises.grader.classroom.download import GRADESCOPE_METADATA, Listing, is_notebook
-from exercises.grader.classroom.file_names import KITS_ID, folded, letters
+from exercises.grader.classroom.file_names import folded, letters, short_name
+from exercises.grader.classroom.hand_in import HandIn
 from exercises.grader.classroom.layouts import PLAIN, Upload, recognise_layout
 from exercises.grader.classroom.own_tests import own_tests
 from exercises.grader.classroom.plain_layout import plain
 from exercises.grader.judging.catalogue import Exercise
 
 MOST_LEARNERS = 5_000
-COPIED_WITHIN_SECONDS, FEWEST_COPIED = 60, 3  # so many learners don't all save their work in the same minute
+# So many learners don't all save their work in the same minute.
+FEWEST_COPIED = 3
+COPIED_WITHIN_SECONDS = 60
 TEST_STUDENT = {"studenttest", "teststudent"}  # the account behind Canvas's Student View
 INDEXES = {GRADESCOPE_METADATA, "index.html"}  # what Gradescope and Brightspace put beside the submissions
 
@@ -85,16 +97,34 @@ class Sorted:
     title: str = ""
     unassigned: dict[str, set[str]] = field(default_factory=dict)
 
+    @property
+    def counts(self) -> Counter[str]:
+        """How many submissions each exercise has."""
+        return Counter(submission.exercise for submission in self.submissions)
+
+    @property
+    def flags(self) -> list[str]:
+        """Every learner's flags, each behind their label."""
+        flags = []
+        for label, learner in self.learners.items():
+            flags += [f"{label}: {flag}" for flag in learner.flags]
+        return flags
+
     def add(self, learner: Learner, *, has_namesake: bool = False) -> str:
         """Add a learner, and return their label: the name, made unique by the id or a number."""
         is_taken = has_namesake or learner.name in self.learners
-        label = f"{learner.name} ({learner.id})" if is_taken and learner.id else learner.name
-        free, number = label, 1
-        while free in self.learners:
+        stem = f"{learner.name} ({learner.id})" if is_taken and learner.id else learner.name
+        label = stem
+        number = 1
+        while label in self.learners:
             number += 1
-            free = f"{label} ({number})"
-        self.learners[free] = learner
-        return free
+            label = f"{stem} ({number})"
+        self.learners[label] = learner
+        return label
+
+    def sort_submissions(self) -> None:
+        """Sort the submissions by learner, and then by exercise."""
+        self.submissions.sort(key=lambda submission: (in_order(submission.learner), submission.exercise))
 
 
 def in_order(learner: str) -> tuple[str, str]:
@@ -126,56 +156,63 @@ def sort_out(
     """
     recogniser = Recogniser(exercises, only)
     layout, uploads = (PLAIN, []) if learner else recognise_layout(listing)
-    own_paths = {path: path for path in sorted((*listing.files, *listing.refused))}
-    own_paths |= {one.path: one.own_path for one in uploads}
-    findings = {
-        path: Finding(why_not=listing.refused[path], could_be_work=True)
-        if path in listing.refused
-        else recogniser.finding(own, listing.files[path])
-        for path, own in own_paths.items()
-    }
-    findings |= {
-        one.path: Finding(why_not=f"{layout} wrote it", is_generated=True) for one in uploads if one.is_receipt
-    }
-    by_system = {one.path for one in uploads}
-    rest = {path: finding.exercises for path, finding in findings.items() if path not in by_system}
+    findings = _findings(listing, layout, uploads, recogniser)
+
+    # The files that people named themselves, each with the exercises that it answers. Beside a course
+    # system's files there can be some that came by email.
+    named_by_system = {upload.path for upload in uploads}
+    named_by_people = {path: findings[path].exercises for path in findings if path not in named_by_system}
     if learner:
-        uploads = [Upload(path, learner, "", path) for path in rest]
+        uploads = [Upload(path, learner, "", path) for path in named_by_people]
     else:
-        # Beside a course system's files there can be some that came by email.
-        wrappers = {folder for one in uploads for folder in one.path.parents}
-        uploads += plain(rest, recogniser.names, wrappers, is_enrolled)
-        if not uploads and any(rest.values()):  # no name says whose: it's one learner's own folder
-            uploads = [Upload(path, listing.name, "", path, home=path.parts) for path in rest]
+        system_folders = set(chain.from_iterable(upload.path.parents for upload in uploads))
+        uploads += plain(named_by_people, recogniser.names, system_folders, is_enrolled)
+        if not uploads and any(named_by_people.values()):  # no name says whose: it's one learner's own folder
+            uploads = [Upload(path, listing.name, "", path, home=path.parts) for path in named_by_people]
+
     people = _by_learner(uploads)
     findings |= own_tests(people, findings, listing.files, recogniser, only)
-    titles = {one.assignment for one in uploads}
-    found = Sorted(layout, title=min(titles) if len(titles) == 1 and layout == "Blackboard" else "")
-    owned = {one.path for one in uploads}
-    loose = [Upload(path, "", "", path) for path in rest if path not in owned and path.name not in INDEXES]
-    times = _evident_times(listing, [one for one in uploads if rest.get(one.path)])
-    sorter = _Sorter(listing, recogniser, findings, times, loose, due, only, found)
-    if layout == "Canvas" and len(people) > 1:  # alone, it's a teacher who tries the assignment out
-        trials = [mine for mine in people if letters(mine[0].name) in TEST_STUDENT]
-        found.strays |= {one.path: "it's from Canvas's Test Student" for mine in trials for one in mine}
-        people = [mine for mine in people if mine not in trials]
-    namesakes = Counter(folded(mine[0].name) for mine in people)
-    for mine in people:
-        sorter.add(mine, has_namesake=namesakes[folded(mine[0].name)] > 1)
+    owned = {upload.path for upload in uploads}
+    loose = [Upload(path, "", "", path) for path in findings if path not in owned and path.name not in INDEXES]
+    # Only a file that people named themselves is dated by when it was saved.
+    saved_at = _trusted_times(listing, [upload for upload in uploads if named_by_people.get(upload.path)])
+
+    found = Sorted(layout, title=_title(layout, uploads))
+    sorter = _Sorter(listing, recogniser, findings, saved_at, loose, due, only, found)
+    sorter.add_learners(people)
     sorter.add_strays()
-    for one in found.learners.values():
-        if not one.id and namesakes[folded(one.name)] > 1:
-            one.flags.append(f"{layout} has a learner of this name too; each has a row.")
-    found.submissions.sort(key=lambda one: (in_order(one.learner), one.exercise))
-    found.assigned = sorted({*only} or {one.exercise for one in found.submissions})
+    found.sort_submissions()
+    found.assigned = sorted(set(only) or {submission.exercise for submission in found.submissions})
     return found
+
+
+def _findings(listing: Listing, layout: str, uploads: Sequence[Upload], recogniser: Recogniser) -> Findings:
+    """Classify each file of the download, in the order of the paths. `uploads` are the course system's."""
+    by_path = {upload.path: upload for upload in uploads}
+    findings = {}
+    for path in sorted((*listing.files, *listing.refused)):
+        upload = by_path.get(path)
+        if upload and upload.is_receipt:
+            findings[path] = Finding(why_not=f"{layout} wrote it", is_generated=True)
+        elif path in listing.refused:
+            findings[path] = Finding(why_not=listing.refused[path], could_be_work=True)
+        else:
+            findings[path] = recogniser.finding(upload.own_path if upload else path, listing.files[path])
+    return findings
+
+
+def _title(layout: str, uploads: Sequence[Upload]) -> str:
+    """Return the assignment's title, which only Blackboard puts into its file names; "" if it's unclear."""
+    titles = {upload.assignment for upload in uploads}
+    return titles.pop() if layout == "Blackboard" and len(titles) == 1 else ""
 
 
 def _by_learner(uploads: Iterable[Upload]) -> list[list[Upload]]:
     """Group files by the learner's id and address, or else by name. People mistype ids in Gradescope."""
     people: dict[tuple[str, str], list[Upload]] = {}
-    for one in sorted(uploads, key=lambda one: one.path):
-        people.setdefault((one.id, one.email.casefold() if one.id else folded(one.name)), []).append(one)
+    for upload in sorted(uploads, key=lambda upload: upload.path):
+        email_or_name = upload.email.casefold() if upload.id else folded(upload.name)
+        people.setdefault((upload.id, email_or_name), []).append(upload)
     if len(people) > MOST_LEARNERS:
         raise ExerciseError(
             f"The download has {len(people):,} learners, and the limit is {MOST_LEARNERS:,}. Grade it in parts."
@@ -183,13 +220,13 @@ def _by_learner(uploads: Iterable[Upload]) -> list[list[Upload]]:
     return list(people.values())
 
 
-def _evident_times(listing: Listing, answers: Sequence[Upload]) -> dict[PurePosixPath, float]:
+def _trusted_times(listing: Listing, answers: Sequence[Upload]) -> dict[PurePosixPath, float]:
     """Return when each file was saved; nothing if the times only show when the folder was copied."""
-    times = {one.path: listing.saved_at[one.path] for one in answers if one.path in listing.saved_at}
-    learners = {one.name for one in answers if one.path in times}
-    is_copy = (
-        len(learners) >= FEWEST_COPIED and max(times.values()) - min(times.values()) < COPIED_WITHIN_SECONDS
-    )
+    dated = [answer for answer in answers if answer.path in listing.saved_at]
+    times = {answer.path: listing.saved_at[answer.path] for answer in dated}
+    if len({answer.name for answer in dated}) < FEWEST_COPIED:
+        return times
+    is_copy = max(times.values()) - min(times.values()) < COPIED_WITHIN_SECONDS
     return {} if is_copy else times
 
 
@@ -199,7 +236,7 @@ class _Sorter:
 
     listing: Listing
     recogniser: Recogniser
-    findings: Mapping[PurePosixPath, Finding]
+    findings: Findings
     saved_at: Mapping[PurePosixPath, float]
     loose: Sequence[Upload]
     due: float
@@ -207,138 +244,118 @@ class _Sorter:
     found: Sorted
     used: set[PurePosixPath] = field(default_factory=set)  # as an answer or its helper
 
-    def add(self, uploads: Sequence[Upload], *, has_namesake: bool) -> None:
+    def add_learners(self, people: Sequence[Sequence[Upload]]) -> None:
+        """Add a learner for each list of uploads."""
+        layout = self.found.layout
+        learners = []
+        for uploads in people:
+            # Alone, the Test Student is a teacher who tries the assignment out.
+            if layout == "Canvas" and len(people) > 1 and letters(uploads[0].name) in TEST_STUDENT:
+                self.found.strays |= {upload.path: "it's from Canvas's Test Student" for upload in uploads}
+            else:
+                learners.append(uploads)
+
+        name_counts = Counter(folded(uploads[0].name) for uploads in learners)
+        for uploads in learners:
+            self._add_learner(uploads, has_namesake=name_counts[folded(uploads[0].name)] > 1)
+
+    def _add_learner(self, uploads: Sequence[Upload], *, has_namesake: bool) -> None:
         first = uploads[0]
         learner = Learner(first.name, first.id, first.email, flags=[first.doubt] if first.doubt else [])
         label = self.found.add(learner, has_namesake=has_namesake)
-        candidates: dict[str, list[Candidate]] = {}
-        for one in uploads:
-            finding = self.findings[one.path]
-            learner.not_graded[one.path] = finding.why_not
-            for name in finding.exercises:
-                if self.only and name not in self.only:
-                    learner.not_graded[one.path] = f"{name[:4]} isn't graded in this run"
-                    self.found.unassigned.setdefault(name, set()).add(label)
-                    continue
-                content, exercise = self.listing.files[one.path], self.recogniser.exercises[name]
-                candidate = Candidate(
-                    one, content, exercise, finding.has_the_class, self.saved_at.get(one.path)
-                )
-                candidates.setdefault(name, []).append(candidate)
-        used = {path for name in sorted(candidates) for path in self._submit(label, candidates[name], uploads)}
-        self.used |= used
+
+        # Every file starts as not graded. Those that get used are taken off that list.
+        learner.not_graded = {upload.path: self.findings[upload.path].why_not for upload in uploads}
+        candidates = self._candidates(label, uploads)
+        used: set[PurePosixPath] = set()
+        for exercise_id in sorted(candidates):
+            used.update(self._submit(label, candidates[exercise_id], uploads))
         learner.not_graded = {path: why for path, why in learner.not_graded.items() if path not in used}
         learner.older = [path for path in learner.older if PurePosixPath(path) not in used]
-        self._flag_lost_work(learner, [one for one in uploads if one.path not in used], {*candidates})
-        self._flag_other_exercises(learner, uploads, {*candidates})
-        self._flag_later_versions(learner, uploads, candidates)
-        self._flag_spare_work(learner, uploads, candidates)
+        self.used |= used
+
+        hand_in = HandIn(uploads, candidates, used, self.findings, self.recogniser, self.only)
+        learner.flags += hand_in.lost_work()
+        learner.flags += hand_in.other_exercise()
+        # These two are weaker signs, and say nothing new about a learner who needs a look anyway.
+        if not learner.flags:
+            learner.flags += hand_in.later_versions() or hand_in.spare_work()
+        if has_namesake and not learner.id:
+            learner.flags.append(f"{self.found.layout} has a learner of this name too; each has a row.")
+
+    def _candidates(self, label: str, uploads: Sequence[Upload]) -> dict[str, list[Candidate]]:
+        """Return a learner's files for each assigned exercise, and record those for other exercises."""
+        learner = self.found.learners[label]
+        candidates: dict[str, list[Candidate]] = {}
+        for upload in uploads:
+            finding = self.findings[upload.path]
+            for exercise_id in finding.exercises:
+                if self.only and exercise_id not in self.only:
+                    learner.not_graded[upload.path] = f"{short_name(exercise_id)} isn't graded in this run"
+                    self.found.unassigned.setdefault(exercise_id, set()).add(label)
+                    continue
+                candidate = Candidate(
+                    upload=upload,
+                    content=self.listing.files[upload.path],
+                    exercise=self.recogniser.exercises[exercise_id],
+                    has_the_class=finding.has_the_class,
+                    saved_at=self.saved_at.get(upload.path),
+                    names=self.recogniser.names,
+                )
+                candidates.setdefault(exercise_id, []).append(candidate)
+        return candidates
 
     def _submit(
         self, label: str, candidates: list[Candidate], uploads: Sequence[Upload]
     ) -> list[PurePosixPath]:
         """Choose a learner's file for one exercise and add it as a submission. Return the paths used."""
         learner = self.found.learners[label]
-        best, rivals = choose(candidates, self.recogniser.names)
-        upload, short = best.upload, best.exercise.short
-        for one in candidates:
-            if one is not best:
-                why = "it's the untouched starter" if one.is_starter else f"{upload.path} counts for {short}"
-                learner.not_graded[one.upload.path] = why
-                learner.older.append(one.upload.path.as_posix())
+        best, rivals = choose(candidates)
+        path = best.upload.path
+        short = best.exercise.short
+
+        for other in candidates:
+            if other is not best:
+                why = "it's the untouched starter" if other.is_starter else f"{path} counts for {short}"
+                learner.not_graded[other.upload.path] = why
+                learner.older.append(other.upload.path.as_posix())
         if rivals:
-            named = ", ".join(str(one.upload.path) for one in rivals)
-            learner.flags.append(f"Different answers to {short}: {upload.path} is graded, and {named} isn't.")
-        others = [one.path for one in uploads if not self._is_placed(one.path)]
-        if best.is_starter and others:
-            learner.flags.append(f"{upload.path} is the untouched starter. The answer may be in {others[0]}.")
-        shared = [one for one in self.loose if one.path.parent == upload.path.parent]
-        helpers = helpers_of(upload, [*shared, *uploads], self.listing.files)
-        contents = {name: self.listing.files[one.path] for name, one in helpers.items()}
-        self.found.submissions.append(Submission(label, best.exercise.id, upload.path, best.content, contents))
-        at = upload.submitted_at or best.saved_at
-        if at is not None and at > self.due:
-            learner.late.append(f"{short} by {_duration(at - self.due)}")
-        elif upload.is_late:
-            learner.late.append(short)
-        elif at is None:
+            rival_paths = ", ".join(str(rival.upload.path) for rival in rivals)
+            learner.flags.append(f"Different answers to {short}: {path} is graded, and {rival_paths} isn't.")
+        unplaced = [upload.path for upload in uploads if not self.findings[upload.path].is_placed]
+        if best.is_starter and unplaced:
+            learner.flags.append(f"{path} is the untouched starter. The answer may be in {unplaced[0]}.")
+        self._note_lateness(learner, best)
+
+        # A module that is nobody's serves every answer in its folder.
+        shared = [upload for upload in self.loose if upload.path.parent == path.parent]
+        helpers = helpers_of(best.upload, [*shared, *uploads], self.listing.files)
+        contents = {name: self.listing.files[helper.path] for name, helper in helpers.items()}
+        self.found.submissions.append(Submission(label, best.exercise.id, path, best.content, contents))
+        return [path, *(helper.path for helper in helpers.values())]
+
+    def _note_lateness(self, learner: Learner, graded: Candidate) -> None:
+        handed_in_at = graded.upload.submitted_at or graded.saved_at
+        if handed_in_at is not None and handed_in_at > self.due:
+            learner.late.append(f"{graded.exercise.short} by {_duration(handed_in_at - self.due)}")
+        elif graded.upload.is_late:
+            learner.late.append(graded.exercise.short)
+        elif handed_in_at is None:
             self.found.undated += 1
-        return [upload.path, *(one.path for one in helpers.values())]
-
-    def _is_placed(self, path: PurePosixPath) -> bool:
-        return bool(self.findings[path].exercises) or self.findings[path].is_generated
-
-    def _flag_lost_work(self, learner: Learner, unused: Sequence[Upload], answered: set[str]) -> None:
-        """Flag each file that isn't graded although it may be the learner's answer."""
-        for one in unused:
-            finding = self.findings[one.path]
-            if finding.exercises or finding.is_generated:
-                continue
-            named = {*self.recogniser.named(one.own_path)} & {*(self.only or self.recogniser.exercises)}
-            is_all_there_is = not answered and not any(self.findings[other.path].exercises for other in unused)
-            if finding.could_be_work or named - answered or is_all_there_is:
-                learner.flags.append(f"Handed in, not graded: {one.path}: {finding.why_not}.")
-                if is_all_there_is:  # the row lists the other files
-                    return
-
-    def _flag_other_exercises(self, learner: Learner, uploads: Sequence[Upload], answered: set[str]) -> None:
-        """Flag a learner who handed in another exercise than the assigned one, or than the file's name says."""
-        for one in uploads:
-            answers, name = self.findings[one.path].exercises, one.own_path.name
-            called = {*self.recogniser.names.file(name).exercises} if KITS_ID.search(name) else set()
-            if not answers:
-                continue
-            if called and called.isdisjoint(answers) and not called <= answered:
-                words = f"is named for {min(called)[:4]}, but it answers {answers[0][:4]}"
-            elif {*self.only}.isdisjoint(answers) and (unanswered := {*self.only} - answered):
-                words = f"answers {answers[0][:4]}, and there is no answer to {min(unanswered)[:4]}"
-            else:
-                continue
-            learner.flags.append(f"{one.path} {words}.")
-            return
-
-    def _flag_later_versions(
-        self, learner: Learner, uploads: Sequence[Upload], candidates: Mapping[str, list[Candidate]]
-    ) -> None:
-        """Flag a later upload that is named like a new version of an answer, but holds no answer to it."""
-        for one in uploads if not learner.flags else ():
-            if self.findings[one.path].is_generated:
-                continue
-            name = self.recogniser.names.file(one.own_path.name)
-            for exercise in {*name.exercises} & {*candidates} - {*self.findings[one.path].exercises}:
-                answers = [each.upload for each in candidates[exercise]]
-                if all(
-                    (one.submitted_at or 0, one.number) > (each.submitted_at or 0, each.number)
-                    and name.version > self.recogniser.names.file(each.own_path.name).version
-                    for each in answers
-                ):
-                    learner.flags.append(
-                        f"{one.path} looks like a later version of {exercise[:4]}, but is no answer to it."
-                    )
-
-    def _flag_spare_work(
-        self, learner: Learner, uploads: Sequence[Upload], candidates: Mapping[str, list[Candidate]]
-    ) -> None:
-        """Flag a learner whose only work on an exercise is in a file that jobkit wrote, such as a backup."""
-        for one in uploads if not learner.flags else ():
-            for exercise in self.findings[one.path].spare_for:
-                is_assigned = exercise in self.only or (
-                    not self.only and (exercise in candidates or not candidates)
-                )
-                if is_assigned and all(each.is_starter for each in candidates.get(exercise, ())):
-                    learner.flags.append(
-                        f"The only work on {exercise[:4]} is in {one.path}, which isn't graded."
-                    )
-                    return
 
     def add_strays(self) -> None:
-        for one in self.loose:
-            finding = self.findings[one.path]
-            if one.path not in self.used:
-                self.found.strays[one.path] = why = finding.why_not or "its name doesn't say whose it is"
-                is_code = PYTHON.search(one.path.name) or is_notebook(one.path.name)
-                if finding.exercises or finding.could_be_work or (is_code and not finding.is_generated):
-                    self.found.doubts.append(f"Nobody's file: {one.path}: {why}.")
+        """Record the files that are nobody's, and a doubt for each that may be somebody's work."""
+        for upload in self.loose:
+            if upload.path in self.used:
+                continue
+            finding = self.findings[upload.path]
+            why = finding.why_not or "its name doesn't say whose it is"
+            self.found.strays[upload.path] = why
+
+            is_code = PYTHON.search(upload.path.name) or is_notebook(upload.path.name)
+            is_somebodys_code = is_code and not finding.is_generated
+            if finding.exercises or finding.could_be_work or is_somebodys_code:
+                self.found.doubts.append(f"Nobody's file: {upload.path}: {why}.")
 
 
 def _duration(seconds: float) -> str:

@@ -9,6 +9,7 @@ import warnings
 import zipfile
 from collections.abc import Iterator
 from dataclasses import dataclass
+from itertools import islice
 from pathlib import Path
 from typing import Literal
 
@@ -37,9 +38,8 @@ class Table:
         """Write the table as CSV."""
         text = io.StringIO()
         quoting: Literal[0, 1] = csv.QUOTE_ALL if self.quotes_all else csv.QUOTE_MINIMAL
-        csv.writer(text, delimiter=self.separator, lineterminator=self.newline, quoting=quoting).writerows(
-            self.rows
-        )
+        writer = csv.writer(text, delimiter=self.separator, lineterminator=self.newline, quoting=quoting)
+        writer.writerows(self.rows)
         return text.getvalue().encode(self.encoding)
 
 
@@ -57,30 +57,36 @@ def readings(path: Path) -> list[Table]:
     text, encoding = _decoded(content)
     if content.startswith((OLD_EXCEL, b"%PDF")) or "\0" in text:
         raise ExerciseError(f"{path} is neither text nor an .xlsx workbook. Save it as CSV or .xlsx.")
+
     newline = "\r\n" if "\r" in text else "\n"
     separators = SEPARATORS
     if hint := re.match(r'"?sep=(.)"?[\r\n]+', text):  # a first line for Excel
-        text, separators = text[hint.end() :], hint[1]
-    found, problem = [], None
+        text = text[hint.end() :]
+        separators = hint[1]
+
+    tables = []
+    problem = None
     for separator in separators:
         has_gaps = f'{separator} "' in text  # as typed by hand; otherwise a cell keeps its spaces
         try:
             rows = csv.reader(io.StringIO(text, newline=""), delimiter=separator, skipinitialspace=has_gaps)
-            found.append(Table(list(rows), separator, encoding, newline))
+            tables.append(Table(list(rows), separator, encoding, newline))
         except csv.Error as error:
             problem = error
-    if not found:
+    if not tables:
         raise ExerciseError(f"{path} can't be read as CSV: {problem}. Save it again as CSV or .xlsx.")
-    return found
+    return tables
 
 
 def _decoded(content: bytes) -> tuple[str, str]:
+    """Return a file's text, and the encoding to write it back in."""
     encoding = json.detect_encoding(content)  # by the byte order mark, or by where the zero bytes are
     try:
         text = content.decode(encoding)
     except UnicodeDecodeError:
-        text, encoding = _in_a_code_page(content.removeprefix(codecs.BOM_UTF8)), "utf-8"
-    return text.lstrip("\ufeff").rstrip("\x1a"), encoding
+        text = _in_a_code_page(content.removeprefix(codecs.BOM_UTF8))
+        encoding = "utf-8"
+    return text.lstrip("\ufeff").rstrip("\x1a"), encoding  # old programs end a file with Ctrl-Z
 
 
 def _in_a_code_page(content: bytes) -> str:
@@ -88,13 +94,19 @@ def _in_a_code_page(content: bytes) -> str:
 
     # A few short names are too little for statistics, so cp1252 wins if it gives letters and nothing odd.
     western = content.decode("cp1252", "replace")
-    odd = [c for c in re.findall(r"(?<=\w)[^\x00-\x7f]|[^\x00-\x7f](?=\w)", western) if not c.isalpha()]
-    if not {*odd} - {"\xa0", "\u2019"} and not re.search(
-        r"[^\x00-\x7f]{4}|[a-z][\x8a-\xde\u0152\u0160\u017d]", western
-    ):
+    if _looks_like_names(western):
         return western
     best = from_bytes(content, cp_isolation=CODE_PAGES).best()
     return western if best is None else str(best)
+
+
+def _looks_like_names(text: str) -> bool:
+    """Return whether the characters beyond ASCII are such as Western European names have."""
+    in_words = re.findall(r"(?<=\w)[^\x00-\x7f]|[^\x00-\x7f](?=\w)", text)
+    has_symbols = any(not character.isalpha() and character not in "\xa0\u2019" for character in in_words)
+    has_other_script = re.search(r"[^\x00-\x7f]{4}", text)
+    has_capital_inside = re.search(r"[a-z][\x8a-\xde\u0152\u0160\u017d]", text)
+    return not (has_symbols or has_other_script or has_capital_inside)
 
 
 def _sheets(path: Path, content: bytes) -> Iterator[Table]:
@@ -106,8 +118,8 @@ def _sheets(path: Path, content: bytes) -> Iterator[Table]:
             book = load_workbook(io.BytesIO(content), read_only=True, data_only=True)
             for sheet in book.worksheets:
                 sheet.reset_dimensions()  # some programs write a wrong size
-                rows = zip(range(MOST_ROWS), sheet.iter_rows(values_only=True), strict=False)
-                yield Table([[_cell(value) for value in row] for _, row in rows])
+                rows = islice(sheet.iter_rows(values_only=True), MOST_ROWS)
+                yield Table([[_cell(value) for value in row] for row in rows])
     except (zipfile.BadZipFile, KeyError, ValueError, OSError, SyntaxError):
         raise ExerciseError(
             f"{path} isn't an .xlsx workbook, or it's damaged. Save it as CSV or .xlsx."

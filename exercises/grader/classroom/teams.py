@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from exercises.grader.classroom.file_names import letters
 from exercises.grader.classroom.roster import Entry, Roster
-from exercises.grader.classroom.submissions import Learner, Sorted, in_order
+from exercises.grader.classroom.submissions import Learner, Sorted
 
 
 def share_with_members(found: Sorted, rosters: Sequence[Roster]) -> None:
@@ -13,10 +13,11 @@ def share_with_members(found: Sorted, rosters: Sequence[Roster]) -> None:
     for roster in rosters:
         teams = _teams(found, roster)
         people = {letters(entry.name) for entry in roster.entries}
-        for label, team in list(found.learners.items()):
-            if (members := teams.get(letters(team.name))) and letters(team.name) not in people:
-                _share(found, label, members, has_same_ids=roster.has_ids_of(found.layout))
-    found.submissions.sort(key=lambda one: (in_order(one.learner), one.exercise))
+        for label, learner in list(found.learners.items()):
+            name = letters(learner.name)
+            if name in teams and name not in people:
+                _share(found, label, teams[name], has_same_ids=roster.has_ids_of(found.layout))
+    found.sort_submissions()
 
 
 def _teams(found: Sorted, roster: Roster) -> dict[str, list[Entry]]:
@@ -25,31 +26,36 @@ def _teams(found: Sorted, roster: Roster) -> dict[str, list[Entry]]:
     for entry in roster.entries:
         for group in entry.groups:
             teams.setdefault(letters(group), []).append(entry)
-    folders = {letters(one.name) for one in found.learners.values()}
+
+    # A folder can be called `Team Red-Ada Quill`. If the team has one such folder, that names who handed the
+    # work in for all. If it has several, each member has a copy.
+    folders = {letters(learner.name) for learner in found.learners.values()}
     for group, members in list(teams.items()):
-        # `Team Red-Ada Quill`: the system names who handed it in, or has a copy for each member.
-        named = {group + letters(member.name): member for member in members}
-        present = {name: member for name, member in named.items() if name in folders}
-        teams |= {name: members if len(present) == 1 else [member] for name, member in present.items()}
+        possible = {group + letters(member.name): member for member in members}
+        present = [folder for folder in possible if folder in folders]
+        for folder in present:
+            teams[folder] = members if len(present) == 1 else [possible[folder]]
     return teams
 
 
 def _share(found: Sorted, label: str, members: Sequence[Entry], *, has_same_ids: bool) -> None:
     team = found.learners.pop(label)
-    submissions = [one for one in found.submissions if one.learner == label]
-    found.submissions = [one for one in found.submissions if one.learner != label]
+    team_work = [submission for submission in found.submissions if submission.learner == label]
+    found.submissions = [submission for submission in found.submissions if submission.learner != label]
+
+    somebody_submitted = any(member.has_submitted for member in members)
     for member in members:
-        # Not the team's id: a group's number can be a participant's too.
         learner: Learner = replace(
             team,
             name=member.name,
+            # Not the team's id: a group's number can be a participant's too.
             id=member.id if has_same_ids else "",
             email=next((login for login in member.logins if "@" in login), ""),
             team=team.name,
             flags=team.flags.copy(),
             late=team.late.copy(),
         )
-        if not member.has_submitted and any(one.has_submitted for one in members):
+        if somebody_submitted and not member.has_submitted:
             learner.flags.append(f"The worksheet shows no submission, although {team.name} has one.")
-        own = found.add(learner)
-        found.submissions += [replace(one, learner=own) for one in submissions]
+        member_label = found.add(learner)
+        found.submissions += [replace(submission, learner=member_label) for submission in team_work]

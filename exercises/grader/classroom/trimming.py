@@ -6,13 +6,14 @@ Learners leave `input()`, `sys.exit()` and experiments below a right class. Thos
 import ast
 import re
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.syntax import UNREADABLE, lines_of, parse
 
 DEFINITIONS = (ast.ClassDef, ast.FunctionDef, ast.AsyncFunctionDef)
+IMPORTS = (ast.Import, ast.ImportFrom)
 SAVED_ANSWER = re.compile(r"(?:answers\.)?ex\d\d")
 OF_THE_KIT = {"jobqueue", "exercises", "lesson"}
 SILENT_PRINT = "def print(*_, **__): pass\n"
@@ -27,26 +28,45 @@ def trimmed(exercise: Exercise, source: str) -> str:
         body = parse(source).body
     except UNREADABLE:
         return source
-    needed = {one.name for one in parse(exercise.text("starter.py")).body if isinstance(one, DEFINITIONS)}
+
+    wanted = {definition.name for definition in definitions_in(exercise.text("starter.py"))}
     if exercise.kind == "tests":
-        needed |= {one.name for one in body if isinstance(one, DEFINITIONS) and one.name.startswith("test_")}
-    needed |= {"*", "__future__"}
-    left = {
-        one: {*_provided(one)}
-        for one in body
-        if not isinstance(getattr(one, "value", None), ast.Constant) or not isinstance(one, ast.Expr)
-    }
-    while kept := [one for one, names in left.items() if names & needed]:
-        for one in kept:
-            needed |= _used(one)
-            del left[one]
-    blank = {line for one in left for line in _lines(one)}
-    blank -= {line for one in body if one not in left for line in _lines(one)}
-    prints = re.search(r"\bprint\(", source)
-    if not blank and not prints:
+        wanted |= {test.name for test in definitions_in(source) if test.name.startswith("test_")}
+    unneeded = _unneeded(body, wanted)
+
+    # One line can hold several statements, and stays if any of them is needed.
+    blank_lines = _line_numbers(unneeded) - _line_numbers(set(body) - unneeded)
+    has_prints = re.search(r"\bprint\(", source)
+    if not blank_lines and not has_prints:
         return source
-    lines = ("" if number in blank else line for number, line in enumerate(lines_of(source), 1))
-    return "\n".join([*lines, SILENT_PRINT if prints else ""])
+    lines = ["" if number in blank_lines else line for number, line in enumerate(lines_of(source), 1)]
+    return "\n".join([*lines, SILENT_PRINT if has_prints else ""])
+
+
+def definitions_in(source: str) -> list[ast.ClassDef | ast.FunctionDef | ast.AsyncFunctionDef]:
+    """Return the classes and functions at the top level of a Python text."""
+    return [statement for statement in parse(source).body if isinstance(statement, DEFINITIONS)]
+
+
+def extends_its_namesake(definition: ast.stmt) -> bool:
+    """Return whether a statement is like `class Queue(Queue)`, which adds to a class in a later cell."""
+    return isinstance(definition, ast.ClassDef) and definition.name in map(ast.unparse, definition.bases)
+
+
+def _unneeded(body: Sequence[ast.stmt], wanted: set[str]) -> set[ast.stmt]:
+    """Return the statements that none of the wanted names depends on, directly or not."""
+    # A star import can provide any name, and one from __future__ changes how the rest is read.
+    needed = wanted | {"*", "__future__"}
+    unneeded = {statement: set(_provided(statement)) for statement in body if not _is_docstring(statement)}
+    while newly_needed := [statement for statement, names in unneeded.items() if names & needed]:
+        for statement in newly_needed:
+            needed |= _used(statement)
+            del unneeded[statement]
+    return set(unneeded)
+
+
+def _is_docstring(statement: ast.stmt) -> bool:
+    return isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)
 
 
 def without_try_outs(cell: str, wanted: set[str], answer: str) -> str:
@@ -66,45 +86,60 @@ def without_try_outs(cell: str, wanted: set[str], answer: str) -> str:
     >>> without_try_outs("import heapq\nfrom ex01 import Room\nheapq = Room()", {"Room"}, "class Room: ...")
     'import heapq'
     """
-    body, own = parse(cell).body, {*wanted}
+    body = parse(cell).body
+    own_names = set(wanted)
     with suppress(*UNREADABLE):
-        own |= {name for one in parse(answer).body for name in _provided(one)}
-    steps = [one for one in body if not isinstance(one, (*DEFINITIONS, ast.Import, ast.ImportFrom))]
-    is_try_out = any(_used(one) & wanted for one in steps) and not patches(cell, wanted)
-    dropped = {*(steps if is_try_out else ()), *(one for one in body if _replaces_answer(one, own))}
+        own_names.update(_provided(parse(answer)))
+    dropped = {statement for statement in body if _replaces_answer(statement, own_names)}
+
+    steps = [statement for statement in body if not isinstance(statement, (*DEFINITIONS, *IMPORTS))]
+    uses_the_answer = any(_used(step) & wanted for step in steps)
+    if uses_the_answer and not patches(cell, wanted):
+        dropped.update(steps)
+
     # Statement by statement, because one line can hold several: `import sys; room = Room()`.
-    return "\n".join(ast.unparse(one) for one in body if one not in dropped)
+    return "\n".join(ast.unparse(statement) for statement in body if statement not in dropped)
 
 
-def _replaces_answer(statement: ast.stmt, own: set[str]) -> bool:
+def _replaces_answer(statement: ast.stmt, own_names: set[str]) -> bool:
     """Return whether a statement imports the saved answer, or another module's version of one of its names."""
-    if not isinstance(statement, ast.Import | ast.ImportFrom):
+    if not isinstance(statement, IMPORTS):
         return False
-    module, names = getattr(statement, "module", None) or statement.names[0].name, {*_provided(statement)}
+    module = statement.names[0].name
+    if isinstance(statement, ast.ImportFrom) and statement.module:
+        module = statement.module
     package = module.partition(".")[0]
+    names = set(_provided(statement))
+
     if SAVED_ANSWER.match(module) or ("*" in names and package in OF_THE_KIT):
         return True
-    return package not in sys.stdlib_module_names and bool(names & own)
+    return package not in sys.stdlib_module_names and bool(names & own_names)
 
 
 def patches(cell: str, wanted: set[str]) -> bool:
     """Return whether a cell's Python changes one of these classes, as `Queue.poll = poll` does."""
-    for one in ast.walk(parse(cell)):
-        match one:
+    for node in ast.walk(parse(cell)):
+        match node:
             case (
-                ast.Attribute(value=ast.Name(id=name), ctx=ast.Store())
-                | ast.Call(ast.Name(id="setattr"), [ast.Name(id=name), *_])
-                | ast.FunctionDef(decorator_list=[ast.Call(args=[ast.Name(id=name), *_]), *_])
+                ast.Attribute(value=ast.Name(id=name), ctx=ast.Store())  # Queue.poll = ...
+                | ast.Call(ast.Name(id="setattr"), [ast.Name(id=name), *_])  # setattr(Queue, ...)
+                | ast.FunctionDef(decorator_list=[ast.Call(args=[ast.Name(id=name), *_]), *_])  # @add_to(Queue)
             ) if name in wanted:
                 return True
-            case ast.ClassDef(name=name) if name in wanted and name in map(ast.unparse, one.bases):
+            case ast.ClassDef(name=name) if name in wanted and extends_its_namesake(node):
                 return True
     return False
 
 
-def _lines(statement: ast.stmt) -> range:
-    first = min(one.lineno for one in (statement, *getattr(statement, "decorator_list", ())))
-    return range(first, (statement.end_lineno or first) + 1)
+def _line_numbers(statements: Iterable[ast.stmt]) -> set[int]:
+    """Return the numbers of the lines that statements take up, with their decorators."""
+    numbers: set[int] = set()
+    for statement in statements:
+        first = statement.lineno
+        if isinstance(statement, DEFINITIONS) and statement.decorator_list:
+            first = statement.decorator_list[0].lineno
+        numbers.update(range(first, (statement.end_lineno or first) + 1))
+    return numbers
 
 
 def _provided(node: ast.AST) -> Iterator[str]:
@@ -112,10 +147,7 @@ def _provided(node: ast.AST) -> Iterator[str]:
     match node:
         case ast.ClassDef(name=name) | ast.FunctionDef(name=name) | ast.AsyncFunctionDef(name=name):
             yield name
-            for decorator in node.decorator_list:  # `@add_to(Queue)` changes that class
-                yield from (one.id for one in getattr(decorator, "args", ()) if isinstance(one, ast.Name))
-        case ast.Expr(ast.Call(ast.Name(id="setattr"), [ast.Name(id=name), *_])):
-            yield name
+            yield from _decorator_arguments(node.decorator_list)
         case ast.ImportFrom(module="__future__"):
             yield "__future__"
         case ast.alias():
@@ -124,26 +156,42 @@ def _provided(node: ast.AST) -> Iterator[str]:
             ast.Name(id=name, ctx=ast.Store())
             | ast.Attribute(value=ast.Name(id=name), ctx=ast.Store())
             | ast.Subscript(value=ast.Name(id=name), ctx=ast.Store())
+            | ast.Expr(ast.Call(ast.Name(id="setattr"), [ast.Name(id=name), *_]))
+            | ast.Expr(ast.Call(ast.Attribute(ast.Name(id=name), "append" | "extend" | "update" | "add")))
         ):
             yield name
-        case ast.Expr(ast.Call(ast.Attribute(ast.Name(id=name), "append" | "extend" | "update" | "add"))):
-            yield name
-        case ast.expr():
-            for part in getattr(node, "elts", ()):  # a, b = ...
+        case ast.Tuple(elts=parts) | ast.List(elts=parts) | ast.Set(elts=parts):  # a, b = ...
+            for part in parts:
                 yield from _provided(part)
-        case _:
+        case _ if not isinstance(node, ast.expr):  # a comprehension's variable isn't global
             for child in ast.iter_child_nodes(node):
                 yield from _provided(child)
 
 
-def _used(node: ast.AST) -> set[str]:
+def _decorator_arguments(decorators: Sequence[ast.expr]) -> Iterator[str]:
+    """Yield the names that are passed to decorators. `@add_to(Queue)` changes that class."""
+    for decorator in decorators:
+        if isinstance(decorator, ast.Call):
+            yield from (argument.id for argument in decorator.args if isinstance(argument, ast.Name))
+
+
+def _used(statement: ast.AST) -> set[str]:
     """Return the global names that a statement reads."""
-    inside = list(ast.walk(node))
-    if isinstance(node, ast.ClassDef):
-        return set[str]().union(*map(_used, ast.iter_child_nodes(node)))
-    loaded = {one.id for one in inside if isinstance(one, ast.Name) and isinstance(one.ctx, ast.Load)}
-    if not isinstance(node, DEFINITIONS):
-        return loaded
-    own = {one.id for one in inside if isinstance(one, ast.Name) and isinstance(one.ctx, ast.Store)}
-    own |= {one.arg for one in inside if isinstance(one, ast.arg)}
-    return (loaded - own) | {name for one in inside if isinstance(one, ast.Global) for name in one.names}
+    if isinstance(statement, ast.ClassDef):  # each method has local names of its own
+        return set[str]().union(*map(_used, ast.iter_child_nodes(statement)))
+
+    read = set()
+    assigned = set()
+    declared_global: set[str] = set()
+    for node in ast.walk(statement):
+        match node:
+            case ast.Name(id=name, ctx=ast.Load()):
+                read.add(name)
+            case ast.Name(id=name, ctx=ast.Store()) | ast.arg(arg=name):
+                assigned.add(name)
+            case ast.Global(names=names):
+                declared_global.update(names)
+
+    if isinstance(statement, DEFINITIONS):  # what a function assigns is local to it
+        return (read - assigned) | declared_global
+    return read

@@ -9,8 +9,10 @@ JSON in base64, which an earlier step writes as its output `result`
 import base64
 import json
 from collections.abc import Iterator
+from itertools import chain
 from typing import Any
 
+from exercises.grader.classroom.file_names import short_name
 from exercises.grader.classroom.record import CheckMark, Grade, Record
 from exercises.grader.judging.records import Verdict
 
@@ -25,7 +27,7 @@ def gradescope(record: Record) -> str:
         "output_format": "text",
         "visibility": "visible",
         "stdout_visibility": "hidden",
-        "tests": [test for grade in record.grades for test in _tests(grade)],
+        "tests": list(chain.from_iterable(map(_tests, record.grades))),
         "extra_data": {"learner": record.learner, "possible": record.possible},
     }
     return json.dumps(results, indent=2) + "\n"
@@ -33,16 +35,16 @@ def gradescope(record: Record) -> str:
 
 def _summary(record: Record) -> Iterator[str]:
     for grade in record.grades:
-        ended = (
-            f"not graded: {grade.problem}" if grade.problem else f"{grade.points} of {grade.possible} points"
-        )
-        yield f"{grade.short} {grade.title}: {ended}"
+        if grade.problem:
+            yield f"{grade.short} {grade.title}: not graded: {grade.problem}"
+        else:
+            yield f"{grade.short} {grade.title}: {grade.points} of {grade.possible} points"
         if grade.short not in grade.file.lower():
             yield f"  Expected a file named {grade.exercise}.py; graded {grade.file} in its place."
         yield from (f"  {words}" for words in (grade.note, grade.flag, grade.undecided) if words)
     yield from record.flags
     for exercise in record.missing:
-        yield f"{exercise[:4]}: no answer found. Hand in a file named {exercise}.py."
+        yield f"{short_name(exercise)}: no answer found. Hand in a file named {exercise}.py."
     yield from (f"Not graded: {file}: {why}." for file, why in record.not_graded[:MOST_FILES])
 
 
@@ -79,11 +81,18 @@ STATUS = {Verdict.PASS: "pass", Verdict.INCONCLUSIVE: "error", Verdict.GRADER_FA
 
 def github(record: Record) -> str:
     """Return one learner's grades as the JSON that GitHub's grading reporter reads."""
-    tests = [test for grade in record.grades for test in _github_tests(grade)]
-    states = {test["status"] for test in tests}
+    tests = list(chain.from_iterable(map(_github_tests, record.grades)))
+    statuses = {test["status"] for test in tests}
+    if "error" in statuses:
+        status = "error"
+    elif statuses == {"pass"}:
+        status = "pass"
+    else:
+        status = "fail"
+
     results: dict[str, Any] = {
         "version": VERSION,
-        "status": "error" if "error" in states else "fail" if "fail" in states or not tests else "pass",
+        "status": status,
         "max_score": record.possible,
         "tests": tests,
     }

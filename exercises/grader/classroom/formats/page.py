@@ -31,16 +31,17 @@ def page(record: Record) -> str:
 
 def class_page(course: Course) -> str:
     """Return the HTML page with the whole class's results."""
-    names = sorted({grade.exercise for record in course.records for grade in record.grades})
-    return (
-        _templates()
-        .get_template("class.html")
-        .render(
-            course=course,
-            late=[f"{record.label}: {', '.join(record.late)}" for record in course.records if record.late],
-            to_decide=list(_to_decide(course)),
-            exercises=[_exercise(course, name) for name in names],
-        )
+    by_exercise: dict[str, Answers] = {}
+    for record in course.records:
+        for grade in record.grades:
+            by_exercise.setdefault(grade.exercise, []).append((record, grade))
+
+    template = _templates().get_template("class.html")
+    return template.render(
+        course=course,
+        late=[f"{record.label}: {', '.join(record.late)}" for record in course.records if record.late],
+        to_decide=list(_to_decide(course)),
+        exercises=[_exercise(course, name, by_exercise[name]) for name in sorted(by_exercise)],
     )
 
 
@@ -64,14 +65,15 @@ def _templates() -> "Environment":
     return templates
 
 
-def _exercise(course: Course, name: str) -> dict[str, object]:
-    answers = [(record, one) for record in course.records for one in record.grades if one.exercise == name]
+def _exercise(course: Course, name: str, answers: Answers) -> dict[str, object]:
+    """Return what the class's page shows about one exercise."""
+    _, first_grade = answers[0]
     handed_in = {record.label for record, _ in answers}
     return {
-        "first": answers[0][1],
+        "first": first_grade,
         "answers": len(answers),
         "passed": sum(grade.passed for _, grade in answers),
-        "missing": [one.label for one in course.records if one.label not in handed_in],
+        "missing": [record.label for record in course.records if record.label not in handed_in],
         "mistakes": list(_mistakes(course, answers)),
         "stuck": list(_stuck(course, answers)),
         "checks": list(_checks(answers)),
@@ -85,8 +87,8 @@ def _mistakes(course: Course, answers: Answers) -> Iterator[Row]:
     for record, grade in answers:
         if grade.misconception:
             who.setdefault(grade.misconception, []).append(record)
-    for title, records in sorted(who.items(), key=lambda one: (-len(one[1]), one[0])):
-        yield title, str(len(records)), _links(course, records)
+    for title in sorted(who, key=lambda title: (-len(who[title]), title)):
+        yield title, str(len(who[title])), _links(course, who[title])
 
 
 def _stuck(course: Course, answers: Answers) -> Iterator[Row]:
@@ -130,11 +132,12 @@ def _to_decide(course: Course) -> Iterator[Row]:
     """Yield a table row for each problem that needs the teacher's look: the learner, and the reason."""
     yield from (("unknown", doubt) for doubt in course.doubts)
     for record in course.records:
-        grades = [
-            f"{one.file}: {one.problem or one.undecided}" for one in (*record.problems, *record.undecided)
-        ]
-        yield from ((_links(course, [record]), why) for why in (*record.all_flags, *grades))
+        links = _links(course, [record])
+        for flag in record.all_flags:
+            yield links, flag
+        for grade in (*record.problems, *record.undecided):
+            yield links, f"{grade.file}: {grade.problem or grade.undecided}"
 
 
 def _links(course: Course, records: Iterable[Record]) -> Links:
-    return [(one.label, course.pages.get(one.label, "")) for one in records]
+    return [(record.label, course.pages.get(record.label, "")) for record in records]

@@ -9,6 +9,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from xml.etree.ElementTree import Element, SubElement, indent, tostring
 
+from exercises.grader.classroom.file_names import short_name
 from exercises.grader.classroom.record import CheckMark, Course, Grade, Record, scaled
 from exercises.grader.judging.records import Verdict
 
@@ -24,9 +25,9 @@ def table(
 ) -> str:
     """Return the class's grades as CSV. It has no byte order mark, so Excel would misread its accents."""
     written = io.StringIO()
-    rows = _rows(records, assigned, similar or {}, maximum)
-    safe = ([harmless(value) if isinstance(value, str) else value for value in row] for row in rows)
-    csv.writer(written, lineterminator="\n").writerows(safe)
+    writer = csv.writer(written, lineterminator="\n")
+    for row in _rows(records, assigned, similar or {}, maximum):
+        writer.writerow(harmless(value) if isinstance(value, str) else value for value in row)
     return written.getvalue()
 
 
@@ -34,17 +35,22 @@ def workbook(course: Course) -> bytes:
     """Return the class's grades as an .xlsx file. Points are numbers; all else is text, never a formula."""
     from openpyxl import Workbook  # noqa: PLC0415  the autograder has only Python's own library
 
-    book, written = Workbook(), io.BytesIO()
+    book = Workbook()
     sheet = book.active
-    sheet.title, sheet.freeze_panes = "Grades", "B2"
+    sheet.title = "Grades"
+    sheet.freeze_panes = "B2"
     sheet.column_dimensions["A"].width = 28
+
     for number, row in enumerate(_rows(course.records, course.exercises, course.similar, course.maximum), 1):
         for place, value in enumerate(row, 1):
             if not isinstance(value, str):
                 sheet.cell(number, place, value)
             elif value:
                 cell = sheet.cell(number, place, NOT_IN_XML.sub("\ufffd", value))
-                cell.data_type, cell.number_format = "s", "@"
+                cell.data_type = "s"  # a string, even if it starts with =
+                cell.number_format = "@"  # and still one after the teacher edits it
+
+    written = io.BytesIO()
     book.save(written)
     return written.getvalue()
 
@@ -56,38 +62,39 @@ def _rows(
     maximum: float | None,
 ) -> Iterator[list[str | float]]:
     """Yield the headings, then for each learner the sum, the possible points, each exercise and the remarks."""
-    exercises = sorted({*assigned, *(grade.exercise for record in records for grade in record.grades)})
-    yield [
-        "learner",
-        "points",
-        "possible",
-        *exercises,
-        *REMARKS,
-        *([f"scaled to {maximum:g}"] if maximum else []),
-    ]
+    exercise_ids = set(assigned)
+    for record in records:
+        exercise_ids.update(grade.exercise for grade in record.grades)
+    exercises = sorted(exercise_ids)
+
+    headings: list[str | float] = ["learner", "points", "possible", *exercises, *REMARKS]
+    if maximum:
+        headings.append(f"scaled to {maximum:g}")
+    yield headings
+
     for record in records:
         by_exercise = {grade.exercise: grade for grade in record.grades}
-        cells = [_cell(by_exercise.get(name)) for name in exercises]
-        remarks = (
-            [*(f"{grade.file}: {grade.problem}" for grade in record.problems), *record.all_flags],
-            [f"{grade.file}: {grade.undecided}" for grade in record.undecided],
-            [f"{file}: {why}" for file, why in record.not_graded] or record.older,
-            record.late,
-            [record.id],
-            [f"{grade.file}: {grade.note}" for grade in record.grades if grade.note],
-            [f"{name[:4]}: {whose}" for name, whose in similar.get(record.label, {}).items()],
-        )
-        row: list[str | float] = [
-            record.learner,
-            record.points,
-            record.possible,
-            *cells,
-            *map("; ".join, remarks),
-        ]
+        remarks = _remarks(record, similar.get(record.label, {}))
+        row: list[str | float] = [record.learner, record.points, record.possible]
+        row += [_cell(by_exercise.get(name)) for name in exercises]
+        row += ["; ".join(remarks[heading]) for heading in REMARKS]
         if maximum:
             is_final = record.grades and not record.needs_a_look
             row.append(float(scaled(record.points, record.possible, maximum)) if is_final else "")
         yield row
+
+
+def _remarks(record: Record, similar: Mapping[str, str]) -> dict[str, Sequence[str]]:
+    """Return a learner's remarks for each heading in `REMARKS`."""
+    return {
+        "problems": [f"{grade.file}: {grade.problem}" for grade in record.problems] + record.all_flags,
+        "undecided": [f"{grade.file}: {grade.undecided}" for grade in record.undecided],
+        "not counted": [f"{file}: {why}" for file, why in record.not_graded] or record.older,
+        "late": record.late,
+        "id": [record.id],
+        "notes": [f"{grade.file}: {grade.note}" for grade in record.grades if grade.note],
+        "similar to": [f"{short_name(exercise)}: {whose}" for exercise, whose in similar.items()],
+    }
 
 
 def _cell(grade: Grade | None) -> str | int:
@@ -135,11 +142,10 @@ def _suite(root: Element, learner: str, grade: Grade) -> None:
         SubElement(case, "error", message=in_xml(grade.problem)).text = in_xml(grade.file)
     for check in grade.checks:
         _case(suite, f"{learner}.{grade.exercise}", check)
-    inside = [part.tag for case in suite for part in case]
-    counts = {"failures": "failure", "errors": "error", "skipped": "skipped"}
+
     suite.set("tests", str(len(suite)))
-    for name, tag in counts.items():
-        suite.set(name, str(inside.count(tag)))
+    for attribute, tag in (("failures", "failure"), ("errors", "error"), ("skipped", "skipped")):
+        suite.set(attribute, str(len(suite.findall(f"testcase/{tag}"))))
 
 
 def _case(suite: Element, learner: str, check: CheckMark) -> None:

@@ -1,0 +1,183 @@
+"""The lines that `jobkit grade` prints: first about the download, then about the grades."""
+
+from collections.abc import Iterator, Sequence
+from datetime import datetime
+from pathlib import Path
+
+from exercises.grader.classroom.class_run import Run, WorkerPool
+from exercises.grader.classroom.file_names import short_name
+from exercises.grader.classroom.gradebook import Filled
+from exercises.grader.classroom.matching import Matches
+from exercises.grader.classroom.record import Grade, Record
+from exercises.grader.classroom.roster import Roster
+from exercises.grader.classroom.similarity import KIT
+from exercises.grader.classroom.submissions import Sorted, in_order
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.lines import Line
+from jobqueue.wording import plural
+
+MOST_SHOWN = 20
+
+
+def listed(title: str, items: Sequence[str], tone: str = "bad", *, whole: bool = False) -> Iterator[Line]:
+    """Yield a line for each item. Unless the list is wanted `whole`, those beyond `MOST_SHOWN` are counted."""
+    shown = items if whole else items[:MOST_SHOWN]
+    for item in shown:
+        yield Line(f"{title}: {item}", tone)
+    if len(items) > len(shown):
+        yield Line(f"{title}: {len(items) - len(shown)} more, in grades.csv", tone)
+
+
+# -- before grading --------------------------------------------------------------------------------------
+
+
+def recognised(found: Sorted, *, whole: bool) -> Iterator[Line]:
+    """Say what the download holds, and which files aren't graded. `whole` is for a dry run."""
+    submissions = plural(len(found.submissions), "submission")
+    yield Line(f"Recognised: {submissions} of {plural(len(found.learners), 'learner')}.", "strong")
+
+    files = dict(found.strays)
+    are_listed_by_learner = whole and found.submissions  # by `who_is_who`
+    if not are_listed_by_learner:
+        for learner in found.learners.values():
+            files |= learner.not_graded
+    yield from listed("  not graded", [f"{path}: {why}" for path, why in files.items()], "quiet", whole=whole)
+    yield Line(f"Layout: {found.layout}.")
+
+
+def skipped_titles(rosters: Sequence[Roster]) -> Iterator[Line]:
+    """Name each line of a roster that was taken for a title, because it may be a person."""
+    for roster in rosters:
+        for title in roster.titles:
+            yield Line(f"Skipped as a title in {roster.path.name}: {title}", "quiet")
+
+
+def assigned(found: Sorted, *, is_given: bool) -> Iterator[Line]:
+    """Say which exercises count. `is_given` means that --only named them."""
+    counts = found.counts
+    exercises = ", ".join(f"{short_name(name)} ({counts[name]} handed in)" for name in found.assigned)
+    advice = "" if is_given or len(found.assigned) <= 1 else " If one wasn't, name the others with --only."
+    yield Line(f"Assigned: {exercises or 'nothing'}.{advice}")
+    if suggestion := other_exercise(found):
+        yield Line(suggestion)
+
+
+def other_exercise(found: Sorted) -> str:
+    """Return a suggestion for --only, if more learners handed in an unassigned exercise; else ""."""
+    if not found.unassigned:
+        return ""
+    most_common = max(sorted(found.unassigned), key=lambda name: len(found.unassigned[name]))
+    learner_count = len(found.unassigned[most_common])
+    if learner_count <= min(found.counts[name] for name in found.assigned):
+        return ""
+    short = short_name(most_common)
+    return f"{plural(learner_count, 'learner')} handed in {short}. Did you mean --only {short}?"
+
+
+def lateness(found: Sorted, due: datetime | None) -> Iterator[Line]:
+    """Say how --due was read, and how many submissions it can't judge."""
+    if due is None:
+        return
+    yield Line(f"Late means after {due.isoformat(' ', 'seconds')}.")
+    if found.undated:
+        count = plural(found.undated, "submission")
+        yield Line(f"For {count} the download doesn't say when they came, so --due can't mark them.")
+
+
+def who_is_who(found: Sorted, matches: Matches | None) -> Iterator[Line]:
+    """Yield a dry run's lines: each learner with their roster entry and files, then what needs a look."""
+    answers: dict[str, list[Line]] = {}
+    for submission in found.submissions:
+        helpers = f", with {', '.join(submission.helpers)}" if submission.helpers else ""
+        line = Line(f"  {short_name(submission.exercise)}: {submission.path}{helpers}")
+        answers.setdefault(submission.learner, []).append(line)
+
+    for label in sorted(found.learners, key=in_order):
+        learner = found.learners[label]
+        yield Line(f"{learner.name}, id {learner.id}" if learner.id else learner.name, "strong")
+        if learner.team:
+            yield Line(f"  team: {learner.team}")
+        if learner.is_missing:
+            yield Line("  nothing in the download" if learner.flags else "  handed in nothing")
+        elif matches:
+            entry = matches.entries.get(label)
+            yield Line(f"  roster: {entry.name}, by {matches.rules[label]}" if entry else "  roster: no match")
+        yield from answers.get(label, ())
+        yield from (Line(f"  not graded: {path}: {why}", "quiet") for path, why in learner.not_graded.items())
+        yield from (Line(f"  late: {exercise}") for exercise in learner.late)
+
+    yield from listed("Needs a look", found.doubts + found.flags, whole=True)
+
+
+def isolation(pool: WorkerPool, exercises: Sequence[Exercise]) -> str:
+    """Say whether the answers run isolated."""
+    if pool.obstacle:
+        return f"Answers run with your rights, not isolated: {pool.obstacle}."
+    outside = ", ".join(exercise.short for exercise in exercises if not pool.isolates(exercise))
+    exception = f" Those to {outside} don't: they need the server in JOBKIT_PG_DSN." if outside else ""
+    return f"Answers run isolated by bubblewrap: no network, no other learner's files.{exception}"
+
+
+# -- after grading ---------------------------------------------------------------------------------------
+
+
+def summary(run: Run) -> Iterator[Line]:
+    """Yield a line with each learner's points, and then what the teacher should know or decide."""
+    records = run.records
+    width = max((len(record.label) for record in records), default=0)
+    notes = []
+    flags = []
+    for record in records:
+        late = f"  late: {', '.join(record.late)}" if record.late else ""
+        yield Line(f"{record.label:<{width}}  {_points(record)}{late}")
+        notes += [f"{grade.file}: {grade.note}" for grade in record.grades if grade.note]
+        flags += [f"{record.label}: {flag}" for flag in record.all_flags]
+
+    yield from listed("Note", notes, "quiet")
+    yield from listed("Similar", list(_similar_groups(run)), "plain")
+    yield from listed("No grade", [f"{grade.file}: {grade.problem}" for _, grade in run.ungraded])
+    yield from listed("Undecided", [f"{grade.file}: {grade.undecided}" for grade in run.undecided])
+    yield from listed("Needs a look", run.found.doubts, whole=True)  # grades.csv has no row for these
+    yield from listed("Needs a look", flags)
+
+
+def _points(record: Record) -> str:
+    if record.grades:
+        return f"{record.points:>4} of {record.possible:<4}  {'  '.join(map(_grade, record.grades))}"
+    if record.not_graded:
+        return "   - handed in, not graded"
+    return "   - nothing in the download" if record.flags else "   - handed in nothing"
+
+
+def _grade(grade: Grade) -> str:
+    points = "-" if grade.problem else grade.points
+    doubt = "?" if grade.undecided else ""
+    return f"{grade.short} {points}{doubt}/{grade.possible}"
+
+
+def _similar_groups(run: Run) -> Iterator[str]:
+    for exercise_id, groups in run.groups.items():
+        for group in groups:
+            names = ", ".join(group.learners[:MOST_SHOWN])
+            if len(group.learners) > MOST_SHOWN:
+                names += f" and {len(group.learners) - MOST_SHOWN} more"
+            kit = f", like {KIT}" if group.has_the_kits else ""
+            yield f"{short_name(exercise_id)}: {names}{kit}"
+
+
+def gradebook(filled: Filled, path: Path, learner_count: int) -> Iterator[Line]:
+    """Say what went into the gradebook at `path`, and what didn't."""
+    left = [f"{label}: {why}" for label, why in filled.left.items()]
+    yield from listed("Not in the gradebook", left, whole=True)  # no file has these lines
+    yield from listed("Replaced", filled.replaced, "plain", whole=True)
+    replaced = f" They replace {plural(len(filled.replaced), 'earlier grade')}." if filled.replaced else ""
+    yield Line(f"Points for {filled.rows} of {learner_count} learners are in {path}.{replaced}", "strong")
+
+
+def last_line(run: Run) -> Line:
+    """Say how many submissions were graded, and where the results are."""
+    total = len(run.found.submissions)
+    stopped = "Stopped. " if run.stopped else ""
+    return Line(
+        f"{stopped}{total - len(run.ungraded)} of {total} graded. Results: {run.results.folder}", "strong"
+    )
