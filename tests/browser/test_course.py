@@ -84,3 +84,18 @@ def test_stories_that_a_release_ticked_in_the_browser_stay_ticked(page):
     page.wait_for_function("() => localStorage.getItem('seen backoff') === null")
     page.reload()
     expect(page.locator("h3:has(.seen)")).to_have_text("Backoff ✓")
+
+
+def test_a_search_hit_opens_its_fold_and_skips_only_the_guesses_above_it(page, with_outputs):
+    page.goto(f"{with_outputs}/lessons/00_start_here#at-why")
+    expect(page.get_by_text("BackgroundTasks")).to_be_in_viewport()
+    page.goto(f"{with_outputs}/lessons/00_start_here#at-web-page")
+    expect(page.get_by_text("Two routes in Flask")).to_be_in_viewport()
+    expect(page.locator(".guess:has(:checked)")).to_have_count(1)
+    expect(page.get_by_role("heading", name="Kill the worker")).to_be_hidden()
+
+
+def test_options_that_are_numbers_have_no_keys(page, with_outputs):
+    page.goto(f"{with_outputs}/lessons/00_start_here")
+    expect(page.locator("[data-question='00/no_worker'] kbd")).to_have_count(2)
+    expect(page.locator("[data-question='00/killed'] kbd")).to_have_count(0)

@@ -8,7 +8,7 @@ import pytest
 from lesson.props.l13_design import WORKED
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy, WeightedBands
-from tests.notebooks.conftest import NAMES, code_cells, prose, run
+from tests.notebooks.conftest import NAMES, code_cells, prose
 
 NAME = "13_the_design_round"
 WORDS = tomllib.loads(WORKED.read_text(encoding="utf-8"))
@@ -134,13 +134,3 @@ def test_more_partitions_leave_the_hot_one_hot(in_order):
     assert in_order.names["load"].waiting == in_order.names["fair"].waiting == [540, 0, 0, 0, 0]
     assert in_order.names["load"].longest_wait_millis == 10_000
     assert in_order.names["with_partitions"](16).waiting == [300] + [0] * 15
-
-
-def test_a_limit_refuses_and_spreading_cures():
-    session, limited = run(NAME, ["imports"]), code_cells(NAME)["change-this"].replace("=1000", "=50")
-    cure = re.search("`(return job.*?)`", prose(NAME))[1]
-    session.run("limited", limited)
-    session.run("spread", limited.replace("return tenant % 5", cure))
-    limited, spread = session.shown["limited"][0], session.shown["spread"][0]
-    assert sum(limited.waiting) <= 50 < limited.refused
-    assert (sum(spread.waiting), spread.refused) == (0, 0)

@@ -98,7 +98,7 @@ def outcomes(recording):
 
 
 @pytest.mark.slow
-def test_the_recording_is_what_a_real_worker_does_and_your_turn_sends_one_email(learner, rewrite):
+def test_the_recording_is_what_a_real_worker_does_and_each_change_has_its_answer(learner, rewrite):
     learner.run("imports")
     fresh = {cell: recording_of(learner, cell) for cell in LIVE}
     if rewrite:
@@ -110,9 +110,13 @@ def test_the_recording_is_what_a_real_worker_does_and_your_turn_sends_one_email(
     said = learner.run(moved, "worker.restart()", "kill-run")
     assert ("lease expired" in said, said.count("Dear Cy")) == (True, 1)
 
+    retried = CELLS["handler"].replace("raise PermanentError", "raise ValueError")
+    said = learner.run(retried, "worker.restart()", "permanent")
+    assert "attempt 5 failed: ValueError. The job is dead." in said
+
     assert learner.run("worker.kill()", ROUTES) == "Still working ...\n"
     learner.run("worker.start()", "lesson.follow(queue, page.request.path.rpartition('/')[2])")
-    assert learner.run("print(site.test_client().get(page.request.path).text)") == "Ready: report-J6.txt\n"
+    assert learner.run("print(site.test_client().get(page.request.path).text)") == "Ready: report-J7.txt\n"
 
 
 @pytest.mark.slow

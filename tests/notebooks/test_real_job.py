@@ -11,7 +11,7 @@ import lesson
 import pytest
 from lesson.props import l01b_shop
 
-from tests.notebooks.conftest import code_cells, run
+from tests.notebooks.conftest import code_cells, prose, run
 from tests.recipes.test_stated_facts import RECIPE, during_an_outage
 
 NAME = "01b_your_first_real_job"
@@ -100,6 +100,18 @@ def test_a_mistake_is_shown_with_the_learners_own_line():
     assert "tasks.py" in said
     assert "SyntaxError" in said
     assert "l01b_process" not in said
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("live")
+def test_each_named_edit_has_the_answer_that_the_lesson_gives():
+    failures, points = re.findall(r"`((?:mail_failures|points)=[^`]+)`", prose(NAME))
+    session = run(NAME, [*FILES, "commit-view", "retry-task", "test"])
+    session.run("outage", CELLS["retry-run"].replace("mail_failures=1", failures))
+    assert session.shown["outage"][0].outcome == "the page, no email"
+    assert "FAILURE" in session.text("outage")
+    session.run("task", CELLS["change-this"].replace("points=10", points))
+    assert "points is 20, not 10" in session.names["shop"].crash_test().text
 
 
 def test_a_wrong_file_or_option_gets_a_sentence():

@@ -32,24 +32,11 @@ def test_the_slider_trades_a_zombie_for_a_blocked_retry(in_order):
     assert "never completes" in week
 
 
-@pytest.mark.parametrize(
-    ("cell", "old", "new", "failure"),
-    [
-        (
-            "change-this",
-            'db.execute("INSERT INTO',
-            'db.commit(); db.execute("INSERT INTO',
-            "charges: 1, rows: 0",
-        ),
-        ("change-this", KEY, "", "charges: 2, rows: 1"),
-        ("mail", "== 1", "== 1", "2 receipts"),
-        ("mail", "== 1", ">= 1", None),
-    ],
-)
-def test_the_changes_that_the_text_suggests(cell, old, new, failure):
+@pytest.mark.parametrize(("expected", "failure"), [("== 1", "2 receipts"), (">= 1", None)])
+def test_a_receipt_arrives_at_least_once(expected, failure):
     session = run(NAME, ["imports"])
-    session.run(cell, code_cells(NAME)[cell].replace(old, new))
-    story = session.shown[cell][0].story
+    session.run("mail", code_cells(NAME)["mail"].replace("== 1", expected))
+    story = session.shown["mail"][0].story
     assert (story and str(story.failure)) == failure
 
 

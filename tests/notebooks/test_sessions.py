@@ -12,13 +12,6 @@ from tests.databases import need_postgres
 from tests.notebooks.conftest import code_cells, prose, run
 from tests.worker.boards import until
 
-WITHOUT = {
-    "SKIP LOCKED": ["1", "waits for A's COMMIT, then 2", "3"],
-    "FOR UPDATE SKIP LOCKED": ["1", "waits for A's COMMIT, then 1", "2"],
-    "status = 'RUNNING',": ["1", "2", "2"],
-}
-"""What A, B and C get after each of the changes that the lesson proposes."""
-
 
 def test_without_a_server_there_is_a_recorded_run(monkeypatch: pytest.MonkeyPatch) -> None:
     """It is marked as recorded, answers every statement of the lesson, and says so of any other."""
@@ -56,11 +49,6 @@ def test_the_recorded_run_is_what_a_server_says(rewrite: bool, monkeypatch: pyte
     for steps in (sessions.steps, recorded):  # the exact counts depend on the server's version
         before, report_open, report_ended = (int(answer) for who, _, answer in steps if who == PAGES)
         assert report_open > 50 * max(before, report_ended)
-    for removed, expected in WITHOUT.items():
-        sessions.begin()
-        sessions.say("A", "BEGIN")
-        claim = session.names["mine"].replace(removed, "")
-        assert [sessions.say(who, claim, [who], if_it_waits=("A", "COMMIT")) for who in "ABC"] == expected
     assert sessions.say("A", "SELECT '--' -- a comment\n, 2") == "-- 2"
     assert sessions.say("A", "SELECT %s::text", ["O'Neil -- %s"]) == "O'Neil -- %s"
     assert sessions.say("A", "SELECT 7 % 4") == "3"

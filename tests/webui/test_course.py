@@ -297,6 +297,18 @@ def test_a_lessons_page_has_its_outputs_and_questions(monkeypatch, name):
     assert NOT_ON_A_PAGE.findall(Markup(essay).striptags()) == []  # noqa: S704 - only to read it
 
 
+def test_each_search_hit_in_a_lesson_has_its_place(monkeypatch):
+    monkeypatch.setattr("webui.app.cached_outputs", lambda _: {})
+    client = create_app().test_client()
+    hits = {hit["href"] for hit in client.get("/manual/search.json").json if "/lessons/" in hit["href"]}
+    places = set()
+    for name in NAMES:
+        anchors = re.findall(r'id="(at-[^"]+)"', client.get(f"/lessons/{name}").text)
+        places |= {f"/lessons/{name}", *(f"/lessons/{name}#{anchor}" for anchor in anchors)}
+    assert len(hits) > 10 * len(NAMES)
+    assert hits <= places
+
+
 def test_a_lesson_that_fails_shows_its_text_and_says_why(monkeypatch):
     with pytest.raises(LessonFailedError, match="No such file"):
         run_lesson("missing")

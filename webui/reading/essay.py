@@ -1,6 +1,6 @@
 """A lesson's notebook as an essay: its text, the code that it's about, its pictures and its questions.
 
-Imports, clocks and the calls that draw are left out, and so is each sentence that only Jupyter can follow.
+Imports, set-up and the calls that draw are left out, and so is each sentence that only Jupyter can follow.
 An optional task becomes one folded line. If it has guesses, they can be played there.
 """
 
@@ -19,13 +19,24 @@ from webui.reading.outputs import BOARD, Outputs
 from webui.reading.prose import LinkResolver, coloured, prose
 
 _FOR_JUPYTER = re.compile(r' ?<span class="jupyter">.*?</span>', re.DOTALL)
-_PLUMBING = re.compile(r"\b(lesson\.|clock\b|ManualClock|EventLog|display\(|print\()")
-_SUBJECT = re.compile(r"\b(queue|desk)\.\w+\(|sessions\.say\(|^policy = |^\w+ = [\"']")
-"""Matches the code that a lesson's page shows: a queue or database call, a retry policy, or SQL."""
+_PLUMBING = re.compile(
+    r"""
+    \blesson\.|\bdisplay\(                # what asks and draws
+    |^(from|import)\s
+    |=\ (ManualClock|EventLog)\(\)\s*(\#.*)?$
+    |^questions$|^interview\.             # what only a notebook can do
+    |^shop\.(place_order|crash_test)\(|^sessions\.(table|source|begin)\(
+    """,
+    re.VERBOSE,
+)
+"""Matches the statements of a visible cell that a lesson's page leaves out."""
 
 
 class Block(NamedTuple):
-    """One part of the essay. `lesson.html` has a branch for each kind."""
+    """One part of the essay. `lesson.html` has a branch for each kind.
+
+    `name` is the id of a text's cell, the title of a task, or the name of a slider's radio buttons.
+    """
 
     kind: str
     content: Any
@@ -50,8 +61,7 @@ def _parts(cells: Iterable[Cell], outputs: Outputs, resolve: LinkResolver) -> It
     for cell in cells:
         source, own = "".join(cell["source"]), outputs.get(cell["id"], ())
         if cell["cell_type"] == "markdown":
-            if text := without_jupyter(source):
-                yield Block("prose", prose(text, resolve))
+            yield Block("prose", prose(without_jupyter(source), resolve), cell["id"])
             continue
         is_whole = any(kind == "whole" for kind, _ in own)
         if not cell["metadata"] and (code := source if is_whole else shown_code(source)):
@@ -73,22 +83,23 @@ def without_jupyter(text: str) -> str:
 
 
 def shown_code(source: str) -> str:
-    r"""Return the statements of a code cell that the lesson's page shows: definitions, and calls to the queue.
+    r"""Return what a lesson's page shows of a visible code cell: all of it but the plumbing.
 
-    >>> shown_code('clock.advance(5)\nqueue.cancel(job)  # too late\nlesson.scene(log)')
-    'queue.cancel(job)  # too late'
+    >>> shown_code('clock = ManualClock()\nprint(queue.cancel(job))  # too late\nlesson.scene(log)')
+    'print(queue.cancel(job))  # too late'
     """
     if source.startswith("%%"):  # a whole file
         first, _, file = source.partition("\n")
         return f"# {first.split()[-1]}\n{file}"
-    lines, kept = source.splitlines(), []
+
+    source = source.replace("(lesson.TinyQueue)", "(TinyQueue)")
+    lines, kept, start = source.splitlines(), [], 0
     for statement in ast.parse(source).body:
-        starts = [part.lineno for part in (statement, *getattr(statement, "decorator_list", ()))]
-        text = "\n".join(lines[min(starts) - 1 : statement.end_lineno])
-        is_definition = isinstance(statement, ast.FunctionDef | ast.ClassDef)
-        text = text.replace("(lesson.TinyQueue)", "(TinyQueue)")
-        if not _PLUMBING.search(text) and (is_definition or _SUBJECT.search(text)):
-            kept.append(f"\n{text}\n" if is_definition else text)
+        # A statement takes the comments, decorators and blank lines above it along.
+        with_lines_above = lines[start : statement.end_lineno]
+        if not _PLUMBING.search("\n".join(lines[statement.lineno - 1 : statement.end_lineno])):
+            kept += with_lines_above
+        start += len(with_lines_above)
     return "\n".join(kept).strip()
 
 
@@ -97,7 +108,7 @@ def _task(cells: Iterable[Cell], resolve: LinkResolver) -> Iterator[Block]:
     for cell in cells:
         source = "".join(cell["source"])
         if cell["cell_type"] == "markdown":
-            yield Block("prose", prose(without_jupyter(_without_heading(source)), resolve))
+            yield Block("prose", prose(without_jupyter(_without_heading(source)), resolve), cell["id"])
         elif not cell["metadata"] and (code := shown_code(source)):
             yield Block("code", coloured(code))
 
@@ -111,7 +122,7 @@ def _outputs(cell: str, outputs: Sequence[Any], resolve: LinkResolver) -> Iterat
             yield Block(kind, _for_the_page(content, resolve))
         elif kind == "slider":
             frames = [(words, _for_the_page(html, resolve), first) for words, html, first in content["frames"]]
-            yield Block(kind, {"label": content["label"], "frames": frames}, f"{cell} {content['label']}")
+            yield Block(kind, content | {"frames": frames}, f"{cell} {content['label']}")
         elif kind == "guess":
             yield Block(kind, {"picture": picture, "question": find_question(content)})
         elif kind != "whole":

@@ -6,7 +6,7 @@ from typing import Any, NamedTuple
 from jobqueue import Attempt, JobQueue, JobStatus, JobView
 from jobqueue.simulation.drawing.svg import tag
 from lesson.cell_errors import LessonError
-from lesson.display import PRE, Shown, rich, shell
+from lesson.display import PRE, Shown, card, rich, shell
 from lesson.props.l00_worker import WORKERS
 from lesson.scenes import setup
 
@@ -154,21 +154,34 @@ def _about(job: str, log: list[str]) -> list[str]:
 
 
 def draw(moment: Moment) -> Shown:
-    """Draw a job's state beside its worker, with the attempts and the worker's log below."""
+    """Draw a job's state beside its worker, with the attempts and the worker's log on a card below."""
     now = JobStatus(moment.status)
+    place, look = _PLACES[now]
+    box, state = f"{look}: **{place}**", f"{moment.job} is {place}"
+    if moment.remark:
+        box += f" · {moment.remark}"
+        state += f" ({moment.remark})"
+
     boxes = []
-    for status, (place, look) in _PLACES.items():
+    for status, (other_place, _) in _PLACES.items():
         if status is now:
-            boxes.append(f"{look}: **{place}**" + f" · {moment.remark}" * bool(moment.remark))
+            boxes.append(box)
         elif status is not JobStatus.CANCELLED:
-            boxes.append(f"open: {place}")
-    picture = setup({"left": [["report", f"Job {moment.job}", *boxes]], "right": [moment.worker]})
-    html = picture.html + "".join(tag("div", raw=rich(line)) for line in moment.attempts)
+            boxes.append(f"open: {other_place}")
+    html = setup({"left": [["report", f"Job {moment.job}", *boxes]], "right": [moment.worker]}).html
+
+    below = [tag("div", raw=rich(sentence)) for sentence in moment.attempts]
     if moment.log:
-        lines = tag("pre", "\n".join(moment.log), style=f"{PRE};overflow-wrap:anywhere")
-        # A failure's traceback is long, so then the log starts folded.
-        is_short = not any(line.lstrip().startswith("Traceback") for line in moment.log)
-        summary = tag("summary", "The worker's own log")
-        html += f'<details class="tex2jax_ignore mathjax_ignore"{" open" * is_short}>{summary}{lines}</details>'
-    state = f"{moment.job} is {_PLACES[now][0]}{f' ({moment.remark})' * bool(moment.remark)}."
-    return Shown(html, "\n".join([f"{state} {moment.worker[1]}.", *moment.attempts, *moment.log]))
+        below.append(_folded_log(moment.log))
+    if below:
+        html += card(below)
+    return Shown(html, "\n".join([f"{state}. {moment.worker[1]}.", *moment.attempts, *moment.log]))
+
+
+def _folded_log(log: list[str]) -> str:
+    """Return the worker's log as HTML. It starts open, unless a traceback makes it long."""
+    has_traceback = any(line.lstrip().startswith("Traceback") for line in log)
+    lines = tag("pre", "\n".join(log), style=f"{PRE};overflow-wrap:anywhere")
+    summary = tag("summary", "The worker's own log")
+    is_open = "" if has_traceback else " open"
+    return f'<details class="tex2jax_ignore mathjax_ignore"{is_open}>{summary}{lines}</details>'

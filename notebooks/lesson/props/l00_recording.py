@@ -6,7 +6,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from lesson.display import Shown, card, rich, shell
+from lesson.display import IN_BROWSER, Shown, card, rich, shell
 from lesson.props.l00_follow import Moment, draw
 from lesson.questions import reveal
 
@@ -15,7 +15,7 @@ RECORDED = Path(__file__).parents[2] / "recorded" / "00_cells.json"
 
 _NOTICE = (
     "**The results below are a recorded run** of a real worker. To run this code yourself and change it, "
-    "install the kit and open the lesson with `jobkit lab`."
+    "open the lesson with `jobkit lab`."
 )
 
 
@@ -37,7 +37,8 @@ def recorded_outputs(cell_id: str) -> Iterator[object]:
     """Yield a cell's recorded outputs. The reader's current guess is judged against the recorded result."""
     for kind, content in _cells()[cell_id]["outputs"]:
         if kind == "folder":
-            yield Shown(card([rich(_NOTICE)]), _NOTICE.replace("*", ""))
+            notice = f"{_NOTICE} That needs the kit on your machine." if IN_BROWSER else _NOTICE
+            yield Shown(card([rich(notice)]), notice.replace("*", ""))
         elif kind == "moment":
             yield draw(Moment(**content))
         elif kind == "reveal":

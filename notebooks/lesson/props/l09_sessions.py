@@ -16,6 +16,7 @@ from typing import Any
 from exercises.postgres_server import NoServerError, schema, url
 from jobqueue.installation import install_command
 from jobqueue.simulation.drawing.svg import tag
+from lesson.cell_errors import LessonError
 from lesson.display import Shown, card
 from lesson.drawings import locks
 
@@ -135,7 +136,7 @@ class Sessions:
         """Vacuum `jobs`, and return how many pages a SELECT then reads."""
         found = self._pages(select) if self._recording is None else self._recorded(PAGES, select)
         if not found.isdigit():
-            raise RuntimeError(f"This is {found}")
+            raise LessonError(f"This is {found}")
         self.steps.append([PAGES, select, found])
         return int(found)
 
@@ -167,7 +168,7 @@ class Sessions:
         Each holds the lock on its row for 5 ms before it commits.
         """
         if self._recording is not None:
-            raise RuntimeError(f"This needs a server. {_INSTALL}")
+            raise LessonError(f"This needs a server. {_INSTALL}")
         crowd = "CREATE TABLE crowd AS SELECT generate_series(1, 50000) AS number, false AS taken"
         for statement in (
             "DROP TABLE IF EXISTS crowd",

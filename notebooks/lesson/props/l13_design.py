@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from jobqueue.simulation.drawing.svg import tag
+from lesson.cell_errors import LessonError
 from lesson.display import Shown, card, rich, show_widget, widgets_work
 from lesson.props.l13_architecture import architecture
 from lesson.questions import FEEDBACK
@@ -38,6 +39,14 @@ window.jobkitStopClock = next => next === face || clearInterval(face.ticks)
 """JavaScript for a stage's countdown, so that the kernel stays free. Only one countdown runs at a time."""
 _STOPS = "this.stopped ??= window.jobkitStopClock?.() ?? true"
 """JavaScript that stops the countdown, only once: a notebook reloads an output that scrolls into view."""
+
+
+class WrongValueError(LessonError, ValueError):
+    """A number that this lesson has no place for. A notebook shows it without a traceback."""
+
+
+class WrongNameError(LessonError, TypeError):
+    """A name that a stage doesn't ask for. A notebook shows it without a traceback."""
 
 
 @dataclass(slots=True)
@@ -129,7 +138,7 @@ class DesignRound:
         stage = self._stage(number)
         asked, answer = stage.words["numbers"], _worked_answer(stage.words)
         if unknown := sorted(set(numbers) - set(asked)):
-            raise TypeError(f"stage {number} asks for {', '.join(asked)}, not for {', '.join(unknown)}")
+            raise WrongNameError(f"Stage {number} asks for {', '.join(asked)}, not for {', '.join(unknown)}.")
         given = {name: value for name, value in numbers.items() if isinstance(value, int | float)}
         if missing := [f"`{name}`" for name in asked if name not in given]:
             words = (
@@ -155,7 +164,7 @@ class DesignRound:
         stage = self._stage(number)
         count = len(stage.words["points"])
         if not set(points) <= set(range(1, count + 1)):
-            raise ValueError(f"stage {number} has the points 1 to {count}, and you gave {points}")
+            raise WrongValueError(f"Stage {number} has the points 1 to {count}, and you gave {points}.")
         stage.covered = set(points)
         words = f"Stage {number}: {len(stage.covered)} of {count} points."
         return Shown(card([words]), words)
@@ -192,7 +201,7 @@ class DesignRound:
 
     def _stage(self, number: int) -> Stage:
         if number not in range(1, len(self._stages) + 1):
-            raise ValueError(f"there is no stage {number!r}; the stages are 1 to {len(self._stages)}")
+            raise WrongValueError(f"There is no stage {number!r}; the stages are 1 to {len(self._stages)}.")
         return self._stages[number - 1]
 
 

@@ -7,6 +7,7 @@ from jobqueue import AdmissionError, JobQueue, ManualClock, RetryPolicy
 from jobqueue.simulation.units import seconds
 from lesson.charts import bars
 from lesson.display import Shown
+from lesson.props.l13_design import WrongValueError
 
 BIG_TENANT = 0
 ARRIVALS = [BIG_TENANT] * 40 + [*range(1, 16)] * 4
@@ -53,7 +54,9 @@ class Partitions(Shown):
 
     def _submit(self, partition: int, tenant: int) -> None:
         if partition not in range(len(self._queues)):
-            raise ValueError(f"route returned {partition!r}; the partitions are 0 to {len(self._queues) - 1}")
+            raise WrongValueError(
+                f"`route` returned {partition!r}, but the partitions are 0 to {len(self._queues) - 1}."
+            )
         try:
             self._queues[partition].submit("email", tenant=str(tenant))
         except AdmissionError:

@@ -35,7 +35,8 @@ for (const question of document.querySelectorAll("[data-question]")) {
 }
 
 // A slider moves the radio buttons, which choose the frame. Without a script, they are the control.
-for (const frames of document.querySelectorAll(".frames")) {
+// So they are for names, such as cures, which have no order to drag through.
+for (const frames of document.querySelectorAll(".frames:not(.names)")) {
   const radios = [...frames.querySelectorAll(":scope > label > input")];
   const slider = Object.assign(document.createElement("input"), { type: "range", max: radios.length - 1 });
   const words = document.createElement("b");
@@ -49,3 +50,20 @@ for (const frames of document.querySelectorAll(".frames")) {
   frames.querySelector("legend").after(slider, words);
   follow();
 }
+
+// A search hit names its place. The guesses above it are skipped, and what is folded there opens.
+function showPlace() {
+  const place = location.hash.startsWith("#at-") && document.getElementById(location.hash.slice(1));
+  if (!place) return;
+  for (const guess of document.querySelectorAll(".guess:not(:has(:checked))")) {
+    const isAbove = guess.compareDocumentPosition(place) & Node.DOCUMENT_POSITION_FOLLOWING;
+    if (isAbove) guess.querySelector(".pass input").checked = true;
+  }
+  for (const fold of document.querySelectorAll(".lesson details")) {
+    if (fold.contains(place) || place.contains(fold)) fold.open = true;
+  }
+  place.scrollIntoView();
+}
+
+showPlace();
+addEventListener("hashchange", showPlace);

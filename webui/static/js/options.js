@@ -1,6 +1,8 @@
 // Numbers the options of each guess. A digit chooses one, in the first open question that is in sight.
 
-const questions = [...document.querySelectorAll(".options")];
+// Beside a number, a key would read as a part of it: "1 0", "2 1". Such options get no keys.
+const hasNoNumber = (question) => [...question.querySelectorAll(".option")].every((option) => /^\D/.test(option.textContent.trim()));
+const questions = [...document.querySelectorAll(".options")].filter(hasNoNumber);
 
 for (const question of questions) {
   question.querySelectorAll(".option").forEach((option, place) => {
