@@ -39,7 +39,7 @@ from lesson.props.l00_recording import replay
 from lesson.props.l00_setup import installed, problems, slow_report, three_programs, two_requests
 from lesson.props.l00_worker import fresh_folder, start
 from lesson.props.l01b_shop import DjangoShop
-from lesson.props.l06_threads import meeting, race
+from lesson.props.l06_threads import meeting, race, two_threads
 from lesson.props.l08_processes import PostOffice
 from lesson.props.l08b_shop import Bank, Cache, shop_database, verdict, without_advice
 from lesson.props.l08c_submitting import Shop, judge_producer
@@ -136,6 +136,7 @@ __all__ = [
     "tiles",
     "timeline",
     "two_requests",
+    "two_threads",
     "verdict",
     "without_advice",
 ]

@@ -106,7 +106,7 @@ def _missing_name(name: str | None, ran: Sequence[str]) -> str | None:
 
 
 def disorder(ran: Sequence[str]) -> str | None:
-    """Return a sentence if a cell ran twice, too early or not at all since the last fresh start; else None.
+    """Return a sentence if a cell was repeated, moved or skipped since the last fresh start; else None.
 
     A cell that was edited still counts as its lesson's cell. A cell that only asks or draws can run any time.
     """

@@ -16,6 +16,7 @@ from jobqueue.simulation.units import seconds
 from lesson.cell_errors import CLOCK_ERROR, GO_ON, disorder, explain_order
 
 _LEASE_FIELDS = {field.name for field in fields(Lease)}
+_SPEAKERS = {"jobqueue": "The queue", "lesson": "The lesson's helper"}
 _MOST_JOBS = 3
 """How many jobs an explanation names."""
 _ENDS_HERE = "So the story ends here. To go on, undo your change and choose *Run, Run All Cells*."
@@ -67,11 +68,13 @@ def _variables(error: BaseException) -> dict[str, Any]:
 
 
 def _refusal(error: BaseException) -> str | None:
-    """Return the queue's own words, if it refused a call or an argument."""
+    """Return the kit's own words, if it refused a call, an argument, or a test that fails without a fault."""
+    if isinstance(error, AssertionError) and hasattr(error, "__notes__"):  # the crash test adds a note
+        return " ".join([f"The assertion failed: {str(error) or 'it has no message'}.", *error.__notes__])
     frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
-    is_from_the_queue = bool(frames) and frames[-1].f_globals.get("__name__", "").startswith("jobqueue.")
-    if isinstance(error, JobQueueError) or (is_from_the_queue and isinstance(error, ValueError | TypeError)):
-        return f"The queue raised `{type(error).__name__}`: {str(error).rstrip('.')}."
+    package = frames[-1].f_globals.get("__name__", "").partition(".")[0] if frames else ""
+    if package in _SPEAKERS and isinstance(error, JobQueueError | ValueError | TypeError):
+        return f"{_SPEAKERS[package]} raised `{type(error).__name__}`: {str(error).rstrip('.')}."
     return None
 
 
@@ -117,7 +120,7 @@ def _whose(poll: Poll, variables: Mapping[str, Any]) -> str:
 
 def _where_jobs_stand(queue: JobQueue) -> str:
     """Return where the queue's jobs stand. Jobs that are done are named only if there are no others."""
-    jobs = queue.list_jobs()
+    jobs = queue.list_jobs()[::-1]  # oldest first
     if not jobs:
         return "the queue has no jobs"
     named = [job for job in jobs if job.status is not JobStatus.SUCCEEDED] or jobs

@@ -11,6 +11,21 @@ from tests.notebooks.conftest import NOTEBOOKS, Session, code_cells
 from tests.notebooks.edits import Edit, check_change_it, run_all, visible_cells
 
 CHANGE_IT = {
+    "01_life_of_a_job": [
+        Edit(
+            '"invoice", priority=5',
+            '"invoice", priority=-5',
+            "The email goes first, and the photo fails",
+            {"first-run": "email", "again": "The photo (priority 0): ready from 1 s to 4 s; A fails"},
+        ),
+        Edit('submit("photo")', 'submit("photo", priority=5)', "The photo", {"first-run": "photo"}),
+        Edit(
+            "clock.advance(8000)",
+            "clock.advance(10_000)",
+            "No.",
+            {"early-reveal": "Here it is “the photo”", "cancel": "Refused"},
+        ),
+    ],
     "02_leases_and_expiry": [
         Edit(
             "clock.advance(2000)",
@@ -74,9 +89,84 @@ CHANGE_IT = {
             {"no-cap-run": "Without, attempt 16 comes 367 s after"},
         ),
     ],
+    "05_dead_letters": [
+        Edit("max_attempts=3", "max_attempts=5", "J1 again", {"given-up-reveal": "Here it is “J1”"}),
+        Edit(
+            "clock.advance(5000)",
+            "clock.advance(500)",
+            "its first attempt",
+            {"given-up": "A's lease from 0 s to 1 s; backs off from 1 s to 1.5 s."},
+            same={"given-up-run": "A gets None"},
+        ),
+        Edit("permanent=True", "permanent=False", "PENDING", {"permanent": "PENDING after attempt 1"}),
+    ],
+    "05b_redrive": [
+        Edit(
+            "max_attempts=3",
+            "max_attempts=5",
+            "Attempt 1, with token J1:6",
+            {"token-run": "attempt 1 with token J1:6"},
+        ),
+        Edit(
+            "job.generation = 0",
+            "job.generation = 1",
+            "B gets J1:2, so A is refused",
+            {"believed-run": "A's J1:1 accepted: False - B's J1:2 accepted: True"},
+        ),
+    ],
+    "06_exactly_one_worker": [
+        Edit(
+            "self.jobs = []",
+            'self.jobs = ["J1", "J2"]',
+            "No.",
+            {"early": "self.jobs: J1, J2", "early-run": "✓ No race"},
+        ),
+        Edit(
+            "Locked(LocksTheLook):\n    def poll(self, worker):\n        with self.lock:",
+            "Locked(LocksTheLook):\n    def poll(self, worker):\n        with threading.Lock():",
+            "the race is back",
+            {"fixed": "✗ A gets J1, B gets J1"},
+        ),
+    ],
+    "07_priorities_and_fairness": [
+        Edit("work_millis = 1000", "work_millis = 900", "at 0.9 s", {"starved-reveal": "holds J1 from 0.9 s"}),
+        Edit('cycle = "HHHNNL"', 'cycle = "HNL"', "Eight", {"third-low-reveal": "Here it is “8”"}),
+        Edit("aging_millis=6000", "aging_millis=2000", "At 4 s", {"aging-picture": "holds J1 from 4.0 s"}),
+    ],
+    "08_durability_and_idempotency": [
+        Edit(
+            '"after the mail"',
+            '"after the report"',
+            "Two",
+            {"twice": "With J2: A was killed after the report", "twice-run": "['J2', 'J1']"},
+        ),
+        Edit("clock.advance(60_000)", "clock.advance(5000)", "B gets nothing", {"twice-run": "['J2']"}),
+        Edit(
+            'again = shop.submit_once("order 1073"',
+            'again = shop.submit_once("retry 1"',
+            "A new job",
+            {"key-reveal": "Here it is “a new job”"},
+        ),
+    ],
+    "08c_submitting_safely": [
+        Edit(
+            "down_until = 5 * HOUR + 10 * MINUTE",
+            "down_until = 4 * HOUR + 50 * MINUTE",
+            "Only one",
+            {"missed": "to 4:50", "missed-run": "Here it is “1”"},
+        ),
+        Edit("look_back=1", "look_back=0", "No.", {"catch-up": "a slot has no job"}),
+        Edit(
+            'f"export {slot}"',
+            'f"export {now}"',
+            "Two jobs",
+            {"two": "The assertion failed: one slot has two jobs."},
+        ),
+    ],
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", CHANGE_IT)
 def test_each_named_edit_has_the_answer_that_the_lesson_gives(name):
     check_change_it(name, CHANGE_IT[name])

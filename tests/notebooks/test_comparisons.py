@@ -26,9 +26,13 @@ def test_a_gap_between_redrives_lowers_the_peak(monkeypatch):
 
 
 def test_turns_and_aging_shorten_the_wait():
-    starts = after(FAIRNESS, "starved-run")["starts"]
-    assert [starts(story, "J13") - 1500 for story in ("noisy_neighbour", "fair_neighbours")] == [10_500, 500]
-    assert [starts(story, "J1") for story in ("starvation", "aging")] == [30_000, 12_000]
+    names = run(FAIRNESS).names
+
+    def start(log, job):
+        return next(event.at for event in names[log] if event.kind == "leased" and event.job_id == job)
+
+    assert [start(log, "J13") for log in ("first_come", "in_turns")] == [12_000, 2000]
+    assert [start(log, "J1") for log in ("log", "aged")] == [30_000, 12_000]
 
 
 def test_a_limit_runs_one_export_at_a_time_and_the_payment_starts_at_the_next_poll():
@@ -41,10 +45,9 @@ def test_a_limit_runs_one_export_at_a_time_and_the_payment_starts_at_the_next_po
 
 
 def test_a_tenant_that_calls_everything_urgent_gains_and_a_quota_limits_that():
-    served = after(FAIRNESS, "urgent")["served"]
-    said = re.search(r"acme gets (\d+) hand-outs in place of (\d+)", prose(FAIRNESS))
-    assert served(0) == dict.fromkeys(["acme", "bo", "cy"], int(said[2]))
-    assert served(0)["acme"] < served(3)["acme"] < served(9)["acme"] < served(30)["acme"] == int(said[1])
+    served = after(FAIRNESS, "flood", "cycle", "urgent")["served"]
+    assert served(0) == dict.fromkeys(["acme", "bo", "cy"], 10)
+    assert served(0)["acme"] < served(3)["acme"] < served(9)["acme"] < served(30)["acme"] == 18
 
 
 @pytest.mark.slow

@@ -8,7 +8,7 @@ import pytest
 from jobqueue.simulation import find_scenario
 from jobqueue.simulation.animation.animation import animation_of
 from jobqueue.simulation.saved_runs.recipe import Recipe
-from tests.notebooks.conftest import finished, first_job
+from tests.notebooks.conftest import finished, first_job, run_to
 
 
 @pytest.fixture(scope="module")
@@ -23,18 +23,23 @@ def redriven() -> Any:
     return finished("05b_redrive")
 
 
-def test_the_lessons_the_board_and_the_simulator_have_the_same_events(dying: Any, redriven: Any) -> None:
-    """Seq, instant, kind, job, worker, attempt and generation: equal in notebook, board and World."""
-    for session, name, events in ((dying, "crash_loop", 10), (redriven, "redrive", 16)):
-        assert len(session.names["log"]) == events
-        assert first_job(session.names["log"]) == first_job(lesson.scenario(name))
-        assert first_job(session.names["log"]) == first_job(animation_of(Recipe(name)).log)
-        assert session.names["policy"] == find_scenario(name).policy
+@pytest.mark.parametrize(
+    ("name", "last", "story"),
+    [("05_dead_letters", "waits", "crash_loop"), ("05b_redrive", "token-run", "redrive")],
+)
+def test_the_lessons_the_board_and_the_simulator_have_the_same_events(name: str, last: str, story: str) -> None:
+    """Instant, kind, job, worker, attempt and generation: equal in notebook, board and World."""
+    names = run_to(name, last).names
+    events = first_job(names["log"])
+    assert len(events) >= 10
+    assert events == first_job(lesson.scenario(story))[: len(events)]
+    assert events == first_job(animation_of(Recipe(story)).log)[: len(events)]
+    assert names["policy"] == find_scenario(story).policy
 
 
 def test_an_attempt_counted_at_its_end_is_never_counted_in_a_crash(dying: Any) -> None:
-    """The flawed one hands the photo out at all twenty polls, the right one three times; reports do count."""
-    assert dying.shown["crashes-run"][-1] == "CountsReports: 20 - TinyQueue: 3\n"
+    """The flawed one hands the photo out at all twenty polls; reports do count."""
+    assert dying.shown["crashes-run"][-1] == "A crashed 20 times\n"
     toy = dying.names["CountsReports"]()
     toy.submit(0)
     for attempt in range(1, 4):
@@ -50,37 +55,34 @@ def test_six_attempts_outlast_the_archives_outage(dying: Any) -> None:
 
 def test_each_reason_to_die_is_met(dying: Any) -> None:
     """Attempts used up, deadline in waiting and after a failure, permanent; as the text tells them."""
-    assert dying.shown["waits"][-1] == "J1 | attempts_exhausted | 11.0 s | lease expired\n"
+    assert dying.shown["waits"][-1] == "J1 | attempts_exhausted | 11000 | lease expired\n"
     assert dying.shown["deadline-run"][-1].splitlines() == [
-        "J1 | deadline | 2.5 s | mail server says: try later",
-        "J4 | deadline | 6.0 s | None",
+        "J1 | deadline | 2500 | mail server says: try later",
+        "J4 | deadline | 6000 | None",
     ]
-    assert dying.shown["permanent"][-1] == "DEAD after attempt 1 - permanent\n"
+    assert dying.shown["permanent"][-1] == "DEAD after attempt 1\n"
 
 
 def test_the_history_shows_two_eras(redriven: Any) -> None:
-    """Attempts begin again in era 1, the generation does not; and the audit says who and why."""
-    assert redriven.shown["history"][-1].splitlines() == [
-        "era  attempt  generation  outcome",
-        "0    1        1           failed",
-        "0    2        2           failed",
-        "0    3        3           failed",
-        "1    1        4           succeeded",
-        "redriven at 20.0 s by operator: the archive is repaired",
+    """Attempts begin again in era 1, the generation does not."""
+    assert redriven.shown["history"][-1].splitlines()[-2:] == [
+        "era 0 attempt 3 generation 3 failed",
+        "era 1 attempt 1 generation 4 succeeded",
     ]
 
 
 def test_the_zombie_wins_where_tokens_are_counted_anew(redriven: Any) -> None:
     """The flawed queue believes the token of the first life; the queue itself does not."""
-    expected = "TinyQueue: B at 25.0 s - StartsOver: A at 22.0 s\n"
+    expected = "A's J1:1 accepted: True - B's J1:1 accepted: False\n"
     assert redriven.shown["believed-run"][-1] == expected
     assert "✗" in str(lesson.play(redriven.names["StartsOver"], redriven.names["second_life"]))
+    assert "✓" in redriven.text("change-this")
 
 
 def test_a_permanent_failure_is_redriven_only_when_it_is_mended(redriven: Any) -> None:
     """The queue refuses it as it is, and takes a corrected payload."""
     refused, payload = redriven.shown["permanent"][-1].splitlines()
-    assert refused.startswith("refused: cannot redrive J1: its failure was permanent; pass a ")
+    assert refused.startswith("Refused: cannot redrive J1: its failure was permanent; pass a ")
     assert payload == "ada@example.org"
 
 

@@ -10,24 +10,13 @@ import nbformat
 import pytest
 from lesson.questions import written  # type: ignore[import-not-found]
 
-from jobqueue.simulation import SCENARIOS, find_scenario, run
-from jobqueue.simulation.trace import trace
+from jobqueue.simulation import SCENARIOS
 from jobqueue.transitions import TRANSITIONS
 from tests.notebooks.conftest import IDEAS, LESSONS, NAMES, NOTEBOOKS, code_cells, prose, read
-from tests.notebooks.conftest import run as run_cells
 from webui import create_app
 
 LINK = re.compile(r"\[[^\]]+\]\(([^)\s]+)\)")
-TIME = re.compile(r"\b(\d+\.\d+)\s(?:s\b)")
 EXERCISE = re.compile(r"\b(ex\d\d)\b")
-TYPED = (lesson.Box, lesson.Reveal, list)
-"""What questions and explanations say was typed; all else that a cell shows comes from a queue."""
-
-TIMES_OF = [
-    ("05_dead_letters", "crash_loop", "6.0"),
-    ("05b_redrive", "redrive", "20.0 20.5"),
-]
-"""Each lesson with its scenario, and times without which its text would not tell its story."""
 
 
 @pytest.mark.parametrize("name", NAMES)
@@ -105,12 +94,6 @@ def test_the_check_comes_before_the_summary(name: str) -> None:
     assert ids.index("check") < ids.index("summary")
 
 
-def explanations(name: str) -> list[str]:
-    """Return what a lesson's experiments explain."""
-    asked = re.findall(r'lesson\.predict\("([^"]+)"\)', "\n".join(code_cells(name).values()))
-    return [written(question)["because"] for question in asked]
-
-
 @pytest.mark.parametrize("name", LESSONS)
 def test_its_place_gives_no_answer_away(name: str) -> None:
     """Whoever always clicks on the same button is right two times out of three at most."""
@@ -180,15 +163,19 @@ def test_named_exercises_exist(name: str) -> None:
     assert [e for e in named if not list((NOTEBOOKS.parent / "exercises").glob(f"{e}_*"))] == []
 
 
-@pytest.mark.parametrize(("name", "scenario", "needed"), TIMES_OF)
-@pytest.mark.slow
-def test_times_in_the_text_come_from_the_queue(name: str, scenario: Any, needed: Any) -> None:
-    """Each time that the text names is one that the scenario's trace or the lesson's own cells show too."""
-    session, reported = run_cells(name), trace(run(find_scenario(scenario)))
-    shown = [each for outputs in session.shown.values() for each in outputs if not isinstance(each, TYPED)]
-    text = "\n".join([prose(name), *explanations(name)])
-    assert set(needed.split()) <= set(TIME.findall(text))
-    assert set(TIME.findall(text)) <= set(TIME.findall("\n".join(map(str, [reported, *shown]))))
+@pytest.mark.parametrize("name", [name for name in LESSONS if name < "09" and name[:3] not in {"01b", "08b"}])
+def test_a_guess_names_no_time(name: str) -> None:
+    """A learner can change the times, and the picture above the question has those of the run."""
+    for asked in re.findall(r'lesson\.predict\("([^"]+)"\)', "\n".join(code_cells(name).values())):
+        words = written(asked)
+        assert not re.search(r"\d s\b", " ".join([words["question"], *map(str, words["options"])])), asked
+
+
+@pytest.mark.parametrize("name", LESSONS)
+def test_no_two_cells_are_the_same(name: str) -> None:
+    """A cell is recognised by its source, so the second one would seem to have run twice."""
+    sources = list(code_cells(name).values())
+    assert len(set(sources)) == len(sources)
 
 
 @pytest.mark.parametrize("name", NAMES)

@@ -52,7 +52,7 @@ def test_a_starving_job_is_drawn_and_not_praised():
         def rank(self, job):
             return job.number
 
-    assert lesson.play(Oldest, session.names["flood"], follow=["J1"]).text.endswith("✓ Every guarantee held.")
+    assert lesson.play(Oldest, session.names["calls"], follow=["J1"]).text.endswith("✓ Every guarantee held.")
 
 
 def test_a_zombie_is_drawn_beside_its_namesakes_lease():

@@ -19,6 +19,7 @@ from exercises.grader.races.two_column_trace import WIDTH, Row, two_column_trace
 from jobqueue.simulation.drawing.columns import Step, worker_columns
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import PRE, Shown, card, coloured, not_in_browser
+from lesson.scenes import setup
 
 _TINTS = ("rgba(36,86,199,.11)", "rgba(168,31,114,.11)", "rgba(11,95,107,.14)")
 _CUT_LINE = re.compile(r"(\d+)  (?!end of).*\.\.\.")
@@ -80,6 +81,18 @@ def meeting(kind: type, step: int, call: str = "poll") -> Shown:
     is_safe = not (outcome.end or _is_bad(outcome))
     words = f"{_words(outcome)}. {'✓ Safe this time.' if is_safe else '✗ The race strikes.'}"
     return _traced(words, story, outcome, source, right=is_safe)
+
+
+def two_threads(kind: type, call: str = "poll") -> Shown:
+    """Draw what a new object of this class holds, beside the two threads that are about to call it."""
+    rows = []
+    for name, value in vars(kind()).items():
+        if isinstance(value, list | dict):
+            rows.append(["invoice", f"self.{name}", *([f"ready: {item}" for item in value] or ["empty"])])
+        else:
+            rows.append(["store", f"self.{name}", "free" if hasattr(value, "acquire") else str(value)])
+    threads = [["polls", f"Thread {name} calls {call}", "and can be interrupted anywhere"] for name in "AB"]
+    return setup({"titles": ["Shared by both threads", "At the same time"], "left": rows, "right": threads})
 
 
 def _play(kind: type, call: str, threads: str) -> tuple[Play, RaceTest, Sequence[str]]:

@@ -43,6 +43,10 @@ class PostOffice:
 
     def work_and_die(self, moment: str) -> None:
         """Let another process take a job, and kill it: before the mail, after it, or after the report."""
+        if moment not in MOMENTS:
+            raise ValueError(f"moment: expected one of {', '.join(map(repr, MOMENTS))}, found {moment!r}")
+        if not self.queue().next_up(1):
+            raise ValueError("work_and_die: no job is ready, so submit one first")
         self._killed("work", str(MOMENTS.index(moment)))
 
     def _killed(self, *what: str) -> None:
