@@ -222,12 +222,18 @@ class Drag:
         self.words = words
         self.start = self.values[len(self.values) // 2] if start is None else start
 
+    @property
+    def has_names(self) -> bool:
+        """Whether the values are names, such as cures. Those get a button each, and no slider."""
+        return all(isinstance(value, str) for value in self.values)
+
     def slider(self, first: Shown | None = None) -> Any:
         """Return the slider above its picture; `first` is the picture at the start, if it's drawn already."""
         import ipywidgets  # noqa: PLC0415 - the lessons work without it
 
         picture = ipywidgets.HTML((first or self.draw(self.start)).html)
-        chosen = ipywidgets.SelectionSlider(
+        control = ipywidgets.RadioButtons if self.has_names else ipywidgets.SelectionSlider
+        chosen = control(
             options=[(self.words(value), value) for value in self.values],
             value=self.start,
             description=self.label,

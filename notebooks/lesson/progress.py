@@ -9,7 +9,7 @@ from exercises.course import IDEAS, PATHS, Idea
 from exercises.files import write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import FOLDER
-from exercises.grader.progress.outlook import outlook
+from exercises.grader.progress.outlook import Outlook, outlook
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
 from jobqueue.simulation.drawing.svg import tag
@@ -53,17 +53,25 @@ def finish(number: str) -> Shown:
         parts.append(_line("If you like, try a few guesses again: on the Course page, or with jobkit review"))
     if is_on_path and ahead.is_done:
         parts.append(path_done(ahead))
-    elif is_on_path and not ahead.has_lessons_left:
-        parts.append(_line(f"That was the last lesson of your path. It ends with {ahead.exercise}."))
-    links = map(exercise_link, idea.exercises)
-    parts += [Shown(tag("div", raw=f"Build it: {link.html}"), f"Build it: {link.text}") for link in links]
-    if ahead.lesson:
-        lead = "Next" if ahead.has_lessons_left else "Next, beyond your path"
-        parts.append(Shown(tag("div", raw=f"{lead}: {_link(ahead.lesson)}"), f"{lead}: {_title(ahead.lesson)}"))
     else:
-        parts.append(_line("You've finished every lesson of the course."))
+        parts += _next_steps(idea, ahead)
     html = card([part.html for part in parts], right=not problem)
     return Shown(html, "\n".join(part.text for part in parts), essay="")
+
+
+def _next_steps(idea: Idea, ahead: Outlook) -> list[Shown]:
+    """Return a lesson's exercises and the next lesson. At a path's end, only its closing exercise is named."""
+    steps, exercises = [], idea.exercises
+    if idea in ahead.path.ideas and not ahead.has_lessons_left:
+        steps.append(_line(f"That was the last lesson of your path. It ends with {ahead.exercise}."))
+        exercises = [ahead.exercise]
+    links = map(exercise_link, exercises)
+    steps += [Shown(tag("div", raw=f"Build it: {link.html}"), f"Build it: {link.text}") for link in links]
+
+    if ahead.lesson is None:
+        return [*steps, _line("You've finished every lesson of the course.")]
+    lead = "Next" if ahead.has_lessons_left else "Next, beyond your path"
+    return [*steps, Shown(tag("div", raw=f"{lead}: {_link(ahead.lesson)}"), f"{lead}: {_title(ahead.lesson)}")]
 
 
 def note_guess(question: str, *, is_right: bool) -> None:

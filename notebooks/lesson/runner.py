@@ -91,7 +91,7 @@ def _outputs(value: object) -> Iterator[tuple[str, Any]]:
         frames = [
             (value.words(each), value.draw(each).html, each == value.start) for each in value.some_values(9)
         ]
-        yield "slider", {"label": value.label, "frames": frames}
+        yield "slider", {"label": value.label, "frames": frames, "has_names": value.has_names}
     elif isinstance(value, Shown):
         if html := value.html if value.essay is None else value.essay:
             yield "html", html

@@ -198,9 +198,28 @@ def read_more(files: Mapping[str, str]) -> Shown:
     Args:
         files: what each file has, by its name, such as "docs/crash-test.md" or "jobqueue/queue.py".
     """
-    items = (tag("li", raw=f"{_link(file, file)}: {rich(words)}") for file, words in files.items())
+    items = []
+    for file, words in files.items():
+        title = _title_of(file)
+        link = _link(file, title)
+        items.append(tag("li", raw=link if words == title else f"{link}: {rich(words)}"))
     html = card([tag("b", "Read more"), tag("ul", raw="".join(items), style="margin:4px 0")])
     return Shown(html, "\n".join(f"{file}: {words}" for file, words in files.items()))
+
+
+def _title_of(file: str) -> str:
+    """Return the heading of a page or a section of the manual; else the file's name."""
+    if IN_BROWSER or not file.startswith("docs/"):
+        return file
+    from webui.reading.manual import manual_folder  # noqa: PLC0415 - Python in a browser has no board
+    from webui.reading.prose import sections  # noqa: PLC0415 - see above
+
+    name, _, anchor = file.partition("#")
+    folder = manual_folder()
+    if folder is None or not (folder / name).is_file():
+        return file
+    headed = (part for part in sections((folder / name).read_text(encoding="utf-8")) if part.heading)
+    return next((part.heading for part in headed if anchor in {"", part.anchor}), file)
 
 
 def _link(file: str, words: str, anchor: str = "") -> str:

@@ -99,3 +99,9 @@ def test_options_that_are_numbers_have_no_keys(page, with_outputs):
     page.goto(f"{with_outputs}/lessons/00_start_here")
     expect(page.locator("[data-question='00/no_worker'] kbd")).to_have_count(2)
     expect(page.locator("[data-question='00/killed'] kbd")).to_have_count(0)
+
+
+def test_names_get_buttons_and_no_slider(page, with_outputs):
+    page.goto(f"{with_outputs}/lessons/12_the_queue_you_use_at_work#at-drag-intro")
+    expect(page.get_by_role("radio", name="huey")).to_be_visible()
+    expect(page.get_by_role("slider")).to_have_count(0)

@@ -113,6 +113,25 @@ def test_after_the_first_hour_each_lesson_still_offers_a_next_one(own, monkeypat
     assert ("last lesson of your path" in page + said) == (number in {"00", "08b"})
 
 
+@pytest.mark.parametrize(("has_passed", "offered"), [(False, ["ex14"]), (True, [])])
+def test_the_first_hours_end_offers_its_exercise_until_it_has_passed(own, monkeypatch, has_passed, offered):
+    monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
+    progress = Progress(Path("answers/progress.json"), course=Standing(finished=["00", "02", "03"]))
+    progress.of(find("ex14").id).has_passed = has_passed
+    progress.write()
+    page, said = own.get("/lessons/08b_is_your_job_safe").text, lesson.finish("08b").text
+    assert re.findall(r">Open (ex\d\d)<", page) == re.findall(r"%%exercise (ex\d\d)", said) == offered
+    assert said.lower().count("next") == 1
+    assert ("before-you-ship" in page, "before-you-ship" in said) == (has_passed, has_passed)
+
+
+def test_a_link_to_the_manual_reads_as_its_heading():
+    html = lesson.read_more(
+        {"docs/other-queues.md#my-job-ran-twice": "why.", "docs/glossary.md": "words."}
+    ).html
+    assert re.findall(r"<a [^>]*>([^<]*)", html) == ["My job ran twice", "Glossary"]
+
+
 def test_a_paths_end_links_to_the_checklist(own, monkeypatch):
     monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
     Progress(Path("answers/progress.json"), course=Standing("all", finished=list(IDEAS))).write()
