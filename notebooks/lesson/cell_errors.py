@@ -20,9 +20,6 @@ from typing import Any
 Explainer = Callable[[BaseException, Sequence[str]], str | None]
 """Takes an error and the sources of the cells that have run. Returns what to show in place of a traceback."""
 
-GO_ON = "click this cell, choose *Run, Run All Above Selected Cell*, and then run this cell"
-"""The instruction, used in messages, for restoring a lesson's state up to the current cell."""
-
 CLOCK_ERROR = re.compile(r"the clock is at (\d+) and can't go back to (\d+)")
 
 _LESSONS = Path(__file__).parents[1]
@@ -46,7 +43,11 @@ class LessonError(RuntimeError):
 def explain_order(error: BaseException, ran: Sequence[str]) -> str | None:
     """Return `reason`, followed by what to do about it."""
     why = reason(error, ran)
-    return why and f"{why} To go on, {GO_ON}."
+    if why is None:
+        return None
+    from lesson.display import GO_ON  # noqa: PLC0415 - only now is there something to show
+
+    return f"{why} To go on, {GO_ON}."
 
 
 def explain_errors(shell: Any, explain: Explainer = explain_order) -> None:
@@ -112,20 +113,24 @@ def disorder(ran: Sequence[str]) -> str | None:
     """
     ran = [source.strip() for source in ran]
     start = max((place for place, source in enumerate(ran) if _STARTS_AFRESH.search(source)), default=0)
+    cells = _lesson_of(ran)
     current = ran[-1]
-    steps = [source for source in ran[start:-1] if not _only_shows(source)]
-    if current in steps and not _only_shows(current):
+
+    def has_a_place(source: str) -> bool:
+        return not _only_shows(source) and cells.count(source) <= 1  # we can't tell equal cells apart
+
+    steps = [source for source in ran[start:-1] if has_a_place(source)]
+    if current in steps:
         return "This cell has run before, and the lesson has moved on since."
 
-    cells = _lesson_of(ran)
     found = [_place(source, cells) for source in (*steps, current)]
-    if found[-1] is None:
+    if found[-1] is None or cells.count(current) > 1:
         return None
     places = [place for place in found if place is not None]
     is_in_order = places == sorted(set(places))
     skipped = [place for place in range(places[0], places[-1]) if place not in places]
     # A cell that we don't recognise may stand for one that looks skipped.
-    is_whole = None in found or all(_only_shows(cells[place]) for place in skipped)
+    is_whole = None in found or not any(has_a_place(cells[place]) for place in skipped)
     if is_in_order and is_whole:
         return None
     return "This cell builds on the cells above, but one of them ran twice or out of order."

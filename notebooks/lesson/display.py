@@ -14,7 +14,6 @@ from pygments.lexers import get_lexer_by_name
 from pygments.token import Token
 
 from jobqueue.simulation.drawing.svg import PALETTE, tag
-from lesson.cell_errors import GO_ON
 
 IN_BROWSER = sys.platform == "emscripten"
 """Whether this Python runs in a browser, where `jobkit lite` puts it: without threads or processes."""
@@ -128,6 +127,9 @@ _NO_DEAD_WIDGET = (
     f".jp-OutputArea-child:has(.jobkit-still)+.jp-OutputArea-child:not(:has(.jobkit{_LIVE})){{display:none}}"
 )
 """CSS that hides the error which JupyterLab shows in place of a widget whose kernel has ended."""
+
+GO_ON = "click this cell, choose *Run, Run All Above Selected Cell*, and then run this cell"
+"""The instruction, used in messages, for restoring a lesson's state up to the current cell."""
 
 _FEW = 4
 """How many of a slider's values are shown as still pictures where widgets don't work."""

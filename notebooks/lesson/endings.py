@@ -13,7 +13,8 @@ from typing import Any, NamedTuple
 
 from jobqueue import JobQueue, JobQueueError, JobStatus, JobView, Lease
 from jobqueue.simulation.units import seconds
-from lesson.cell_errors import CLOCK_ERROR, GO_ON, disorder, explain_order
+from lesson.cell_errors import CLOCK_ERROR, disorder, explain_order
+from lesson.display import GO_ON
 
 _LEASE_FIELDS = {field.name for field in fields(Lease)}
 _SPEAKERS = {"jobqueue": "The queue", "lesson": "The lesson's helper"}

@@ -12,8 +12,8 @@ from pathlib import Path
 from typing import Any, Self
 
 from jobqueue.simulation.drawing.svg import tag
-from lesson.cell_errors import GO_ON, disorder, history
-from lesson.display import Shown, card, rich, shell, show_widget, widgets_work
+from lesson.cell_errors import disorder, history
+from lesson.display import GO_ON, Shown, card, rich, shell, show_widget, widgets_work
 from lesson.progress import keep_answer, kept_answers, note_guess
 from lesson.scenes import setup
 

@@ -18,8 +18,7 @@ from jobqueue.simulation.narration import Sentence, narrate
 from jobqueue.simulation.timeline import Timeline, caps_of, waits_of
 from jobqueue.simulation.timeline import timeline as timeline_of
 from jobqueue.simulation.units import seconds
-from lesson.cell_errors import GO_ON
-from lesson.display import IN_BROWSER, PRE, Drag, Shown, card, coloured, drag, picture, rich
+from lesson.display import GO_ON, IN_BROWSER, PRE, Drag, Shown, card, coloured, drag, picture, rich
 from lesson.workplace import folder
 
 _BOARD_HEIGHT = "680px"

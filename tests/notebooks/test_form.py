@@ -83,7 +83,7 @@ def test_a_lesson_has_a_few_short_cells(name: str) -> None:
 def test_a_lesson_says_what_it_is(name: str) -> None:
     """Below the title stands one line with the time and what comes before, and then one question."""
     first = read(name).cells[0].source
-    assert re.match(r"# .+\n\n\*\d+ minutes.+\*\n\n\w", first) or "**Goal:**" in first
+    assert re.match(r"# .+\n\n\*\d+ minutes.+\*\n\n\w", first)
     assert first.count("?**") == 1
 
 
@@ -169,13 +169,6 @@ def test_a_guess_names_no_time(name: str) -> None:
     for asked in re.findall(r'lesson\.predict\("([^"]+)"\)', "\n".join(code_cells(name).values())):
         words = written(asked)
         assert not re.search(r"\d s\b", " ".join([words["question"], *map(str, words["options"])])), asked
-
-
-@pytest.mark.parametrize("name", LESSONS)
-def test_no_two_cells_are_the_same(name: str) -> None:
-    """A cell is recognised by its source, so the second one would seem to have run twice."""
-    sources = list(code_cells(name).values())
-    assert len(set(sources)) == len(sources)
 
 
 @pytest.mark.parametrize("name", NAMES)

@@ -4,9 +4,9 @@ import subprocess
 import sys
 
 import pytest
-from lesson.cell_errors import reason
+from lesson.cell_errors import disorder, reason
 
-from tests.notebooks.conftest import IDEAS, NOTEBOOKS, Session, code_cells
+from tests.notebooks.conftest import IDEAS, NAMES, NOTEBOOKS, Session, code_cells
 
 ZOMBIES = code_cells("03_zombies_and_fencing")
 IN_MEMORY = [name for name in IDEAS if name[:2] not in {"06", "08", "09", "10"}]
@@ -24,6 +24,12 @@ def reasons(*sources):
 
 def zombies(*ids):
     return [ZOMBIES[one] for one in ids]
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_top_to_bottom_is_never_the_wrong_order(name):
+    cells = list(code_cells(name).values())
+    assert [cell for place, cell in enumerate(cells) if disorder(cells[: place + 1])] == []
 
 
 def test_the_clock_is_explained_in_seconds():

@@ -34,7 +34,7 @@ def test_a_path_has_every_lesson_that_its_lessons_need(path):
 @pytest.mark.parametrize("number", IDEAS)
 def test_a_lesson_looks_back_only_at_what_it_needs(number):
     name = IDEAS[number].lesson
-    (before,) = re.findall(r"\*\*Before this:.*|\*\d+ minutes.*", read(name).cells[0].source)
+    (before,) = re.findall(r"\*\d+ minutes.*", read(name).cells[0].source)
     assert re.findall(r"\((\d\d\w?)_\w+\.ipynb", before) == list(IDEAS[number].needs)
     asked = re.findall(r'"(\d\d\w?/\w+)"', "\n".join(code_cells(name).values()))
     text = " ".join([prose(name), *(str(written(question)) for question in asked)])
@@ -57,11 +57,9 @@ def test_the_minutes_are_computed(number, rewrite):
     minutes, optional = lesson_minutes(file)
     if number == "13":  # its stages run against the clock, and their worked answers are read too
         minutes += 45 + worked_minutes()
-    line = f"**Time:** {minutes} minutes{f', and {optional} more for the optional tasks' * bool(optional)}."
-    if "**Time:**" not in read(idea.lesson).cells[0].source:
-        line = header(minutes, idea.needs, optional)
+    line = header(minutes, idea.needs, optional)
     if rewrite:
-        text = re.sub(r"(\*\*Time:\*\*|\*\d+ minutes)[^\\]*", line, file.read_text("utf-8"), count=1)
+        text = re.sub(r"\*\d+ minutes[^\\]*", line, file.read_text("utf-8"), count=1)
         file.write_text(text, "utf-8")
         declared = rf'(lesson = "{idea.lesson}"\n.*\nminutes = )\d+'
         COURSE.write_text(re.sub(declared, rf"\g<1>{minutes}", COURSE.read_text("utf-8")), "utf-8")

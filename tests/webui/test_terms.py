@@ -35,7 +35,6 @@ def test_only_the_first_use_is_marked():
         "```\nlease\n```",
         "    lease = 1",
         "[a lease](02.ipynb)",
-        "- **Goal:** know a lease",
         "<details><summary>Solution</summary>\n\nA lease.\n\n</details>",
         '<span class="jupyter">Drag the lease.</span>',
         "Run the check, and release the lock of a token bucket.",

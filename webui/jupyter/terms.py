@@ -28,7 +28,6 @@ _ONLY_IN_ITS_LESSON = {"release"}
 
 _SKIPPED = (
     r"```.*?```|`[^`]*`|^(?: {4}|#)[^\n]*"  # code and headings
-    r"|^- \*\*(?:Goal|Time|Before this|Exercises?):[^\n]*"  # the facts below the title
     r"|\[[^\]]*\]\([^)]*\)"  # links
     r'|<details>.*?</details>|<span class="jupyter">.*?</span>|</?\w[^>]*>'  # what a reader may never see; tags
 )
