@@ -131,6 +131,28 @@ def test_an_answer_that_cannot_be_counted_is_told_why():
     assert "poison message" in said
 
 
+@pytest.mark.usefixtures("small_queues")
+def test_work_inside_sqlite_is_not_counted_and_not_praised():
+    query = "import sqlite3; db = sqlite3.connect(':memory:'); db.execute('SELECT 1'); db.close()"
+    in_sqlite = changed(
+        HEAPS, ("            while self._ready:", f"            {query}\n            while self._ready:")
+    )
+    said = " ".join(line.text.strip() for line in interview.lines(EX17, in_sqlite.encode(), PATH, {}))
+    assert "inside SQLite, where steps can't be counted" in said
+    assert "hardly grows" not in said
+
+
+@pytest.mark.usefixtures("small_queues")
+def test_the_interviewer_waits_between_each_question_and_its_model_answer():
+    said = []
+    for line in interview.lines(EX17, HEAPS.encode(), PATH, {}, wait=lambda: said.append("waits")):
+        said.append(line.text.strip())  # noqa: PERF401  the waits come in between
+    questions = [said[place - 1] for place, text in enumerate(said) if text == "waits"]
+    assert questions == [
+        f"{number}. {asked}" for number, asked in enumerate(EX17.interview.follow_ups, start=1)
+    ]
+
+
 def test_the_interviewers_part_comes_after_a_pass_and_not_before(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     CliRunner().invoke(main, ["start", "ex17"])

@@ -1,11 +1,11 @@
 """The ungraded interview section after a pass: how a poll's cost scales, a checklist, follow-up questions."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from pathlib import PurePath
 
 from exercises.grader.judging import runner
-from exercises.grader.judging.case import Case
+from exercises.grader.judging.case import Case, Hole
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.check import Check
 from exercises.grader.judging.records import Verdict
@@ -16,14 +16,28 @@ SIZES = (100, 1_000, 10_000)
 SECONDS = 15.0  # a submit that looks at every job needs some of them to fill the largest queue
 HARDLY, WITH_THE_JOBS = 3, 20  # times the steps, for 100 times the jobs
 METHOD = (
-    "A step is a line of Python, or a comparison of priorities or times. Each number is the mean of 20 polls, "
-    "with half of the jobs scheduled for later, some of them the most urgent. "
+    "A step is a line of Python, or a comparison of priorities or times. "
+    "Each number is the mean of up to 20 polls, with half of the jobs scheduled for later, "
+    "some of them the most urgent. "
     "Copying inside a built-in, as in list.pop(0), isn't counted."
+)
+IN_SQLITE = (
+    "Your poll does its work inside SQLite, where steps can't be counted. "
+    "EXPLAIN QUERY PLAN shows whether each of its queries scans the table or searches an index."
 )
 
 
-def lines(exercise: Exercise, answer: bytes, path: PurePath, helpers: Mapping[str, str]) -> Iterator[Line]:
-    """Yield the interviewer's part for an answer that has passed; nothing if the exercise has none."""
+def lines(
+    exercise: Exercise,
+    answer: bytes,
+    path: PurePath,
+    helpers: Mapping[str, str],
+    wait: Callable[[], object] = lambda: None,
+) -> Iterator[Line]:
+    """Yield the interviewer's part for an answer that has passed; nothing if the exercise has none.
+
+    `wait` is called between each follow-up question and its model answer.
+    """
     if exercise.interview is None:
         return
     yield from (Line(), Line("The interviewer's part (no points)", "strong"))
@@ -34,7 +48,9 @@ def lines(exercise: Exercise, answer: bytes, path: PurePath, helpers: Mapping[st
         yield from _item("-", question)
     yield from (Line(), Line("Follow-ups. Answer each one aloud before you read on.", "strong"))
     for number, (question, model_answer) in enumerate(exercise.interview.follow_ups.items(), start=1):
-        yield from (Line(), *_item(f"{number}.", question, "strong"), *wrapped(model_answer, indent=" " * 5))
+        yield from (Line(), *_item(f"{number}.", question, "strong"))
+        wait()
+        yield from wrapped(model_answer, indent=" " * 5)
     yield Line()
 
 
@@ -47,7 +63,10 @@ def steps_per_poll(
     def count(case: Case) -> None:
         workload = case.make(WORKLOAD, library=True)
         for jobs in SIZES:
-            steps[jobs] = int(case.call(f"poll among {jobs} jobs", workload, "steps_per_poll", jobs))
+            counted = case.call(f"poll among {jobs} jobs", workload, "steps_per_poll", jobs)
+            if case.call("does it call SQLite?", workload, "calls_sqlite"):
+                raise Hole(IN_SQLITE)
+            steps[jobs] = int(counted)
 
     counting = replace(
         exercise,
@@ -67,7 +86,8 @@ def _growth(steps: Mapping[int, int], problem: str) -> Iterator[Line]:
         counted = f"{steps[jobs]:>9,} steps" if jobs in steps else "not counted"
         yield Line(f"  {jobs:>6,} jobs waiting  {counted:>15}")
     yield from wrapped(problem or _verdict(steps[SIZES[-1]] / max(steps[SIZES[0]], 1)), indent="  ")
-    yield from wrapped(METHOD, "quiet", indent="  ")
+    if steps:
+        yield from wrapped(METHOD, "quiet", indent="  ")
 
 
 def _verdict(times: float) -> str:

@@ -9,6 +9,7 @@ from jobqueue import RetryPolicy
 LEASE_MILLIS = 10_000
 LATER = 10**9
 POLLS = 20
+ENOUGH_STEPS = 100_000  # counting is slow, and a poll that looks at every job costs about the same each time
 COMPARISONS = ("__eq__", "__ne__", "__lt__", "__le__", "__gt__", "__ge__")
 
 
@@ -31,8 +32,11 @@ class Workload:
 
     def __init__(self) -> None:
         self._queue: Any = None
-        self._instant = self._submitted = self._steps = 0
+        self._instant = 0
+        self._submitted = 0
+        self._steps = 0
         self._number: type[int] = int
+        self._calls_sqlite = False
 
     def now(self) -> int:
         """Return the time. The workload is the queue's clock."""
@@ -62,8 +66,15 @@ class Workload:
         while self._submitted < jobs:
             self._submitted += 1
             self._submit(self._submitted, later=self._submitted % 2 == 0)
-        counts = [self._count_poll(number) for number in range(POLLS + 1)]
-        return round(sum(counts[1:]) / POLLS)
+        self._poll_uncounted()
+        counts: list[int] = []
+        while len(counts) < POLLS and sum(counts) < ENOUGH_STEPS:
+            counts.append(self._count_poll(len(counts) + 1))
+        return round(sum(counts) / len(counts))
+
+    def calls_sqlite(self) -> bool:
+        """Return whether a poll has called SQLite, whose work has no steps that could be counted."""
+        return self._calls_sqlite
 
     def _create(self, *policy: int) -> Any:
         names = vars(sys.modules["answer"])
@@ -75,8 +86,29 @@ class Workload:
         priority = number * 7 % 11 + (1 if later else 0)
         self._queue.submit("mail", "", _Number(priority), _Number(LATER + number) if later else None)
 
+    def _poll_uncounted(self) -> None:
+        """Poll once, and note whether that calls SQLite."""
+        sys.setprofile(self._note_sqlite)
+        try:
+            lease = self._queue.poll("A", LEASE_MILLIS)
+        finally:
+            sys.setprofile(None)
+        self._replace_job(lease, 0)
+
+    def _note_sqlite(self, _: FrameType, event: str, function: Any) -> None:
+        if event != "c_call":
+            return
+        owner = getattr(function, "__self__", None)
+        if any(kind.__module__ == "sqlite3" for kind in type(owner).__mro__):
+            self._calls_sqlite = True
+
+    def _replace_job(self, lease: Any, number: int) -> None:
+        """Complete a job and submit another, so that the queue keeps its size."""
+        self._queue.complete(lease.job_id, lease.token)
+        self._submit(number, later=False)
+
     def _count_poll(self, number: int) -> int:
-        """Count the steps of one poll. Then complete its job and submit another, so the size stays."""
+        """Count the steps of one poll."""
         self._steps = 0
         for name in COMPARISONS:
             setattr(_Number, name, self._counting(getattr(int, name)))
@@ -87,19 +119,19 @@ class Workload:
             sys.settrace(None)
             for name in COMPARISONS:
                 delattr(_Number, name)
-        self._queue.complete(lease.job_id, lease.token)
-        self._submit(number, later=False)
+        self._replace_job(lease, number)
         return self._steps
 
     def _counting(self, compare: Any) -> Any:
-        def counted(one: int, other: Any) -> Any:
+        def counted(left: int, right: Any) -> Any:
             self._steps += 1
-            return compare(one, other)
+            return compare(left, right)
 
         return counted
 
     def _trace(self, frame: FrameType, event: str, _: Any) -> Any:
         if frame.f_globals is globals():
             return None
-        self._steps += event == "line"
+        if event == "line":
+            self._steps += 1
         return self._trace
