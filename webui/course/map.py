@@ -71,24 +71,33 @@ def row_of(idea: Idea, reached: Progress) -> Row:
     ]
     if idea.load_preset:
         missions.append(Item("The load lab", url_for("load.lab", preset=idea.load_preset), NEW))
-    state = DONE if idea.number in course.finished else BEGUN if idea.number in course.begun else NEW
+
+    state = _state(is_done=idea.number in course.finished, is_begun=idea.number in course.begun)
     lesson = Item(idea.title, url_for("texts.lesson", name=idea.lesson), state, f"{idea.minutes} min")
-    last = course.chosen.ends_with if course.chosen.one_exercise else ""
-    names = [name for name in idea.exercises if name in exercises() and last in {"", name}]
+
+    names = [name for name in idea.exercises if name in exercises()]
+    if course.chosen.one_exercise:
+        names = [name for name in names if name == course.chosen.ends_with]
     built = [exercise_item(exercises()[name], reached) for name in names]
     columns = {"watch": stories, "learn": [lesson], "break": missions, "build": built}
-    return Row(idea, columns, sum(find_question(name) is not None for name in course.missed_in(idea)))
+    missed = [name for name in course.missed_in(idea) if find_question(name)]
+    return Row(idea, columns, len(missed))
+
+
+def _state(*, is_done: bool, is_begun: bool) -> str:
+    if is_done:
+        return DONE
+    return BEGUN if is_begun else NEW
 
 
 def exercise_item(exercise: Exercise, reached: Progress) -> Item:
     """Return an exercise's item on the map. Its note is the minutes, or the points if the exercise is begun."""
-    done = reached.exercises.get(exercise.id)
-    state = NEW if done is None else DONE if done.has_passed else BEGUN
-    note = (
-        f"{done.best} of {exercise.points} pts"
-        if done and state == BEGUN
-        else f"{_minutes(exercise.short)} min"
-    )
+    tried = reached.exercises.get(exercise.id)
+    state = _state(is_done=tried is not None and tried.has_passed, is_begun=tried is not None)
+    if tried and state == BEGUN:
+        note = f"{tried.best} of {exercise.points} pts"
+    else:
+        note = f"{_minutes(exercise.short)} min"
     return Item(exercise.title, url_for("texts.exercise", name=exercise.short), state, note)
 
 

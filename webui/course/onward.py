@@ -22,8 +22,12 @@ def _next(name: str, lesson: str, path: CoursePath, items: Callable[[Idea], Sequ
 
     If `name` isn't on the path, return the path's first item that belongs to a later lesson.
     """
-    names = [each for idea in path.ideas for each in items(idea)]
-    if name in names:
-        return next(iter(names[names.index(name) + 1 :]), None)
-    own = next((idea.number for idea in IDEAS.values() if name in items(idea)), lesson.partition("_")[0])
-    return next((each for idea in path.ideas if idea.number > own for each in items(idea)), None)
+    on_path: list[str] = []
+    for idea in path.ideas:
+        on_path += items(idea)
+    if name in on_path:
+        later = on_path[on_path.index(name) + 1 :]
+        return later[0] if later else None
+
+    number = next((idea.number for idea in IDEAS.values() if name in items(idea)), lesson.partition("_")[0])
+    return next((items(idea)[0] for idea in path.ideas if idea.number > number and items(idea)), None)

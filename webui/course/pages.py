@@ -68,7 +68,9 @@ def all_exercises() -> str:
     after = {
         name: f"After lesson {idea.number}, {idea.title}" for name in exercises() if (idea := idea_of(name))
     }
-    entries = [(name, exercise_item(each, reached), after.get(name, "")) for name, each in exercises().items()]
+    entries = [
+        (name, exercise_item(exercise, reached), after.get(name, "")) for name, exercise in exercises().items()
+    ]
     return render_template("course/list.html", column="build", entries=entries)
 
 
@@ -87,30 +89,32 @@ def answer() -> str:
 def _review_page(answered: Question | None, option: str) -> str:
     standing = learner.progress().course
     idea = IDEAS.get(request.args.get("lesson", ""))
-    left = [
-        each for each in missed_questions(standing) if idea is None or each.name in standing.missed_in(idea)
-    ]
+    left = missed_questions(standing)
+    if idea:
+        left = [question for question in left if question.name in standing.missed_in(idea)]
     question = answered or next(iter(left), None)
-    place = ""
-    if question:
-        kind, _, name = question.name.partition("/")
-        is_story = kind == STORY
-        place = (
-            url_for("pages.scenario", name=name)
-            if is_story
-            else url_for("texts.lesson", name=IDEAS[kind].lesson)
-        )
+    asked = request.args.get("asked", 0, type=int)
+    if answered:
+        asked += 1
     return render_template(
         "course/review.html",
         question=question,
         option=option,
         left=len(left),
-        asked=request.args.get("asked", 0, type=int) + bool(answered),
+        asked=asked,
         few=FEW_GUESSES,
-        place=place,
+        place=_address_of(question) if question else "",
         lesson=idea.number if idea else None,
         prose=prose,
     )
+
+
+def _address_of(question: Question) -> str:
+    """Return the address of the story or the lesson that asks a question."""
+    kind, _, name = question.name.partition("/")
+    if kind == STORY:
+        return url_for("pages.scenario", name=name)
+    return url_for("texts.lesson", name=IDEAS[kind].lesson)
 
 
 @course.post("/progress/guess")

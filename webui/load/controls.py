@@ -42,10 +42,12 @@ class Control:
 
     def read(self, text: str) -> int | bool:
         """Parse this control's value from a URL parameter. Raise `ValueError` if it isn't allowed."""
-        allowed = {str(value): value for value in self.bounds} if self.bounds else {"0": False, "1": True}
+        allowed: dict[str, int] = {"0": False, "1": True}
+        expected = "0 or 1"
+        if bounds := self.bounds:
+            allowed = {str(value): value for value in bounds}
+            expected = f"{bounds[0]}, {bounds[1]} and so on up to {bounds[-1]}"
         if text not in allowed:
-            first, second, last = *list(allowed)[:2], list(allowed)[-1]
-            expected = f"{first}, {second} and so on up to {last}" if self.bounds else "0 or 1"
             raise ValueError(f"The address sets {self.name} to {text[:20]!r}. It can be {expected}.")
         return allowed[text]
 
@@ -71,17 +73,18 @@ CONTROLS = (*SWITCHES, *(control for group in SLIDERS.values() for control in gr
 def settings_of(preset: str, query: Mapping[str, str]) -> LoadSettings:
     """Return a preset's settings with a URL query's overrides. Raise `ValueError` for an invalid value."""
     changes: dict[str, Any] = {
-        each.name: each.read(query[each.name]) for each in CONTROLS if each.name in query
+        control.name: control.read(query[control.name]) for control in CONTROLS if control.name in query
     }
     return replace(PRESETS[preset].settings, **changes)
 
 
-def differing(one: LoadSettings, other: LoadSettings) -> list[Control]:
+def differing(settings: LoadSettings, other: LoadSettings) -> list[Control]:
     """Return the controls in which two runs differ."""
-    return [each for each in CONTROLS if getattr(one, each.name) != getattr(other, each.name)]
+    return [control for control in CONTROLS if getattr(settings, control.name) != getattr(other, control.name)]
 
 
 def query_of(preset: str, settings: LoadSettings) -> str:
     """Return the URL query for a run: the preset's name, and the settings that differ from the preset."""
     changed = differing(settings, PRESETS[preset].settings)
-    return urlencode({"preset": preset} | {each.name: int(getattr(settings, each.name)) for each in changed})
+    values = {control.name: int(getattr(settings, control.name)) for control in changed}
+    return urlencode({"preset": preset} | values)

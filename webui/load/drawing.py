@@ -63,50 +63,73 @@ def jobs_per_dot(run: LoadRun) -> int:
 
 def frames_of(run: LoadRun) -> list[dict[str, str]]:
     """Return the page's texts and SVG shapes by name, for each second of a run. JavaScript only copies them."""
-    settings, per_dot, frames = run.settings, jobs_per_dot(run), []
-    for second, sample in enumerate(run.samples):
-        useful, wasted, dying = (round(run.rate(total, second)) for total in ("done", "wasted", "dead"))
-        is_down = second * 1000 in settings.outage
-        needs_millis = settings.work_millis * slowdown(sample.running)
-        ready = math.ceil((sample.new + sample.retries) / per_dot)
-        retries = math.ceil(sample.retries / per_dot)
-        frames.append(
-            {
-                "clock": f"{second} s",
-                "playhead": _playhead(second),
-                "backing_off": f"{sample.backing_off:,}",
-                "ready": f"{sample.new + sample.retries:,}",
-                "backlog": f"{sample.backlog:,}",
-                "busy": f"{sample.running} of {settings.workers} busy",
-                "bank": "is down" if is_down else "is up",
-                "calls": f"{plural(sample.running, 'call')} at once",
-                "needs": "none is answered" if is_down else f"each needs {needs_millis / 1000:.1f} s",
-                "failing": f"{wasted}/s time out" if wasted else "no call times out",
-                "done": f"{sample.done:,}",
-                "dead": f"{sample.dead:,}",
-                "useful": str(useful),
-                "wasted": str(wasted),
-                "dying": str(dying),
-                "typical": _wait(sample.typical_wait_millis),
-                "slowest": _wait(sample.slowest_wait_millis),
-                "shelf_dots": cells(0, math.ceil(sample.backing_off / per_dot), SHELF_ROWS),
-                "retry_dots": cells(0, retries, READY_ROWS),
-                "new_dots": cells(retries, ready, READY_ROWS),
-                "bo_dots": _bo_dots(sample, range(retries, ready), per_dot, takes_turns=settings.turns)
-                if settings.neighbour
-                else "",
-                "bo_ready": f"{sample.bo_early + sample.bo_late:,}",
-                "busy_squares": cells(0, sample.running, WORKER_ROWS),
-                "calls_bar": _bar(sample.running / BANK_CAPACITY / 5),
-                "needs_bar": _bar(1 if is_down else needs_millis / TIMEOUT_MILLIS / 2),
-                "arrival_flow": _flow(settings.arrivals),
-                "attempt_flow": _flow(useful + wasted),
-                "retry_flow": _flow(wasted - dying),
-                "done_flow": _flow(useful),
-                "dead_flow": _flow(dying),
-            }
-        )
-    return frames
+    per_dot = jobs_per_dot(run)
+    return [
+        _counts(run, second) | _rates(run, second) | _bank(run, second) | _dots(run, second, per_dot)
+        for second in range(len(run.samples))
+    ]
+
+
+def _counts(run: LoadRun, second: int) -> dict[str, str]:
+    sample = run.samples[second]
+    return {
+        "clock": f"{second} s",
+        "playhead": _playhead(second),
+        "backing_off": f"{sample.backing_off:,}",
+        "ready": f"{sample.new + sample.retries:,}",
+        "bo_ready": f"{sample.bo_early + sample.bo_late:,}",
+        "backlog": f"{sample.backlog:,}",
+        "busy": f"{sample.running} of {run.settings.workers} busy",
+        "done": f"{sample.done:,}",
+        "dead": f"{sample.dead:,}",
+        "typical": _wait(sample.typical_wait_millis),
+        "slowest": _wait(sample.slowest_wait_millis),
+    }
+
+
+def _rates(run: LoadRun, second: int) -> dict[str, str]:
+    useful, wasted, dying = (round(run.rate(total, second)) for total in ("done", "wasted", "dead"))
+    return {
+        "useful": str(useful),
+        "wasted": str(wasted),
+        "dying": str(dying),
+        "failing": f"{wasted}/s time out" if wasted else "no call times out",
+        "arrival_flow": _flow(run.settings.arrivals),
+        "attempt_flow": _flow(useful + wasted),
+        "retry_flow": _flow(wasted - dying),
+        "done_flow": _flow(useful),
+        "dead_flow": _flow(dying),
+    }
+
+
+def _bank(run: LoadRun, second: int) -> dict[str, str]:
+    calls = run.samples[second].running
+    is_down = second * 1000 in run.settings.outage
+    needs_millis = run.settings.work_millis * slowdown(calls)
+    return {
+        "bank": "is down" if is_down else "is up",
+        "calls": f"{plural(calls, 'call')} at once",
+        "needs": "none is answered" if is_down else f"each needs {needs_millis / 1000:.1f} s",
+        # The page marks the capacity at a fifth of its gauge, and the timeout at the half.
+        "calls_bar": _bar(calls / BANK_CAPACITY / 5),
+        "needs_bar": _bar(1 if is_down else needs_millis / TIMEOUT_MILLIS / 2),
+    }
+
+
+def _dots(run: LoadRun, second: int, per_dot: int) -> dict[str, str]:
+    sample = run.samples[second]
+    ready = math.ceil((sample.new + sample.retries) / per_dot)
+    retries = math.ceil(sample.retries / per_dot)
+    bo_dots = ""
+    if run.settings.neighbour:
+        bo_dots = _bo_dots(sample, range(retries, ready), per_dot, takes_turns=run.settings.turns)
+    return {
+        "shelf_dots": cells(0, math.ceil(sample.backing_off / per_dot), SHELF_ROWS),
+        "retry_dots": cells(0, retries, READY_ROWS),
+        "new_dots": cells(retries, ready, READY_ROWS),
+        "bo_dots": bo_dots,
+        "busy_squares": cells(0, sample.running, WORKER_ROWS),
+    }
 
 
 def _bo_dots(sample: Sample, new: range, per_dot: int, *, takes_turns: bool) -> str:
@@ -126,14 +149,16 @@ def cells(start: int, stop: int, rows: int) -> str:
     >>> cells(0, 5, rows=3)
     'M0 0V3H1V2H2V0H1V0Z'
     """
-    (first, top), (last, bottom) = divmod(start, rows), divmod(stop, rows)
+    first, top = divmod(start, rows)
+    last, bottom = divmod(stop, rows)
     if first == last:
         return f"M{first} {top}V{bottom}H{first + 1}V{top}Z"
     return f"M{first} {top}V{rows}H{last}V{bottom}H{last + 1}V0H{first + 1}V{top}Z"
 
 
 def _wait(millis: int) -> str:
-    return f"{millis / 1000:.{0 if millis >= 9950 else 1}f} s"  # noqa: PLR2004 - rounds to two digits
+    decimals = 0 if millis >= 9950 else 1  # noqa: PLR2004 - from here on, it rounds to 10 s
+    return f"{millis / 1000:.{decimals}f} s"
 
 
 def _bar(share: float) -> str:

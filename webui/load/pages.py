@@ -19,7 +19,8 @@ _FIRST_SECOND = 40
 @load.get("/load")
 def lab() -> Response | str:
     """Show a run of the load lab, with the previous run drawn behind it for comparison."""
-    preset, before = request.args.get("preset", "storm"), request.args.get("before", "")
+    preset = request.args.get("preset", "storm")
+    before = request.args.get("before", "")
     if preset not in PRESETS:
         abort(404, f"There is no such preset. The load lab has {', '.join(PRESETS)}.")
     try:
@@ -33,7 +34,8 @@ def lab() -> Response | str:
         response.headers["Refresh"] = "1"
         return response
     second = min(number_of(request.args.get("at", str(_FIRST_SECOND))), settings.SECONDS)
-    return _page(preset, runs[0], None if earlier == chosen else runs[1], second)
+    run, earlier_run = runs
+    return _page(preset, run, None if earlier == chosen else earlier_run, second)
 
 
 @load.get("/plot.css")
@@ -44,9 +46,10 @@ def plot_sheet() -> Response:
 
 def _page(preset: str, run: LoadRun, ghost: LoadRun | None, second: int) -> str:
     def address(shown: LoadSettings, before: LoadSettings | None) -> str:
-        return f"?{query_of(preset, shown)}" + (
-            f"&{urlencode({'before': query_of(preset, before)})}" if before else ""
-        )
+        query = query_of(preset, shown)
+        if before:
+            query += "&" + urlencode({"before": query_of(preset, before)})
+        return f"?{query}"
 
     return render_template(
         "load.html",
@@ -55,7 +58,7 @@ def _page(preset: str, run: LoadRun, ghost: LoadRun | None, second: int) -> str:
         run=run,
         ghost=ghost,
         changed=differing(run.settings, ghost.settings) if ghost else [],
-        switches=[each for each in SWITCHES if each.name != "turns" or run.settings.neighbour],
+        switches=[switch for switch in SWITCHES if switch.name != "turns" or run.settings.neighbour],
         sliders=SLIDERS,
         verdict=verdict_of(run),
         charts=drawing.charts_of(run, ghost, second),

@@ -46,27 +46,33 @@ class Block(NamedTuple):
 def blocks(cells: list[Cell], outputs: Outputs, resolve: LinkResolver) -> Iterator[Block]:
     """Yield the essay's parts, from the cells after the title and their outputs."""
     for task, group in groupby(with_tasks(cells), key=lambda pair: pair[0]):
-        own = [cell for _, cell in group]
+        section = [cell for _, cell in group]
         if not task:
-            yield from _parts(own, outputs, resolve)
-        elif any("lesson.predict(" in "".join(cell["source"]) for cell in own):
-            first = {**own[0], "source": _without_heading("".join(own[0]["source"]))}
-            yield Block("optional", list(_parts([first, *own[1:]], outputs, resolve)), task)
+            yield from _parts(section, outputs, resolve)
+        elif any("lesson.predict(" in "".join(cell["source"]) for cell in section):
+            first, *rest = section
+            first = {**first, "source": _without_heading("".join(first["source"]))}
+            yield Block("optional", list(_parts([first, *rest], outputs, resolve)), task)
         else:
-            yield Block("task", list(_task(own, resolve)), task)
+            yield Block("task", list(_task(section, resolve)), task)
 
 
 def _parts(cells: Iterable[Cell], outputs: Outputs, resolve: LinkResolver) -> Iterator[Block]:
     """Yield the text, the code and the outputs of cells."""
     for cell in cells:
-        source, own = "".join(cell["source"]), outputs.get(cell["id"], ())
+        source = "".join(cell["source"])
         if cell["cell_type"] == "markdown":
             yield Block("prose", prose(without_jupyter(source), resolve), cell["id"])
             continue
-        is_whole = any(kind == "whole" for kind, _ in own)
-        if not cell["metadata"] and (code := source if is_whole else shown_code(source)):
-            yield Block("code", coloured(code))
-        yield from _outputs(cell["id"], own, resolve)
+
+        shown = outputs.get(cell["id"], ())
+        is_folded = bool(cell["metadata"])
+        if not is_folded:
+            is_whole = any(kind == "whole" for kind, _ in shown)  # as lesson 00's recorded cells are
+            code = source if is_whole else shown_code(source)
+            if code:
+                yield Block("code", coloured(code))
+        yield from _outputs(cell["id"], shown, resolve)
 
 
 def _without_heading(text: str) -> str:
@@ -114,7 +120,8 @@ def _task(cells: Iterable[Cell], resolve: LinkResolver) -> Iterator[Block]:
 
 
 def _outputs(cell: str, outputs: Sequence[Any], resolve: LinkResolver) -> Iterator[Block]:
-    picture = Markup()
+    """Yield a cell's outputs, whose kinds `lesson/runner.py` names."""
+    picture = Markup()  # comes just before the guess that it belongs to
     for kind, content in outputs:
         if kind == "picture":
             picture = _for_the_page(content, resolve)
@@ -125,8 +132,10 @@ def _outputs(cell: str, outputs: Sequence[Any], resolve: LinkResolver) -> Iterat
             yield Block(kind, content | {"frames": frames}, f"{cell} {content['label']}")
         elif kind == "guess":
             yield Block(kind, {"picture": picture, "question": find_question(content)})
-        elif kind != "whole":
-            yield Block(kind, content if kind == "text" else find_question(content))
+        elif kind in {"quiz", "reveal"}:
+            yield Block(kind, find_question(content))
+        elif kind == "text":
+            yield Block(kind, content)
 
 
 def _for_the_page(html: str, resolve: LinkResolver) -> Markup:
@@ -134,6 +143,8 @@ def _for_the_page(html: str, resolve: LinkResolver) -> Markup:
     html = html.replace(BOARD, str(Markup.escape(f"{request.script_root}/")))
     html = re.sub(r'href="(\w+\.ipynb)"', lambda link: f'href="{resolve(link[1])}"', html)
     html = re.sub(r"\bcell:(\d+)", r"line \1", html)  # a crash test's story names the lines that ran
-    html = re.sub(r'<style onload="[^"]*">', "<style>", html).replace("<iframe ", '<iframe loading="lazy" ')
+    html = re.sub(r'<style onload="[^"]*">', "<style>", html)
+    html = html.replace("<iframe ", '<iframe loading="lazy" ')
+    # What scrolls has to take the focus, or a keyboard can't scroll it.
     html = re.sub(r'<(div|pre) style="([^"]*overflow-x:auto)', r'<\1 tabindex="0" style="\2', html)
     return Markup(html)  # noqa: S704 - made by the kit's own lessons, which escape their texts

@@ -60,7 +60,8 @@ def _without_install_commands(text: str) -> str:
     for extra in ("postgres", "compare", "django"):
         command = install_command(extra)
         for written in (command, escape(command)):
-            text = text.replace(json.dumps(written)[1:-1], f"install the kit with its {extra} extra.")
+            in_json = json.dumps(written).removeprefix('"').removesuffix('"')
+            text = text.replace(in_json, f"install the kit with its {extra} extra.")
     return text
 
 
@@ -80,9 +81,9 @@ def _file_of(name: str) -> Path:
 @cache
 def _version() -> str:
     """Return a hash of everything that an output can depend on."""
-    digest, kit = sha256(), NOTEBOOKS.parent
+    digest = sha256()
     for folder in ("notebooks", "jobqueue", "webui/compare", "exercises/course"):
-        for path in sorted((kit / folder).rglob("*")):
+        for path in sorted((NOTEBOOKS.parent / folder).rglob("*")):
             if path.suffix in {".py", ".ipynb", ".toml", ".json", ".jsonl", ".css"}:
                 digest.update(path.read_bytes())
     return digest.hexdigest()[:16]

@@ -95,9 +95,12 @@ def simulate(settings: LoadSettings, seed: int = 1) -> LoadRun:
         retry_budget=RetryBudget(percent=20, floor=1) if settings.budget else None,
         keep_finished=0,
     )
-    meter, bank = Meter(), Bank(settings, random.Random(seed + 1))  # noqa: S311 - a simulation
+    bank = Bank(settings, random.Random(seed + 1))  # noqa: S311 - a simulation
+    meter = Meter()
     queue.subscribe(meter.count)
-    arrivals, samples = _arrivals(settings, seed), []
+    arrivals = _arrivals(settings, seed)
+    samples = []
+
     for now in range(0, SECONDS * 1000 + 1, TICK_MILLIS):
         clock.advance_to(now)
         for lease, is_answered in bank.ended_calls(now):
@@ -106,8 +109,8 @@ def simulate(settings: LoadSettings, seed: int = 1) -> LoadRun:
             else:
                 queue.fail(lease.job_id, lease.token, "the bank didn't answer in time")
         deadline = now + DEADLINE_MILLIS if settings.deadline else None
-        while arrivals and arrivals[0][0] <= now:
-            queue.submit("pay", tenant=arrivals.popleft()[1], deadline_millis=deadline)
+        while arrivals and arrivals[0].at <= now:
+            queue.submit("pay", tenant=arrivals.popleft().tenant, deadline_millis=deadline)
         if idle := settings.workers - len(bank.calls):
             for lease in queue.poll_many("workers", LEASE_MILLIS, idle):
                 bank.call(lease, now)
@@ -117,12 +120,19 @@ def simulate(settings: LoadSettings, seed: int = 1) -> LoadRun:
     return LoadRun(settings, tuple(samples))
 
 
-def _arrivals(settings: LoadSettings, seed: int) -> deque[tuple[int, str]]:
+class _Arrival(NamedTuple):
+    at: int
+    tenant: str
+
+
+def _arrivals(settings: LoadSettings, seed: int) -> deque[_Arrival]:
     """Return each job's instant and tenant, in order: Poisson arrivals, and the burst."""
-    chance, now = random.Random(seed), 0.0  # noqa: S311 - a simulation
-    arrivals = [(TROUBLE_SECOND * 1000, "acme" if settings.neighbour else "bo")] * settings.burst
-    while (now := now + chance.expovariate(settings.arrivals)) < SECONDS:
-        arrivals.append((round(now * 1000), "bo"))
+    chance = random.Random(seed)  # noqa: S311 - a simulation
+    arrivals = [_Arrival(TROUBLE_SECOND * 1000, "acme" if settings.neighbour else "bo")] * settings.burst
+    second = chance.expovariate(settings.arrivals)
+    while second < SECONDS:
+        arrivals.append(_Arrival(round(second * 1000), "bo"))
+        second += chance.expovariate(settings.arrivals)
     return deque(sorted(arrivals))
 
 
@@ -134,10 +144,13 @@ class Bank:
 
     def __init__(self, settings: LoadSettings, chance: random.Random) -> None:
         self.calls: dict[str, Lease] = {}
-        self._work_millis, self._outage, self._chance = settings.work_millis, settings.outage, chance
+        self._work_millis = settings.work_millis
+        self._outage = settings.outage
+        self._chance = chance
         self._progress = 0.0
-        self._answers: list[tuple[float, str]] = []
-        self._timeouts: deque[tuple[int, str]] = deque()
+        # Each call is in both, by its token. The one that comes up first ends it.
+        self._answers: list[tuple[float, str]] = []  # a heap, by the progress that the call needs
+        self._timeouts: deque[tuple[int, str]] = deque()  # by the instant at which the worker gives up
 
     def call(self, lease: Lease, now: int) -> None:
         """Start an attempt's call."""
@@ -151,10 +164,12 @@ class Bank:
         if now - TICK_MILLIS not in self._outage:
             self._progress += TICK_MILLIS / slowdown(len(self.calls))
         while self._answers and self._answers[0][0] <= self._progress:
-            if lease := self.calls.pop(heapq.heappop(self._answers)[1], None):
+            _, token = heapq.heappop(self._answers)
+            if lease := self.calls.pop(token, None):
                 yield lease, True
         while self._timeouts and self._timeouts[0][0] <= now:
-            if lease := self.calls.pop(self._timeouts.popleft()[1], None):
+            _, token = self._timeouts.popleft()
+            if lease := self.calls.pop(token, None):
                 yield lease, False
 
 
@@ -171,7 +186,7 @@ class Meter:
         self._new: set[str] = set()
         self._retry_at: dict[str, int] = {}
         self._submitted_at: dict[str, int] = {}
-        self._waits: deque[tuple[int, int]] = deque()
+        self._waits: deque[tuple[int, int]] = deque()  # when a job was handed out, and how long it had waited
 
     def count(self, event: Event) -> None:
         """Update the counts from one queue event."""

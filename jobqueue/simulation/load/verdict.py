@@ -3,7 +3,7 @@
 from typing import NamedTuple
 
 from jobqueue.simulation.load.run import LoadRun
-from jobqueue.simulation.load.settings import BANK_CAPACITY, SECONDS, TROUBLE_SECOND
+from jobqueue.simulation.load.settings import BANK_CAPACITY, SECONDS, TROUBLE_SECOND, LoadSettings
 
 KEEPS_UP, RECOVERS, UNFAIR, STUCK = "Keeps up", "Recovers", "Unfair", "Stuck"
 
@@ -31,42 +31,59 @@ def verdict_of(run: LoadRun) -> Verdict:
 
     The verdict also counts the dead letters, since a cure can cause some.
     """
-    settings, samples = run.settings, run.samples
-    peak, dead = max(sample.backlog for sample in samples), samples[-1].dead
-    trend, gone = run.rate("backlog", SECONDS, _LAST_SECONDS), gone_at(run)
+    settings = run.settings
+    gone = gone_at(run)
+    trend = run.rate("backlog", SECONDS, _LAST_SECONDS)
     noticeable = _NOTICEABLE * settings.arrivals
-    if run.rate("dead", SECONDS, _LAST_SECONDS) > noticeable or (gone is None and trend > -noticeable):
+    keeps_dying = run.rate("dead", SECONDS, _LAST_SECONDS) > noticeable
+    backlog_stays = gone is None and trend > -noticeable
+    if keeps_dying or backlog_stays:
         return _stuck(run)
-    deaths = f"{dead:,} jobs die" if dead > 1 else "1 job dies" if dead else "no job dies"
-    slowest = max(sample.slowest_wait_millis for sample in samples)
-    longest = f"{slowest / 1000:.1f} s"
-    if gone == 0 and dead:
-        return Verdict(
-            RECOVERS, f"The backlog stays small, but {deaths}", "they're given up before they pile up"
-        )
+
+    last = run.samples[-1]
+    deaths = _deaths(last.dead)
+    slowest_millis = max(sample.slowest_wait_millis for sample in run.samples)
+    longest = f"{slowest_millis / 1000:.1f} s"
+    if gone == 0 and last.dead:
+        reason = "they're given up before they pile up"
+        return Verdict(RECOVERS, f"The backlog stays small, but {deaths}", reason)
     if gone == 0:
         return Verdict(KEEPS_UP, f"The backlog stays small, and {deaths}", f"the slowest jobs wait {longest}")
     if settings.neighbour:
         order = "tenants take turns" if settings.turns else "jobs run in order of arrival"
-        word = UNFAIR if slowest > _FAIR_WAIT_MILLIS and not settings.turns else RECOVERS
+        word = UNFAIR if slowest_millis > _FAIR_WAIT_MILLIS and not settings.turns else RECOVERS
         return Verdict(word, f"bo waits up to {longest} beside acme's burst, and {deaths}", order)
     if gone is None:
-        left = f"{samples[-1].backlog:,} jobs still wait at {SECONDS} s"
+        left = f"{last.backlog:,} jobs still wait at {SECONDS} s"
         return Verdict(RECOVERS, f"The backlog shrinks by {-trend:.0f} a second, and {deaths}", left)
-    if settings.budget and samples[-1].wasted:
-        reason = f"retries wait their turn, for up to {longest}, so the bank stays fast"
-    elif settings.deadline and dead:
-        reason = "the deadline drops the jobs that the workers can't reach in time"
-    else:
-        reason = f"spare capacity works off a peak of {peak:,} jobs"
-    back = settings.outage.stop // 1000
-    if settings.outage and gone > back:
-        when = f"{gone - back} s after the outage"
-    elif settings.burst and gone > TROUBLE_SECOND:
-        when = f"{gone - TROUBLE_SECOND} s after the burst"
-    else:
-        when = f"at {gone} s"
-    return Verdict(RECOVERS, f"The backlog is gone {when}, and {deaths}", reason)
+    claim = f"The backlog is gone {_recovery_time(settings, gone)}, and {deaths}"
+    return Verdict(RECOVERS, claim, _why_it_recovers(run, longest))
+
+
+def _deaths(dead: int) -> str:
+    if dead == 0:
+        return "no job dies"
+    return "1 job dies" if dead == 1 else f"{dead:,} jobs die"
+
+
+def _recovery_time(settings: LoadSettings, gone: int) -> str:
+    """Return the second `gone` in words, counted from the end of the trouble if that came before it."""
+    bank_back = settings.outage.stop // 1000
+    if settings.outage and gone > bank_back:
+        return f"{gone - bank_back} s after the outage"
+    if settings.burst and gone > TROUBLE_SECOND:
+        return f"{gone - TROUBLE_SECOND} s after the burst"
+    return f"at {gone} s"
+
+
+def _why_it_recovers(run: LoadRun, longest_wait: str) -> str:
+    last = run.samples[-1]
+    if run.settings.budget and last.wasted:
+        return f"retries wait their turn, for up to {longest_wait}, so the bank stays fast"
+    if run.settings.deadline and last.dead:
+        return "the deadline drops the jobs that the workers can't reach in time"
+    peak = max(sample.backlog for sample in run.samples)
+    return f"spare capacity works off a peak of {peak:,} jobs"
 
 
 def gone_at(run: LoadRun) -> int | None:
@@ -82,24 +99,33 @@ def gone_at(run: LoadRun) -> int | None:
 
 
 def _stuck(run: LoadRun) -> Verdict:
-    settings, samples = run.settings, run.samples
-    useful, wasted = (run.rate(total, SECONDS, _LAST_SECONDS) for total in ("done", "wasted"))
-    back = settings.outage.stop // 1000
-    was_healthy = not samples[TROUBLE_SECOND].wasted
-    if not wasted:
-        workers = "1 worker is" if settings.workers == 1 else f"{settings.workers} workers are"
-        reason = f"{workers} too few for this load"
-    elif samples[-1].running <= BANK_CAPACITY and not was_healthy:
-        reason = "the work takes longer than the timeout"
-    elif was_healthy and settings.outage and settings.attempts > 1:
-        reason = "the retries keep the bank too slow to answer"
-    else:
-        reason = "so many calls at once make the bank too slow to answer"
-    if was_healthy and settings.outage and samples[-1].done == samples[back].done:
-        return Verdict(STUCK, f"The bank came back at {back} s, but no job has got through since", reason)
+    settings = run.settings
+    last = run.samples[-1]
+    was_healthy = not run.samples[TROUBLE_SECOND].wasted
+    reason = _why_it_is_stuck(run, was_healthy=was_healthy)
+
+    bank_back = settings.outage.stop // 1000
+    if was_healthy and settings.outage and last.done == run.samples[bank_back].done:
+        return Verdict(STUCK, f"The bank came back at {bank_back} s, but no job has got through since", reason)
+
+    useful = run.rate("done", SECONDS, _LAST_SECONDS)
     if round(useful) < settings.arrivals:
         claim = f"Of {settings.arrivals} new jobs a second, the workers finish {useful:.0f}"
     else:
-        claim = f"The backlog is still {samples[-1].backlog:,} at {SECONDS} s"
-    deaths = f", and {samples[-1].dead:,} have died" if samples[-1].dead > 1 else ""
-    return Verdict(STUCK, claim + deaths, reason)
+        claim = f"The backlog is still {last.backlog:,} at {SECONDS} s"
+    if last.dead > 1:
+        claim += f", and {last.dead:,} have died"
+    return Verdict(STUCK, claim, reason)
+
+
+def _why_it_is_stuck(run: LoadRun, *, was_healthy: bool) -> str:
+    """Return the cause. `was_healthy` says that no attempt failed before the trouble began."""
+    settings = run.settings
+    if not run.rate("wasted", SECONDS, _LAST_SECONDS):
+        workers = "1 worker is" if settings.workers == 1 else f"{settings.workers} workers are"
+        return f"{workers} too few for this load"
+    if run.samples[-1].running <= BANK_CAPACITY and not was_healthy:
+        return "the work takes longer than the timeout"
+    if was_healthy and settings.outage and settings.attempts > 1:
+        return "the retries keep the bank too slow to answer"
+    return "so many calls at once make the bank too slow to answer"

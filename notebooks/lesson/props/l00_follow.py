@@ -56,14 +56,18 @@ def follow(queue: JobQueue, job: str, until: str = "") -> None:
     """
     from IPython.display import display  # noqa: PLC0415 - only a notebook calls this
 
-    deadline, output, drawn = time.monotonic() + _LONGEST_SECONDS, None, None
+    deadline = time.monotonic() + _LONGEST_SECONDS
+    output = None
+    drawn = None
     while True:
         has_worker = any(worker.is_running for worker in WORKERS.values())
         seen = queue.view(job)
         moment = _moment(queue, seen)
         has_ended = seen.status not in {JobStatus.PENDING, JobStatus.RUNNING}
         is_stuck = seen.status is JobStatus.PENDING and not has_worker
-        is_over = has_ended or is_stuck or bool(until and until in "\n".join([*moment.attempts, *moment.log]))
+        has_said_it = bool(until) and until in "\n".join([*moment.attempts, *moment.log])
+        is_over = has_ended or is_stuck or has_said_it
+
         if shell() is None:
             if is_over:
                 print(draw(moment).text)
@@ -123,11 +127,12 @@ def _sentence(attempt: Attempt, *, is_last: bool, seen: JobView) -> str:
         return f"attempt {attempt.attempt} {attempt.outcome}."
     failed = f"attempt {attempt.attempt} failed: {attempt.error.partition(':')[0]}."
     if is_last and seen.status is JobStatus.DEAD:
-        cure = (
-            " The worker's log below has the whole error."
+        if seen.dead_reason == "permanent":
+            return f"{failed} The job is dead."
+        return (
+            f"{failed} The job is dead. The worker's log below has the whole error."
             f' Fix the cause, and run `worker.restart()` and `queue.retry_dead("{seen.id}")`.'
         )
-        return f"{failed} The job is dead.{cure * (seen.dead_reason != 'permanent')}"
     if is_last and attempt.ended_at is not None:
         _BACKOFFS[attempt] = seen.next_run_at - attempt.ended_at
     return f"{failed} Next try in {_BACKOFFS[attempt] / 1000:g} s." if attempt in _BACKOFFS else failed
@@ -150,7 +155,10 @@ def _worker(seen: JobView) -> list[str]:
 def _about(job: str, log: list[str]) -> list[str]:
     """Return the lines of a worker's log from its first lease of this job onwards."""
     lines = list(log)  # the worker may be writing
-    return lines[next((at for at, line in enumerate(lines) if line.startswith(f"{job} leased")), len(lines)) :]
+    for place, line in enumerate(lines):
+        if line.startswith(f"{job} leased"):
+            return lines[place:]
+    return []
 
 
 def draw(moment: Moment) -> Shown:

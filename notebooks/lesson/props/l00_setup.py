@@ -27,8 +27,10 @@ class Finding(NamedTuple):
 
 def two_requests(mail_millis: int, *, work: str = "sends the email", icon: str = "mail") -> Shown:
     """Draw a request that does slow work itself, and one that leaves it to a worker."""
-    save, mail = Bar("plain", 0, _SAVE_MILLIS, "save"), Bar("run", _SAVE_MILLIS, _SAVE_MILLIS + mail_millis, "")
-    page, later = ("ok", "✓ page"), mail._replace(words=f"the worker {work}")
+    save = Bar("plain", 0, _SAVE_MILLIS, "save")
+    mail = Bar("run", _SAVE_MILLIS, _SAVE_MILLIS + mail_millis, "")
+    later = mail._replace(words=f"the worker {work}")
+    page = ("ok", "✓ page")
     rows = [
         Lane(
             "person",

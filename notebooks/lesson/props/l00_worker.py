@@ -82,7 +82,10 @@ class WorkerProcess:
             errors="replace",
             start_new_session=True,  # Jupyter's stop button interrupts the cell, not the worker
         )
-        self.log, self.was_killed, self._has_exited = [], False, threading.Event()
+        # New objects: the last process's reader can still be writing to the old ones.
+        self.log = []
+        self._has_exited = threading.Event()
+        self.was_killed = False
         has_answered = threading.Event()
         reading = (self._process, self.log, has_answered, self._has_exited)
         threading.Thread(target=_read, args=reading, daemon=True).start()
@@ -111,7 +114,9 @@ class WorkerProcess:
         """End the process at once, as a power cut would. It reports nothing to the queue."""
         if self._process is None:
             return
-        process, self._process, self.was_killed = self._process, None, True
+        process = self._process
+        self._process = None
+        self.was_killed = True
         process.kill()
         if process.stdin:
             process.stdin.close()  # on Windows, `kill` can reach only a launcher in front of Python

@@ -92,7 +92,8 @@ def listen() -> None:
         headers["eta"] = None  # a retry comes at once: nobody wants to watch a backoff of a minute
         if headers["id"] not in SUBMITTED:  # else it's a retry
             SUBMITTED[headers["id"]] = threading.Event()
-            arguments = [*map(repr, body[0]), *(f"{name}={value!r}" for name, value in body[1].items())]
+            positional, named, *_rest = body
+            arguments = [*map(repr, positional), *(f"{name}={value!r}" for name, value in named.items())]
             note("ready", f"submits {sender.rpartition('.')[2]}({', '.join(arguments)})")
 
     def submitted(headers: Any, **_: Any) -> None:
@@ -134,10 +135,14 @@ def place_order() -> dict[str, Any]:
     view = import_module("shop.views").place_order
     listen()
     if app:
-        app.backend, app.amqp.producer_pool.acquire().release()
+        # Celery sets these up on first use, which must not count as the view's time.
+        _ = app.backend
+        app.amqp.producer_pool.acquire().release()
     if app and ASKED["worker"] != "off":
         RUNNING.enter_context(start_worker(app, perform_ping_check=False))
-    request, began = RequestFactory().post("/", {"email": "ada@example.com"}), time.monotonic()
+
+    request = RequestFactory().post("/", {"email": "ada@example.com"})
+    began = time.monotonic()
     try:
         view(request)
         note("ok", "returns the page")
@@ -159,7 +164,8 @@ def crash_test() -> dict[str, Any]:
     set_up("django.core.mail.backends.locmem.EmailBackend")
     found = list(vars(import_module("shop.tests")).values())
     tests = [test.report for test in found if hasattr(test, "report")]
-    for case in (one for one in found if isinstance(one, type) and one.__module__ == "shop.tests"):
+    cases = [value for value in found if isinstance(value, type) and value.__module__ == "shop.tests"]
+    for case in cases:
         tests += [
             partial(test.report, case(name)) for name, test in vars(case).items() if hasattr(test, "report")
         ]

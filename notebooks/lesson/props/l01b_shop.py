@@ -82,12 +82,15 @@ class DjangoShop:
         rows = {"view": ["code", "The view"], "worker": ["job", "The worker"]}
         for number, (who, look, words) in enumerate(found["steps"], start=1):
             rows[who].append(f"{look}: {number}. {words}")
-        _, _, *worked = rows["worker"]
-        left = [rows["view"], *[rows["worker"]] * bool(worked)]
+        left = [rows["view"]]
+        if any(who == "worker" for who, _, _ in found["steps"]):
+            left.append(rows["worker"])
         if found["states"]:
             left.append(["store", "Result backend", *found["states"]])
-        has_failed = any(step[:2] == ["view", "dead"] for step in found["steps"])
-        page, emails = "an error page" if has_failed else "the page", found["emails"]
+
+        has_failed = any(who == "view" and look == "dead" for who, look, _ in found["steps"])
+        page = "an error page" if has_failed else "the page"
+        emails = found["emails"]
         inbox = {0: "no email", 1: "1 email"}.get(emails, f"{emails} emails")
         right = [["person", "Ada", f"gets {page} after {found['seconds']} s"], ["mail", "Her inbox", inbox]]
         drawn = setup({"left": left, "right": right, "titles": ["What ran, in this order", "What Ada sees"]})
@@ -151,8 +154,10 @@ def _in_a_process(asked: dict[str, Any], folder: Path) -> str:
     if (folder / "result.json").exists():
         return ""
     said = done.stderr.decode(errors="replace").strip()
-    own = max(said.find(f'  File "{folder}'), 0) or said.rfind("\n") + 1
-    return f"The shop didn't run:\n{said[own:].replace(f'{folder}{os.sep}', '')}"
+    start = said.find(f'  File "{folder}')
+    if start <= 0:  # no line of the learner's is in the traceback, so only the error is shown
+        start = said.rfind("\n") + 1
+    return "The shop didn't run:\n" + said[start:].replace(f"{folder}{os.sep}", "")
 
 
 def why_not_live() -> str:

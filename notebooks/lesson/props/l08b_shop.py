@@ -85,7 +85,7 @@ def without_advice(report: "Report") -> "Report":
         def _notes(self, story: Any) -> list[str]:  # noqa: ARG002 - as in `Report`
             return []
 
-    return StoryOnly(**{one.name: getattr(report, one.name) for one in fields(report)})
+    return StoryOnly(**{field.name: getattr(report, field.name) for field in fields(report)})
 
 
 def verdict(report: "Report") -> Shown:

@@ -92,7 +92,8 @@ class Sessions:
 
     def close(self) -> None:
         """End all sessions."""
-        for who in sorted(self._sessions, key="setup".__eq__):  # which ends the others, and so comes last
+        # The session "setup" ends the others, so it comes last.
+        for who in sorted(self._sessions, key=lambda name: name == "setup"):
             self._end(who)
 
     def say(
@@ -118,7 +119,7 @@ class Sessions:
 
     def table(self) -> Shown:
         """Draw the committed rows of `jobs` and their locks, beside the statements since the last drawing."""
-        drawn = max(place for place, step in enumerate(self.steps) if step[0] in {"begin", _TABLE})
+        drawn = max(place for place, (who, _, _) in enumerate(self.steps) if who in {"begin", _TABLE})
         said = self.steps[drawn + 1 :]
         found = self._locks() if self._recording is None else self._recorded(_TABLE, "")
         self.steps.append([_TABLE, "", found])
@@ -126,7 +127,7 @@ class Sessions:
 
     def _locks(self) -> str:
         """Return each row's number, status, worker and lock holder, as JSON."""
-        names = {one.info.backend_pid: who for who, one in self._sessions.items()}
+        names = {session.info.backend_pid: who for who, session in self._sessions.items()}
         rows = self._session("setup").execute(_LOCKS).fetchall()
         return json.dumps(
             [[str(number), status, worker, names.get(pid, "")] for number, status, worker, pid in rows]
@@ -190,7 +191,8 @@ class Sessions:
         def work(name: str) -> int:
             claimed = 0
             while time.monotonic() < until:
-                claimed += self._run(name, claim).isdigit()
+                if self._run(name, claim).isdigit():
+                    claimed += 1
             return claimed
 
         with ThreadPoolExecutor(workers) as threads:
@@ -219,10 +221,11 @@ class Sessions:
     @staticmethod
     def _since(steps: Sequence[Sequence[str]]) -> list[list[str]]:
         """Return the session and statement of each step since the table was last set up."""
-        begun = max((place for place, step in enumerate(steps) if step[0] == "begin"), default=-1)
-        return [list(step[:2]) for step in steps[begun + 1 :] if step[0] != _TABLE]
+        begun = max((place for place, (who, _, _) in enumerate(steps) if who == "begin"), default=-1)
+        return [[who, sql] for who, sql, _ in steps[begun + 1 :] if who != _TABLE]
 
     def _run_waiting(self, who: str, sql: str, values: Sequence[object], other: str, says: str) -> str:
+        """Run a statement in a thread. If it waits for the session `other`, that one runs `says`."""
         waiter, holder = (self._session(name).info.backend_pid for name in (who, other))
         self._run(who, "SET lock_timeout = '5s'")
         waited = ""

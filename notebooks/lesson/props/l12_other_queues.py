@@ -80,7 +80,7 @@ def real_task(system: str) -> Shown:
 
 
 def real_runs(story: str, *, safer: bool = False) -> Drag:
-    """Show a slider over the queue systems, with each one's recorded run of this experiment."""
+    """Let the reader choose a queue system, and show its recorded run of this experiment."""
     systems = _module("systems").SYSTEMS
 
     def draw(name: str) -> RealRun:
@@ -98,7 +98,9 @@ def all_real_runs() -> Shown:
         for title, runs in table.items()
     ]
     grid = tag("table", raw="".join(tag("tr", raw=row) for row in rows), style=_GRID)
-    safer = [f"{one.title}, safer: it {one.safer_words}." for one in _module("systems").SYSTEMS.values()]
+    safer = [
+        f"{system.title}, safer: it {system.safer_words}." for system in _module("systems").SYSTEMS.values()
+    ]
     note = (
         "Recorded runs; `jobkit compare` names the versions. *: the zombie's result replaces the new holder's. "
         f"“Stuck”: not handed out again in the {_module('driver').WATCH_SECONDS} s that we watched."

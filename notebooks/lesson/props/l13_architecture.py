@@ -43,19 +43,16 @@ _SUMMARY = (
 
 def architecture() -> Shown:
     """Draw the parts of the design, and number the steps of one job."""
-    parts = [
-        *(_frame(_MIDDLE + shift, _CENTRE - shift, "ours") for shift in (12, 6)),
-    ]
+    # Two frames peek out from behind the partitions' box, to show that there are several.
+    parts = [_frame(_MIDDLE + shift, _CENTRE - shift, "ours") for shift in (12, 6)]
     for x, y, owner, (name, *lines) in _BOXES:
         middle = x + _BOX_WIDTH // 2
         parts += [_frame(x, y, owner), _text(name, middle, y + 24, "middle", "ar-text ar-name")]
         parts += [_text(line, middle, y + 45 + 18 * row, "middle") for row, line in enumerate(lines)]
     for start, end, label, (x, y, anchor) in _ARROWS:
         spacing = 26 if start[1] == end[1] else 18  # a level arrow runs between its two lines
-        parts += [
-            _arrow(start, end),
-            *(_text(line, x, y + spacing * row, anchor) for row, line in enumerate(label)),
-        ]
+        parts.append(_arrow(start, end))
+        parts += [_text(line, x, y + spacing * row, anchor) for row, line in enumerate(label)]
     parts.append(_text("Dashed: not part of the queue.", _LEFT, _HEIGHT - 22, "start"))
     svg = frame(parts, _WIDTH, _HEIGHT, _SUMMARY, _STYLE)
     return Shown(picture(svg), _SUMMARY)
@@ -71,6 +68,11 @@ def _text(words: str, x: int, y: int, anchor: str, cls: str = "ar-text") -> str:
 
 def _arrow(start: tuple[int, int], end: tuple[int, int]) -> str:
     """Draw a horizontal or vertical arrow."""
-    dx, dy = ((to > at) - (to < at) for at, to in zip(start, end, strict=True))
-    barbs = "".join(f"M{end[0]} {end[1]}l{-9 * dx + side * dy} {-9 * dy + side * dx}" for side in (-5, 5))
-    return tag("path", cls="ar-arrow", d=f"M{start[0]} {start[1]}L{end[0]} {end[1]}{barbs}")
+    start_x, start_y = start
+    tip_x, tip_y = end
+    length = abs(tip_x - start_x) + abs(tip_y - start_y)
+    dx = (tip_x - start_x) // length
+    dy = (tip_y - start_y) // length
+    # Each barb goes 9 back from the tip, and 5 to one side.
+    barbs = "".join(f"M{tip_x} {tip_y}l{-9 * dx + side * dy} {-9 * dy + side * dx}" for side in (-5, 5))
+    return tag("path", cls="ar-arrow", d=f"M{start_x} {start_y}L{tip_x} {tip_y}{barbs}")

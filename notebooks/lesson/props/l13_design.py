@@ -78,7 +78,8 @@ class Finished(Shown):
     def __init__(self, answer: Shown, number: int, stage: Stage) -> None:
         how = f"Which points did you make? To tick 1 and 3, run: interview.covered({number}, 1, 3)"
         super().__init__(answer.html + tag("small", how), f"{answer.text}\n{how}")
-        self._answer, self._stage = answer, stage
+        self._answer = answer
+        self._stage = stage
 
     def checklist(self) -> Any:
         """Return the checkboxes as a widget."""
@@ -123,8 +124,11 @@ class DesignRound:
     def begin(self, number: int) -> Shown:
         """Start a stage's clock, or restart it."""
         stage = self._stage(number)
-        stage.began_at, stage.took_minutes = self._now(), None
-        title, minutes = f"Stage {number}: {stage.words['title']}", stage.words["minutes"]
+        stage.began_at = self._now()
+        stage.took_minutes = None
+
+        title = f"Stage {number}: {stage.words['title']}"
+        minutes = stage.words["minutes"]
         style = "font-size:1.8em;font-variant-numeric:tabular-nums"
         face = tag("div", f"{minutes}:00 left", role="timer", style=style, **{"data-minutes": minutes})
         html = card([tag("b", title), face, tag("style", raw=" ", onload=_TICKS)])
@@ -136,7 +140,8 @@ class DesignRound:
         While a number is still `...`, the clock runs on and the worked answer stays folded.
         """
         stage = self._stage(number)
-        asked, answer = stage.words["numbers"], _worked_answer(stage.words)
+        asked = stage.words["numbers"]
+        answer = _worked_answer(stage.words)
         if unknown := sorted(set(numbers) - set(asked)):
             raise WrongNameError(f"Stage {number} asks for {', '.join(asked)}, not for {', '.join(unknown)}.")
         given = {name: value for name, value in numbers.items() if isinstance(value, int | float)}
@@ -172,10 +177,10 @@ class DesignRound:
     def follow_ups(self) -> Shown:
         """Show the follow-up questions, each with three folded answers."""
         cards, lines = [], []
-        for one in self._words["follow_ups"]:
-            depths = [_folded(depth.capitalize(), _paragraph(one[depth])) for depth in DEPTHS]
-            cards.append(card([tag("b", one["question"]), *depths]))
-            lines += [one["question"], *(f"  {depth}: {one[depth]}" for depth in DEPTHS)]
+        for follow_up in self._words["follow_ups"]:
+            depths = [_folded(depth.capitalize(), _paragraph(follow_up[depth])) for depth in DEPTHS]
+            cards.append(card([tag("b", follow_up["question"]), *depths]))
+            lines += [follow_up["question"], *(f"  {depth}: {follow_up[depth]}" for depth in DEPTHS)]
         return Shown("".join(cards), "\n".join(lines))
 
     def score(self) -> Shown:
@@ -183,10 +188,12 @@ class DesignRound:
         rows = [("Stage", "Time", "Numbers", "Points", "Lessons to revisit")]
         reached = possible = 0
         for stage in self._stages:
-            right, numbers, points = sum(stage.right.values()), stage.words["numbers"], stage.words["points"]
+            numbers = stage.words["numbers"]
+            points = stage.words["points"]
+            right = list(stage.right.values()).count(True)
             missed = [point for place, point in enumerate(points, start=1) if place not in stage.covered]
             missed += [wanted for name, wanted in numbers.items() if not stage.right.get(name)]
-            lessons = ", ".join(sorted({one["lesson"] for one in missed}))
+            lessons = ", ".join(sorted({topic["lesson"] for topic in missed}))
             counts = f"{right} of {len(numbers)}", f"{len(stage.covered)} of {len(points)}"
             rows.append((stage.words["title"], stage.time_used, *counts, lessons or "none"))
             reached += right + len(stage.covered)
@@ -220,11 +227,9 @@ def _verdict(name: str, given: float, wanted: Mapping[str, Any]) -> str:
         why = next((f"{words} " for value, words in wanted.get("also", []) if _is_near(given, value)), "")
         return f"✓ `{name}`: {why}{wanted['working']}"
     slips = [*wanted.get("slips", [])]
-    slips += [
-        (value, f"That's off by a factor of {factor:,}: check the units.")
-        for factor in (10**3, 10**6, 10**9)
-        for value in (wanted["answer"] * factor, wanted["answer"] / factor)
-    ]
+    for factor in (10**3, 10**6, 10**9):
+        units = f"That's off by a factor of {factor:,}: check the units."
+        slips += [(wanted["answer"] * factor, units), (wanted["answer"] / factor, units)]
     why = next((f"{words} " for value, words in slips if _is_near(given, value)), "")
     return f"✗ `{name}`: you said {given:,}. {why}{wanted['working']}"
 

@@ -33,7 +33,8 @@ class Partitions(Shown):
     def __init__(self, route: Callable[[int, int], int], count: int = 5, **options: Any) -> None:
         self._clock = ManualClock()
         self._queues = [JobQueue(self._clock, RetryPolicy(3, 1000, 60_000), **options) for _ in range(count)]
-        self.longest_wait_millis = self.refused = 0
+        self.longest_wait_millis = 0
+        self.refused = 0
         for second in range(SECONDS):
             self._clock.advance_to(1000 * second)
             for job, tenant in enumerate(ARRIVALS, start=second * len(ARRIVALS)):
