@@ -58,14 +58,14 @@ def test_the_fluid_approximation_matches_the_simulation():
 
 @pytest.mark.slow
 def test_more_workers_make_more_calls_and_jitter_makes_no_fewer():
-    cures = after(CAPACITY, "budget")["cures"]
+    cures = after(CAPACITY, "storm-settings", "budget")["cures"]
     failed = {name: lesson.load("storm", **changes).samples[-1].wasted for name, changes in cures.items()}
     assert failed["200 workers"] > failed["none"] > 10 * failed["retry budget"]
     assert failed["jitter"] == pytest.approx(failed["none"], rel=0.02)
 
 
 def test_a_dispatch_limit_spares_the_bank_and_recovers_by_one_a_second():
-    without, limited = after(CAPACITY, "dispatch")["called"].values()
+    without, limited = after(CAPACITY, "limit", "dispatch", "dispatch-chart")["called"].values()
     assert 4 * sum(limited[3:12]) < sum(without[3:12])
     assert {later - earlier for earlier, later in pairwise(limited[12:])} == {1}
     assert sum(limited[12:]) < sum(without[12:]), "the price: the backlog lasts longer"
@@ -84,14 +84,14 @@ def test_amplification_rises_without_a_dead_letter():
 
 
 def test_each_cure_starts_the_payment_sooner():
-    waits = after(RUNNING, "cures-wait", "cures")["waits"]
+    waits = after(RUNNING, "figures", "export", "cures-wait", "cures")["waits"]
     assert waits == {"no cure": 18_000, "reserve": 0, "bound": 3000, "preempt": 0}
 
 
 @pytest.mark.slow
 def test_the_sentinel_shows_which_weights_starve_the_low_band():
     sentinel_waits = after(RUNNING, "sentinel-age")["sentinel_waits"]
-    most = int(re.search(r"Up to (\d+) : 2 : 1", prose(RUNNING))[1])
+    most = int(re.search(r"With (\d+) : 2 : 1", prose(RUNNING))[1])
     stops = re.search(r"\[([\d, ]+)\], words", code_cells(RUNNING)["sentinel"])[1]
     for high in (3, *map(int, stops.split(","))):
         waits = sentinel_waits("H" * high + "NNL")

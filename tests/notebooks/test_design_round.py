@@ -105,6 +105,21 @@ def test_without_numbers_the_answer_stays_folded_and_the_clock_runs_on():
     assert "Time: 9 of 7 min" in interview.finish(2, **right_numbers(2)).text
 
 
+def test_a_stage_that_is_begun_again_is_timed_again():
+    now = [0]
+    interview = lesson.DesignRound(lambda: now[0])
+    for minutes in (9, 3):
+        interview.begin(2)
+        now[0] += 60 * minutes
+        assert f"Time: {minutes} of 7 min" in interview.finish(2, **right_numbers(2)).text
+
+
+@pytest.mark.parametrize(("slots", "mark"), [(1799, "✗"), (1800, "✓"), (2200, "✓"), (2201, "✗")])
+def test_within_a_tenth_is_right(slots, mark):
+    said = lesson.DesignRound().finish(2, **right_numbers(2) | {"worker_slots": slots}).text
+    assert f"{mark} `worker_slots`" in said
+
+
 def test_only_the_first_number_counts_and_ticks_add_to_it():
     interview = lesson.DesignRound()
     assert interview.score().text.startswith("Your score: 0 of 33.")

@@ -3,6 +3,7 @@
 import subprocess
 import sys
 
+import lesson
 import pytest
 
 from tests.notebooks.conftest import code_cells, prose, run
@@ -38,6 +39,16 @@ def test_a_receipt_arrives_at_least_once(expected, failure):
     session.run("mail", code_cells(NAME)["mail"].replace("== 1", expected))
     story = session.shown["mail"][0].story
     assert (story and str(story.failure)) == failure
+
+
+def test_a_lock_is_free_at_the_instant_of_its_timeout():
+    now = [0]
+    cache = lesson.Cache(lambda: now[0])
+    assert cache.lock("order", 10)
+    now[0] = 9
+    assert not cache.lock("order", 10)
+    now[0] = 10
+    assert cache.lock("order", 10)
 
 
 def test_a_record_that_is_read_too_late_cures_nothing(in_order):

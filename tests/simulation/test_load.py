@@ -5,7 +5,7 @@ from functools import cache
 
 import pytest
 
-from jobqueue.simulation.load import PRESETS, LoadSettings, simulate, verdict_of
+from jobqueue.simulation.load import PRESETS, LoadRun, LoadSettings, Sample, simulate, verdict_of
 from jobqueue.simulation.load.run import _arrivals
 
 
@@ -78,3 +78,30 @@ def test_a_wait_of_more_than_two_seconds_beside_a_neighbour_is_unfair(wait, word
     run = run_of("noisy")
     samples = [sample._replace(slowest_wait_millis=wait) for sample in run.samples]
     assert verdict_of(replace(run, samples=samples)).word == word
+
+
+def with_a_backlog(jobs, until_second, **settings):
+    """Return a made-up run in which jobs wait from 20 s on, and none does from `until_second` on."""
+    idle = Sample(*[0] * len(Sample._fields))
+    samples = [idle._replace(new=jobs) if 20 <= second < until_second else idle for second in range(121)]
+    return LoadRun(LoadSettings(**settings), tuple(samples))
+
+
+@pytest.mark.parametrize(
+    ("until_second", "settings", "when"),
+    [
+        (47, {"outage_millis": 10_000}, "17 s after the outage"),
+        (31, {"outage_millis": 10_000}, "1 s after the outage"),
+        (30, {"outage_millis": 10_000}, "at 30 s"),
+        (47, {"burst": 100}, "27 s after the burst"),
+        (47, {}, "at 47 s"),
+    ],
+)
+def test_the_recovery_time_counts_from_the_end_of_the_trouble(until_second, settings, when):
+    verdict = verdict_of(with_a_backlog(100, until_second, **settings))
+    assert verdict.claim == f"The backlog is gone {when}, and no job dies"
+
+
+@pytest.mark.parametrize(("jobs", "word"), [(30, "Keeps up"), (31, "Recovers")])
+def test_a_backlog_is_more_than_a_seconds_arrivals(jobs, word):
+    assert verdict_of(with_a_backlog(jobs, 40, arrivals=30)).word == word

@@ -9,7 +9,8 @@ import pytest
 
 from jobqueue.simulation.load import PRESETS, simulate
 from webui import background, create_app
-from webui.load import runs
+from webui.load import drawing, runs
+from webui.load.controls import CONTROLS
 
 
 @pytest.fixture
@@ -70,3 +71,21 @@ def test_a_class_shares_one_computation_and_other_pages_go_on_meanwhile(monkeypa
     monkeypatch.setattr(background, "PATIENCE_SECONDS", 60)
     assert "Keeps up" in lab.get("/load?preset=steady&arrivals=5").text
     assert asked == [run.settings]
+
+
+def test_the_bank_is_down_from_the_outages_first_second_up_to_its_end():
+    frames = drawing.frames_of(runs.preset_run(PRESETS["storm"].settings))
+    assert [second for second, frame in enumerate(frames) if frame["bank"] == "is down"] == [*range(20, 30)]
+
+
+@pytest.mark.parametrize(("preset", "curve"), [("storm", "wasted"), ("outage", "good")])
+def test_the_run_before_shows_all_attempts_if_it_was_stuck_and_else_the_useful_ones(preset, curve):
+    run = runs.preset_run(PRESETS[preset].settings)
+    paths = dict(re.findall(r'ch-curve ch-(\w+)" d="([^"]+)"', drawing.charts_of(run, run, 0)["work"]))
+    assert paths["before"] == paths[curve]
+    assert paths["good"] != paths["wasted"]
+
+
+def test_a_control_shows_milliseconds_as_seconds():
+    shown = {control.name: control.shown(PRESETS["storm"].settings) for control in CONTROLS}
+    assert (shown["work_millis"], shown["arrivals"], shown["jitter"]) == ("0.4 s", "30/s", "off")

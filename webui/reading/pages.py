@@ -63,7 +63,7 @@ def lesson(name: str) -> Response:
         idea=idea,
         title=title,
         facts=prose(facts, resolve_link),
-        opening=prose(opening.removeprefix("## The question"), resolve_link),
+        opening=prose(opening, resolve_link),
         blocks=list(blocks(written[1:], outputs or {}, resolve_link)),
         is_running=outputs is None,
         failure=failure,
