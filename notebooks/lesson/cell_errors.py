@@ -27,6 +27,8 @@ _OF_THE_MACHINE = (ImportError, OSError, MemoryError)
 """Errors caused by the machine, not by the order of cells. A plain `RuntimeError` counts as one too."""
 _STARTS_AFRESH = re.compile(r"^(import lesson|\w+ = JobQueue\()", re.MULTILINE)
 """Matches a cell that starts a lesson or makes a new queue. What ran before it no longer matters."""
+_STANDS_APART = re.compile(r"\A# (Guess|Compare|Draw)\b|lesson\.(play|own|drag|quiz|mission|read_more)\(")
+"""Matches a cell that leaves the lesson's story alone, such as a question, a slider or an optional task."""
 _FAILED: set[int] = set()
 """The places, in the kernel's history, of the cells that failed."""
 
@@ -137,7 +139,9 @@ def disorder(ran: Sequence[str]) -> str | None:
 
 
 def _only_shows(source: str) -> bool:
-    """Return whether all that a cell does is to ask, to draw, or to show a variable."""
+    """Return whether all that a cell does is to ask, to draw, or to run something of its own."""
+    if _STANDS_APART.search(source):
+        return True
     try:
         statements = ast.parse(source).body
     except SyntaxError:  # a cell with a magic

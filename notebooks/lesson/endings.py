@@ -17,7 +17,6 @@ from lesson.cell_errors import CLOCK_ERROR, disorder, explain_order
 from lesson.display import GO_ON
 
 _LEASE_FIELDS = {field.name for field in fields(Lease)}
-_SPEAKERS = {"jobqueue": "The queue", "lesson": "The lesson's helper"}
 _MOST_JOBS = 3
 """How many jobs an explanation names."""
 _ENDS_HERE = "So the story ends here. To go on, undo your change and choose *Run, Run All Cells*."
@@ -45,7 +44,8 @@ def explain(error: BaseException, ran: Sequence[str]) -> str | None:
     what_happened = empty_poll or _refusal(error)
     if what_happened is None:
         return explain_order(error, ran)
-    if wrong_order := disorder(ran):
+    depends_on_state = empty_poll or isinstance(error, JobQueueError)  # a bad argument is bad in any order
+    if depends_on_state and (wrong_order := disorder(ran)):
         return f"{what_happened} {wrong_order} To go on, {GO_ON}."
     return f"{empty_poll} {_ENDS_HERE}" if empty_poll else what_happened
 
@@ -74,8 +74,9 @@ def _refusal(error: BaseException) -> str | None:
         return " ".join([f"The assertion failed: {str(error) or 'it has no message'}.", *error.__notes__])
     frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
     package = frames[-1].f_globals.get("__name__", "").partition(".")[0] if frames else ""
-    if package in _SPEAKERS and isinstance(error, JobQueueError | ValueError | TypeError):
-        return f"{_SPEAKERS[package]} raised `{type(error).__name__}`: {str(error).rstrip('.')}."
+    if package in {"jobqueue", "lesson"} and isinstance(error, JobQueueError | ValueError | TypeError):
+        who = "The queue" if isinstance(error, JobQueueError) else "The kit"
+        return f"{who} raised `{type(error).__name__}`: {str(error).rstrip('.')}."
     return None
 
 

@@ -243,7 +243,7 @@ def test_the_order_is_blamed_only_if_it_is_the_cause():
 
 
 def test_a_refusal_is_a_sentence_and_a_learners_own_mistake_keeps_its_traceback():
-    assert explanation(QUEUE, "queue.poll('A', 0)").startswith("The queue raised `ValueError`: lease_millis")
+    assert explanation(QUEUE, "queue.poll('A', 0)").startswith("The kit raised `ValueError`: lease_millis")
     assert explanation(QUEUE, "queue.cancel('J9')").startswith("The queue raised `UnknownJobError`")
     assert explanation(QUEUE, "int('five')") is None
     assert explanation(QUEUE, TAKEN, "mine = None\nmine.token") is None

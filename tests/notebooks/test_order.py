@@ -32,6 +32,14 @@ def test_top_to_bottom_is_never_the_wrong_order(name):
     assert [cell for place, cell in enumerate(cells) if disorder(cells[: place + 1])] == []
 
 
+def test_a_skipped_task_or_a_repeated_reveal_is_no_wrong_order_and_a_skipped_step_is():
+    cells = code_cells("04_backoff_and_jitter")
+    story = ["imports", "fails", "work", "second-fails", "second-reveal", "second-reveal", "until-through"]
+    assert disorder([cells[cell] for cell in [*story, "long-outage"]]) is None
+    story.remove("work")
+    assert "out of order" in disorder([cells[cell] for cell in story])
+
+
 def test_the_clock_is_explained_in_seconds():
     assert reasons(*zombies("imports", "a-polls", "at-lease-end", "b-polls", "at-lease-end")) == [
         "This cell belongs at 30.0 s, but the clock is already at 31.0 s: a cell ran twice or too early."
