@@ -55,6 +55,7 @@ class Connections:
         self._local = threading.local()
         self._clock = MonotonicClock()
         self._next_try = 0
+        self._polls_in_fair_order = False  # known from the first poll on
         self.first = first
         self.all = [first]
         schedule = first.session.schedule
@@ -137,6 +138,8 @@ class Connections:
         return self.first.session.dispatcher.listening
 
     def _choose(self, access: Access) -> Connection:
+        if access.polls and not self._is_plain:
+            self._polls_in_fair_order = True
         if self._needs_first(access):
             return self.first
         # With several connections, keep the first free for fair polls, so that they don't wait for reports.
@@ -145,7 +148,9 @@ class Connections:
             still_open = [connection for connection in choices if connection.is_open]
             return min(still_open, key=_load, default=self.first)
         chosen = min(choices, key=_load)
-        if chosen.users and len(self.all) < self._most:
+        # A read can wait for a frozen client's job, so it doesn't take the connection that polls either.
+        would_hold_up_polls = access.reads and chosen is self.first and self._polls_in_fair_order
+        if (chosen.users or would_hold_up_polls) and len(self.all) < self._most:
             chosen = self._connect()
             chosen.now = self.first.now
             self.all.append(chosen)

@@ -279,7 +279,9 @@ class DurableStore:
             if session.begin_to_write():
                 continue
             due = session.lock_due(now)
-            if not due:  # others have locked them all; the prefetch has locked the jobs of this call
+            if not due:  # others have locked them all
+                if session.wait_for_own_job():
+                    continue
                 return
 
             yield from self._due_at_once(due, now)

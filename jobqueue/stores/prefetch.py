@@ -66,17 +66,17 @@ AT_NEXT = prefetch_of(
 )
 
 
-def statement_for(access: Access, dialect: Dialect, *, writes: bool, draws: bool) -> tuple[str, dict[str, Any]]:
+def statement_for(access: Access, dialect: Dialect, *, locks: bool, draws: bool) -> tuple[str, dict[str, Any]]:
     """Return the prefetch statement for this kind of access, and its parameters.
 
     Args:
         access: what the transaction will touch.
         dialect: of the database.
-        writes: lock the jobs.
+        locks: lock the job.
         draws: get numbers for the jobs that will be added; each is the extra value of a row.
     """
     if access.job_id is not None:
-        return AT_JOB if writes else AT_JOB_TO_READ, {"number": number_of(access.job_id) or 0}
+        return AT_JOB if locks else AT_JOB_TO_READ, {"number": number_of(access.job_id) or 0}
     if access.job_ids:
         asked = {"numbers": json.dumps(sorted(numbers_of(access.job_ids))), "most": len(access.job_ids)}
         return TO_REDRIVE if access.redrives else AT_JOBS, asked

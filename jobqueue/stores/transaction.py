@@ -16,6 +16,7 @@ while it holds none from a later line of this list. So no two transactions wait 
     report, renew, cancel, redrive  its jobs
     redrive_many                    "batches", `totals`                      its jobs; it waits for them later
     prune, `keep_finished`          `totals`                                 the jobs that it deletes
+    view, history, ...              its job, only if that is due
     pause, resume                   its row of `paused`
     a change of `aging_millis`      all ready jobs, then `totals`
     the sweep, before any of these                                           the jobs that are due
@@ -125,6 +126,7 @@ class Session:
         self.aging_millis = schedule.aging_millis
         self._reads_clock = True
         self._access = READING
+        self._locks_jobs = False  # in the prefetch; a call that only reads doesn't, even while it sweeps
         self._stored: dict[int, StoredJob] = {}
         self._writes_at_commit: list[tuple[str, dict[str, Any]]] = []
         self._position: object = None
@@ -161,6 +163,7 @@ class Session:
             if self.is_open:  # Ctrl-C has kept this thread from ending it
                 self._roll_back()
             self._access = access
+            self._locks_jobs = not access.reads
             self._reads_clock = True
             self.numbers.clear()
             if access.needs:
@@ -205,6 +208,7 @@ class Session:
         finally:
             self.lock.acquire()
             self._access = access
+            self._locks_jobs = not access.reads
             self.numbers = numbers
             self._reads_clock = reads_clock
         self._begin()
@@ -241,6 +245,17 @@ class Session:
             return False
         self._commit()
         self._begin()
+        return True
+
+    def wait_for_own_job(self) -> bool:
+        """Return whether this call only reads a job that is due; the next prefetch then waits for its lock.
+
+        Its holder may be renewing it, so nobody else can say what state it's in.
+        """
+        if self._locks_jobs or not self._has_due_job(self.swept_until):
+            return False
+        self._locks_jobs = True
+        self._forget()
         return True
 
     def _begin(self, *, writes: bool = True) -> None:
@@ -380,8 +395,12 @@ class Session:
         if not self._access.is_by_ids:
             has_keys = any(request.request_key for request in self._access.requests)
             return self._access.submits and not self._limits_submits and not has_keys
+        return not self._has_due_job(now)
+
+    def _has_due_job(self, now: int) -> bool:
+        """Return whether a job that this transaction has read is due."""
         instants = [stored.position.due_at for stored in self._stored.values()]
-        return all(due_at is None or due_at > now for due_at in instants)
+        return any(due_at is not None and due_at <= now for due_at in instants)
 
     def prefetch(self, now: int = -LARGEST_INTEGER) -> None:
         """Read what is due next, the database's time, and what the transaction is about, in one statement.
@@ -393,7 +412,9 @@ class Session:
         if access.polls and isinstance(self.schedule, LaneSchedule):
             access = READING  # the schedule says who is next
         draws = not self._limits_submits and not self.numbers
-        text, values = prefetch.statement_for(access, self.database.dialect, writes=self._writes, draws=draws)
+        text, values = prefetch.statement_for(
+            access, self.database.dialect, locks=self._locks_jobs, draws=draws
+        )
         values |= {"now": max(now, self.newest or now), "asks_server": int(self.asks_database)}
         rows = self._read_locked(text, columns, **values)
         rows = rows or self.read(prefetch.AFTER_NO_NEXT if access.polls else prefetch.AFTER_NO_JOB)

@@ -1,6 +1,7 @@
 """Many workers on one server: a frozen one holds up only its own jobs, and the shares hold for all together."""
 
 from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -13,11 +14,13 @@ from jobqueue import (
     RetryBudget,
     RetryPolicy,
     StoreError,
+    SystemClock,
     WeightedBands,
 )
 from tests.contract.observations import outcome, polled
 from tests.contract.together import run_together
 from tests.durable.stranger import stranger
+from tests.worker.boards import until
 
 AT_ONCE = RetryPolicy(9, 0, 0)
 IMPATIENT = {"busy_timeout_millis": 1}
@@ -102,16 +105,34 @@ def test_a_sweep_leaves_a_locked_job_to_a_later_call(postgres, clock, options):
     queue.submit_many(["mail", "mail", {"type": "mail", "run_at_millis": 1700}])
     queue.poll_many("w", 1000, 2)
     with stranger(postgres) as frozen:
-        frozen.lock(1)
+        frozen.lock(1, 3)
         clock.advance_to(1500)
         assert queue.sweep() == 1
         assert [lease.job_id for lease in queue.poll_many("w", 1000, 9)] == ["J2"]
         assert queue._until_due(5000) == 200, "an idle worker waits for J3, and doesn't spin because of J1"
+        assert queue.view("J3").status == "PENDING", "a read waits for a locked job only if it's due"
         for call in (queue.view, lambda job_id: queue.complete(job_id, "J1:1")):
             with pytest.raises(StoreError, match="others kept it locked"):
                 call("J1")
     assert queue.sweep() == 1
     assert queue.history("J1")[0].ended_at == 1000
+
+
+def test_a_read_that_waits_for_a_frozen_client_holds_up_no_poll_of_its_process(postgres):
+    """J1's lease has expired, and a frozen client has locked it."""
+    queue = postgres.open(SystemClock(), AT_ONCE, **FAIR)
+    queue.submit_many(["mail"] * 2)
+    queue.stats()  # it makes the indexes
+    lease = polled(queue, lease_millis=1)
+    with ThreadPoolExecutor(1) as threads, stranger(postgres) as frozen:
+        frozen.lock(1)
+        until(lambda: queue.stats().at >= lease.lease_until)
+        view = threads.submit(queue.view, "J1")
+        frozen.wait_for(1)
+        assert polled(queue, lease_millis=60_000).job_id == "J2"
+        assert not view.done()
+        frozen.go()
+        assert view.result(20).last_error == "lease expired"
 
 
 @pytest.mark.parametrize("asked", [{}, {"tenants": ["default"]}], ids=str)
