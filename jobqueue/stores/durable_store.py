@@ -101,7 +101,7 @@ class DurableStore:
         """The next instant at which a job expires, becomes ready or ages; None if there is none."""
         session = self._session
         due_at = session.found.next_due
-        if due_at is not None and due_at <= session.swept_until:  # that job is left to whoever has locked it
+        if due_at is not None and due_at <= session.swept_until:  # that job is left to its holder
             ((due_at,),) = session.read(statements.DUE_LATER, now=session.swept_until)
         return due_at
 

@@ -217,7 +217,7 @@ class LanePicker:
     def pick(self, types: Asked, tenants: Asked, most_attempts: int | None = None) -> Job | None:
         """Return the next job that no other transaction has locked.
 
-        Whoever has locked a job can be frozen, so the poll never waits for it, or tries the same job again.
+        The holder of a locked job can be frozen, so the poll never waits for it, or tries the same job again.
         The first free job of its lane takes its place, and the schedule picks again.
         """
         if self._schedule.active.counts_running:
