@@ -41,8 +41,8 @@ CHANGE_IT = {
         ),
     ],
     "12_the_queue_you_use_at_work": [
-        Edit(SLOW, '"slow", safer=True, visibility_timeout=60', "Once", {"slow-run": "Done once"}),
-        Edit(SLOW, '"crash", safer=True, visibility_timeout=60', "stuck", {"slow-run": "Stuck"}),
+        Edit(SLOW, '"slow", safer=True, visibility_timeout=60', "Once", {"change-this": "Done once"}),
+        Edit(SLOW, '"crash", safer=True, visibility_timeout=60', "stuck", {"change-this": "Stuck"}),
     ],
     "13_the_design_round": [
         Edit(

@@ -92,10 +92,10 @@ def curve(numbers: Sequence[float], top: int, look: str) -> str:
 
 
 def threshold(name: str, number: int, top: int) -> str:
-    """Return a dashed line across the plot, with its name."""
+    """Return a dashed line across the plot, with its name above the plot, where it hides no bar."""
     y = _y(number, top)
     line = tag("line", cls="ch-threshold", x2="100%", y1=y, y2=y)
-    return line + tag("text", name, cls="ch-alarm", x="100%", y=y, dy=-5)
+    return line + tag("text", f"- - {name}", cls="ch-alarm", x="100%", y=0, dy=-20)
 
 
 def shade(start: float, stop: float) -> str:

@@ -10,6 +10,7 @@ STYLE = themed("""
 .ch-card > b { display: block; font-size: 15px; }
 .ch-card .ch-plot { height: 104px; margin: 22px 8px 0 50px; }
 .ch-card :is(.ch-axis, .ch-names) { margin: 2px 8px 0 50px; }
+.ch-card .ch-plot:has(.ch-alarm) { margin-top: 34px; }
 .ch-legend { display: flex; flex-wrap: wrap; gap: 2px 16px; margin-top: 12px; }
 .ch-unit { color: var(--ink-2); font-size: 13px; text-align: right; }
 .ch-says { margin-top: 8px; padding-top: 8px; border-top: 1px solid var(--line); }
