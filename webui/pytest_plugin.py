@@ -3,9 +3,11 @@
 The grader runs once for each answer, as in `jobkit check`. A test only shows one verdict of that run.
 """
 
+import bdb
 import os
 import sys
 from collections.abc import Callable, Generator, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
@@ -15,19 +17,28 @@ import pytest
 
 from exercises.escaping import plain_text
 from exercises.grader import ExerciseError
+from exercises.grader.debugging.check_run import CannotDebugError
+from exercises.grader.debugging.session import Session
 from exercises.grader.judging import catalogue
 from exercises.grader.judging.answers import FOLDER, AnswerFile
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.queues_under_test import subjects
 from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.lines import Line, wrapped
+from exercises.grader.process.interpreter import has_editor_debugger
 from exercises.grader.reports import report
 from webui.cli.checking import Checked, check_answer
+from webui.cli.debug import debug_check
+from webui.cli.terminal import say, show
 
 # Learners' conftest.py files import *, so a hook that is added here reaches them too.
 __all__ = ["make_queue", "pytest_collect_file", "pytest_runtest_setup", "pytest_terminal_summary"]
 
 _CHECKED = pytest.StashKey[list[Checked]]()
+
+
+class _CheckFailedError(pytest.fail.Exception, bdb.BdbQuit):  # type: ignore[name-defined, misc]
+    """A failed check. After a `BdbQuit`, `--pdb` opens no post-mortem, which would show only the grader."""
 
 
 @pytest.hookimpl(wrapper=True)
@@ -139,11 +150,31 @@ class CheckItem(pytest.Item):
         return next(result for result in results if result.name == self.name)
 
     def runtest(self) -> None:
-        """Fail with the report, unless the check has passed."""
-        if self.result.verdict is Verdict.PASS:
-            return
-        lines = _report(self.parent.checked, self.result)
-        pytest.fail("\n".join(line.text for line in lines), pytrace=False)
+        """Fail with the report, unless the check has passed. If a debugger was asked for, run that first."""
+        has_passed = self.result.verdict is Verdict.PASS
+        lines = [] if has_passed else _report(self.parent.checked, self.result)
+        wants_post_mortem = self.config.getoption("usepdb", default=False) and not has_passed
+        if wants_post_mortem or self.config.getoption("trace", default=False) or has_editor_debugger():
+            self._debug(lines)
+        elif self.result.verdict is Verdict.FAIL and self.result.trace:
+            lines.append(Line("To step through it, run pytest again with --pdb."))
+        if not has_passed:
+            raise _CheckFailedError("\n".join(line.text for line in lines), pytrace=False)
+
+    def _debug(self, report_lines: list[Line]) -> None:
+        """Show the report, and run this check again with the answer in this process."""
+        checked = self.parent.checked
+        session = Session(checked.exercise, checked.answer, checked.text)
+        with _uncaptured(self.config):
+            say()
+            show(report_lines)
+            try:
+                plan = session.plan(self.result)
+            except CannotDebugError as refusal:
+                show(wrapped(str(refusal), "strong"))
+                return
+            if not debug_check(session, plan):
+                pytest.exit("Quitting debugger")
 
     def repr_failure(self, excinfo: pytest.ExceptionInfo[BaseException], style: Any = None) -> Any:
         """Show the report alone. pytest's closing list gets the broken promise, and not the report's title."""
@@ -157,6 +188,19 @@ class CheckItem(pytest.Item):
     def reportinfo(self) -> tuple[Path, int, str]:
         """Return where an editor shows this test, and its title in a failure."""
         return self.path, 0, f"{self.parent.exercise.short}: {self.name.replace('_', ' ')}"
+
+
+@contextmanager
+def _uncaptured(config: pytest.Config) -> Iterator[None]:
+    """Give the terminal back for a while, with its input, which `capsys.disabled` keeps."""
+    capture = config.pluginmanager.getplugin("capturemanager")
+    if capture is not None:
+        capture.suspend_global_capture(in_=True)
+    try:
+        yield
+    finally:
+        if capture is not None:
+            capture.resume_global_capture()
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,6 +6,7 @@ In the order in which a `jobkit check` passes through them:
     process/    the answer's own process, with its limits; wire.py has the values on the pipe to it
     races/      the race finder: schedules an answer's threads
     reports/    the result in words, and hints; lines.py has a report's lines
+    debugging/  runs one check with the answer in this process, under a debugger
     progress/   the learner's progress: progress.json, its export, the challenge clock
 
 And for teachers and contributors:

@@ -271,7 +271,7 @@ def _fits(name: str, value: Any) -> bool:
             return isinstance(value, list) and all(isinstance(item, str) for item in value)
         case "line":
             return value is None or (isinstance(value, list) and _is_place([type(item) for item in value]))
-    return name in {"value", "peeked"} | ABOUT_THREADS
+    return name in {"value", "peeked", "at_breakpoint"} | ABOUT_THREADS
 
 
 class Channel:

@@ -172,3 +172,11 @@ def test_a_pytest_without_jobkit_says_what_to_do():
 def test_an_exercises_own_folder_says_how_to_start():
     said = run_pytest(str(catalogue.find("ex03").folder), cwd=ROOT).stdout
     assert "jobkit start ex03\n    pytest answers/ex03_tokens.py" in said
+
+
+def test_pdb_stops_in_the_answer_and_not_in_the_grader():
+    start(TRUSTS_ZOMBIES)
+    done = run_pytest(f"{ANSWER}::zombie_completes", "--pdb", typed="p token\ncontinue\n")
+    assert "(Pdb) 'J1:1'" in done.stdout
+    assert done.stdout.count("(Pdb) ") == 2
+    assert "1 failed" in done.stdout

@@ -4,6 +4,7 @@ import time
 from dataclasses import dataclass
 
 from exercises.grader import ExerciseError
+from exercises.grader.debugging.breakpoints import first_breakpoint
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise
@@ -26,16 +27,25 @@ class Checked:
 
     exercise: Exercise
     answer: AnswerFile
+    text: bytes
     result: Result
     progress: Progress
     hints: bool
     warnings: list[str]
 
     @property
+    def breakpoint_note(self) -> str:
+        """One line on how to stop at the answer's breakpoint; empty if it has none."""
+        line = first_breakpoint(self.text)
+        if line is None:
+            return ""
+        return f"Line {line} has a breakpoint. To stop there: jobkit check {self.exercise.short} --debug"
+
+    @property
     def notes(self) -> list[str]:
-        """The lines that belong below any report: the clock, if one was started, and the warnings."""
+        """The lines that belong below any report, on a breakpoint, the clock and warnings. Some are empty."""
         clock = challenge.words(self.progress.of(self.exercise.id), self.exercise, now())
-        return [clock, *(f"Warning: {warning}" for warning in self.warnings)]
+        return [self.breakpoint_note, clock, *(f"Warning: {warning}" for warning in self.warnings)]
 
     def report(self, *, every: bool = False, commands: bool = True) -> list[Line]:
         """Return the report, with a link to the board. `report.lines` explains the arguments."""
@@ -69,7 +79,7 @@ def check_answer(
     hints = not is_rehearsed(progress, exercise)
     if not hints:  # the progress keeps the diagnosis, for `jobkit hint` afterwards
         result = challenge.without_hints(result)
-    return Checked(exercise, answer, result, progress, hints, warnings)
+    return Checked(exercise, answer, text, result, progress, hints, warnings)
 
 
 def save(progress: Progress) -> list[str]:

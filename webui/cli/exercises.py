@@ -153,12 +153,20 @@ def refuse_in_rehearsal(progress: Progress, exercise: Exercise, what: str) -> No
 
 
 @click.command(
-    epilog=examples("jobkit check ex03", "jobkit check --json    the exercise touched last", note=NO_SANDBOX)
+    epilog=examples(
+        "jobkit check ex03",
+        "jobkit check --json          the exercise touched last",
+        "jobkit check ex03 --debug    step through the call that fails",
+        note=NO_SANDBOX,
+    )
 )
 @click.argument("name", required=False)
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON, for machines.")
 @click.option("--all", "every", is_flag=True, help="Show every check, and every call of a long script.")
 @click.option("--replay", metavar="ID", help="Replay the thread schedule from a report.")
+@click.option(
+    "--debug", is_flag=True, help="Run the failing check under a debugger, without time limits or points."
+)
 @click.option("--in-cell", is_flag=True, hidden=True)  # for `%%exercise`, which says itself what comes next
 @own_exercises
 @click.pass_context
@@ -170,15 +178,22 @@ def check(
     every: bool,  # noqa: FBT001  the same
     replay: str | None,
     *,
+    debug: bool = False,
     in_cell: bool = False,
 ) -> None:
     """Check your answer.
 
     Without NAME, it checks the exercise you worked on last. The exit code is 0 only if all checks pass.
     """
+    if debug and (as_json or replay is not None):
+        raise click.UsageError("--debug can't be combined with --json or --replay.")
     exercise = chosen(name)
     answer = AnswerFile.of(exercise, workplace())
     text = answer.read(exercise)
+    if debug:
+        from webui.cli.debug import debug_answer  # noqa: PLC0415 - pdb is slow to load
+
+        context.exit(0 if debug_answer(exercise, answer, text) else 1)
     if replay is not None:
         found = runner.replay(exercise, text, answer.path, replay)
         show(report.replayed(found))
@@ -232,6 +247,8 @@ def graded(
         warn(warning)
     if tell:
         show(checked.report(every=every, commands=commands))
+        if checked.breakpoint_note:
+            say(checked.breakpoint_note)
         tell_time(checked.progress, exercise)
         if checked.result.passed:
             show(interview.lines(exercise, text, answer.path, answer.helpers(text)))

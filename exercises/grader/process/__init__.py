@@ -1,7 +1,9 @@
 """The process in which an answer runs.
 
 answer_process.py  the grader's side: starts it, sends it calls, and applies the limits
-child.py           the answer's side: executes its file, and calls its methods
+child.py           the answer's side: takes the commands, and guards against the answer's tricks
+loaded_answer.py   executes the answer's file, and calls its methods
+stand_ins.py       makes a leftover `display(...)` or `breakpoint()` harmless
 interpreter.py     the command and environment of that process
 process_tree.py    finds and ends all processes that an answer has started
 seeding.py         ties the answer's random values to the run's seed

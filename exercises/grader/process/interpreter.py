@@ -4,6 +4,7 @@ import os
 import signal
 import subprocess
 import sys
+from contextlib import nullcontext
 from pathlib import Path
 from typing import IO, Any
 
@@ -41,9 +42,16 @@ def spawn(working_folder: Path, mark: str) -> subprocess.Popen[bytes]:
         command[0] = getattr(sys, "_base_executable", sys.executable)
         environment["__PYVENV_LAUNCHER__"] = sys.executable
     pipe = subprocess.PIPE
-    return subprocess.Popen(  # noqa: S603  the command is our own interpreter
-        command, stdin=pipe, stdout=pipe, stderr=pipe, cwd=working_folder, env=environment, **own_group
-    )
+    # An editor's debugger would attach to this process too, and a stop in there would break the time limit.
+    with sys.modules["pydevd"].skip_subprocess_arg_patch() if has_editor_debugger() else nullcontext():
+        return subprocess.Popen(  # noqa: S603  the command is our own interpreter
+            command, stdin=pipe, stdout=pipe, stderr=pipe, cwd=working_folder, env=environment, **own_group
+        )
+
+
+def has_editor_debugger() -> bool:
+    """Return whether an editor, such as VS Code, is debugging this process through debugpy."""
+    return "debugpy" in sys.modules and bool(sys.modules["debugpy"].is_client_connected())
 
 
 def has_ended(process: subprocess.Popen[bytes]) -> bool:

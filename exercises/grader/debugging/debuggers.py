@@ -1,0 +1,102 @@
+"""The debuggers that can stop an answer: pdb, or the editor's if one is attached."""
+
+import pdb  # noqa: T100
+import sys
+from contextlib import redirect_stdout
+from pathlib import Path
+from types import FrameType
+from typing import Any, Protocol
+
+from exercises.grader.process.interpreter import has_editor_debugger
+
+
+class Debugger(Protocol):
+    """What a session needs of a debugger."""
+
+    has_quit: bool
+
+    def stop_in(self, frame: FrameType) -> None:
+        """Stop at the next line that runs in this frame, or in a call that it makes."""
+
+    def heed_breakpoints(self, *, on: bool) -> None:
+        """Switch the breakpoints that were set in the debugger itself on or off."""
+
+    def finish(self) -> None:
+        """Leave the debugger as it was before the check."""
+
+
+def debugger_for(answer: Path) -> Debugger:
+    """Return the editor's debugger if one is attached, else pdb. `answer` is an absolute path."""
+    return EditorDebugger() if has_editor_debugger() else AnswerPdb(answer)
+
+
+class AnswerPdb(pdb.Pdb):
+    """A pdb that shows only the learner's code: stepping out of one call leads into the next one."""
+
+    def __init__(self, answer: Path) -> None:
+        super().__init__(nosigint=True)
+        self._folder = str(answer.parent)
+        self._terminal = sys.stdout
+        self._has_stopped = False
+        self.has_quit = False
+
+    def stop_in(self, frame: FrameType) -> None:
+        """Step on from this frame, to the next line of the learner's."""
+        self._has_stopped = True
+        self.set_trace(frame)
+
+    def heed_breakpoints(self, *, on: bool) -> None:
+        """Do nothing: pdb has no breakpoints before its first stop."""
+
+    def finish(self) -> None:
+        """Forget the breakpoints, and stop tracing."""
+        if self._has_stopped:
+            self.clear_all_breaks()
+            self.set_continue()
+
+    def stop_here(self, frame: FrameType) -> bool:
+        """Never stop in the grader or in a library."""
+        return self._is_learners(frame) and super().stop_here(frame)
+
+    def user_call(self, frame: FrameType, argument_list: None) -> None:
+        """Stop at a function's first line, and not at its `def`."""
+
+    def get_stack(self, f: FrameType | None, t: Any) -> tuple[list[tuple[FrameType, int]], int]:
+        """Leave the grader's frames out of `where`, `up` and `down`."""
+        stack, _ = super().get_stack(f, t)
+        own = [(frame, line) for frame, line in stack if self._is_learners(frame)] or stack
+        frames = [frame for frame, _ in own]
+        return own, frames.index(f) if f in frames else len(own) - 1
+
+    def interaction(self, *args: Any, **options: Any) -> None:
+        """Talk to the terminal, even while the crash test captures what a job prints."""
+        with redirect_stdout(self._terminal):
+            super().interaction(*args, **options)
+
+    def set_quit(self) -> None:
+        """Remember the wish: the error that pdb raises for it looks like one of the answer's."""
+        self.has_quit = True
+        super().set_quit()
+
+    def _is_learners(self, frame: FrameType) -> bool:
+        return Path(frame.f_code.co_filename).is_relative_to(self._folder)
+
+
+class EditorDebugger:
+    """debugpy, as VS Code and JupyterLab use it."""
+
+    has_quit = False  # the editor ends the process
+
+    def stop_in(self, frame: FrameType) -> None:
+        """Suspend the thread, as `debugpy.breakpoint` does for its caller."""
+        sys.modules["pydevd"].settrace(
+            suspend=True, trace_only_current_thread=True, patch_multiprocessing=False, stop_at_frame=frame
+        )
+
+    def heed_breakpoints(self, *, on: bool) -> None:
+        """Switch the editor's tracing on or off."""
+        sys.modules["debugpy"].trace_this_thread(on)
+
+    def finish(self) -> None:
+        """Switch the tracing on again, for the learner's own tests."""
+        self.heed_breakpoints(on=True)

@@ -1,0 +1,286 @@
+"""Executes an answer's file in this process, and calls its methods as the grader's commands say.
+
+It never decides whether something is right. An answer may patch any module, so everything that is used after
+its first turn is bound by name at the start.
+"""
+
+import gc
+import os
+import sys
+import types
+from _thread import _count as other_threads  # an answer can change what the threading module counts
+from collections.abc import Callable
+from functools import lru_cache, partial
+from importlib import import_module
+from os import chdir, makedirs, write
+from sys import setprofile
+from typing import Any
+
+from exercises.grader.process.remote_proxies import RemoteProxies
+from exercises.grader.wire import LONGEST_NAME, NEVER_RUN, TooLarge, ancestors_of, name_of, pack
+
+LONGEST_MESSAGE = 500
+MOST_NAMES = 100
+MOST_BEFORE = 12  # lines before a return that are reported with it
+
+Place = tuple[Any, ...]
+"""A line's number, the name of its function, and then the numbers of the lines before it, nearest first."""
+
+
+class MissingName(Exception):  # noqa: N818  a reply, not a fault
+    """The answer has no such class or method."""
+
+    def __init__(self, name: str, present: list[str]) -> None:
+        super().__init__(name)
+        self.name = name
+        self.present = present
+
+
+class LoadedAnswer:
+    """The learner's module, and the objects created from it, stored under the grader's handles.
+
+    This class guards against nothing. The answer's own process uses `child.GuardedAnswer`.
+    """
+
+    def __init__(self, proxies: RemoteProxies | None = None) -> None:
+        self._proxies = proxies
+        self._folder = os.getcwd()  # noqa: PTH109  pathlib loads slowly
+        self._kept_modules = dict(sys.modules)  # the answer may empty `sys.modules`
+        self._source = ""
+        self._path = ""
+        self._code: Any = None
+        self._names: dict[str, Any] = {}
+        self._objects: dict[str, Any] = {}
+        self._race_floor: Any = None  # the race finder's command handler, created on first use
+        self._called_method = ""
+        self._last_return: tuple[types.CodeType, int, int] | None = None
+        self._last_line: Place | None = None
+        self.peeked = False
+
+    def carry_out(self, command: dict[str, Any]) -> dict[str, Any]:
+        """Execute one command from the grader, and return a reply with its result or its exception."""
+        self._last_line = None
+        try:
+            result = self._dispatch(command)
+            is_a_reply = command["do"] == "meet"
+            reply = result if is_a_reply else {**_value_reply(result), "line": self._last_line}
+        except MissingName as missing:
+            reply = {"kind": "missing", "name": missing.name, "present": missing.present, "line": None}
+        except BaseException as error:
+            reply = self._error_reply(error)
+        # The thread that receives commands stands for the main thread in this count.
+        return reply | {"peeked": self.peeked, "threads": other_threads()}
+
+    def _dispatch(self, command: dict[str, Any]) -> Any:
+        match command["do"]:
+            case "load":
+                return self._load(command)
+            case "make":
+                from_library = command["from_library"]
+                return self._make(
+                    command["name"], command["handle"], command["args"], from_library=from_library
+                )
+            case "call":
+                return self._call(command["handle"], command["method"], command["args"], command["options"])
+            case "mark":
+                return write(2, command["text"].encode())
+            case "meet":
+                return self._meet(command)
+            case "crash_test":
+                return self._crash_test(command["order"])
+        raise ValueError(f"unknown command {command['do']}")
+
+    def _load(self, command: dict[str, Any]) -> None:
+        """Execute the source as a fresh module, so that no check sees state left by an earlier check.
+
+        The command has the `source`, the `path` to compile it under, and the source of the learner's own
+        modules that it imports (`helpers`).
+        """
+        source, path = command["source"], command["path"]
+        self._forget()
+        if command.get("helpers"):
+            self._offer(command["helpers"])
+        self._prepare(command)
+        if (source, path) != (self._source, self._path) or self._code is None:
+            self._code = None  # if this source doesn't compile, the old code must not stand in for it
+            self._source = source
+            self._path = path
+            self._code = compile(source, path, "exec", dont_inherit=True)
+        self._execute(self._code)
+
+    def _prepare(self, command: dict[str, Any]) -> None:
+        """Called during a `load`, just before the source is compiled and executed."""
+
+    def _forget(self) -> None:
+        """Free the previous module and its objects, and restore the working folder and `sys.modules`.
+
+        Two large modules might not fit within the memory limit together.
+        """
+        self._race_floor = None
+        self._names.clear()
+        self._objects.clear()
+        self.peeked = False
+        makedirs(self._folder, exist_ok=True)  # noqa: PTH103  the answer may have removed even that
+        chdir(self._folder)
+        sys.modules.update(self._kept_modules)
+        gc.collect()
+
+    def _offer(self, helpers: dict[str, str]) -> None:
+        """Write the learner's helper modules to an importable folder, and forget earlier imports of them."""
+        from pathlib import Path  # noqa: PLC0415  slow to load, and few answers have helpers
+
+        folder = Path(self._folder, "helper-modules")
+        for name, text in helpers.items():
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (folder / name).write_text(text, encoding="utf-8")
+        for name, module in list(sys.modules.items()):
+            if str(getattr(module, "__file__", "")).startswith(str(folder)):
+                del sys.modules[name]
+        if str(folder) not in sys.path:
+            sys.path.append(str(folder))  # last: a learner's queue.py must not hide Python's
+
+    def _execute(self, code: types.CodeType) -> dict[str, Any]:
+        module = types.ModuleType("answer")
+        module.__file__ = self._path
+        sys.modules["answer"] = module  # dataclasses look their module up
+        self._names = module.__dict__
+        exec(code, self._names)  # noqa: S102  the whole point
+        return self._names
+
+    def _make(self, name: str, handle: str, args: list[Any], *, from_library: bool) -> Any:
+        """Instantiate a class of the answer, or of the kit if `from_library`, and store it under `handle`.
+
+        Return None, unless the call produced a generator or coroutine. That is returned for the grader to
+        report.
+        """
+        factory = self._library_class(name) if from_library else self._defined(name)
+        self._called_method = ""
+        made = self._run(factory, args, {})
+        self._objects[handle] = made
+        return made if type(made) in NEVER_RUN else None
+
+    def _library_class(self, name: str) -> Any:
+        module_name, _, class_name = name.rpartition(".")
+        module_name = module_name or "jobqueue"
+        sys.modules.update(self._kept_modules)
+        self._kept_modules[module_name] = import_module(module_name)
+        return getattr(self._kept_modules[module_name], class_name)
+
+    def _defined(self, name: str) -> Any:
+        """Return a class or a function of the answer."""
+        if name not in self._names:
+            raise MissingName(name, _public(self._names))
+        return self._names[name]
+
+    def _call(self, handle: str, method: str, args: list[Any], options: dict[str, Any]) -> Any:
+        """Call a method of an object that was made before."""
+        target = self._objects[handle]
+        function = getattr(target, method, None)
+        if function is None:
+            raise MissingName(f"{name_of(type(target))}.{method}", _public(vars(type(target))))
+        self._called_method = method
+        return self._run(function, args, options)
+
+    def _run(self, function: Callable[..., Any], args: list[Any], options: dict[str, Any]) -> Any:
+        """Call a function, and remember the answer's line that it returned from."""
+        code = getattr(function, "__code__", None)
+        if code and code.co_filename == self._path:
+            self._last_line = (code.co_firstlineno, code.co_name)
+        self._last_return = None
+        setprofile(self._remember_return)
+        try:
+            return function(*[self._resolve(arg) for arg in args], **options)
+        finally:
+            setprofile(None)
+            if self._last_return is not None:
+                self._last_line = _place(*self._last_return)
+
+    def _remember_return(self, frame: types.FrameType, event: str, _: Any) -> None:
+        """Keep the outermost return, which gives the final value. A decorator's wrapper only passes that on."""
+        code = frame.f_code
+        if event != "return" or code.co_filename != self._path:
+            return
+        if self._last_return is not None and code.co_name != self._called_method:
+            earlier_code, _, _ = self._last_return
+            if earlier_code.co_name == self._called_method:
+                return
+        self._last_return = (code, frame.f_lasti, frame.f_lineno)
+
+    def _resolve(self, arg: Any) -> Any:
+        """Return the object that an argument stands for, or else the argument itself."""
+        if isinstance(arg, dict) and "remote" in arg and self._proxies is not None:
+            setprofile(None)  # a learner's test makes many remote calls, and is judged by its errors alone
+            return self._proxies.maker(arg["remote"])
+        if isinstance(arg, dict) and "handle" in arg:
+            return self._objects[arg["handle"]]
+        return arg
+
+    def _meet(self, command: dict[str, Any]) -> dict[str, Any]:
+        """Pass a race-test command to the race finder (`races.service.Floor`), and return its reply."""
+        if self._race_floor is None:
+            from exercises.grader.races.service import Floor  # noqa: PLC0415  most exercises need none of it
+
+            code = self._code
+
+            def names(fresh: bool) -> dict[str, Any]:  # noqa: FBT001  a callback
+                return self._execute(code) if fresh else self._names
+
+            self._race_floor = Floor(code, names, _value_reply, self._error_reply)
+        reply: dict[str, Any] = getattr(self._race_floor, command["ask"])(*command["args"])
+        return reply
+
+    def _crash_test(self, order: dict[str, Any]) -> Any:
+        """Crash-test a job function of the answer. `order` has the arguments of `harness.jobs.search`."""
+        self._defined(order["function"])
+        sys.modules.update(self._kept_modules)
+        # By name: other exercises needn't load the crash test, or be verified again when it changes.
+        search = import_module("exercises.harness.jobs.search").search
+        return search(partial(self._execute, self._code), self._path, **order)
+
+    def _error_reply(self, error: BaseException) -> dict[str, Any]:
+        """Return the reply for an exception, and drop its traceback, whose frames may hold a lot of memory."""
+        line = self._deepest_line(error)
+        error.__traceback__ = None
+        try:
+            message = str.__str__(str(error))[:LONGEST_MESSAGE]
+        except BaseException:
+            message = ""
+        return {
+            "kind": "raised",
+            "error": name_of(type(error)),
+            "ancestors": [name_of(kind) for kind in ancestors_of(type(error))[:MOST_NAMES]],
+            "message": message,
+            "line": line,
+        }
+
+    def _deepest_line(self, error: BaseException) -> Place | None:
+        """Find the innermost line of the answer's file that the error passed through."""
+        if isinstance(error, SyntaxError) and error.filename == self._path:
+            return (error.lineno or 1, "")
+        found = self._last_line
+        step = error.__traceback__
+        while step is not None:
+            if step.tb_frame.f_code.co_filename == self._path:
+                found = (step.tb_lineno, step.tb_frame.f_code.co_name)
+            step = step.tb_next
+        return found
+
+
+@lru_cache(maxsize=256)
+def _place(code: types.CodeType, offset: int, line: int) -> Place:
+    """Return the place of a return, which is at this offset in the bytecode."""
+    earlier = [number for start, _, number in code.co_lines() if start < offset and number and number != line]
+    return line, code.co_name, *reversed(earlier[-MOST_BEFORE:])
+
+
+def _public(names: Any) -> list[str]:
+    shown = [name[:LONGEST_NAME] for name in list(names) if type(name) is str and not name.startswith("_")]
+    return shown[:MOST_NAMES]
+
+
+def _value_reply(value: object) -> dict[str, Any]:
+    """Return the reply for a call's return value: the packed value, or "too large"."""
+    try:
+        return {"kind": "value", "value": pack(value)}
+    except TooLarge:
+        return {"kind": "too large"}

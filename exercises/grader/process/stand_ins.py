@@ -1,0 +1,57 @@
+"""Stand-ins for what is left in an answer after debugging: `display(...)`, `breakpoint()` and `set_trace()`.
+
+Like `print`, these cost no points. IPython itself isn't imported: it may be missing, and it loads too slowly.
+"""
+
+import builtins
+import sys
+from collections.abc import Callable
+from types import ModuleType
+from typing import Any
+
+Replacement = tuple[dict[str, Any], str, object]
+"""A namespace, a name in it, and the value that this name is to get."""
+
+_DEBUGGERS = ("ipdb", "pudb", "IPython.core.debugger")
+
+
+def stand_ins(source: str, at_breakpoint: Callable[..., None]) -> list[Replacement]:
+    """Return the replacements that this source needs. Each kind of breakpoint then calls `at_breakpoint`."""
+    replacements: list[Replacement] = [
+        (vars(sys), "breakpointhook", at_breakpoint),
+        (vars(builtins), "display", getattr(builtins, "display", _display)),
+    ]
+    if "set_trace" in source:
+        import pdb  # noqa: PLC0415, T100  slow to load, and few answers need it
+
+        replacements.append((vars(pdb), "set_trace", at_breakpoint))
+
+    for name, module in _modules(at_breakpoint).items():
+        package = name.partition(".")[0]
+        if package in source and package not in sys.modules:
+            replacements.append((sys.modules, name, module))
+    return replacements
+
+
+def _modules(at_breakpoint: Callable[..., None]) -> dict[str, ModuleType]:
+    """Return stand-ins for the modules that a notebook's `display` and other debuggers come from."""
+    names = ("IPython", "IPython.core", "IPython.display", *_DEBUGGERS)
+    modules = {name: ModuleType(name) for name in names}
+    for name, module in modules.items():
+        parent, _, attribute = name.rpartition(".")
+        if parent:
+            setattr(modules[parent], attribute, module)
+    for name in _DEBUGGERS:
+        vars(modules[name]).update(set_trace=at_breakpoint)
+    vars(modules["IPython.display"]).update(display=_display, clear_output=lambda **_: None)
+    vars(modules["IPython.display"]).update(HTML=_unformatted, JSON=_unformatted, Markdown=_unformatted)
+    return modules
+
+
+def _display(*values: object, **_: object) -> None:
+    for value in values:
+        sys.stdout.write(f"{value!r}\n")
+
+
+def _unformatted(data: object = None, **_: object) -> object:
+    return data

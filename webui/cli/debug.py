@@ -1,0 +1,54 @@
+"""What `jobkit check --debug` and `pytest --pdb` print around a check that runs under a debugger."""
+
+from exercises.grader.debugging.check_run import Plan
+from exercises.grader.debugging.session import Session
+from exercises.grader.judging import runner
+from exercises.grader.judging.answers import AnswerFile
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.lines import Line, wrapped
+from exercises.grader.process.interpreter import has_editor_debugger
+from exercises.grader.reports.trace import TIME_PASSES, story
+from webui.cli.terminal import say, show
+
+_PDB_KEYS = "pdb: n next line, s step in, p NAME print, ll list, c continue, q quit."
+
+
+def debug_answer(exercise: Exercise, answer: AnswerFile, text: bytes) -> bool:
+    """Find a check to debug, show its script, and run it. Return whether all checks pass. Nothing is saved."""
+    result = runner.run(exercise, text, answer.path, helpers=answer.helpers(text))
+    session = Session(exercise, answer, text)
+    plan = session.choose(result)
+    show(wrapped(plan.check.promise, "strong"))
+    show(story(plan.check, result))
+    debug_check(session, plan)
+    return result.passed
+
+
+def debug_check(session: Session, plan: Plan) -> bool:
+    """Run one check under the debugger. Return False if the learner quit."""
+    say()
+    show([Line(f"Debugging {plan.check.name}, without time limits and without points.", "strong")])
+    say(_where_it_stops(plan))
+    if not has_editor_debugger():
+        show([Line(_PDB_KEYS, "quiet")])
+    say()
+    ending = session.run(plan, announce=_announce)
+    if ending is not None:
+        say()
+        show(wrapped(ending))
+    return ending is not None
+
+
+def _announce(call: str) -> None:
+    if not call.endswith(TIME_PASSES):  # the next call shows its instant
+        say(f"  {call}")
+
+
+def _where_it_stops(plan: Plan) -> str:
+    if plan.stop_at is None:
+        return "It stops at your breakpoint."
+    if plan.is_job:
+        return "It stops at the start of each attempt of your job."
+    if plan.check.trace:
+        return 'It stops at the start of the call marked "here".'
+    return "It stops at the start of its first call."
