@@ -10,6 +10,7 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
+from exercises.cell_starter import for_a_cell
 from exercises.files import write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import AnswerFile
@@ -37,10 +38,11 @@ def exercise(line: str, cell: str) -> Shown:
     not_in_browser("processes")
     try:
         found = find(line)
-        answer, starter = AnswerFile.of(found, folder()), found.text("starter.py")
-        if not cell.strip() or (cell.strip() == starter.strip() and _was_begun_elsewhere(answer, starter)):
-            return _fill(answer, found, with_task=not cell.strip())
-        kept = _write(answer, cell, starter)
+        answer = AnswerFile.of(found, folder())
+        is_empty = not cell.strip()
+        if is_empty or (_is_starter(cell, found) and _has_other_work(answer, found)):
+            return _fill(answer, found, with_task=is_empty)
+        kept = _write(answer, cell, found)
     except (ExerciseError, OSError) as problem:
         return Shown(card([listing(str(problem))], right=False), str(problem))
     words, code = _jobkit("check", found.short, "--in-cell")
@@ -65,10 +67,18 @@ def _jobkit(*arguments: str) -> tuple[str, int]:
     return done.stdout + done.stderr, done.returncode
 
 
-def _was_begun_elsewhere(answer: AnswerFile, starter: str) -> bool:
+def _is_starter(text: str, found: Exercise) -> bool:
+    """Return whether a text is the untouched starter, as worded for a file or for a cell."""
+    starter = found.text("starter.py")
+    return text.strip() in {starter.strip(), for_a_cell(starter).strip()}
+
+
+def _has_other_work(answer: AnswerFile, found: Exercise) -> bool:
     """Return whether the file holds work that no cell of this kernel wrote."""
-    text = _text_of(answer) if answer.path.exists() else starter
-    return text.strip() != starter.strip() and text != _WRITTEN.get(answer.path)
+    if not answer.path.exists():
+        return False
+    text = _text_of(answer)
+    return not _is_starter(text, found) and text.strip() != _WRITTEN.get(answer.path, "").strip()
 
 
 def register(shell: Any) -> None:
@@ -89,13 +99,13 @@ def _with_a_body(lines: list[str]) -> list[str]:
     return [lines[0].rstrip("\n") + "\n", "\n"] if is_empty else lines
 
 
-def _write(answer: AnswerFile, cell: str, starter: str) -> str:
+def _write(answer: AnswerFile, cell: str, found: Exercise) -> str:
     """Write the cell to the answer file. Back up work from elsewhere first, and return a note on that."""
     backups: list[Path] = []
-    old = _text_of(answer) if answer.path.exists() else starter
+    needs_backup = _has_other_work(answer, found) and _text_of(answer).strip() != cell.strip()
 
     def keep_other_work() -> None:
-        if old.strip() not in {text.strip() for text in (starter, cell, _WRITTEN.get(answer.path, ""))}:
+        if needs_backup:
             backups.append(answer.keep())
 
     try:
@@ -113,7 +123,10 @@ def _text_of(answer: AnswerFile) -> str:
 
 def _fill(answer: AnswerFile, found: Exercise, *, with_task: bool) -> Shown:
     """Replace the cell's content with the saved answer, or else the starter. Outside a notebook, show it."""
-    text = _text_of(answer) if answer.path.exists() else found.text("starter.py")
+    starter = found.text("starter.py")
+    text = _text_of(answer) if answer.path.exists() else starter
+    if _is_starter(text, found):
+        text = for_a_cell(starter)
     what = "your answer so far" if answer.path.exists() else "the starter"
     shell = display.shell()
     if shell is None:

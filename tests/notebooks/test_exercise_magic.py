@@ -15,7 +15,8 @@ import pytest
 from nbclient import NotebookClient
 
 from exercises import postgres_server
-from exercises.grader.judging.catalogue import catalogue, find
+from exercises.cell_starter import for_a_cell
+from exercises.grader.judging.catalogue import catalogue, find, folders
 from exercises.grader.progress.progress_file import Progress
 from tests.notebooks.conftest import NOTEBOOKS, ROOT
 from webui.jupyter.copies import copy_lessons
@@ -124,7 +125,7 @@ def test_an_exercises_notebook_has_the_task_and_never_replaces_work_from_the_ter
     nbformat.validate(notebook)
     assert (notebook.cells[0].cell_type, notebook.cells[0].source) == ("markdown", EX03.text("task.md").strip())
     line, _, starter = next(cell for cell in notebook.cells if cell.id == "answer").source.partition("\n")
-    assert (line, starter) == ("%%exercise ex03", EX03.text("starter.py").strip())
+    assert (line, starter) == ("%%exercise ex03", for_a_cell(EX03.text("starter.py")).strip())
     (lessons.parent / "ex03_tokens.py").write_text(WRONG)
     assert WRONG in in_the_lab.exercise("ex03", starter).text
     assert (lessons.parent / "ex03_tokens.py").read_text() == WRONG
@@ -198,3 +199,11 @@ def test_in_the_lab_the_answer_lies_where_the_terminal_looks(
         (tmp_path / below).mkdir(parents=True, exist_ok=True)
         monkeypatch.chdir(tmp_path / below)
         assert folder() == expected
+
+
+@pytest.mark.parametrize("folder", folders(), ids=lambda folder: folder.name[:4])
+def test_a_cell_mentions_no_command_and_no_file_beside_it(folder):
+    starter = (folder / "starter.py").read_text(encoding="utf-8")
+    cell = for_a_cell(starter)
+    assert re.findall(r"jobkit check|\.md\b|beside (?:this file|it)", cell) == []
+    assert cell.split('"""')[2:] == starter.split('"""')[2:]

@@ -72,7 +72,7 @@ LAYERS = (
     ("jobqueue.simulation",),
     ("jobqueue.testing",),
     ("exercises", "exercises.escaping", "exercises.files", "exercises.postgres_server"),
-    ("exercises.course",),
+    ("exercises.course", "exercises.cell_starter"),
     ("exercises.grader", "exercises.conftest"),
     ("exercises.harness",),
     ("exercises.playback",),

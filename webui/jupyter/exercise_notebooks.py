@@ -5,6 +5,7 @@ import tomllib
 from importlib.resources import files
 from pathlib import Path
 
+from exercises.cell_starter import for_a_cell
 from exercises.files import write_new
 from exercises.grader.judging.catalogue import folders
 
@@ -39,7 +40,7 @@ def _notebook(folder: Path) -> dict[str, object]:
         text | {"id": "task", "source": task},
         text | {"id": "how", "source": _HOW.format(name=folder.name)},
         code | {"id": "import", "source": "import lesson  # turns on %%exercise"},
-        code | {"id": "answer", "source": f"%%exercise {short}\n{starter}"},
+        code | {"id": "answer", "source": f"%%exercise {short}\n{for_a_cell(starter)}"},
     ]
     if short in EXAMPLES:
         example = f"# The worked example from the task.\n{EXAMPLES[short].strip()}"
