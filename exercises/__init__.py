@@ -6,6 +6,8 @@ grader/             runs an answer, judges it and reports; keeps the learner's p
 course/             the course's lessons and paths, as data
 playback/           plays a learner's own queue on the board
 postgres_server.py  starts a PostgreSQL server for exercises, lessons and tests
+cell_starter.py     words a starter for a notebook's cell
+conftest.py         tells who runs pytest in here how to start an exercise
 files.py            writes a file in one step
 escaping.py         makes foreign text safe to print
 """

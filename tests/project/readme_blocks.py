@@ -12,7 +12,7 @@ from tempfile import TemporaryDirectory
 from types import FrameType
 
 import jobqueue
-from exercises.course import IDEAS, PATHS
+from exercises.course import IDEAS, PATHS, idea_of
 from exercises.grader.judging.catalogue import catalogue, find
 from jobqueue import JobQueue, ManualClock, RetryPolicy, open_queue
 from jobqueue.lifecycle import Lifecycle
@@ -28,6 +28,7 @@ from webui.compare.systems import STORIES, SYSTEMS
 ROOT = Path(__file__).parents[2]
 PAGES = [
     *(ROOT / f"{name}.md" for name in ("README", "CONTRIBUTING", "CHANGELOG")),
+    *(ROOT / folder / "README.md" for folder in ("exercises", "notebooks")),
     *sorted(ROOT.glob("docs/*.md")),
     *sorted(set(ROOT.glob("docs/reference/*.md")) - set(reference.GENERATED)),
 ]
@@ -44,6 +45,8 @@ def blocks() -> dict[str, str]:
         "claim": _claim(),
         "calls": _calls_of_a_poll(),
         "lessons": _course(),
+        "notebooks": _notebooks(),
+        "exercises": _exercises(),
         "paths": "".join(
             f"- **{path.title}.** {path.for_whom} Lessons {', '.join(idea.number for idea in path.ideas)}: "
             f"about {path.duration}{f', then {path.ends_with}' * bool(path.ends_with)}.\n"
@@ -179,6 +182,23 @@ def _course() -> str:
         for idea in IDEAS.values()
     ]
     return reference.table(("The idea", "Lesson", "Exercises"), rows) + "\n"
+
+
+def _notebooks() -> str:
+    """Return the lessons, for the README in their folder."""
+    return "".join(
+        f"- [{idea.number} {idea.title}]({idea.lesson}.ipynb): {idea.question}\n" for idea in IDEAS.values()
+    )
+
+
+def _exercises() -> str:
+    """Return the exercises, for the README in their folder."""
+    rows = []
+    for exercise in catalogue():
+        idea = idea_of(exercise.short)
+        lesson = f"[{idea.number} {idea.title}](../notebooks/{idea.lesson}.ipynb)" if idea else ""
+        rows.append((f"[{exercise.short} {exercise.title}]({exercise.id}/task.md)", lesson))
+    return reference.table(("Exercise", "Its lesson"), rows) + "\n"
 
 
 def _glossary() -> str:

@@ -189,6 +189,13 @@ def test_under_pytest_the_readmes_exercise_shows_the_readmes_report(shell):
     assert "-> accepted   <-- here" in said
 
 
+def test_an_exercise_is_checked_with_pytest(shell):
+    shell.run("jobkit start ex01")
+    (shell.folder / "answers/ex01_who_is_next.py").write_text(RIGHT)
+    said = shell.run(printed(page("docs/learning.md"), "pytest answers"))
+    assert len(re.findall(r"\d+ passed", said)) == 2
+
+
 def test_each_lessons_last_command_starts_its_exercise(shell):
     lines = [code for name in NAMES for _, code in blocks_in(prose(name)) if code.startswith("jobkit start")]
     shell.run("".join(lines))
