@@ -12,6 +12,7 @@
     app.py      puts the pages together; security.py guards each request, and failures.py has the error pages
     server.py   serves it on this machine; browser.py opens it, and wsgi.py is for a production server
     background.py, running_boards.py, stopping.py, user_folder.py   small parts
+    pytest_plugin.py   shows an exercise's checks as tests, in a learner's `answers/`
     released.py old addresses
 
 Flask is imported when `create_app` is first used, because most commands don't need it.

@@ -76,12 +76,14 @@ class FailedCheck(Checked):
 def passed(words: str, done: Exercise, work: Path) -> Shown:
     """Return the report on a right answer, with a link to what comes next. `work` contains `answers/`."""
     progress = Progress.read(work)
-    following = progress.next_open_id([folder.name for folder in folders()], done)
+    ids = [folder.name for folder in folders()]
+    following = progress.next_open_id(ids, done)
     ahead = outlook(progress)
     if ahead.is_done and ahead.path.ends_with == done.short:
         step = path_done(ahead)
     elif following is None:
-        step = Shown("All exercises are done.", "All exercises are done.")
+        closing = progress.closing_words(ids)
+        step = Shown(escape(closing), closing)
     else:
         lesson = progress.course.lesson_between(done.short, following.partition("_")[0])
         link = (

@@ -11,6 +11,8 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import Exercise, find
 from exercises.grader.judging.records import CheckResult, Diagnosis, Verdict
 from exercises.grader.judging.records import Result as Found
+from exercises.grader.progress import challenge
+from exercises.grader.progress.exercise_progress import ExerciseProgress
 from exercises.grader.progress.progress_file import Progress
 from webui.cli import checking, main
 
@@ -181,3 +183,38 @@ def test_a_rehearsal_outlasts_a_reset_and_ends_with_a_pass_or_a_new_clock():
     assert jobkit("solution").exit_code == 2
     jobkit("check")
     assert jobkit("solution").exit_code == 0
+
+
+@pytest.mark.usefixtures("clock")
+def test_the_coding_round_doesnt_lead_back_to_the_first_exercises() -> None:
+    jobkit("start", "ex17")
+    Path("answers/ex17_coding_round.py").write_text(MINE, encoding="utf-8")
+    assert last("check") == "That was the last exercise. For what comes next: jobkit progress"
+
+
+def test_the_best_score_in_time_is_kept_and_not_the_latest() -> None:
+    """A score at the very end of the time still counts, and one second later it doesn't."""
+    state = ExerciseProgress()
+    challenge.start(state, EX07, BEGAN)
+
+    def in_time_after(seconds: int, points: int) -> int:
+        checks = (CheckResult("a", 1, points, "", Verdict.PASS), CheckResult("b", 1, 1, "", Verdict.FAIL))
+        challenge.note(state, EX07, Found(EX07.id, "", checks), BEGAN + seconds)
+        return state.in_time
+
+    assert in_time_after(60, points=5) == 5
+    assert in_time_after(120, points=3) == 5
+    assert in_time_after(45 * 60, points=6) == 6
+    assert in_time_after(45 * 60 + 1, points=7) == 6
+
+
+@pytest.mark.usefixtures("clock")
+def test_in_a_terminal_a_model_answer_waits_for_enter(monkeypatch: pytest.MonkeyPatch) -> None:
+    """One Enter shows one answer. The end of the input skips the others, and the pass stands."""
+    monkeypatch.setattr("webui.cli.exercises._is_terminal", lambda: True)
+    jobkit("start", "ex17")
+    Path("answers/ex17_coding_round.py").write_text(MINE, encoding="utf-8")
+    done = CliRunner().invoke(JOBKIT, ["check"], input="\n")
+    said = " ".join(done.output.split())
+    first, second, *_ = find("ex17").interview.follow_ups.values()
+    assert (done.exit_code, first in said, second in said) == (0, True, False)

@@ -70,7 +70,7 @@ def test_a_breakpoint_stops_only_in_the_script_that_the_report_shows(line: str):
 
 def test_a_right_answer_stops_only_at_a_breakpoint():
     assert "All checks pass. To stop in your code, put breakpoint() into" in debug("ex03", OWN_ANSWER)
-    said = debug("ex03", with_line(OWN_ANSWER, "breakpoint()"), "continue")
+    said = debug("ex03", with_line(OWN_ANSWER, "breakpoint()"), *["continue"] * 5)
     assert "(Pdb) " in said
     assert said.endswith("The check passes.\n")
 

@@ -1,4 +1,26 @@
-"""The command `jobkit`: one module for each group of its commands, and one that prints for all of them."""
+"""The command `jobkit`: one module for each group of its commands, and one that prints for all of them.
+
+jobkit.py          the table of all commands; __main__.py runs it
+terminal.py        prints, with control characters escaped
+exercises.py       list, start, check, hint, reset; own_exercises.py has their option `--exercises`
+checking.py        checks an answer and saves the progress; board_link.py links a failure to the board
+debug.py           `check --debug`
+pytest_setup.py    the conftest.py in a learner's `answers/`
+loop.py            watch, copy, open, solution; watch.py notices a saved file
+course.py          progress, review
+mission.py         mission
+stories.py         trace, scenarios
+serve.py           lab, board
+servers.py         lite, postgres
+site.py            site
+classroom.py       grade, autograder, notebook; class_report.py has the lines that `grade` prints
+verify.py          verify, new-exercise
+queue.py           worker, token, demo-load
+worker_log.py      a worker's log; worker_output.py keeps a closed stream from failing its jobs
+leftovers.py       ends a worker whose jobs have left threads or processes behind
+compare.py         compare
+bench.py           bench
+"""
 
 from webui.cli.jobkit import main
 

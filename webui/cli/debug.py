@@ -13,15 +13,14 @@ from webui.cli.terminal import say, show
 _PDB_KEYS = "pdb: n next line, s step in, p NAME print, ll list, c continue, q quit."
 
 
-def debug_answer(exercise: Exercise, answer: AnswerFile, text: bytes) -> bool:
-    """Find a check to debug, show its script, and run it. Return whether all checks pass. Nothing is saved."""
+def debug_answer(exercise: Exercise, answer: AnswerFile, text: bytes) -> None:
+    """Find a check to debug, show its script, and run it. Nothing is saved."""
     result = runner.run(exercise, text, answer.path, helpers=answer.helpers(text))
     session = Session(exercise, answer, text)
     plan = session.choose(result)
     show(wrapped(plan.check.promise, "strong"))
     show(story(plan.check, result))
     debug_check(session, plan)
-    return result.passed
 
 
 def debug_check(session: Session, plan: Plan) -> bool:

@@ -1,7 +1,9 @@
 """The exercise commands of `jobkit`: they read the arguments, ask the grader, and print. No rule lives here."""
 
 import json
+import sys
 from collections.abc import Callable
+from contextlib import suppress
 from functools import wraps
 from typing import ParamSpec, TypeVar
 
@@ -183,7 +185,8 @@ def check(
 ) -> None:
     """Check your answer.
 
-    Without NAME, it checks the exercise you worked on last. The exit code is 0 only if all checks pass.
+    Without NAME, it checks the exercise you worked on last. The exit code is 0 only if all checks pass;
+    with --debug, if the debugger ran.
     """
     if debug and (as_json or replay is not None):
         raise click.UsageError("--debug can't be combined with --json or --replay.")
@@ -193,28 +196,36 @@ def check(
     if debug:
         from webui.cli.debug import debug_answer  # noqa: PLC0415 - pdb is slow to load
 
-        context.exit(0 if debug_answer(exercise, answer, text) else 1)
+        debug_answer(exercise, answer, text)
+        return
     if replay is not None:
         found = runner.replay(exercise, text, answer.path, replay)
         show(report.replayed(found))
         context.exit(0 if found.passed else 1)
-    result, progress = graded(exercise, answer, text, tell=not as_json, every=every, commands=not in_cell)
+    result, progress = graded(
+        exercise, answer, text, tell=not as_json, every=every, commands=not in_cell, pauses=_is_terminal()
+    )
     if as_json:
         say_lines(json.dumps(result.as_json(), indent=2))
     elif result.passed and not in_cell:
         say(_next_step(progress, exercise))
-    if in_cell and any(one.verdict is Verdict.STOPPED or one.how in WITHOUT_END for one in result.checks):
+    if in_cell and _could_hang(result):
         context.exit(3)  # `%%exercise` must not run this answer in the notebook's kernel
     context.exit(0 if result.passed else 1)
+
+
+def _could_hang(result: Result) -> bool:
+    return any(check.verdict is Verdict.STOPPED or check.how in WITHOUT_END for check in result.checks)
 
 
 def _next_step(progress: Progress, done: Exercise) -> str:
     """Return one line that tells the learner what to do after passing an exercise."""
     if (ahead := outlook(progress)).is_done and ahead.path.ends_with == done.short:
         return f"Your path “{ahead.path.title}” is done. For what comes next: jobkit progress"
-    following = progress.next_open_id([folder.name for folder in folders()], done)
+    ids = [folder.name for folder in folders()]
+    following = progress.next_open_id(ids, done)
     if following is None:
-        return "All exercises are done."
+        return progress.closing_words(ids)
     short = following.partition("_")[0]
     if lesson := progress.course.lesson_between(done.short, short):
         return f"Read lesson {lesson.number}, {lesson.title}, first (jobkit lab). Next: jobkit start {short}"
@@ -236,10 +247,12 @@ def graded(
     tell: bool = True,
     every: bool = False,
     commands: bool = True,
+    pauses: bool = False,
 ) -> tuple[Result, Progress]:
     """Check an answer, save the progress, and print the report if `tell`. Return the result and progress.
 
     The progress is saved first, so a pipe that closes early, as with `head`, loses only the output.
+    With `pauses`, each of the interviewer's model answers waits for Enter.
     """
     write_conftest(answer.path.parent)
     checked = check_answer(exercise, answer, text)
@@ -251,8 +264,18 @@ def graded(
             say(checked.breakpoint_note)
         tell_time(checked.progress, exercise)
         if checked.result.passed:
-            show(interview.lines(exercise, text, answer.path, answer.helpers(text)))
+            wait = _wait_for_enter if pauses else lambda: None
+            with suppress(click.Abort):  # Ctrl-C or Ctrl-D skips the rest, and the pass stands
+                show(interview.lines(exercise, text, answer.path, answer.helpers(text), wait=wait))
     return checked.result, checked.progress
+
+
+def _wait_for_enter() -> None:
+    click.prompt("     (Enter shows a model answer)", default="", show_default=False, prompt_suffix=" ")
+
+
+def _is_terminal() -> bool:
+    return sys.stdin is not None and sys.stdin.isatty() and sys.stdout.isatty()
 
 
 @click.command(epilog=examples("jobkit hint", "jobkit hint ex03"))

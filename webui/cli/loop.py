@@ -100,10 +100,11 @@ def _until_right(exercise: Exercise, looks: Looks) -> None:
 def _go_on(done: Exercise) -> Exercise | None:
     """Offer the next unfinished exercise, and start and return it; None if there is none, or on "no"."""
     progress = Progress.read(workplace())
-    following = progress.next_open(catalogue(), done)
+    exercises = catalogue()
+    following = progress.next_open(exercises, done)
     say()
     if following is None:
-        show([Line("All exercises are done.", "good")])
+        show([Line(progress.closing_words([exercise.id for exercise in exercises]), "good")])
         return None
     tell_lesson(progress, following)
     try:

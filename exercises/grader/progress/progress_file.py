@@ -184,12 +184,23 @@ class Progress:
     def next_open_id(self, ids: Sequence[str], after: Exercise) -> str | None:
         """Like `next_open`, but with exercise ids only, which avoids the cost of loading every exercise."""
         place = ids.index(after.id)
-        left = {
-            name.partition("_")[0]: name
-            for name in (*ids[place + 1 :], *ids[:place])
-            if not self.exercises.get(name, ExerciseProgress()).has_passed
-        }
-        return left.get(self.course.next_exercise(after.short, left) or next(iter(left), ""))
+        # A coding round repeats the exercises before it, so it doesn't lead back to them.
+        earlier = [] if after.interview else ids[:place]
+        open_ids = [name for name in (*ids[place + 1 :], *earlier) if not self._has_passed(name)]
+        if not open_ids:
+            return None
+        by_short_name = {name.partition("_")[0]: name for name in open_ids}
+        on_path = self.course.next_exercise(after.short, by_short_name)
+        return by_short_name[on_path] if on_path else open_ids[0]
+
+    def closing_words(self, ids: Sequence[str]) -> str:
+        """Return what to say when there is no next exercise."""
+        if all(self._has_passed(name) for name in ids):
+            return "All exercises are done."
+        return "That was the last exercise. For what comes next: jobkit progress"
+
+    def _has_passed(self, exercise: str) -> bool:
+        return exercise in self.exercises and self.exercises[exercise].has_passed
 
     def next_hint(self, exercise: Exercise) -> ExerciseProgress:
         """Reveal one more hint for the last diagnosis, and return the exercise's progress.
