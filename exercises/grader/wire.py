@@ -111,7 +111,7 @@ class _Packing:
     def __init__(self) -> None:
         self._left = ROOM
 
-    def value(self, value: Any, depth: int) -> Any:
+    def value(self, value: Any, depth: int) -> Any:  # noqa: PLR0911  one for each kind of value
         """Pack a value or one of its parts."""
         self._take(1)
         kind = type(value)
@@ -127,9 +127,9 @@ class _Packing:
                 return packed(value)
         if depth >= DEEPEST:
             return _opaque("a deeply nested value")
-        return (
-            self.value(_of_enum(value), depth + 1) if Enum in kinds else self._parts(value, kind, kinds, depth)
-        )
+        if Enum in kinds:
+            return self.value(_of_enum(value), depth + 1)
+        return self._parts(value, kind, kinds, depth)
 
     def _text(self, value: str) -> Any:
         text = str.__str__(value)
@@ -139,10 +139,10 @@ class _Packing:
         return text
 
     def _integer(self, value: int) -> Any:
-        number = int.__pos__(value)
+        number = int.__pos__(value)  # a plain int, whatever a subclass overrides
         if number.bit_length() > WIDEST_INTEGER_BITS:
             return _opaque("a giant integer")
-        self._take(number.bit_length() // 3)
+        self._take(number.bit_length() // 3)  # about its decimal digits
         return number
 
     def _parts(self, value: Any, kind: type, kinds: tuple[type, ...], depth: int) -> Any:
@@ -238,6 +238,7 @@ def read_reply(line: bytes) -> dict[str, Any]:
     return {"threads": 1, "line": None, **reply}
 
 
+# The fields that each kind of reply must have.
 NEEDED: dict[str, set[str]] = {
     "ready": {"number"},
     "value": {"number", "value"},
@@ -262,6 +263,7 @@ def _is_place(kinds: list[type]) -> bool:
 
 
 def _fits(name: str, value: Any) -> bool:
+    """Return whether a reply can have a field of this name, with this value."""
     match name:
         case "number" | "threads":
             return type(value) is int

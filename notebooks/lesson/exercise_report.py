@@ -47,7 +47,8 @@ class FailedCheck(Checked):
     """
 
     def __init__(self, words: str, short: str, hint: Callable[[], str]) -> None:
-        self._words, self._hint = words, hint
+        self._words = words
+        self._hint = hint
         text = (
             f"{words}Change the cell, and run it again. For a hint, run in another cell: !jobkit hint {short}"
         )
@@ -64,7 +65,8 @@ class FailedCheck(Checked):
         report = ipywidgets.HTML(
             card([listing(f"{self._words}Change the cell, and run it again.")], right=False)
         )
-        button, hints = ipywidgets.Button(description="Hint"), ipywidgets.HTML()
+        button = ipywidgets.Button(description="Hint")
+        hints = ipywidgets.HTML()
 
         def ask(_: object) -> None:
             hints.value = card([listing(self._hint())])
@@ -99,10 +101,12 @@ def path_done(ahead: Outlook) -> Shown:
     """Return a message that the learning path is done, with the skills gained and the path to take next."""
     head = f"Your path “{ahead.path.title}” is done. You can now:"
     items = tag("ul", raw="".join(tag("li", skill) for skill in ahead.path.can_now), style="margin:4px 0")
-    html, lines = tag("b", head) + items, [head, *(f"- {skill}" for skill in ahead.path.can_now)]
+    html = tag("b", head) + items
+    lines = [head, *(f"- {skill}" for skill in ahead.path.can_now)]
     if READ_AT_THE_END:
         pages = read_more(READ_AT_THE_END)
-        html, lines = html + pages.html, [*lines, pages.text]
+        html += pages.html
+        lines.append(pages.text)
     if ahead.then:
         lines.append(f'Take “{PATHS[ahead.then].title}” next: run lesson.course("{ahead.then}") in a new cell.')
         html += tag("div", lines[-1])
@@ -111,7 +115,7 @@ def path_done(ahead: Outlook) -> Shown:
 
 def exercise_link(name: str) -> Shown:
     """Return a link to an exercise's notebook. Only `jobkit lab` writes those; elsewhere say how to begin."""
-    folder = next(one for one in folders() if name in {one.name, one.name.partition("_")[0]})
+    folder = next(path for path in folders() if name in {path.name, path.name.partition("_")[0]})
     title = (folder / "task.md").read_text(encoding="utf-8").partition("\n")[0].lstrip("# ")
     if Path(f"{folder.name}.ipynb").exists():
         return _link(title, folder.name)

@@ -32,7 +32,8 @@ def watch_line(exercise: Exercise, result: Result, below: Path = Path()) -> str 
     if failed is None or not failed.trace:
         return None
     if shown_check(exercise, failed.name) is not None:
-        page, mine = f"answers/{exercise.short}", AnswerFile.of(exercise, below).whole_path
+        page = f"answers/{exercise.short}"
+        mine = AnswerFile.of(exercise, below).whole_path
         return _line("Watch it", f"{page}?check={failed.name}", page, str(escape(mine)))
     if failed.verdict is not Verdict.FAIL:
         return None
@@ -43,6 +44,7 @@ def watch_line(exercise: Exercise, result: Result, below: Path = Path()) -> str 
 
 
 def _line(words: str, page: str, probe: str, sign: str) -> str:
+    """Link to `page` on the first board whose page `probe` contains the text `sign`."""
     named = os.environ.get(ADDRESS_VARIABLE, "").strip()
     # No port is guessed: on a shared server, a click on another user's board would write into their progress.
     for address, text in _asked([named] if named else noted_addresses(), probe).items():
@@ -60,7 +62,7 @@ def _asked(addresses: list[str], page: str) -> dict[str, str]:
     def ask(address: str) -> None:
         pages[address] = _fetched(address, page)
 
-    threads = [Thread(target=ask, args=(one,), daemon=True) for one in addresses]
+    threads = [Thread(target=ask, args=(address,), daemon=True) for address in addresses]
     for thread in threads:
         thread.start()
     deadline = time.monotonic() + _PATIENCE_SECONDS

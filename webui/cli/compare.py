@@ -1,6 +1,7 @@
 """The command `jobkit compare`: five failure experiments on real queues."""
 
 import textwrap
+from collections.abc import Iterable
 
 import click
 
@@ -84,24 +85,34 @@ def _show_table(story: str | None, system: str | None) -> None:
         for title, runs in table().items()
         if runs[0].system in systems
     }
-    say(f"{'':19}{''.join(f'{name:15}' for name in stories)}".rstrip())
+    _row("", stories)
     for title, runs in rows.items():
-        cells = (run.brief for run in runs)
-        say(f"{title:19}{''.join(f'{cell:15}' for cell in cells)}".rstrip())
+        _row(title, [run.brief for run in runs])
     say()
-    seen = {run.outcome for runs in rows.values() for run in runs}
-    words = {**stories, **{word: text for word, text in OUTCOMES.items() if word in seen}}
-    for word, text in {**words, "*": "the zombie's result replaces the new holder's"}.items():
+
+    seen: set[str] = set()
+    for runs in rows.values():
+        seen.update(run.outcome for run in runs)
+    legend = dict(stories)
+    legend |= {word: text for word, text in OUTCOMES.items() if word in seen}
+    legend["*"] = "the zombie's result replaces the new holder's"
+    for word, text in legend.items():
         say(f"{word:14}{text}")
-    for name, each in systems.items():
+
+    for name, shown in systems.items():
         versions = next(runs[0].versions for runs in rows.values() if runs[0].system == name)
-        safer = ", ".join(f"{setting}={value}" for setting, value in each.safer.items())
+        safer = ", ".join(f"{setting}={value}" for setting, value in shown.safer.items())
         say()
         _paragraph(
-            f"{each.title}: recorded with {versions}. Safer: it {each.safer_words} ({safer}). {each.caveat}"
+            f"{shown.title}: recorded with {versions}. Safer: it {shown.safer_words} ({safer}). {shown.caveat}"
         )
     say()
     say(f"To run one yourself: jobkit compare {story or 'crash'} --on {system or 'celery'}")
+
+
+def _row(title: str, cells: Iterable[str]) -> None:
+    columns = "".join(f"{cell:15}" for cell in cells)
+    say(f"{title:19}{columns}".rstrip())
 
 
 def _paragraph(text: str) -> None:

@@ -70,9 +70,12 @@ def _lessons(standing: Standing) -> Iterator[Line]:
         f"Your path: {chosen.title}. {standing.done_of(chosen)} of {len(chosen.ideas)} lessons.", "strong"
     )
     for idea in chosen.ideas:
-        state = (
-            "done" if idea.number in standing.finished else "begun" if idea.number in standing.begun else "-"
-        )
+        if idea.number in standing.finished:
+            state = "done"
+        elif idea.number in standing.begun:
+            state = "begun"
+        else:
+            state = "-"
         row = f"{idea.number:<4} {idea.title:<28}{state:<7}{' '.join(idea.exercises)}".rstrip()
         yield Line(row, "good" if state == "done" else "plain")
     if missed_questions(standing):

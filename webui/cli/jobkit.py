@@ -83,7 +83,9 @@ class _Jobkit(PlainGroup):
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """List the subcommands by group, without importing them."""
-        groups = {title: {name: row[1] for name, row in group.items()} for title, group in GROUPS.items()}
+        groups = {}
+        for title, group in GROUPS.items():
+            groups[title] = {name: summary for name, (_, summary) in group.items()}
         # A program can add a command of its own, with `main.add_command`.
         for name in sorted(set(self.list_commands(ctx)) - set(COMMANDS)):
             groups["Other commands"][name] = self.commands[name].get_short_help_str()

@@ -67,8 +67,9 @@ def _descendants() -> list[int]:
     """Return the ids of this process's descendants, parents first."""
     # The resource tracker removes shared memory and semaphores once we're gone, and then ends by itself.
     tracker = getattr(sys.modules.get("multiprocessing.resource_tracker"), "_resource_tracker", None)
-    parents, found = _parents(), [os.getpid()]
+    parents = _parents()
     parents.pop(getattr(tracker, "_pid", 0), None)
+    found = [os.getpid()]
     for pid in found:  # it grows meanwhile
         found.extend(child for child, parent in parents.items() if parent == pid)
     return found[1:]

@@ -151,9 +151,13 @@ def copy(name: str, folder: Path | None, replace: bool) -> None:  # noqa: FBT001
         )
     to.mkdir(parents=True, exist_ok=True)
     for path, text in texts.items():
-        was = "  (replaced)" if path in others else "  (already there, identical)" if path.exists() else ""
+        note = ""
+        if path in others:
+            note = "  (replaced)"
+        elif path.exists():
+            note = "  (already there, identical)"
         write_whole(path, text)
-        say(f"{path}{was}")
+        say(f"{path}{note}")
     if not answer.path.exists():
         say(f"You have no answer yet. Begin with: jobkit start {exercise.short}")
 
@@ -205,8 +209,8 @@ def editor_command(wanted: str, paths: Sequence[Path], *, windows: bool = False)
     except ValueError as problem:
         raise ExerciseError(f"$VISUAL or $EDITOR isn't a command: {wanted!r} ({problem})") from None
     program = words[0].replace("\\", "/").rpartition("/")[2].lower().removesuffix(".exe")
-    beside = [SIDE_BY_SIDE[program]] if program in SIDE_BY_SIDE else []
-    return [*words, *beside, *map(str, paths)]
+    flags = [SIDE_BY_SIDE[program]] if program in SIDE_BY_SIDE else []
+    return [*words, *flags, *map(str, paths)]
 
 
 def _edit(command: list[str]) -> None:
@@ -246,8 +250,8 @@ def solution(context: click.Context, name: str | None, other: int | None) -> Non
     path = others[other - 1] if other else exercise.folder / "solution.py"
     say_lines(path.read_text(encoding="utf-8").rstrip("\n"))
     if other is None and others:
-        count = f"--other {'1' if len(others) == 1 else f'1 to {len(others)}'}"
-        beside(f"Others, built differently: jobkit solution {exercise.short} {count}")
+        numbers = "1" if len(others) == 1 else f"1 to {len(others)}"
+        beside(f"Others, built differently: jobkit solution {exercise.short} --other {numbers}")
 
 
 def _what_is_missing(exercise: Exercise, state: ExerciseProgress) -> list[Line]:
@@ -255,6 +259,8 @@ def _what_is_missing(exercise: Exercise, state: ExerciseProgress) -> list[Line]:
     if state.check is None:
         advice = f"First: jobkit check {exercise.short}"
         return [Line(head, "strong"), Line(advice)]
-    found = (line for words in state.finding for line in wrapped(words, indent="  "))
+    found: list[Line] = []
+    for words in state.finding:
+        found += wrapped(words, indent="  ")
     advice = f"The next hint: jobkit hint {exercise.short}"
     return [Line(head, "strong"), Line("What the last check found:"), *found, Line(advice)]

@@ -49,9 +49,10 @@ def _list(wins: dict[str, int]) -> Iterator[Line]:
     width = max(map(len, MISSIONS)) + 2
     for title, chapter in CHAPTERS.items():
         yield Line(title, "strong")
-        for one in chapter:
-            summary = won_words(one, wins.get(one.name))
-            yield Line(f"  {one.name:<{width}}{one.goal}  {summary}", "good" if one.name in wins else "plain")
+        for listed in chapter:
+            summary = won_words(listed, wins.get(listed.name))
+            tone = "good" if listed.name in wins else "plain"
+            yield Line(f"  {listed.name:<{width}}{listed.goal}  {summary}", tone)
         yield Line()
     yield Line(f"{len(wins.keys() & MISSIONS.keys())} of {len(MISSIONS)} won. Play one: jobkit mission NAME")
 
@@ -66,7 +67,8 @@ def _opening(mission: Mission) -> Iterator[Line]:
 
 def _play(mission: Mission, *, right: bool) -> tuple[Move, ...] | None:
     """Prompt for moves until the learner wins or quits. Return the winning moves, or None."""
-    made, hints = list[Move](), 0
+    made: list[Move] = []
+    hints = 0  # asked for in a row
     while True:
         play = played(mission, made, right=right)
         if play.is_won:

@@ -17,8 +17,10 @@ def _use(context: click.Context, _: click.Parameter, folder: Path | None) -> Non
 
     @context.call_on_close
     def restore() -> None:
-        del os.environ[OWN_EXERCISES]
-        os.environ.update({} if before is None else {OWN_EXERCISES: before})
+        if before is None:
+            del os.environ[OWN_EXERCISES]
+        else:
+            os.environ[OWN_EXERCISES] = before
 
 
 own_exercises = click.option(

@@ -51,7 +51,8 @@ def lab(folder: Path | None, port: int | None, jupyter_port: int | None, *, no_b
     You work on copies of the lessons, in FOLDER (by default answers/lessons). A copy is never overwritten.
     """
     folder = folder or workplace() / FOLDER / "lessons"
-    work, opens = around_answers(folder.resolve()), not no_browser and browser.can_open()
+    work = around_answers(folder.resolve())
+    opens = not no_browser and browser.can_open()
     with ExitStack() as running:
         with _reserved(jupyter_port):
             url = running.enter_context(_board("127.0.0.1", port, work=work))
@@ -184,10 +185,15 @@ def _board(
     # machines, it runs nobody's answers: any page that a browser shows could ask for it.
     has_own_name = host in LOOPBACK and not prefix
     config: dict[str, Any] = {"PREFIX": prefix}
-    config |= {"WORK_FOLDER": str(work or workplace())} if has_own_name else {"ALLOWED_HOSTS": None}
+    if has_own_name:
+        config["WORK_FOLDER"] = str(work or workplace())
+    else:
+        config["ALLOWED_HOSTS"] = None
     with serving(create_app(config, service), sock):
-        url = f"http://{f'[{host}]' if ':' in host else host}:{sock.getsockname()[1]}/"
-        url += f"{prefix.strip('/')}/" if prefix.strip("/") else ""
+        host_in_url = f"[{host}]" if ":" in host else host  # IPv6
+        url = f"http://{host_in_url}:{sock.getsockname()[1]}/"
+        if folder := prefix.strip("/"):
+            url += f"{folder}/"
         with noted(url) if has_own_name else nullcontext():
             yield url
 

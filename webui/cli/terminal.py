@@ -7,7 +7,7 @@ could begin a line that looks like ours. No other module prints.
 import logging
 import os
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager, suppress
 from typing import TYPE_CHECKING, Any, TextIO
 
@@ -119,8 +119,6 @@ def examples(*lines: str, note: str = "") -> str:
     >>> examples("jobkit check ex03")
     '\x08\nExamples:\n  jobkit check ex03'
     """
-    return "\n\n".join(filter(None, ["\n".join(["\b", "Examples:", *_indented(lines)]), note]))
-
-
-def _indented(lines: Sequence[str]) -> list[str]:
-    return [f"  {line}" for line in lines]
+    indented = [f"  {line}" for line in lines]
+    block = "\n".join(["\b", "Examples:", *indented])
+    return f"{block}\n\n{note}" if note else block

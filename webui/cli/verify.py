@@ -71,29 +71,30 @@ def verify_(context: click.Context, name: str | None, *, write: bool, quick: boo
     """
     if quick and write:
         raise click.UsageError("--write needs the result of every check, so it can't be used with --quick.")
-    tell, options = not as_json, {"write": write, "quick": quick}
-    if name is None:
-        wanted = [one for one in catalogue() if one.is_own or not own_folder()]
-        found = dict(_side_by_side(wanted, options, tell=tell))
-    else:
-        found = {} if name == ALL_MISSIONS else dict([_alone(find(name), options, tell=tell)])
-    if name == ALL_MISSIONS or (name is None and not own_folder()):
-        found[ALL_MISSIONS] = _missions(tell=tell, write=write)
-    problems = [problem for one in found.values() for problem in one.problems]
+    results = _verify_all(name, {"write": write, "quick": quick}, tell=not as_json)
+    problems = sum(len(result.problems) for result in results.values())
+    has_failed = problems > 0 or not results
     if as_json:
-        say(json.dumps({key: asdict(one) for key, one in found.items()}))
+        say(json.dumps({key: asdict(result) for key, result in results.items()}))
     else:
-        done = sum(not one.skipped for one in found.values())
+        verified = [result for result in results.values() if not result.skipped]
         how = " with --quick" if quick else ""
-        show(
-            [
-                Line(
-                    f"Verified{how}: {done}. Problems: {len(problems)}.",
-                    "bad" if problems or not found else "good",
-                )
-            ]
-        )
-    context.exit(1 if problems or not found else 0)
+        show([Line(f"Verified{how}: {len(verified)}. Problems: {problems}.", "bad" if has_failed else "good")])
+    context.exit(1 if has_failed else 0)
+
+
+def _verify_all(name: str | None, options: Options, *, tell: bool) -> dict[str, Verified]:
+    """Verify what NAME stands for. Return the results by exercise id, and the missions' as one."""
+    if name == ALL_MISSIONS:
+        return {ALL_MISSIONS: _missions(tell=tell, write=options["write"])}
+    if name is not None:
+        exercise = find(name)
+        return {exercise.id: _alone(exercise, options, tell=tell)}
+    if own_folder():
+        own = [exercise for exercise in catalogue() if exercise.is_own]
+        return dict(_side_by_side(own, options, tell=tell))
+    results = dict(_side_by_side(catalogue(), options, tell=tell))
+    return results | {ALL_MISSIONS: _missions(tell=tell, write=options["write"])}
 
 
 @click.command(
@@ -122,8 +123,8 @@ def new_exercise_(name: str) -> None:
     say(f'Then prove it: jobkit verify {exercise.short} --write --exercises "{root}"')
 
 
-def _alone(exercise: Exercise, options: Options, *, tell: bool) -> tuple[str, Verified]:
-    """Verify one exercise in this process, and return its id and result. With `tell`, print progress."""
+def _alone(exercise: Exercise, options: Options, *, tell: bool) -> Verified:
+    """Verify one exercise in this process, and return its result. With `tell`, print progress."""
     if reason := skipped(exercise):
         found = Verified(reason, ())
     else:
@@ -132,7 +133,7 @@ def _alone(exercise: Exercise, options: Options, *, tell: bool) -> tuple[str, Ve
         found = Verified("", tuple(verify(exercise, lambda part: words(f"  {part}"), **options)))
     if tell:
         _tell(exercise, found)
-    return exercise.id, found
+    return found
 
 
 def _side_by_side(
@@ -146,7 +147,8 @@ def _side_by_side(
     try:
         waiting = {pool.submit(_elsewhere, exercise, running, options): exercise for exercise in longest_first}
         for number, future in enumerate(as_completed(waiting), 1):
-            exercise, found = waiting[future], future.result()
+            exercise = waiting[future]
+            found = future.result()
             if tell:
                 say(f"{number} of {len(exercises)}  {_size(exercise)}")
                 _tell(exercise, found)
@@ -187,8 +189,12 @@ def _elsewhere(exercise: Exercise, running: set[subprocess.Popen[str]], options:
 
 
 def _weight(exercise: Exercise) -> int:
-    texts = sum(len(wrong.forms) for wrong in exercise.misconceptions)
-    return texts * (2 if exercise.threads else 1) + (texts * 10 if exercise.kind == "tests" else 0)
+    """Estimate how long an exercise takes to verify, in units of one plain answer."""
+    answers = sum(len(wrong.forms) for wrong in exercise.misconceptions)
+    cost = 2 if exercise.threads else 1
+    if exercise.kind == "tests":
+        cost += 10
+    return answers * cost
 
 
 def _size(exercise: Exercise) -> str:

@@ -29,10 +29,10 @@ from exercises.grader.wire import (
 
 START_SECONDS = 20.0  # Python itself may start slowly on a busy machine; that is not the answer's fault
 CHUNK_BYTES = 65_536
-JUNK_BYTES = 4_000_000
+JUNK_BYTES = 4_000_000  # on the pipe for replies
 FLOOD_MEGABYTES = 16  # printed in one call: no debug output is that long, an endless loop is
 LONGEST_MARK_BYTES = 64
-SHORT_BYTES = 4_096
+SHORT_BYTES = 4_096  # so much fits into an empty pipe
 KEPT_OUTPUT_BYTES = 4_000
 MARK_SECONDS = 1.0
 FRAME = re.compile(rb'  File "([ -~]+)", line (\d{1,7}) in ([ -~]+)')
@@ -67,7 +67,8 @@ class Stopped(Exception):  # noqa: N818  a verdict, not a fault
 
     def __init__(self, reason: str, frames: Iterable[Frame] = ()) -> None:
         super().__init__(reason)
-        self.reason, self.frames = reason, tuple(frames)
+        self.reason = reason
+        self.frames = tuple(frames)
 
 
 class NoAnswer(Stopped):
@@ -87,13 +88,15 @@ class AnswerProcess:
 
     def __init__(self, closed_folder: Path, limits: Limits, working_folder: Path) -> None:
         self._limits = limits
-        self._nonce, self._mark = secrets.token_hex(16), secrets.token_hex(16)
-        self._asked = 0
+        self._nonce = secrets.token_hex(16)
+        self._mark = secrets.token_hex(16)  # in the environment of every process that the answer starts
+        self._asked = 0  # the number of the current command
         self.used_seconds = 0.0  # by all commands so far
         self._code: int | None = None
         self._frames: list[Frame] = []
         self._located = threading.Event()  # it has said where it is, or has gone
-        self._flooded, self._spoiled = threading.Event(), threading.Event()
+        self._flooded = threading.Event()  # it has printed too much
+        self._spoiled = threading.Event()  # it has sent a malformed reply
         self._output = bytearray()
         self._printed_bytes = 0  # during the current command
         self._begin: bytes | None = None
@@ -101,11 +104,10 @@ class AnswerProcess:
         self._replies: queue.SimpleQueue[dict[str, Any] | None] = queue.SimpleQueue()
         self._commands: queue.SimpleQueue[bytes | None] = queue.SimpleQueue()
         self._process = spawn(working_folder, self._mark)
-        tasks = (self._read_replies, self._read_output, self._write_commands)
-        pipes = (self._process.stdout, self._process.stderr, self._process.stdin)
         self._threads = [
-            threading.Thread(target=task, args=(pipe,), daemon=True)
-            for task, pipe in zip(tasks, pipes, strict=True)
+            threading.Thread(target=self._read_replies, args=(self._process.stdout,), daemon=True),
+            threading.Thread(target=self._read_output, args=(self._process.stderr,), daemon=True),
+            threading.Thread(target=self._write_commands, args=(self._process.stdin,), daemon=True),
         ]
         for thread in self._threads:
             thread.start()
@@ -184,7 +186,8 @@ class AnswerProcess:
 
     def printed(self) -> str:
         """Return the first `KEPT_OUTPUT_BYTES` of what the answer has printed since `begin_output`."""
-        begin, end = self._begin, self._write_mark()
+        begin = self._begin
+        end = self._write_mark()
         if begin is None or end is None:
             return ""  # the answer has closed its output
         with self._arrived:
@@ -209,10 +212,10 @@ class AnswerProcess:
             self._commands.put(None)
             for thread in self._threads:
                 thread.join(timeout=1)
-            pipes = (self._process.stdin, self._process.stdout, self._process.stderr)
             # A thread that still waits holds its pipe open for a process that escaped: closing would block.
-            for pipe in pipes if not any(thread.is_alive() for thread in self._threads) else ():
-                close_quietly(pipe)
+            if not any(thread.is_alive() for thread in self._threads):
+                for pipe in (self._process.stdin, self._process.stdout, self._process.stderr):
+                    close_quietly(pipe)
         return self._code
 
     def _wait(self) -> int:
@@ -236,36 +239,49 @@ class AnswerProcess:
             return
 
     def _await_reply(self, number: int, watch: Stopwatch, too_late: str) -> dict[str, Any]:
-        asked_where = gone = False
+        """Wait for the reply to this command. Between short waits, count the time and look at the process."""
+        asked_where = False
+        has_gone = False
         while True:
             try:
-                reply = self._replies.get(timeout=1.0 if gone else watch.next_look(WATCHDOG_SHARE))
+                reply = self._replies.get(timeout=1.0 if has_gone else watch.next_look(WATCHDOG_SHARE))
             except queue.Empty:
-                if gone:
+                if has_gone:
                     raise Stopped(self._why_it_ended()) from None
-                if gone := has_ended(self._process):
+                has_gone = has_ended(self._process)
+                if has_gone:
                     self._end_tree()  # a copy that the answer forked holds the pipe open; now it ends at once
                     continue
                 watch.count(waited=True)
-                if watch.left > 0 and not watch.starved:
-                    if not asked_where and watch.counted >= WATCHDOG_SHARE * watch.seconds:
-                        asked_where = self._ask_where()
-                    continue
-                self._wait_for_where(asked=asked_where)
-                self.close()
-                if watch.left > 0:
-                    raise Starved("The machine was too busy to run your code.", self._frames) from None
-                raise NoAnswer(too_late, self._frames) from None
+                if watch.left <= 0 or watch.starved:
+                    raise self._end_late_process(watch, too_late, asked_where=asked_where) from None
+                if not asked_where and watch.counted >= WATCHDOG_SHARE * watch.seconds:
+                    asked_where = self._ask_where()
+                continue
+
             watch.count(waited=False)
             if reply is None:
-                self._replies.put(None)  # so that the next caller finds the end too
-                why = self._why_it_ended()
-                if asked_where and self._code == -signal.SIGSEGV:
-                    # Python reads frames while they change, and once in a while this crashes it.
-                    raise NoAnswer(too_late, self._frames)
-                raise Stopped(why)
+                raise self._end_of_pipe(too_late, asked_where=asked_where)
             if reply["number"] == number:
                 return reply
+
+    def _end_late_process(self, watch: Stopwatch, too_late: str, *, asked_where: bool) -> Stopped:
+        """End a process whose time is over, once it has said where it is. Return the error to raise."""
+        if TELL_WHERE is not None and (asked_where or self._ask_where()):
+            self._located.wait(FAREWELL_SECONDS)
+        self.close()
+        if watch.left > 0:
+            return Starved("The machine was too busy to run your code.", self._frames)
+        return NoAnswer(too_late, self._frames)
+
+    def _end_of_pipe(self, too_late: str, *, asked_where: bool) -> Stopped:
+        """Close a process whose replies have ended. Return the error to raise."""
+        self._replies.put(None)  # so that the next caller finds the end too
+        why = self._why_it_ended()
+        if asked_where and self._code == -signal.SIGSEGV:
+            # Python reads frames while they change, and once in a while this crashes it.
+            return NoAnswer(too_late, self._frames)
+        return Stopped(why)
 
     def _ask_where(self) -> bool:
         """Signal the process to dump its stack, which works in an endless loop too. False if it's starting."""
@@ -273,11 +289,6 @@ class AnswerProcess:
             with suppress(OSError):
                 self._process.send_signal(TELL_WHERE)
         return self._asked > 0
-
-    def _wait_for_where(self, *, asked: bool) -> None:
-        """Wait for the process's stack dump before it is killed, and request the dump if `asked` is False."""
-        if TELL_WHERE is not None and (asked or self._ask_where()):
-            self._located.wait(FAREWELL_SECONDS)
 
     def _why_it_ended(self) -> str:
         code = self.close()
@@ -314,7 +325,8 @@ class AnswerProcess:
             self._located.set()
 
     def _read_lines(self, pipe: IO[bytes]) -> None:
-        junk = 0
+        """Sort the pipe's lines into replies and the frames of a stack dump. All but replies count as junk."""
+        junk_bytes = 0
         mark = self._nonce.encode() + b" "
         while line := pipe.readline(LARGEST_REPLY_BYTES):
             if line.startswith(mark):
@@ -325,7 +337,8 @@ class AnswerProcess:
                 self._frames.append(Frame(frame[1].decode(), int(frame[2]), frame[3].decode()))
             if line.rstrip().endswith(OUTERMOST):
                 self._located.set()
-            if (junk := junk + len(line)) > JUNK_BYTES:
+            junk_bytes += len(line)
+            if junk_bytes > JUNK_BYTES:
                 self._stop_flood()
 
     def _read_output(self, pipe: IO[bytes]) -> None:
@@ -345,11 +358,12 @@ class AnswerProcess:
         """Keep only what `printed` can still ask for: the start of the output after the last two marks."""
         mark = f"[{self._nonce} ".encode()
         room = KEPT_OUTPUT_BYTES + LONGEST_MARK_BYTES
-        # The end of each part stays too: the next mark may have arrived only in part.
-        self._output = bytearray(mark).join(
-            part if len(part) <= room + LONGEST_MARK_BYTES else part[:room] + part[-LONGEST_MARK_BYTES:]
-            for part in [bytearray(), *self._output.split(mark)[-2:]]
-        )
+        kept = bytearray()
+        for part in self._output.split(mark)[-2:]:
+            is_short = len(part) <= room + LONGEST_MARK_BYTES
+            # The end of each part stays too: the next mark may have arrived only in part.
+            kept += mark + (part if is_short else part[:room] + part[-LONGEST_MARK_BYTES:])
+        self._output = kept
 
     def _stop_flood(self) -> None:
         if not self._flooded.is_set():

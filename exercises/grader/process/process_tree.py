@@ -90,8 +90,11 @@ def _living() -> Iterator[tuple[int, int]]:
         return
     for pid in numbers:
         # The name may hold spaces and brackets; after the last bracket come the state and the parent.
-        state, parent = (*_read(f"/proc/{pid}/stat").rpartition(b")")[2].split()[:2], b"", b"")[:2]
-        if parent and state not in {b"Z", b"X"}:
+        try:
+            state, parent, *_ = _read(f"/proc/{pid}/stat").rpartition(b")")[2].split()
+        except ValueError:  # it has ended meanwhile
+            continue
+        if state not in {b"Z", b"X"}:  # a zombie, or dead
             yield pid, int(parent)
 
 

@@ -36,11 +36,12 @@ class RemoteObjects:
             make: The factory. It returns a tuple of objects, the last of which is their clock.
             methods: For each index in that tuple, the names of the methods that the answer can call.
         """
-        self._make, self._methods = make, methods
-        self._objects: list[tuple[Any, tuple[str, ...]]] = []
+        self._make = make
+        self._methods = methods
+        self._objects: list[tuple[Any, tuple[str, ...]]] = []  # by number, each with its methods
         self._clock: Any = None
         self.asked: list[Asked] = []
-        self._said: list[tuple[dict[str, Any], dict[str, Any]]] = []
+        self._exchanges: list[tuple[dict[str, Any], dict[str, Any]]] = []
 
     def difference(self, make: Callable[..., tuple[Any, ...]]) -> tuple[Asked, ...] | None:
         """Replay the recorded calls on another factory's objects; return the calls up to the first difference.
@@ -49,7 +50,7 @@ class RemoteObjects:
         needn't be run again.
         """
         other = RemoteObjects(make, self._methods)
-        differs = any(other.serve(request) != answer for request, answer in self._said)
+        differs = any(other.serve(request) != answer for request, answer in self._exchanges)
         return tuple(other.asked) if differs else None
 
     def serve(self, request: dict[str, Any]) -> dict[str, Any]:
@@ -58,35 +59,39 @@ class RemoteObjects:
         Raises:
             Stopped: The answer has made more than `MOST_CALLS` calls.
         """
-        if len(self._said) >= MOST_CALLS:
+        if len(self._exchanges) >= MOST_CALLS:
             raise Stopped(f"Your code made more than {MOST_CALLS:,} calls and was stopped.")
-        answer = self._tell(request)
-        self._said.append((request, answer))
+        answer = self._respond(request)
+        self._exchanges.append((request, answer))
         return answer
 
-    def _tell(self, request: dict[str, Any]) -> dict[str, Any]:
+    def _respond(self, request: dict[str, Any]) -> dict[str, Any]:
         try:
             number, args, options = unpack(request["value"])
             self._demand_plain([*args, *options.values()])
             if number is None:
-                return {"do": "answer", "remote": self._make_more(args, options)}
+                return {"do": "answer", "remote": self._make_objects(args, options)}
             return {"do": "answer", "value": self._call(number, request["name"], args, options)}
         except Exception as refusal:  # whatever a call raises is for the answer to catch
             message = str(refusal)[:LONGEST_MESSAGE]
             return {"do": "answer", "error": type(refusal).__name__, "message": message}
 
-    def _make_more(self, args: list[Any], options: dict[str, Any]) -> list[tuple[int, tuple[str, ...]]]:
+    def _make_objects(self, args: list[Any], options: dict[str, Any]) -> list[tuple[int, tuple[str, ...]]]:
         made = self._make(*args, **options)
         self._clock = made[-1]
-        first = len(self._objects)
-        self._objects += [(one, self._methods[place]) for place, one in enumerate(made)]
-        return [(number, self._objects[number][1]) for number in range(first, len(self._objects))]
+        numbered = []
+        for place, target in enumerate(made):
+            methods = self._methods[place]
+            numbered.append((len(self._objects), methods))
+            self._objects.append((target, methods))
+        return numbered
 
     def _call(self, number: int, name: str, args: list[Any], options: dict[str, Any]) -> Any:
         target, names = self._objects[number]
         if name not in names:
             raise AttributeError(f"there is no {name}; there is {', '.join(names)}")
-        at, given = self._clock.now(), (*args, *options.values())
+        at = self._clock.now()
+        given = (*args, *options.values())
         try:
             value = pack(getattr(target, name)(*args, **options))
         except Exception as error:

@@ -21,7 +21,8 @@ class Proxy:
     __slots__ = ("_call", "_names")
 
     def __init__(self, call: Callable[[str, Any, Any], Any], names: list[str]) -> None:
-        self._call, self._names = call, names
+        self._call = call
+        self._names = names
 
     def __getattr__(self, name: str) -> Callable[..., Any]:
         if name not in self._names:
@@ -50,12 +51,13 @@ class RemoteProxies:
         return make
 
     def _call(self, number: int | None, name: str, args: Any, options: Any) -> Any:
+        """Call a method of the remote object with this number; for None, call the factory."""
         with self._lock:
             answer = self._ask({"kind": "asks", "name": name, "value": pack([number, args, options])})
         if "error" in answer:
             raise _error(answer["error"], answer["message"])
         if "remote" in answer:
-            return tuple(self._proxy(*one) for one in answer["remote"])
+            return tuple(self._proxy(made, methods) for made, methods in answer["remote"])
         return _plain(unpack(answer["value"]))
 
     def _proxy(self, number: int, names: list[str]) -> Proxy:
@@ -63,6 +65,7 @@ class RemoteProxies:
 
 
 def _error(name: str, message: str) -> BaseException:
+    """Rebuild an error of the kit or of Python from its name."""
     kind = getattr(jobqueue, name, getattr(builtins, name, RuntimeError))
     error: BaseException = kind(message)
     return error
@@ -71,5 +74,7 @@ def _error(name: str, message: str) -> BaseException:
 def _plain(value: Any) -> Any:
     """Convert each `Record` in a value to a `SimpleNamespace`, which compares equal by its fields."""
     if isinstance(value, Record):
-        return SimpleNamespace(**{name: _plain(one) for name, one in value.fields.items()})
-    return [_plain(one) for one in value] if isinstance(value, list) else value
+        return SimpleNamespace(**{name: _plain(field) for name, field in value.fields.items()})
+    if isinstance(value, list):
+        return [_plain(item) for item in value]
+    return value

@@ -14,11 +14,13 @@ def seed_randomness(seed: str) -> None:
     This runs in the answer's process, and lasts as long as that process.
     """
     _SEED(_SOURCE, seed)
-    os.urandom = vars(random)["_urandom"] = _SOURCE.randbytes
+    os.urandom = _SOURCE.randbytes
+    vars(random)["_urandom"] = _SOURCE.randbytes  # `random` imported it under this name
     random.Random.seed = _seed  # type: ignore[method-assign]
-    random.seed = vars(random)["_inst"].seed
+    random.seed = vars(random)["_inst"].seed  # it was bound to the old method
     random.seed()
 
 
 def _seed(self: random.Random, a: Any = None, version: int = 2) -> None:
+    """Stand in for `Random.seed`: without a seed, draw one from ours and not from the system."""
     _SEED(self, _SOURCE.getrandbits(128) if a is None else a, version)

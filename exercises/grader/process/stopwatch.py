@@ -24,11 +24,13 @@ class Stopwatch:
     """
 
     def __init__(self, pid: int | None, seconds: float, net_seconds: float | None = None) -> None:
-        self._pid, self._clock = pid, None if pid is None else _processor_clock(pid)
-        self.seconds, self.counted = seconds, 0.0
+        self._pid = pid
+        self._clock = None if pid is None else _processor_clock(pid)
+        self.seconds = seconds
+        self.counted = 0.0
         self._wall = time.monotonic()
         self._computed = self._read()
-        self._net = self._wall + (seconds * NET if net_seconds is None else net_seconds)
+        self._net_at = self._wall + (seconds * NET if net_seconds is None else net_seconds)
 
     @property
     def left(self) -> float:
@@ -38,17 +40,18 @@ class Stopwatch:
     @property
     def starved(self) -> bool:
         """Whether the wall-clock limit has been reached."""
-        return time.monotonic() >= self._net
+        return time.monotonic() >= self._net_at
 
     def next_look(self, share: float) -> float:
         """Return the seconds to the next sample: a slice, or less if `share` or all of the limit is near."""
-        to_share = self.seconds * share - self.counted
-        return min(SLICE_SECONDS, max(to_share if to_share > 0 else self.left, 0.001))
+        until_share = self.seconds * share - self.counted
+        until_next_limit = until_share if until_share > 0 else self.left
+        return min(SLICE_SECONDS, max(until_next_limit, 0.001))
 
     def count(self, *, waited: bool) -> None:
         """Add the time used since the last sample. `waited` means that no reply came in that whole interval."""
-        wall, computed = time.monotonic(), self._read()
-        passed = wall - self._wall
+        passed = time.monotonic() - self._wall
+        computed = self._read()
         used = passed if computed is None or self._computed is None else computed - self._computed
         idle = waited and used < passed * IDLE_SHARE and not _wants_to_compute(self._pid)
         self.counted += passed if idle else used
@@ -56,7 +59,8 @@ class Stopwatch:
 
     def begin_again(self) -> None:
         """Start a new sampling interval now, without counting the time since the last sample."""
-        self._wall, self._computed = time.monotonic(), self._read()
+        self._wall = time.monotonic()
+        self._computed = self._read()
 
     def _read(self) -> float | None:
         """Return the process's CPU time in seconds; None if it has ended or the system doesn't report it."""
@@ -71,9 +75,9 @@ class Stopwatch:
 def _wants_to_compute(pid: int | None) -> bool:
     """Return whether any thread of the process is running or runnable; False if /proc doesn't say."""
     try:
-        states = [
-            path.read_text().rpartition(")")[2].split()[0] for path in Path(f"/proc/{pid}/task").glob("*/stat")
-        ]
+        stats = [path.read_text() for path in Path(f"/proc/{pid}/task").glob("*/stat")]
+        # A thread's state comes after its name, which is in brackets and can contain some.
+        states = [stat.rpartition(")")[2].split()[0] for stat in stats]
     except (OSError, IndexError):  # a thread has ended meanwhile
         return False
     return "R" in states

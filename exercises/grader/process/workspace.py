@@ -77,7 +77,7 @@ def _ending_like_ctrl_c() -> Iterator[None]:
 
 
 OWNER_MAY_ALL = 0o700
-MANY = 50
+MANY_FOLDERS = 50
 THREADS = 8
 
 
@@ -86,18 +86,21 @@ def remove_tree(folder: str) -> None:
 
     Folders inside folders are first moved up to the top, so no path grows long and nothing recurses.
     """
-    waiting, seen = [folder], []
+    waiting = [folder]
+    emptied = []
     while waiting:
         path = waiting.pop()
-        inner = _folders_after_unlinking(path)
-        waiting += inner if path == folder else [_move_up(one, folder) for one in inner]
-        seen.append(path)
-    _remove(seen)
+        subfolders = _folders_after_unlinking(path)
+        if path != folder:
+            subfolders = [_move_up(subfolder, folder) for subfolder in subfolders]
+        waiting += subfolders
+        emptied.append(path)
+    _remove(emptied)
 
 
 def _remove(folders: list[str]) -> None:
     """Remove folders that should be empty by now, in reverse order. If there are many, use threads first."""
-    if len(folders) > MANY:  # some file systems take milliseconds for each, but do several at a time
+    if len(folders) > MANY_FOLDERS:  # some file systems take milliseconds for each, but do several at a time
         from concurrent.futures import ThreadPoolExecutor  # noqa: PLC0415  slow to load, seldom needed
 
         with ThreadPoolExecutor(THREADS) as threads:
@@ -133,6 +136,7 @@ def _folders_after_unlinking(folder: str) -> list[str]:
 
 
 def _attempt(act: Callable[..., object], *args: object) -> bool:
+    """Call a function of `os`, and return whether the system allowed it."""
     try:
         act(*args)
     except OSError:

@@ -28,12 +28,17 @@ def start(
     if not minutes and not exercise.minutes:
         raise ExerciseError(f"{exercise.short} has no clock: take all the time you like.")
     state.minutes = minutes
-    state.clock, state.in_time, state.took, state.no_hints = now, 0, None, no_hints
+    state.no_hints = no_hints
+    state.clock = now
+    state.in_time = 0
+    state.took = None
 
 
 def is_rehearsal(state: ExerciseProgress, exercise: Exercise, now: int) -> bool:
     """Whether hints are withheld now. A rehearsal ends with a pass, or when its time is over."""
-    return state.no_hints and state.clock is not None and now - state.clock < _minutes(state, exercise) * MINUTE
+    if not state.no_hints or state.clock is None:
+        return False
+    return now - state.clock < _minutes(state, exercise) * MINUTE
 
 
 def without_hints(result: Result) -> Result:
@@ -49,7 +54,8 @@ def note(state: ExerciseProgress, exercise: Exercise, result: Result, now: int) 
     if spent <= _minutes(state, exercise) * MINUTE:
         state.in_time = max(state.in_time, result.points)
     if result.passed:
-        state.took, state.clock = spent, None
+        state.took = spent
+        state.clock = None
 
 
 def words(state: ExerciseProgress, exercise: Exercise, now: int) -> str:

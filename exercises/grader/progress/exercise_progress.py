@@ -74,6 +74,7 @@ class ExerciseProgress:
 
     @property
     def _hinted(self) -> str:
+        """The key in `hints` for the last diagnosis."""
         return f"{self.misconception} in {self.answer}"
 
 
@@ -86,63 +87,67 @@ def read_progress(saved: Any, wanted: tuple[str, ...]) -> tuple[ExerciseProgress
     """
     if not isinstance(saved, dict):
         return ExerciseProgress(), ["all"]
-    sound = {name: saved[name] for name in wanted if name in saved and SOUND[name](saved[name])}
-    return ExerciseProgress(**sound), [
-        name for name in wanted if name not in sound and (name in saved or name not in LATER)
-    ]
+    valid = {}
+    ignored = []
+    for name in wanted:
+        if name in saved and IS_VALID[name](saved[name]):
+            valid[name] = saved[name]
+        elif name in saved or name not in LATER:
+            ignored.append(name)
+    return ExerciseProgress(**valid), ignored
 
 
-def _points(saved: Any) -> bool:
+def _is_points(saved: Any) -> bool:
     return type(saved) is int and 0 <= saved <= MOST_POINTS
 
 
-def _seconds(saved: Any) -> bool:
+def _is_seconds_or_none(saved: Any) -> bool:
     return saved is None or (type(saved) is int and 0 <= saved <= MOST_SECONDS)
 
 
-def _words(saved: Any) -> bool:
+def _is_text(saved: Any) -> bool:
     return isinstance(saved, str) and len(saved) <= LONGEST_WORDS
 
 
-def _words_or_none(saved: Any) -> bool:
-    return saved is None or _words(saved)
+def _is_text_or_none(saved: Any) -> bool:
+    return saved is None or _is_text(saved)
 
 
-def _finding(saved: Any) -> bool:
-    return isinstance(saved, list) and len(saved) <= MOST_WORDS and all(_words(one) for one in saved)
+def _is_finding(saved: Any) -> bool:
+    return isinstance(saved, list) and len(saved) <= MOST_WORDS and all(_is_text(line) for line in saved)
 
 
-def _met(saved: Any) -> bool:
-    return isinstance(saved, list) and len(saved) <= MOST_MET and all(_words(one) for one in saved)
+def _is_list_of_names(saved: Any) -> bool:
+    return isinstance(saved, list) and len(saved) <= MOST_MET and all(_is_text(name) for name in saved)
 
 
-def _hints(saved: Any) -> bool:
+def _is_hint_counts(saved: Any) -> bool:
     countable = isinstance(saved, dict) and len(saved) <= MOST_HINTED
     return countable and all(type(shown) is int and 1 <= shown <= MOST_WORDS for shown in saved.values())
 
 
-SOUND: dict[str, Callable[[Any], bool]] = {
-    "points": _points,
-    "best": _points,
-    "possible": _points,
+IS_VALID: dict[str, Callable[[Any], bool]] = {
+    "points": _is_points,
+    "best": _is_points,
+    "possible": _is_points,
     "passed": lambda saved: isinstance(saved, bool),
-    "answer": _words,
-    "check": _words_or_none,
-    "verdict": _words,
-    "finding": _finding,
-    "misconception": _words_or_none,
-    "hints": _hints,
-    "clock": _seconds,
-    "in_time": _points,
-    "took": _seconds,
-    "met": _met,
+    "answer": _is_text,
+    "check": _is_text_or_none,
+    "verdict": _is_text,
+    "finding": _is_finding,
+    "misconception": _is_text_or_none,
+    "hints": _is_hint_counts,
+    "clock": _is_seconds_or_none,
+    "in_time": _is_points,
+    "took": _is_seconds_or_none,
+    "met": _is_list_of_names,
     "has_passed": lambda saved: isinstance(saved, bool),
     "no_hints": lambda saved: isinstance(saved, bool),
     "minutes": lambda saved: type(saved) is int and 0 <= saved <= MOST_MINUTES,
 }
 LATER = {"clock", "in_time", "took", "met", "has_passed", "no_hints", "minutes"}  # older files lack them
 SCORES = ("points", "best", "possible", "passed")
-ALL = tuple(one.name for one in fields(ExerciseProgress))
+ALL = tuple(declared.name for declared in fields(ExerciseProgress))
 
 
 MOST_WINS = 500

@@ -31,21 +31,29 @@ class Outlook:
 
 def outlook(progress: Progress, after: Idea | None = None) -> Outlook:
     """Return what comes next. The lesson `after` counts as finished, and later ones come first."""
-    standing = replace(
-        progress.course, finished=[*progress.course.finished, *([after.number] if after else [])]
-    )
+    standing = progress.course
+    if after is not None:
+        standing = replace(standing, finished=[*standing.finished, after.number])
     passed = {name.partition("_")[0] for name, state in progress.exercises.items() if state.has_passed}
 
-    def lesson_on(name: str) -> Idea | None:
-        return replace(standing, path=name).next_idea(after)
+    def open_lesson(path_name: str) -> Idea | None:
+        return replace(standing, path=path_name).next_idea(after)
 
-    def exercise_of(name: str) -> str:
-        return "" if PATHS[name].ends_with in passed else PATHS[name].ends_with
+    def open_exercise(path_name: str) -> str:
+        closing = PATHS[path_name].ends_with
+        return "" if closing in passed else closing
 
-    own, path = lesson_on(standing.path), standing.chosen
-    others = (name for name in (path.then, *PATHS) if name != standing.path)
-    then = next((name for name in others if lesson_on(name) or (name == path.then and exercise_of(name))), "")
+    def next_path() -> str:
+        """Return the recommended path if anything is left of it, or else any path with lessons left."""
+        recommended = standing.chosen.then
+        if recommended != standing.path and (open_lesson(recommended) or open_exercise(recommended)):
+            return recommended
+        return next((name for name in PATHS if name != standing.path and open_lesson(name)), "")
+
+    own_lesson = open_lesson(standing.path)
+    then = next_path()
     # A lesson that the next path lacks leads on through the whole course.
-    onward = then if then and (after is None or after in PATHS[then].ideas) else WHOLE_COURSE
-    lesson = own or lesson_on(onward) or lesson_on(WHOLE_COURSE)
-    return Outlook(path, lesson, own is not None, exercise_of(standing.path), then)
+    leads_into_next_path = bool(then) and (after is None or after in PATHS[then].ideas)
+    onward = then if leads_into_next_path else WHOLE_COURSE
+    lesson = own_lesson or open_lesson(onward) or open_lesson(WHOLE_COURSE)
+    return Outlook(standing.chosen, lesson, own_lesson is not None, open_exercise(standing.path), then)

@@ -55,12 +55,22 @@ def take_in(progress: Progress, source: Path) -> Merged:
             progress.exercises[name] = theirs
             new.append(name)
             continue
-        (better if theirs.best > mine.best else same).append(name)
+        if theirs.best > mine.best:
+            better.append(name)
+        else:
+            same.append(name)
         _merge(mine, theirs)
+
     for name, moves in sorted(other.missions.items()):
         is_new = name not in progress.missions
         is_better = note_win(progress.missions, name, moves)
-        (new if is_new else better if is_better else same).append(name)
+        if is_new:
+            new.append(name)
+        elif is_better:
+            better.append(name)
+        else:
+            same.append(name)
+
     new += [f"lesson {number}" for number in other.course.finished if number not in progress.course.finished]
     progress.course.take_in(other.course)
     progress.last = progress.last or other.last
@@ -85,7 +95,7 @@ def _read(source: Path) -> Progress:
         raise ExerciseError(
             f"{source} comes from a newer jobkit (version {other.newer}). Update this one first."
         )
-    problems = other.ignored or list(_contradictions(other))
+    problems = other.ignored or _contradictions(other)
     if problems:
         raise ExerciseError(
             f"{source} isn't a progress file from jobkit; nothing was imported. Problem: {problems[0]}."
@@ -97,7 +107,9 @@ def _contradictions(other: Progress) -> list[str]:
     """Return a description of each impossible value in imported progress, such as a score above the maximum."""
     if len(other.exercises) > MOST_EXERCISES:
         return [f"{len(other.exercises)} exercises"]
-    names = [*other.exercises, *([other.last] if other.last else [])]
+    names = list(other.exercises)
+    if other.last:
+        names.append(other.last)
     found = [f"the name {name!r}" for name in names if not FOLDER_NAME.fullmatch(name)]
     for name, state in other.exercises.items():
         if max(state.points, state.best) > state.possible and state.best > 0:

@@ -3,7 +3,7 @@
 import hashlib
 import json
 from collections.abc import Sequence
-from dataclasses import asdict, dataclass, field, replace
+from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any, Self
 
@@ -82,15 +82,22 @@ class Progress:
         """One line about what was ignored and where the old file is; None if all was read."""
         if not self.ignored:
             return None
-        named = ", ".join(self.ignored[:MOST_NAMED]) + (", ..." if len(self.ignored) > MOST_NAMED else "")
+        named = ", ".join(self.ignored[:MOST_NAMED])
+        if len(self.ignored) > MOST_NAMED:
+            named += ", ..."
         kept = f" The old file is kept as {self.kept}." if self.kept else ""
         return f"{self.path} is damaged. Ignored: {named}.{kept}"
 
     def packed(self) -> dict[str, Any]:
         """Return the progress as the JSON values that the file holds."""
         exercises = {name: asdict(state) for name, state in sorted(self.exercises.items())}
-        packed = {"version": VERSION, "last": self.last, "exercises": exercises, "missions": self.missions}
-        return packed | {"course": asdict(self.course)}
+        return {
+            "version": VERSION,
+            "last": self.last,
+            "exercises": exercises,
+            "missions": self.missions,
+            "course": asdict(self.course),
+        }
 
     def write(self) -> None:
         """Write the file in one piece: a reader always finds a complete file, old or new.
@@ -116,25 +123,29 @@ class Progress:
         return self.path.rename(beside)
 
     def _take(self, saved: Any) -> None:
+        """Fill in the valid parts of a file's JSON, and add the names of the others to `ignored`."""
         version = saved.get("version") if isinstance(saved, dict) else None
         if type(version) is not int or not 1 <= version <= MOST_VERSIONS:
             raise ValueError("it has no version")
         self.newer = version if version > VERSION else None
-        self.last = self._sound("last", saved.get("last"), str, type(None))
+        self.last = self._valid_or_none("last", saved.get("last"), str, type(None))
         self.missions, ignored = read_wins(saved.get("missions", {}))
         self.course, ignored_of_course = Standing.read(saved.get("course", {}))
         self.ignored += ignored + ignored_of_course
-        for name, fields in (self._sound("exercises", saved.get("exercises"), dict) or {}).items():
+
+        exercises = self._valid_or_none("exercises", saved.get("exercises"), dict) or {}
+        for name, fields in exercises.items():
             if len(name) > LONGEST_ID:
                 self.ignored.append("an exercise with a long name")
                 continue
             # Of a file that another version wrote only the scores are certain.
             state, ignored = read_progress(fields, ALL if version == VERSION else SCORES)
             self.exercises[name] = state
-            self.ignored += [f"{one} of {name}" for one in ignored]
+            self.ignored += [f"{part} of {name}" for part in ignored]
 
-    def _sound(self, name: str, saved: Any, *kinds: type) -> Any:
-        if type(saved) in kinds and not (isinstance(saved, str) and len(saved) > LONGEST_ID):
+    def _valid_or_none(self, name: str, saved: Any, *kinds: type) -> Any:
+        is_too_long = isinstance(saved, str) and len(saved) > LONGEST_ID
+        if type(saved) in kinds and not is_too_long:
             return saved
         self.ignored.append(name)
         return None
@@ -152,9 +163,11 @@ class Progress:
         """Record that an exercise was reset: clear its last result and hints; keep best score and timer."""
         self.last = exercise
         old = self.of(exercise)
-        fresh = ExerciseProgress(best=old.best, possible=old.possible, met=old.met, has_passed=old.has_passed)
-        self.exercises[exercise] = replace(
-            fresh,
+        self.exercises[exercise] = ExerciseProgress(
+            best=old.best,
+            possible=old.possible,
+            met=old.met,
+            has_passed=old.has_passed,
             clock=old.clock,
             in_time=old.in_time,
             took=old.took,
@@ -166,20 +179,29 @@ class Progress:
         """Record the result of checking an answer. An ambiguous diagnosis isn't stored and gives no hints."""
         self.last = result.exercise
         state = self.of(result.exercise)
-        state.points, state.possible, state.passed = result.points, result.possible, result.passed
+        state.points = result.points
+        state.possible = result.possible
+        state.passed = result.passed
         state.best = max(state.best, result.points)
         state.has_passed = state.has_passed or result.passed
-        state.answer, state.finding = mark(answer), list(result.finding)
-        reported, found = result.reported_check, result.diagnosis
-        state.check, state.verdict = (reported.name, str(reported.verdict)) if reported else (None, "")
-        state.misconception = found.misconception if found and not found.rivals else None
+        state.answer = mark(answer)
+        state.finding = list(result.finding)
+
+        reported = result.reported_check
+        diagnosis = result.diagnosis
+        state.check = reported.name if reported else None
+        state.verdict = str(reported.verdict) if reported else ""
+        state.misconception = diagnosis.misconception if diagnosis and not diagnosis.rivals else None
         if reported is not None and reported.verdict is Verdict.FAIL:
-            state.meet(reported.name, *([] if state.misconception is None else [state.misconception]))
+            state.meet(reported.name)
+            if state.misconception is not None:
+                state.meet(state.misconception)
 
     def next_open(self, exercises: Sequence[Exercise], after: Exercise) -> Exercise | None:
         """Return the next unfinished exercise on the learner's path, else any unfinished one, else None."""
-        by_id = {one.id: one for one in exercises}
-        return by_id.get(self.next_open_id(list(by_id), after) or "")
+        by_id = {exercise.id: exercise for exercise in exercises}
+        following = self.next_open_id(list(by_id), after)
+        return None if following is None else by_id[following]
 
     def next_open_id(self, ids: Sequence[str], after: Exercise) -> str | None:
         """Like `next_open`, but with exercise ids only, which avoids the cost of loading every exercise."""

@@ -93,8 +93,14 @@ class Standing:
         """Return the exercise to do after `after`, among those `left`, or None. Names look like "ex03"."""
         here = idea_of(after)
         path = PATHS[WHOLE_COURSE] if self.chosen.one_exercise else self.chosen
-        ideas = [*([here] if here else []), *_from(path, here)]
-        return next((name for idea in ideas for name in idea.exercises if name in left), None)
+        ideas = list(_from(path, here))
+        if here is not None:
+            ideas.insert(0, here)
+        for idea in ideas:
+            for name in idea.exercises:
+                if name in left:
+                    return name
+        return None
 
     def lesson_between(self, done: str, following: str) -> Idea | None:
         """Return the lesson to read between two exercises; None if they share one, or it's finished."""
@@ -110,6 +116,7 @@ def _from(path: CoursePath, after: Idea | None) -> Iterator[Idea]:
 
 
 def _add(names: list[str], *more: str) -> None:
+    """Append those names that aren't in the list yet."""
     names[:] = dict.fromkeys([*names, *more])
 
 
@@ -117,4 +124,4 @@ def _is_sound(name: str, value: Any) -> bool:
     if name == "path":
         return isinstance(value, str) and value in PATHS
     is_list = isinstance(value, list) and len(value) <= _MOST_NAMES
-    return is_list and all(isinstance(each, str) and _NAME.fullmatch(each) for each in value)
+    return is_list and all(isinstance(item, str) and _NAME.fullmatch(item) for item in value)
