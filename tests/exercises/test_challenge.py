@@ -1,6 +1,7 @@
 """The clock of a challenge: started on request, shown with each check, and nothing depends on it."""
 
 import json
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 from pathlib import Path, PurePath
 
@@ -11,9 +12,11 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import Exercise, find
 from exercises.grader.judging.records import CheckResult, Diagnosis, Verdict
 from exercises.grader.judging.records import Result as Found
+from exercises.grader.lines import Line
 from exercises.grader.progress import challenge
 from exercises.grader.progress.exercise_progress import ExerciseProgress
 from exercises.grader.progress.progress_file import Progress
+from exercises.grader.reports import interview
 from webui.cli import checking, main
 
 JOBKIT = main
@@ -185,10 +188,23 @@ def test_a_rehearsal_outlasts_a_reset_and_ends_with_a_pass_or_a_new_clock():
     assert jobkit("solution").exit_code == 0
 
 
-@pytest.mark.usefixtures("clock")
-def test_the_coding_round_doesnt_lead_back_to_the_first_exercises() -> None:
+@pytest.fixture
+def passing_ex17(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> None:
+    """An answer that passes. Counting its work would need the real grader, so the interviewer only asks."""
+    del clock
+
+    def two_answers(*_: object, wait: Callable[[], object]) -> Iterator[Line]:
+        for model_answer in ("The first answer.", "The second answer."):
+            wait()
+            yield Line(model_answer)
+
+    monkeypatch.setattr(interview, "lines", two_answers)
     jobkit("start", "ex17")
     Path("answers/ex17_coding_round.py").write_text(MINE, encoding="utf-8")
+
+
+@pytest.mark.usefixtures("passing_ex17")
+def test_the_coding_round_doesnt_lead_back_to_the_first_exercises() -> None:
     assert last("check") == "That was the last exercise. For what comes next: jobkit progress"
 
 
@@ -208,13 +224,12 @@ def test_the_best_score_in_time_is_kept_and_not_the_latest() -> None:
     assert in_time_after(45 * 60 + 1, points=7) == 6
 
 
-@pytest.mark.usefixtures("clock")
+@pytest.mark.usefixtures("passing_ex17")
 def test_in_a_terminal_a_model_answer_waits_for_enter(monkeypatch: pytest.MonkeyPatch) -> None:
     """One Enter shows one answer. The end of the input skips the others, and the pass stands."""
+    assert "The second answer." in jobkit("check").output
     monkeypatch.setattr("webui.cli.exercises._is_terminal", lambda: True)
-    jobkit("start", "ex17")
-    Path("answers/ex17_coding_round.py").write_text(MINE, encoding="utf-8")
     done = CliRunner().invoke(JOBKIT, ["check"], input="\n")
-    said = " ".join(done.output.split())
-    first, second, *_ = find("ex17").interview.follow_ups.values()
-    assert (done.exit_code, first in said, second in said) == (0, True, False)
+    assert done.exit_code == 0
+    assert "The first answer." in done.output
+    assert "The second answer." not in done.output
