@@ -304,3 +304,16 @@ def test_no_object_is_a_fault(path: Any, reported: Any, good: Any) -> None:
 def test_no_bytes_are_a_fault(body: Any) -> None:
     """Whatever they are."""
     assert fresh().post("/jobs", "producer:default", body).status_code in {400, 422}
+
+
+@pytest.mark.parametrize(
+    ("body", "detail"),
+    [
+        ('{"cost": 1e999}', "the body has a number that is too large: 1e999..."),
+        ('{"cost": NaN}', "the body has NaN, which is not a number in JSON"),
+        ('{"cost": 1, "cost": 2}', 'the body has the name "cost" twice'),
+    ],
+)
+def test_an_unreadable_body_is_explained_in_a_sentence(api: Api, body: str, detail: str) -> None:
+    answer = api.ask("POST", "/jobs", "producer:default", data=body)
+    assert (answer.status_code, answer.json["detail"]) == (400, detail)

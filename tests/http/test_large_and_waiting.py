@@ -275,3 +275,8 @@ def test_a_client_never_waits_past_its_own_timeout() -> None:
     client = QueueClient("http://test/", "worker", timeout=4, transport=send)
     assert client.poll_many("w", 60_000, 1, wait_millis=A_LONG_TIME) == []
     assert asked[0]["waitMillis"] == 2000
+
+
+def test_a_batch_of_exactly_the_maximum_is_taken(api: Api) -> None:
+    answer = api.post("/jobs/batch", "producer:default", {"jobs": [{"type": "mail"}] * 1000})
+    assert (answer.status_code, answer.json["rows"][-1]["jobId"]) == (200, "J1000")

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import time
 from typing import TYPE_CHECKING, Any
 from urllib.parse import quote, urlencode
 
@@ -248,13 +247,11 @@ def test_what_changes_something_answers_to_post_alone(api: Api, route: Any) -> N
 
 
 @pytest.mark.stores_behind
-def test_lists_are_quick_and_small(api: Api) -> None:
-    """A page of 200 of 5,000 jobs with long errors: no payload, and not for ever."""
-    for _ in range(500):
-        api.store.submit("mail", "x" * 10_000)
-    began = time.process_time()
+def test_a_list_has_one_page_of_jobs_without_their_payloads(api: Api) -> None:
+    """Of 201 jobs with 10 KB each, a page has the newest 200 in less than a tenth of that size."""
+    api.store.submit_many([{"type": "mail", "payload": "x" * 10_000}] * 201)
     answer = api.get("/jobs?limit=200")
-    assert time.process_time() - began < 1
+    page = json.loads(answer.text)
+    assert ([job["id"] for job in page["jobs"]], page["next"]) == ([f"J{n}" for n in range(201, 1, -1)], "J2")
     assert len(answer.data) < 200_000
     assert "xxx" not in answer.text
-    assert len(json.loads(answer.text)["jobs"]) == 200

@@ -122,6 +122,22 @@ def test_a_sweep_that_does_not_come_is_reported(watched: Any) -> None:
     assert api.client.get("/healthz").json["ok"]
 
 
+def test_a_good_sweep_clears_the_error_of_a_failed_one(watched: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    """A later outage isn't blamed on it."""
+    api, monotonic = watched
+    health = api.service.health
+
+    def broken() -> None:
+        raise StoreError("the disk is full")
+
+    with monkeypatch.context() as patch:
+        patch.setattr(api.store, "sweep", broken)
+        health.sweep()
+    health.sweep()
+    monotonic.advance(LONGEST_WITHOUT_SWEEP)
+    assert health.complaints() == ["no sweep for 30 s"]
+
+
 def test_a_store_that_fails_is_reported(watched: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     """The sweeper lives on, and says why: to an operator, since an error can name the database's host."""
     api, monotonic = watched

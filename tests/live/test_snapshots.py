@@ -81,6 +81,20 @@ def test_a_killed_worker_is_lost_once_its_lease_has_expired(clock: ManualClock) 
     assert "No worker holds a lease" in spaced(live.page())
 
 
+def test_nobody_is_told_to_start_a_worker_that_may_be_running(store: JobQueue, clock: ManualClock) -> None:
+    """An idle worker leaves no trace in the store. One that polls through the server does."""
+    live = Live(store, clock)
+    store.poll("anna", 5000)
+    page = spaced(live.page())
+    assert "Idle workers may be running" in page
+    assert "If no worker is running yet, start one" in page
+
+    live.service.workers.saw("bo", polls=True)
+    page = spaced(live.page())
+    assert "Workers 1 idle" in page
+    assert "jobkit worker" not in page
+
+
 def test_a_worker_between_jobs_is_idle_and_keeps_its_place(store: JobQueue, clock: ManualClock) -> None:
     """A worker that uses the store directly is silent only once it leaves ready jobs alone."""
     watch = Stopwatch()

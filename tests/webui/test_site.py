@@ -98,6 +98,27 @@ def test_a_build_that_fails_changes_nothing(jobkit_site, tmp_path, monkeypatch, 
     assert words in result.output
 
 
+def test_a_swap_that_fails_half_way_brings_the_former_site_back(tmp_path, monkeypatch):
+    """The new page has to make room before the old one of the same name can return."""
+    out, fresh, old = (tmp_path / name for name in ("out", "fresh", "old"))
+    for folder in (out, fresh, old):
+        folder.mkdir()
+    for name in ("a.html", "b.html"):
+        (out / name).write_text("former")
+        (fresh / name).write_text("new")
+    before, rename = contents(out), Path.rename
+
+    def rename_until_the_last(source, target):
+        if list(fresh.iterdir()) == [source]:
+            raise KeyboardInterrupt
+        return rename(source, target)
+
+    monkeypatch.setattr(Path, "rename", rename_until_the_last)
+    with pytest.raises(KeyboardInterrupt):
+        build._replace(out, list(out.iterdir()), fresh, old)
+    assert contents(out) == before
+
+
 @pytest.mark.parametrize(
     "address", ["example.org", "https://ada:secret@example.org/", "https://example.org/?a"]
 )

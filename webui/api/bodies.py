@@ -35,7 +35,7 @@ def parse(body: bytes) -> Any:
     {'id': Digits(text='1970670598291982290')}
     >>> parse(b'{"a": 1, "a": 2}')
     Traceback (most recent call last):
-    webui.api.bodies.UnreadableError: the name "a" is there twice
+    webui.api.bodies.UnreadableError: has the name "a" twice
     """
     encoding = json.detect_encoding(body)  # a file that PowerShell wrote has a byte order mark, or is UTF-16
     try:
@@ -104,12 +104,12 @@ def _digits(text: str) -> Digits:
     # Also an integer of a thousand digits: a reader that parses it as a double gets infinity, or another
     # number.
     if isinf(float(text)):
-        raise UnreadableError(f"the number {text[:20]}... is too large")
+        raise UnreadableError(f"has a number that is too large: {text[:20]}...")
     return Digits(text)
 
 
 def _refuse_constant(name: str) -> NoReturn:
-    raise UnreadableError(f"{name} is no number of JSON")
+    raise UnreadableError(f"has {name}, which is not a number in JSON")
 
 
 def _object(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
@@ -117,5 +117,5 @@ def _object(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
     if len(made) < len(pairs):
         seen: set[str] = set()
         twice = next(name for name, _ in pairs if name in seen or seen.add(name))  # type: ignore[func-returns-value]
-        raise UnreadableError(f"the name {json.dumps(twice[:40])} is there twice")
+        raise UnreadableError(f"has the name {json.dumps(twice[:40])} twice")
     return made
