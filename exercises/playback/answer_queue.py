@@ -50,7 +50,7 @@ class AnswerQueue:
 
     def __post_init__(self) -> None:
         """Create the clock and the learner's queue in the answer's process."""
-        self.writer = EventWriter(self._tell, self.policy, leases_end=self.interface.leases_end)
+        self.writer = EventWriter(self._publish, self.policy, leases_end=self.interface.leases_end)
         self._command(
             {"do": "make", "name": "ManualClock", "handle": "clock", "args": [], "from_library": True}
         )
@@ -76,14 +76,16 @@ class AnswerQueue:
     ) -> str:
         """Submit a job and return its id. Options that this exercise's queue doesn't take are dropped."""
         given = {"priority": priority, "run_at_millis": run_at}
-        more = (
-            {name: given.get(name) for name in self.interface.submits} if priority or run_at is not None else {}
-        )
+        more = {}
+        if priority or run_at is not None:
+            more = {name: given.get(name) for name in self.interface.submits}
+
         job_id = self._call("submit", type_, payload, *more.values())
         if not isinstance(job_id, str) or job_id != f"J{self._submitted + 1}":
             raise AnswerEndedError(f"submit returned {job_id!r}, and the job should be J{self._submitted + 1}.")
         self._submitted += 1
-        self._types[job_id], self._payloads[job_id] = type_, payload
+        self._types[job_id] = type_
+        self._payloads[job_id] = payload
         self.writer.submitted(self.clock.now(), job_id, type_, payload, **more)
         return job_id
 
@@ -92,14 +94,17 @@ class AnswerQueue:
         got = self._call("poll", worker_id, lease_millis)
         if got is None:
             return None
-        job_id, token = _text(got, "job_id"), _text(got, "token")
-        until, attempt = _number(got, "lease_until"), _number(got, "attempt")
+        job_id = _text(got, "job_id")
+        token = _text(got, "token")
+        until = _number(got, "lease_until")
+        attempt = _number(got, "attempt")
         if job_id not in self._types:
             raise AnswerEndedError(f"poll handed out {job_id}, and no such job was submitted.")
         now = self.clock.now()
         generation = self.writer.leased(now, job_id, worker_id, token, until=until, attempt=attempt)
-        kind, payload = self._types[job_id], self._payloads[job_id]
-        return Lease(job_id, token, kind, payload, attempt, until, generation, worker_id)
+        return Lease(
+            job_id, token, self._types[job_id], self._payloads[job_id], attempt, until, generation, worker_id
+        )
 
     def complete(self, job_id: str, token: str) -> None:
         """Complete a job in the learner's queue. Raise `StaleTokenError` if the queue refuses the token."""
@@ -122,7 +127,10 @@ class AnswerQueue:
         """Redrive a dead job in the learner's queue. `actor` is ignored."""
         del actor
         method, takes_note = self.interface.redrive
-        self._change(method, job_id, *([note] if takes_note else []))
+        if takes_note:
+            self._change(method, job_id, note)
+        else:
+            self._change(method, job_id)
         self.writer.redriven(self.clock.now(), job_id, self.clock.now())
 
     def cancel(self, job_id: str) -> None:
@@ -159,24 +167,28 @@ class AnswerQueue:
     # -- asking ------------------------------------------------------------------------------------------
 
     def _view_of(self, job_id: str, status: JobStatus, seen: Any) -> JobView:
-        name = next((name for name in ("run_at", "next_run_at") if name in seen.fields), None)
-        run_at = _number(seen, name) if name and status is JobStatus.PENDING else self.clock.now()
+        run_at = self.clock.now()
+        run_at_name = "run_at" if "run_at" in seen.fields else "next_run_at"  # exercises differ in this
+        if status is JobStatus.PENDING and run_at_name in seen.fields:
+            run_at = _number(seen, run_at_name)
+
         holder = self.writer.holder(job_id) if status is JobStatus.RUNNING else None
         worker, until = holder or (None, None)
         return JobView(
-            job_id,
-            self._types[job_id],
-            0,
-            status,
-            _number(seen, "attempts"),
-            run_at,
-            None,
+            id=job_id,
+            type=self._types[job_id],
+            priority=0,
+            status=status,
+            attempts=_number(seen, "attempts"),
+            next_run_at=run_at,
+            last_error=None,
             worker_id=worker,
             lease_until=until,
             generation=self.writer.generation(job_id),
         )
 
     def _report(self, method: str, job_id: str, token: str, *more: str | int) -> Any:
+        """Make a worker's call. If the answer refuses the token, raise the kit's error for that."""
         reply = self._reply(method, job_id, token, *more)
         if reply["kind"] == "raised" and self.interface.error in reply["ancestors"]:
             self.writer.refused(self.clock.now(), method, job_id, token, reply["message"])
@@ -184,6 +196,7 @@ class AnswerQueue:
         return self._value(reply)
 
     def _change(self, method: str, job_id: str, *more: str) -> None:
+        """Make an operator's call. If the answer refuses the job's state, raise the kit's error for that."""
         reply = self._reply(method, job_id, *more)
         if reply["kind"] == "raised" and self.interface.state_error in reply["ancestors"]:
             self.writer.refused(self.clock.now(), method, job_id, None, reply["message"])
@@ -201,6 +214,7 @@ class AnswerQueue:
         return self.ask(command)
 
     def _follow_clock(self) -> None:
+        """Move the answer's clock to the story's time. The cached views are then out of date."""
         now = self.clock.now()
         if now != self._now:
             self._now = now
@@ -222,7 +236,7 @@ class AnswerQueue:
             raise AnswerEndedError(problem.reason + where)
         raise AnswerEndedError(f"Your code raised {reply['error']}: {reply['message']}.{where}")
 
-    def _tell(self, event: Event) -> None:
+    def _publish(self, event: Event) -> None:
         for listener in self._listeners:
             listener(event)
 

@@ -3,7 +3,7 @@
 It makes no calls of its own: an extra call could make a lazy queue expire a lease, and so hide the bug.
 """
 
-from dataclasses import replace
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from exercises.grader.judging.case import NO_REPLY, Case
@@ -19,106 +19,129 @@ _REPORTS = ("complete", "fail", "renew")
 _CHANGES = ("retry_dead", "redrive", "cancel")
 
 
+@dataclass(slots=True)
+class _Script:
+    """One of a check's scripts, each of which has a queue of its own.
+
+    Args:
+        starts_at: how many lines of the check's trace come before its first step.
+        steps: its lines in the trace, without their results.
+    """
+
+    recorder: Recorder
+    starts_at: int
+    steps: list[str] = field(default_factory=list)
+
+
 class Listener:
     """Records a check's calls and their results as board events, with one recorder per script in the check."""
 
     def __init__(self, interface: Interface) -> None:
         self._interface = interface
-        self._recorders: list[tuple[Recorder, list[str]]] = []
-        self._before = 0
-        self._begin(0)
+        self._scripts: list[_Script] = []
+        self._begin_script(starts_at=0)
 
     @property
     def recorder(self) -> Recorder:
-        """The recorder of the script that the board will show."""
-        return self._shown
+        """The recorder of the current script; after `conclude`, of the one that the board will show."""
+        return self._script.recorder
 
     def heard(self, command: dict[str, Any], reply: dict[str, Any], case: Case) -> None:
         """Record one command to the answer's process, and its reply."""
-        steps = len(case.trace)
+        script = self._script
+        # A call that adds no line to the trace isn't a step of the script.
+        is_step = len(case.trace) > script.starts_at + len(script.steps)
+
         if command["do"] == "make" and command["name"] == "ManualClock":
-            self._begin(steps, *command["args"])  # of several tellings each has a queue of its own
+            self._begin_script(len(case.trace), *command["args"])
         elif command["do"] == "make" and command["name"] == self._interface.kind:
-            self._promise(self._interface.policy(command["args"][1:]))
-        elif command["do"] == "call" and steps > self._before + len(self._steps):
-            if not self._steps:
-                self._before = steps - 1  # the script can begin with a line about the queue
-            self._steps.append(case.trace[-1].removesuffix(f" -> {NO_REPLY}"))
-            if command["method"] == "advance_to":
-                self._now = command["args"][0]
-            else:
-                self._record_call(command["method"], command["args"], reply)
-            self._shown.frame(self._now, "", self._statuses)
+            self._use_policy(self._interface.policy(command["args"][1:]))  # the first argument is the clock
+        elif command["do"] == "call" and is_step:
+            if not script.steps:
+                script.starts_at = len(case.trace) - 1  # the script can begin with a line about the queue
+            script.steps.append(case.trace[-1].removesuffix(f" -> {NO_REPLY}"))
+            self._record_call(command["method"], command["args"], reply)
+            self.recorder.frame(self._now, "", self._statuses)
 
     def conclude(self, case: Case) -> None:
-        """Select the recorder that matches the check's final trace, and caption its frames from that trace."""
-        fitting = [
-            (len(steps), n) for n, (_, steps) in enumerate(self._recorders) if _ends_with(case.trace, steps)
-        ]
-        self._shown, steps = self._recorders[max(fitting)[1]] if fitting else self._recorders[-1]
-        words = case.trace[len(case.trace) - len(steps) :] if fitting else ()
-        self._shown.frames = [
-            replace(frame, words=words[place] if place < len(words) else "")
-            for place, frame in enumerate(self._shown.frames)
-        ]
+        """Select the script that matches the check's final trace, and caption its frames from that trace."""
+        fitting = [script for script in self._scripts if _ends_with(case.trace, script.steps)]
+        if not fitting:
+            return  # the last script is shown, without captions
 
-    def _begin(self, before: int, now: int = 0) -> None:
-        self._now, self._before = now, before
+        # The longest, and of several the latest.
+        self._script = max(reversed(fitting), key=lambda script: len(script.steps))
+        captions = case.trace[len(case.trace) - len(self._script.steps) :]
+        frames = zip(self.recorder.frames, captions, strict=False)  # a recorder keeps only the first frames
+        self.recorder.frames = [replace(frame, words=caption) for frame, caption in frames]
+
+    def _begin_script(self, starts_at: int, now: int = 0) -> None:
+        self._now = now
         self._statuses: dict[str, str] = {}
-        self._steps: list[str] = []
-        self._shown = Recorder(GuaranteeChecker(Promises(policy=AT_ONCE)))
-        self._recorders.append((self._shown, self._steps))
-        self._writer = EventWriter(self._hear)
+        self._script = _Script(Recorder(GuaranteeChecker(Promises(policy=AT_ONCE))), starts_at)
+        self._scripts.append(self._script)
+        self._writer = EventWriter(self._on_event)
 
-    def _promise(self, policy: RetryPolicy) -> None:
+    def _use_policy(self, policy: RetryPolicy) -> None:
         leases_end = self._interface.leases_end
-        self._shown.watch = GuaranteeChecker(Promises(policy=policy, leases_end=leases_end))
-        self._writer = EventWriter(self._hear, policy, leases_end=leases_end)
+        self.recorder.watch = GuaranteeChecker(Promises(policy=policy, leases_end=leases_end))
+        self._writer = EventWriter(self._on_event, policy, leases_end=leases_end)
 
-    def _hear(self, event: Event) -> None:
-        self._shown.add(event)
-        self._shown.watch.see(event)
+    def _on_event(self, event: Event) -> None:
+        self.recorder.add(event)
+        self.recorder.watch.see(event)
 
     def _record_call(self, method: str, args: list[Any], reply: dict[str, Any]) -> None:
-        if reply["kind"] == "raised" and self._interface.error in reply["ancestors"] and method in _REPORTS:
-            self._writer.refused(self._now, method, args[0], args[1], reply["message"])
-        if (
-            reply["kind"] == "raised"
-            and self._interface.state_error in reply["ancestors"]
-            and method in _CHANGES
-        ):
-            self._writer.refused(self._now, method, args[0], None, reply["message"])
-        if reply["kind"] != "value":
-            return
-        got = unpack(reply["value"])
-        match method:
-            case "submit" if isinstance(got, str):
-                more = dict(zip(self._interface.submits, args[2:], strict=False))
-                self._writer.submitted(self._now, got, args[0], args[1] if len(args) > 1 else "", **more)
-                self._statuses[got] = "PENDING"
-            case "poll" if isinstance(got, Record):
-                self._leased(args[0], got.fields)
-            case "complete":
-                self._writer.completed(self._now, args[0], args[1])
-                self._statuses[args[0]] = "SUCCEEDED"
-            case "fail":
-                self._writer.failed(self._now, args[0], args[1], str(args[2]))
-                self._statuses[args[0]] = UNSEEN if self._writer.waits(args[0]) else "PENDING"
-            case "renew":
-                self._renewed(args[0], args[1], got)
-            case "retry_dead" | "redrive":
-                self._redriven(args[0], self._now)
-            case "cancel":
-                self._writer.cancelled(self._now, args[0])
-                self._statuses[args[0]] = "CANCELLED"
-            case "redrive_many" if isinstance(got, list):
-                self._redriven_many(got, args[2] if len(args) > 2 else 0)  # noqa: PLR2004
-            case "view" if isinstance(got, Record):
-                self._seen(args[0], got.fields)
+        if method == "advance_to":
+            self._now = args[0]
+        elif reply["kind"] == "raised":
+            self._record_refusal(method, args, reply)
+        elif reply["kind"] == "value":
+            self._record_result(method, args, unpack(reply["value"]))
+
+    def _record_refusal(self, method: str, args: list[Any], reply: dict[str, Any]) -> None:
+        """Record an error if it's the one with which the exercise's queue refuses this call."""
+        if method in _REPORTS and self._interface.error in reply["ancestors"]:
+            job_id, token, *_ = args
+            self._writer.refused(self._now, method, job_id, token, reply["message"])
+        elif method in _CHANGES and self._interface.state_error in reply["ancestors"]:
+            job_id, *_ = args
+            self._writer.refused(self._now, method, job_id, None, reply["message"])
+
+    def _record_result(self, method: str, args: list[Any], result: Any) -> None:
+        match method, args:
+            case "submit", _ if isinstance(result, str):
+                self._submitted(result, *args)
+            case "poll", [worker, *_] if isinstance(result, Record):
+                self._leased(worker, result.fields)
+            case "complete", [job_id, token, *_]:
+                self._writer.completed(self._now, job_id, token)
+                self._statuses[job_id] = "SUCCEEDED"
+            case "fail", [job_id, token, error, *_]:
+                self._writer.failed(self._now, job_id, token, str(error))
+                self._statuses[job_id] = UNSEEN if self._writer.waits(job_id) else "PENDING"
+            case "renew", [job_id, token, *_]:
+                self._renewed(job_id, token, result)
+            case "retry_dead" | "redrive", [job_id, *_]:
+                self._redriven(job_id, self._now)
+            case "cancel", [job_id, *_]:
+                self._writer.cancelled(self._now, job_id)
+                self._statuses[job_id] = "CANCELLED"
+            case "redrive_many", [_ids, _note, *spread] if isinstance(result, list):
+                self._redriven_many(result, spread[0] if spread else 0)
+            case "view", [job_id, *_] if isinstance(result, Record):
+                self._seen(job_id, result.fields)
+
+    def _submitted(self, job_id: str, type_: str, payload: str = "", *more: int | None) -> None:
+        options = dict(zip(self._interface.submits, more, strict=False))
+        self._writer.submitted(self._now, job_id, type_, payload, **options)
+        self._statuses[job_id] = "PENDING"
 
     def _leased(self, worker: str, fields: dict[str, Any]) -> None:
-        job_id, token = str(fields.get("job_id")), str(fields.get("token"))
-        until, attempt = instant(fields.get("lease_until"), self._now), instant(fields.get("attempt"), 0)
+        job_id = str(fields.get("job_id"))
+        token = str(fields.get("token"))
+        until = instant(fields.get("lease_until"), self._now)
+        attempt = instant(fields.get("attempt"), 0)
         self._writer.leased(self._now, job_id, worker, token, until=until, attempt=attempt)
         self._statuses[job_id] = "RUNNING"
 
@@ -144,12 +167,13 @@ class Listener:
         status = str(fields.get("status"))
         self._writer.seen(self._now, job_id, status, fields)
         self._statuses[job_id] = status
-        # Only this one is known now; of the others, the last known state.
-        self._shown.watch.glance(self._now, job_id, status)
+        # The checker learns only this job's state: the others may have changed unseen.
+        self.recorder.watch.glance(self._now, job_id, status)
 
 
 def _ends_with(trace: tuple[str, ...], steps: list[str]) -> bool:
     """Return whether the trace's last lines contain these steps, one step in each line."""
-    return len(steps) <= len(trace) and all(
-        step in line for step, line in zip(steps, trace[len(trace) - len(steps) :], strict=True)
-    )
+    if len(steps) > len(trace):
+        return False
+    last_lines = trace[len(trace) - len(steps) :]
+    return all(step in line for step, line in zip(steps, last_lines, strict=True))

@@ -47,15 +47,15 @@ class EventWriter:
     """Turns the calls to a learner's queue into board events, in the order of the calls.
 
     Args:
-        tell: called with each event.
+        on_event: called with each event.
         policy: the queue's retry policy.
         leases_end: whether the queue's leases expire.
     """
 
     def __init__(
-        self, tell: Callable[[Event], object], policy: RetryPolicy = AT_ONCE, *, leases_end: bool = True
+        self, on_event: Callable[[Event], object], policy: RetryPolicy = AT_ONCE, *, leases_end: bool = True
     ) -> None:
-        self._tell = tell
+        self._on_event = on_event
         self._policy = policy
         self._leases_end = leases_end
         self._seq = 0
@@ -65,19 +65,35 @@ class EventWriter:
     def submitted(self, at: int, job_id: str, type_: str, payload: str, **more: int | None) -> None:
         """Record that a job was submitted. `more` overrides the event's default details."""
         self._jobs[job_id] = _Held()
-        detail = {"type": type_, "payload": payload, "priority": 0, "run_at_millis": None, "tenant": "default"}
-        self._post(
-            at, EventKind.SUBMITTED, job_id, None, {**detail, "cost": 1, "deadline_millis": None, **more}
-        )
+        detail = {
+            "type": type_,
+            "payload": payload,
+            "priority": 0,
+            "run_at_millis": None,
+            "tenant": "default",
+            "cost": 1,
+            "deadline_millis": None,
+            **more,
+        }
+        self._post(at, EventKind.SUBMITTED, job_id, None, detail)
 
     def leased(self, at: int, job_id: str, worker: str, token: str, *, until: int, attempt: int) -> int:
         """Record that a poll leased a job. Return the lease's generation: 1 for the job's first lease."""
         job = self._jobs.setdefault(job_id, _Held())
         if job.is_open and at >= job.until and self._leases_end:
-            self._expired(job_id, job, job.until)  # nobody has shown it, but it must have been noticed
+            self._expired(job_id, job, job.until)  # no view showed the expiry, but the new lease implies it
         if job.failed_at is not None:
-            self._retried(job_id, job, min(self._promised(job), at))
-        held = _Held(job.generation + 1, attempt, job.count + 1, None, worker, token, until, is_open=True)
+            self._retried(job_id, job, min(self._retry_at(job), at))
+
+        held = _Held(
+            generation=job.generation + 1,
+            attempt=attempt,
+            count=job.count + 1,
+            worker=worker,
+            token=token,
+            until=until,
+            is_open=True,
+        )
         self._jobs[job_id] = held
         self._owners.setdefault((job_id, token), held)
         self._post(at, EventKind.LEASED, job_id, held, {"token": token, "lease_until": until, "types": None})
@@ -85,13 +101,13 @@ class EventWriter:
 
     def completed(self, at: int, job_id: str, token: str) -> None:
         """Record that the queue accepted a job's completion."""
-        self._end(job_id)
+        self._close_lease(job_id)
         detail = {"token": token, "result": None, "result_sha256": None}
         self._post(at, EventKind.COMPLETED, job_id, self._owner(job_id, token), detail)
 
     def failed(self, at: int, job_id: str, token: str, error: str) -> None:
         """Record that the queue accepted a job's failure."""
-        self._end(job_id)
+        self._close_lease(job_id)
         owner = self._owner(job_id, token)
         self._post(at, EventKind.FAILED, job_id, owner, {"token": token, "error": error})
         if (job := self._jobs.get(job_id)) is not None:
@@ -102,15 +118,17 @@ class EventWriter:
         owner = self._owner(job_id, token)
         self._post(at, EventKind.RENEWED, job_id, owner, {"token": token, "lease_until": until})
         if (job := self._jobs.get(job_id)) is not None:
-            job.until, job.is_open, job.failed_at = until, True, None
+            job.until = until
+            job.is_open = True
+            job.failed_at = None
 
     def redriven(self, at: int, job_id: str, run_at: int) -> None:
         """Record that a dead job was redriven, and is ready at `run_at`."""
         job = self._jobs.get(job_id)
         if job is None:
             return
-        if job.failed_at is not None:  # nobody has looked; it must have died
-            self._buried(job_id, job, None)
+        if job.failed_at is not None:  # no view showed the dead letter, but the redrive implies it
+            self._dead_lettered(job_id, job, None)
         job.count = 0
         self._post(at, EventKind.REDRIVEN, job_id, None, {"run_at": run_at})
 
@@ -120,15 +138,19 @@ class EventWriter:
 
     def refused(self, at: int, operation: str, job_id: str, token: str | None, message: str) -> None:
         """Record that the queue refused a report or, if `token` is None, a redrive or a cancellation."""
-        job, owner = self._jobs.get(job_id, _Held()), self._owner(job_id, token)
-        said = message if token is not None else f"refused: {message}"
-        detail: dict[str, Any] = {"operation": operation, "token": token, "message": said}
-        detail |= {"status": "RUNNING" if job.is_open else "not RUNNING", "reason": "wrong_state"}
+        job = self._jobs.get(job_id, _Held())
+        detail: dict[str, Any] = {
+            "operation": operation,
+            "token": token,
+            "message": message if token is not None else f"refused: {message}",
+            "status": "RUNNING" if job.is_open else "not RUNNING",
+            "reason": "wrong_state",
+        }
         if job.is_open and token not in {None, job.token}:
             detail |= {"holder": job.worker, "held_token": job.token, "lease_until": job.until}
         elif job.is_open and at >= job.until and self._leases_end:
             detail |= {"reason": "lease_expired", "ended_at": job.until}
-        self._post(at, EventKind.REFUSED, job_id, owner, detail)
+        self._post(at, EventKind.REFUSED, job_id, self._owner(job_id, token), detail)
 
     def seen(self, at: int, job_id: str, status: str, shown: Mapping[str, Any]) -> None:
         """Record the lease expiry, retry or dead letter that a view of a job reveals, if there is one.
@@ -143,14 +165,18 @@ class EventWriter:
         if job is None:
             return
         if job.is_open and status != "RUNNING":
-            ended = min(job.until, at)
-            dated = instant(shown.get("failed_at"), ended) if status == "DEAD" else ended
-            self._expired(job_id, job, dated if dated <= at else ended)
+            expired_at = min(job.until, at)
+            # A dead letter shows when it failed. That time is used unless it's in the future.
+            shown_at = instant(shown.get("failed_at"), expired_at)
+            if status == "DEAD" and shown_at <= at:
+                expired_at = shown_at
+            self._expired(job_id, job, expired_at)
+
         if job.failed_at is not None and status == "PENDING":
             run_at = shown.get("run_at", shown.get("next_run_at"))
-            self._retried(job_id, job, instant(run_at, self._promised(job)))
+            self._retried(job_id, job, instant(run_at, self._retry_at(job)))
         elif job.failed_at is not None and status == "DEAD":
-            self._buried(job_id, job, shown.get("dead_reason", ATTEMPTS_EXHAUSTED))
+            self._dead_lettered(job_id, job, shown.get("dead_reason", ATTEMPTS_EXHAUSTED))
 
     def holder(self, job_id: str) -> tuple[str, int] | None:
         """Return the worker that holds a job's lease, and the expiry time; None if the job isn't leased."""
@@ -173,33 +199,37 @@ class EventWriter:
     def _has_failed(self, job_id: str, job: _Held, at: int) -> None:
         job.failed_at = at
         if self._policy == AT_ONCE:
-            self._retried(job_id, job, at)  # there is nothing else that could become of it
+            self._retried(job_id, job, at)  # without a limit on attempts, a retry is the only outcome
 
     def _retried(self, job_id: str, job: _Held, run_at: int) -> None:
-        at, job.failed_at = job.failed_at or 0, None
+        at = job.failed_at or 0
+        job.failed_at = None
         self._post(at, EventKind.RETRY_SCHEDULED, job_id, job, {"run_at": run_at})
 
-    def _buried(self, job_id: str, job: _Held, reason: object) -> None:
+    def _dead_lettered(self, job_id: str, job: _Held, reason: object) -> None:
         """Record a dead letter. An unknown reason becomes "permanent", which is valid at any attempt count."""
         known = str(reason) if reason in (PERMANENT, ATTEMPTS_EXHAUSTED, DEADLINE) else PERMANENT
-        at, job.failed_at = job.failed_at or 0, None
+        at = job.failed_at or 0
+        job.failed_at = None
         self._post(at, EventKind.DEAD_LETTERED, job_id, job, {"reason": known})
 
-    def _promised(self, job: _Held) -> int:
+    def _retry_at(self, job: _Held) -> int:
         """Return the time at which the retry policy makes a failed job ready again."""
         return (job.failed_at or 0) + self._policy.backoff_millis(max(1, job.count))
 
-    def _end(self, job_id: str) -> None:
+    def _close_lease(self, job_id: str) -> None:
         if job_id in self._jobs:
-            self._jobs[job_id].is_open, self._jobs[job_id].failed_at = False, None
+            self._jobs[job_id].is_open = False
+            self._jobs[job_id].failed_at = None
 
     def _owner(self, job_id: str, token: str | None) -> _Held | None:
+        """Return the first lease that had this token. A flawed queue can give the same one out again."""
         return self._owners.get((job_id, token)) if token is not None else None
 
     def _post(self, at: int, kind: EventKind, job_id: str, held: _Held | None, detail: dict[str, Any]) -> None:
         self._seq += 1
         worker, attempt, generation = (held.worker, held.attempt, held.generation) if held else (None, 0, 0)
-        self._tell(Event(self._seq, at, kind, job_id, worker, attempt, generation, detail))
+        self._on_event(Event(self._seq, at, kind, job_id, worker, attempt, generation, detail))
 
 
 MOST_FRAMES = 300

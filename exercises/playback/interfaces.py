@@ -7,7 +7,6 @@ from jobqueue import RetryPolicy
 
 AT_ONCE = RetryPolicy(max_attempts=1_000_000, base_backoff_millis=0, max_backoff_millis=0)
 """The retry policy of a queue without backoff: retry at once, with practically no limit on attempts."""
-_ATTEMPTS_AND_REST = 2
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,10 +44,11 @@ class Interface:
 
     def policy(self, args: Sequence[int]) -> RetryPolicy:
         """Return the retry policy of a queue that was created with these constructor arguments."""
-        if not args:
-            return AT_ONCE
-        if len(args) == _ATTEMPTS_AND_REST:
-            return RetryPolicy(args[0], args[1], args[1])
+        match args:
+            case []:
+                return AT_ONCE
+            case [max_attempts, backoff_millis]:  # a backoff that doesn't grow
+                return RetryPolicy(max_attempts, backoff_millis, backoff_millis)
         return RetryPolicy(*args)
 
 

@@ -50,7 +50,8 @@ class _Conversation:
     """
 
     def __init__(self, process: AnswerProcess, limits: Limits) -> None:
-        self._process, self._limits = process, limits
+        self._process = process
+        self._limits = limits
         self._began = time.thread_time()
 
     def ask(self, command: dict[str, Any], serve: Serve | None = None, /) -> dict[str, Any]:
@@ -70,24 +71,24 @@ def play_scenario(exercise: Exercise, source: str, name: str) -> Recording:
     """
     if name not in STORIES.get(exercise.short, ()):
         raise LookupError(f"{exercise.short} cannot play {name[:40]!a}")
-    interface, scenario = INTERFACES[exercise.short], find_scenario(name)
+    interface = INTERFACES[exercise.short]
+    scenario = find_scenario(name)
     policy = interface.played(scenario.policy)
     scenario = replace(scenario, policy=policy)
-    recorder = Recorder(
-        GuaranteeChecker(Promises.of(scenario)), workers=dict.fromkeys(h.name for h in scenario.workers)
-    )
+    workers = dict.fromkeys(worker.name for worker in scenario.workers)
+    recorder = Recorder(GuaranteeChecker(Promises.of(scenario)), workers=workers)
 
     def play(conversation: _Conversation) -> str:
         ask = conversation.ask
         world = _AnswerWorld(scenario, lambda clock: AnswerQueue(ask, clock, interface, source, policy))
         recorder.watch = world.watch
-        heard = world.chronicle.add
+        add_to_chronicle = world.chronicle.add
 
-        def hear(entry: Entry) -> None:
+        def add_to_both(entry: Entry) -> None:
             recorder.add(entry)
-            heard(entry)
+            add_to_chronicle(entry)
 
-        world.chronicle.add = hear  # type: ignore[method-assign]
+        world.chronicle.add = add_to_both  # type: ignore[method-assign]
         world.queue.subscribe(recorder.add)
         while len(recorder.frames) < MOST_FRAMES:
             statuses = {job.id: str(job.status) for job in world.jobs()}
@@ -124,7 +125,7 @@ class _Begun(Exception):  # noqa: N818  no fault
 
 def shown_check(exercise: Exercise, name: str) -> Check | None:
     """Return the named check if the board can replay it, else None. A dry run up to its first call decides."""
-    check = next((one for one in exercise.checks if one.name == name), None)
+    check = next((check for check in exercise.checks if check.name == name), None)
     if check is None or exercise.short not in INTERFACES:
         return None
 

@@ -26,8 +26,10 @@ def submit(call: Call) -> Response:
         for done in call.queue.submit_many(submissions):
             if isinstance(done, Submission):
                 yield BatchRow(done.job_id, done.replayed)
+            elif isinstance(done, str):
+                yield BatchRow(done)
             else:
-                yield BatchRow(done) if isinstance(done, str) else done
+                yield done
 
     return _answer(call.asked["jobs"], submission, submitted)
 
@@ -36,9 +38,13 @@ def complete(call: Call) -> Response:
     """Complete a batch of jobs. Repeating an identical completion counts as a replay, not as an error."""
 
     def completed(reports: list[tuple[Any, ...]]) -> Iterator[BatchRow | Exception]:
-        for report, refusal in zip(reports, call.queue.complete_many(reports), strict=True):
-            is_replay = isinstance(refusal, StaleTokenError) and was_completed_so(call, *report)
-            yield BatchRow(report[0], replayed=is_replay) if refusal is None or is_replay else refusal
+        for (job_id, token, result), refusal in zip(reports, call.queue.complete_many(reports), strict=True):
+            if refusal is None:
+                yield BatchRow(job_id)
+            elif isinstance(refusal, StaleTokenError) and was_completed_so(call, job_id, token, result):
+                yield BatchRow(job_id, replayed=True)
+            else:
+                yield refusal
 
     return _answer(call.asked["items"], lambda asked: (*_held(call, asked), asked["result"]), completed)
 
@@ -47,8 +53,8 @@ def fail(call: Call) -> Response:
     """Fail the current attempt of each job in a batch."""
 
     def failed(reports: list[tuple[Any, ...]]) -> Iterator[BatchRow | Exception]:
-        for report, refusal in zip(reports, call.queue.fail_many(reports), strict=True):
-            yield BatchRow(report[0]) if refusal is None else refusal
+        for (job_id, *_), refusal in zip(reports, call.queue.fail_many(reports), strict=True):
+            yield BatchRow(job_id) if refusal is None else refusal
 
     def report(asked: Asked) -> tuple[Any, ...]:
         return (
@@ -78,11 +84,15 @@ def _answer(
     The status is 207 if any item was refused, else 200.
     """
     prepared = [_prepared(prepare, item) for item in items]
-    acted = iter(act([one for one in prepared if not isinstance(one, Exception)]))
-    found = [one if isinstance(one, Exception) else next(acted) for one in prepared]
-    rows = [
-        BatchRow(None, problem=_problem_details(one)) if isinstance(one, Exception) else one for one in found
-    ]
+    results = iter(act([item for item in prepared if not isinstance(item, Exception)]))
+
+    rows = []
+    for item in prepared:
+        # The results are in the order of the valid items.
+        outcome = item if isinstance(item, Exception) else next(results)
+        if isinstance(outcome, Exception):
+            outcome = BatchRow(None, problem=_problem_details(outcome))
+        rows.append(outcome)
     return answer(BatchRows(rows), 200 if all(row.problem is None for row in rows) else 207)
 
 

@@ -76,13 +76,17 @@ def _written(value: Any, where: str, depth: int) -> Iterable[str]:
     if isinstance(value, dict):
         yield "{"
         for place, key in enumerate(sorted(value)):
-            yield ("," if place else "") + _text(key, f"{where}.{key[:40]}") + ":"
-            yield from _written(value[key], f"{where}.{key[:40]}", depth + 1)
+            if place:
+                yield ","
+            inner_where = f"{where}.{key[:40]}"
+            yield _text(key, inner_where) + ":"
+            yield from _written(value[key], inner_where, depth + 1)
         yield "}"
     elif isinstance(value, list):
         yield "["
         for place, inner in enumerate(value):
-            yield "," * bool(place)
+            if place:
+                yield ","
             yield from _written(inner, f"{where}[{place}]", depth + 1)
         yield "]"
     elif isinstance(value, Digits):
@@ -101,8 +105,7 @@ def _text(value: str, where: str) -> str:
 
 
 def _digits(text: str) -> Digits:
-    # Also an integer of a thousand digits: a reader that parses it as a double gets infinity, or another
-    # number.
+    # This refuses an integer of a thousand digits too: a reader that parses it as a double gets infinity.
     if isinf(float(text)):
         raise UnreadableError(f"has a number that is too large: {text[:20]}...")
     return Digits(text)
@@ -113,9 +116,9 @@ def _refuse_constant(name: str) -> NoReturn:
 
 
 def _object(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
-    made = dict(pairs)
-    if len(made) < len(pairs):
-        seen: set[str] = set()
-        twice = next(name for name, _ in pairs if name in seen or seen.add(name))  # type: ignore[func-returns-value]
-        raise UnreadableError(f"has the name {json.dumps(twice[:40])} twice")
-    return made
+    members = {}
+    for name, value in pairs:
+        if name in members:
+            raise UnreadableError(f"has the name {json.dumps(name[:40])} twice")
+        members[name] = value
+    return members

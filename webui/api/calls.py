@@ -15,6 +15,7 @@ from webui.api.bodies import parse
 from webui.api.kinds import Field, from_query, read_fields
 from webui.api.problems import ProblemError, problem_of
 from webui.auth import Grant, Role
+from webui.live.served_queue import ServedQueue
 from webui.live.service import Service
 
 _LARGEST_READ = 4 * LARGEST_BODY
@@ -34,7 +35,7 @@ class Call:
     asked: Mapping[str, Any]
 
     @property
-    def queue(self) -> Any:
+    def queue(self) -> ServedQueue:
         """The queue that the API serves."""
         return self.service.queue
 
@@ -44,8 +45,11 @@ class Call:
 
     def find(self, job_id: str) -> JobView:
         """Return a job. One outside the caller's tenants raises `UnknownJobError`, like a missing one."""
-        with suppress(*() if self.grant.tenants is None else (UnknownJobError,)):
-            job: JobView = self.queue.view(job_id)
+        if self.grant.tenants is None:
+            return self.queue.view(job_id)
+
+        with suppress(UnknownJobError):
+            job = self.queue.view(job_id)
             if self.grant.covers(job.tenant):
                 return job
         # The same words for both, without how many jobs there are: that is the business of other tenants.
@@ -157,7 +161,7 @@ def _read_query(route: Route) -> dict[str, Any]:
     twice = next((name for name, values in sent.items() if len(values) > 1), None)
     if twice is not None:
         raise ProblemError(400, f"{twice[:40]}: is there {len(sent[twice])} times, expected once", twice[:40])
-    kinds = {each.name: each.kind for each in route.query}
+    kinds = {parameter.name: parameter.kind for parameter in route.query}
     given = {name: from_query(values[0], kinds[name]) if name in kinds else "" for name, values in sent.items()}
     try:
         return read_fields(route.query, given)

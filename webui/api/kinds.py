@@ -46,16 +46,16 @@ class Integer:
     def read(self, name: str, value: Any) -> int:
         """Return the value as an int within the bounds. As in JSON Schema, 5.0 is an integer and 5.5 isn't."""
         if not isinstance(value, Digits):
-            raise TypeError(f"{name}: expected an integer, found {_called(value)}")
+            raise TypeError(f"{name}: expected an integer, found {_described(value)}")
         shown = value.text[:_LONGEST_NUMBER]
         try:
             number = Decimal(value.text)
             is_whole = number == number.to_integral_value()
-        except ArithmeticError:  # its exponent alone is beyond all reading
+        except ArithmeticError:  # its exponent is too large even for Decimal
             raise ValueError(f"{name}: {shown} is not between {self.low} and {self.high}") from None
         if not is_whole:
             raise TypeError(f"{name}: expected an integer, found {shown}")
-        if abs(number) > 2 * LARGEST_INTEGER:  # before its digits are written out, which takes its time
+        if abs(number) > 2 * LARGEST_INTEGER:  # refused here, because int() of a huge number is slow
             raise ValueError(f"{name}: {shown} is not between {self.low} and {self.high}")
         return check_integer(name, int(number), low=self.low, high=self.high)
 
@@ -71,7 +71,7 @@ class Flag:
     def read(self, name: str, value: Any) -> bool:
         """Return the value if it is a boolean, else raise `TypeError`."""
         if not isinstance(value, bool):
-            raise TypeError(f"{name}: expected true or false, found {_called(value)}")
+            raise TypeError(f"{name}: expected true or false, found {_described(value)}")
         return value
 
     def schema(self) -> Schema:
@@ -133,7 +133,7 @@ class Document:
         if isinstance(value, dict | list):
             return canonical(value, name)
         if not isinstance(value, str):
-            raise TypeError(f"{name}: expected text, an object or an array, found {_called(value)}")
+            raise TypeError(f"{name}: expected text, an object or an array, found {_described(value)}")
         return check_text(name, value)
 
     def schema(self) -> Schema:
@@ -173,7 +173,7 @@ class JobId:
     def read(self, name: str, value: Any) -> str:
         """Return the value if it has the form of a job id, else raise `TypeError`."""
         if not isinstance(value, str) or number_of(value) is None:
-            raise TypeError(f"{name}: expected the id of a job, such as J12, found {_called(value)}")
+            raise TypeError(f"{name}: expected the id of a job, such as J12, found {_described(value)}")
         return value
 
     def schema(self) -> Schema:
@@ -190,7 +190,7 @@ class OneOf:
     def read(self, name: str, value: Any) -> str:
         """Return the value if it is one of the allowed strings, else raise `TypeError`."""
         if value not in self.words:
-            raise TypeError(f"{name}: expected one of {', '.join(self.words)}, found {_called(value)}")
+            raise TypeError(f"{name}: expected one of {', '.join(self.words)}, found {_described(value)}")
         return str(value)
 
     def schema(self) -> Schema:
@@ -208,7 +208,7 @@ class Several:
     def read(self, name: str, value: Any) -> list[Any]:
         """Validate the array's length and each of its items, and return the items as a list."""
         if not isinstance(value, list):
-            raise TypeError(f"{name}: expected an array, found {_called(value)}")
+            raise TypeError(f"{name}: expected an array, found {_described(value)}")
         if not 1 <= len(value) <= self.most:
             raise ValueError(f"{name}: has {len(value)} values, expected 1 to {self.most}")
         return [self.kind.read(f"{name}[{place}]", inner) for place, inner in enumerate(value)]
@@ -227,18 +227,24 @@ def from_query(text: str, kind: Kind) -> Any:
 
 def _string(name: str, value: Any) -> str:
     if not isinstance(value, str):
-        raise TypeError(f"{name}: expected text, found {_called(value)}")
+        raise TypeError(f"{name}: expected text, found {_described(value)}")
     return value
 
 
-def _called(value: Any) -> str:
+def _described(value: Any) -> str:
     """Describe a JSON value for an error message, such as "an object", "null" or "a number"."""
-    names: Mapping[type, str] = {dict: "an object", list: "an array", bool: f"{value}".lower()}
-    if value is None:
-        return "null"
-    if isinstance(value, str):
-        return f"the text {value[:40]!a}"
-    return names.get(type(value), "a number")
+    match value:
+        case None:
+            return "null"
+        case bool():
+            return "true" if value else "false"
+        case str():
+            return f"the text {value[:40]!a}"
+        case dict():
+            return "an object"
+        case list():
+            return "an array"
+    return "a number"
 
 
 @dataclass(frozen=True, slots=True)
@@ -257,21 +263,21 @@ def read_fields(fields: tuple[Field, ...], given: Mapping[str, Any]) -> dict[str
 
     An optional field that is missing or null gets its default. An unknown or missing field leads to a 400.
     """
-    known = [each.name for each in fields]
+    known = [field.name for field in fields]
     for name in given:
         if name not in known:
             shown = ascii(name[:40])
             raise ProblemError(400, f"{shown} is not known here, only {', '.join(known)}", name[:40])
-    read = {}
-    for each in fields:
-        value = given.get(each.name)
-        if value is None and not each.required:
-            read[each.name] = each.default
-        elif each.name not in given:
-            raise ProblemError(400, f"{each.name}: is missing", each.name)
+    values = {}
+    for field in fields:
+        value = given.get(field.name)
+        if value is None and not field.required:
+            values[field.name] = field.default
+        elif field.name not in given:
+            raise ProblemError(400, f"{field.name}: is missing", field.name)
         else:
-            read[each.name] = each.kind.read(each.name, value)
-    return read
+            values[field.name] = field.kind.read(field.name, value)
+    return values
 
 
 def schema_of(fields: tuple[Field, ...]) -> Schema:

@@ -71,7 +71,7 @@ def _operation(route: Route, schemas: dict[str, Schema]) -> dict[str, Any]:
         "operationId": route.name,
         "summary": route.says,
         "responses": _responses(route, schemas),
-        "parameters": [_variable(name) for name in route.variables] + [_parameter(f) for f in route.query],
+        "parameters": [*map(_variable, route.variables), *map(_parameter, route.query)],
     }
     if route.roles:
         details["security"] = [{"token": []}]

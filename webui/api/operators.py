@@ -38,11 +38,11 @@ def redrive(call: Call) -> Response:
 def redrive_many(call: Call) -> Response:
     """Redrive the given dead letters, each once. A job outside the caller's tenants is reported as unknown."""
     ids = list(dict.fromkeys(call.asked["ids"]))
-    mine = ids if call.grant.tenants is None else [job_id for job_id in ids if _is_covered(call, job_id)]
+    covered = ids if call.grant.tenants is None else [job_id for job_id in ids if _is_covered(call, job_id)]
     rows = call.queue.redrive_many(
-        mine, actor=call.grant.name, note=call.asked["note"], spread_millis=call.asked["spreadMillis"]
+        covered, actor=call.grant.name, note=call.asked["note"], spread_millis=call.asked["spreadMillis"]
     )
-    rows += [RedriveRow(job_id, "skipped", "unknown") for job_id in ids if job_id not in set(mine)]
+    rows += [RedriveRow(job_id, "skipped", "unknown") for job_id in ids if job_id not in set(covered)]
     return answer(RedriveRows(rows))
 
 
@@ -123,12 +123,14 @@ class _Figures:
         yield _gauge("tenant_ready_age_seconds", words, "tenant", bounded(oldest))
         yield _gauge("share_promised", "Part of the hand-outs promised to a band", "band", stats.promised_share)
         yield _gauge("share_actual", "Part of the hand-outs that a band had", "band", stats.actual_share)
-        yield _one("running", "Live leases", stats.running)
-        yield _one("paused_types", "Types that are paused", len(self._paused))
+        yield _plain_gauge("running", "Live leases", stats.running)
+        yield _plain_gauge("paused_types", "Types that are paused", len(self._paused))
         amplification = stats.attempt_amplification
-        yield _one("attempts_per_success", "Attempts started for each job that succeeded", amplification or 0)
+        yield _plain_gauge(
+            "attempts_per_success", "Attempts started for each job that succeeded", amplification or 0
+        )
         dead_age = max(stats.dead_ages_millis, default=0) / 1000
-        yield _one("dead_letter_age_seconds", "Age of the oldest dead letter", dead_age)
+        yield _plain_gauge("dead_letter_age_seconds", "Age of the oldest dead letter", dead_age)
         yield _total("attempts_started", "Hand-outs", stats.attempts_started)
         ended = {
             "succeeded": stats.attempts_succeeded,
@@ -151,17 +153,19 @@ def bounded(by_name: Mapping[str, float], most: int = MOST_TENANTS) -> dict[str,
     """
     ranked = sorted(by_name.items(), key=lambda item: (-item[1], item[0]))
     kept = dict(ranked[:most])
-    return kept | {OTHERS: ranked[most][1]} if len(ranked) > most else kept
+    if rest := ranked[most:]:
+        kept[OTHERS] = max(value for _, value in rest)
+    return kept
 
 
 def _gauge(name: str, says: str, label: str, values: Mapping[str, float]) -> GaugeMetricFamily:
     family = GaugeMetricFamily(f"jobkit_{name}", says, labels=[label])
-    for value in values:
-        family.add_metric([value], values[value])
+    for label_value, value in values.items():
+        family.add_metric([label_value], value)
     return family
 
 
-def _one(name: str, says: str, value: float) -> GaugeMetricFamily:
+def _plain_gauge(name: str, says: str, value: float) -> GaugeMetricFamily:
     return GaugeMetricFamily(f"jobkit_{name}", says, value=value)
 
 

@@ -35,7 +35,9 @@ NAMES = {
 }
 """The API's field name for each of the library's parameter names that differs from it."""
 
-_FIELD = re.compile(r"([A-Za-z_]+)((?:[.\[][^:]*)?): ")
+_FIELD = re.compile(
+    r"(?P<name>[A-Za-z_]+)(?P<path>(?:[.\[][^:]*)?): "
+)  # a message's start, like "jobs[2].cost: "
 STORE_RETRY_SECONDS = 1
 
 
@@ -64,9 +66,8 @@ def problem_of(error: Exception) -> Response:
             answer = problem(error.status, error.detail, error.headers, field=error.field)
         case UnreadableError():
             answer = problem(400, f"the body {error}")
-        case NotFound() if "description" not in vars(
-            error
-        ):  # no route fits, so nobody has said what is missing
+        case NotFound() if "description" not in vars(error):
+            # No route fits, so nobody has said what is missing.
             answer = problem(404, "the API has nothing at this address: is an id or a name in it empty?")
         case HTTPException():
             kept = {name: value for name, value in error.get_headers() if name != "Content-Type"}
@@ -81,7 +82,7 @@ def problem_of(error: Exception) -> Response:
 
 
 def _fault(error: Exception) -> Response:
-    # Nothing of it goes out: a stack trace tells a stranger more than us.
+    # The details go only to the log: a stack trace would tell a stranger about the server.
     _logger.error("the API failed", exc_info=error)
     return problem(500, "this is a fault of the server; its log says more")
 
@@ -111,5 +112,5 @@ def _of_field(status: int, message: str) -> Response:
     found = _FIELD.match(message)
     if found is None:
         return problem(status, message)
-    name = NAMES.get(found[1], found[1])
-    return problem(status, name + message[len(found[1]) :], field=name + found[2])
+    name = NAMES.get(found["name"], found["name"])
+    return problem(status, name + message.removeprefix(found["name"]), field=name + found["path"])

@@ -5,6 +5,7 @@ from typing import Any
 
 from flask import Response, url_for
 
+from jobqueue import Submission
 from jobqueue.wire import reference, reference_of
 from webui.api.calls import Call, answer
 from webui.api.problems import ProblemError
@@ -16,12 +17,11 @@ def submit(call: Call) -> Response:
     """Submit a job (201), or return the existing job's id if its request key was used before (200)."""
     submission = submission_of(call.grant, call.asked)
     if call.asked["requestKey"] is None:
-        job_id, replayed = call.queue.submit(**submission), False
+        done = Submission(call.queue.submit(**submission), replayed=False)
     else:
         done = call.queue.submit_once(call.asked["requestKey"], **submission)
-        job_id, replayed = done.job_id, done.replayed
-    where = url_for(".look", job_id=job_id)
-    return answer(Submitted(job_id, replayed), 200 if replayed else 201, {"Location": where})
+    location = url_for(".look", job_id=done.job_id)
+    return answer(Submitted(done.job_id, done.replayed), 200 if done.replayed else 201, {"Location": location})
 
 
 def submission_of(grant: Grant, asked: Mapping[str, Any]) -> dict[str, Any]:

@@ -16,7 +16,7 @@ from webui.api.calls import Call, answer
 from webui.api.records import Claimed, Completed, JobAnswer, handed_out
 from webui.auth import hash_of
 
-_LONGEST_ESCAPE = 6
+_LONGEST_ESCAPE = len(r"\u0000")  # the most bytes that one character takes in JSON
 _ENOUGH_CHARACTERS = 1024 * 1024
 """A claim stops leasing further jobs once their payloads total this many characters."""
 _LARGEST_LEASE = LARGEST_ANSWER - (_ENOUGH_CHARACTERS + 200_000) * _LONGEST_ESCAPE
@@ -35,9 +35,9 @@ def claim(call: Call) -> Response:
         asked["limit"],
         types=asked["capabilities"],
         enough_characters=_ENOUGH_CHARACTERS,
-        # Left out where it is for all, so that any queue will do.
-        **({} if call.grant.tenants is None else {"tenants": call.grant.tenants}),
     )
+    if call.grant.tenants is not None:  # passed only then, so that a queue without tenants works too
+        poll = partial(poll, tenants=call.grant.tenants)
     leases = polled_until_found(call, poll, asked["waitMillis"])
     return answer(Claimed([handed_out(lease) for lease in leases if _fits(call, lease)]))
 
@@ -133,23 +133,25 @@ def polled_until_found(call: Call, poll: Callable[[], list[Lease]], wait_millis:
 
     If too many claims are waiting already, poll only once.
     """
-    leases, service, time = poll(), call.service, MonotonicClock()
+    service = call.service
+    leases = poll()
     if leases or not wait_millis or not service.claims.enter():
         return leases
-    ends, connection = (
-        time.now() + wait_millis,
-        request.environ.get("werkzeug.socket") or request.environ.get("gunicorn.socket"),
-    )
+
+    time = MonotonicClock()
+    ends_at = time.now() + wait_millis
+    connection = request.environ.get("werkzeug.socket") or request.environ.get("gunicorn.socket")
 
     def is_over() -> bool:
-        return service.claims.wait(0) or _is_gone(connection)
+        is_shutting_down = service.claims.wait(0)
+        return is_shutting_down or _is_gone(connection)
 
     try:
         with call.queue.listening(is_over) as wait:
             # A client that is gone gets no job: it would sit there until its lease expires.
             while not (leases or is_over()):
                 leases = poll()
-                left = ends - time.now()
+                left = ends_at - time.now()
                 if leases or left <= 0:
                     break
                 wait(min(left, _LONGEST_REST))

@@ -8,7 +8,7 @@ from typing import Any
 from flask import abort, redirect, render_template, request, url_for
 from werkzeug.wrappers import Response
 
-from jobqueue import JobQueueError, StoreError
+from jobqueue import JobQueueError, StoreError, Submission
 from jobqueue.ids import ID_PATTERN, job_number
 from webui.api.calls import service
 from webui.api.problems import NAMES
@@ -39,11 +39,13 @@ _CORRECT_IT = "correct the payload, or tick the box to redrive it unchanged"
 _LONGEST_DELAY_SECONDS = 10_000_000
 
 
-class _WrongError(ValueError):
+class _NotANumberError(ValueError):
     """A form field that needs a number holds something else."""
 
 
-def _to(url: str, text: str, *, is_refusal: bool = False, typed: dict[str, str] | None = None) -> Response:
+def _redirect_with_notice(
+    url: str, text: str, *, is_refusal: bool = False, typed: dict[str, str] | None = None
+) -> Response:
     """Redirect to `url`, where `text` is shown as a notice of the action's result, over fresh statistics."""
     found = service()
     found.snapshots.forget()
@@ -67,55 +69,58 @@ def submit() -> Response | tuple[str, int]:
         now = service().queue.stats().at
         submission: dict[str, Any] = {
             "payload": form.get("payload", "").replace("\r\n", "\n"),
-            "priority": _whole("priority", 0),
+            "priority": _whole_number("priority", 0),
             "tenant": form.get("tenant", "").strip() or "default",
-            "cost": _whole("cost", 1),
+            "cost": _whole_number("cost", 1),
         }
         for field, name in (("delay", "run_at_millis"), ("deadline", "deadline_millis")):
-            seconds = _seconds(field)
-            if seconds is not None:
-                submission[name] = now + seconds
-        key, type_ = form.get("requestKey", "").strip(), form.get("type", "").strip()
+            millis = _millis(field)
+            if millis is not None:
+                submission[name] = now + millis
+
+        key = form.get("requestKey", "").strip()
+        type_ = form.get("type", "").strip()
         if key:
             done = service().queue.submit_once(key, type_, **submission)
-            job_id, was_there = done.job_id, done.replayed
         else:
-            job_id, was_there = service().queue.submit(type_, **submission), False
+            done = Submission(service().queue.submit(type_, **submission), replayed=False)
     except StoreError:
         raise
     except (JobQueueError, TypeError, ValueError) as wrong:
         return render_template("live/submit.html", draft=form, wrong=_words(wrong)), 422
-    words = f"{job_id} was submitted before by the same request." if was_there else f"{job_id} is submitted."
-    return _to(url_for("live.job", job_id=job_id), words)
+
+    outcome = "was submitted before by the same request" if done.replayed else "is submitted"
+    return _redirect_with_notice(url_for("live.job", job_id=done.job_id), f"{done.job_id} {outcome}.")
 
 
 @live.post("/jobs/<job_id>/cancel")
 def cancel(job_id: str) -> Response:
     """Cancel a pending job, and redirect to a page that shows the result."""
-    seen = job_or_404(job_id)
-    url = _back(url_for("live.job", job_id=seen.id))
+    job = job_or_404(job_id)
+    url = _back(url_for("live.job", job_id=job.id))
     try:
-        service().queue.cancel(seen.id)
+        service().queue.cancel(job.id)
     except StoreError:
         raise
     except JobQueueError as refusal:
-        return _to(url, _words(refusal), is_refusal=True)
-    return _to(url, f"{seen.id} is cancelled.")
+        return _redirect_with_notice(url, _words(refusal), is_refusal=True)
+    return _redirect_with_notice(url, f"{job.id} is cancelled.")
 
 
 @live.post("/jobs/<job_id>/redrive")
 def redrive(job_id: str) -> Response:
     """Redrive one dead letter."""
-    seen, form = job_or_404(job_id), request.form
-    url = url_for("live.job", job_id=seen.id)
+    job = job_or_404(job_id)
+    form = request.form
+    url = url_for("live.job", job_id=job.id)
     try:
-        seconds = _seconds("deadline")
+        millis = _millis("deadline")
         service().queue.redrive(
-            seen.id,
+            job.id,
             actor=operator().name,
             note=form.get("note", "").strip(),
-            payload=_corrected(form.get("payload", ""), service().queue.payload(seen.id)),
-            deadline_millis=None if seconds is None else service().queue.stats().at + seconds,
+            payload=_corrected(form.get("payload", ""), service().queue.payload(job.id)),
+            deadline_millis=None if millis is None else service().queue.stats().at + millis,
             unchanged=form.get("unchanged") == "yes",
         )
     except StoreError:
@@ -123,8 +128,8 @@ def redrive(job_id: str) -> Response:
     except (JobQueueError, TypeError, ValueError) as refusal:
         kept = {name: form.get(name, "") for name in ("note", "deadline", "payload", "unchanged")}
         typed = {name: text for name, text in kept.items() if len(text) <= SHOWN_PAYLOAD}
-        return _to(url, _words(refusal), is_refusal=True, typed=typed)
-    return _to(url, f"{seen.id} is redriven, with a new set of attempts.")
+        return _redirect_with_notice(url, _words(refusal), is_refusal=True, typed=typed)
+    return _redirect_with_notice(url, f"{job.id} is redriven, with a new set of attempts.")
 
 
 def _corrected(typed: str, old: str) -> str | None:
@@ -141,7 +146,8 @@ def confirm() -> str:
     if request.form.get("which") == "all":
         ids, is_all = _matching(filters)
     else:
-        ids, is_all = _ids(request.form.get("group", "").split() or request.form.getlist("ids")), True
+        ids = _ids(request.form.get("group", "").split() or request.form.getlist("ids"))
+        is_all = True
     del filters["status"]
     rows = service().queue.redrivable(ids)
     return render_template(
@@ -158,7 +164,11 @@ def confirm() -> str:
 def _counted(reasons: Iterable[str | None]) -> dict[str, int]:
     """Count the skipped jobs by reason, keyed by the reason's message. None means not skipped."""
     counts = Counter(reason for reason in reasons if reason is not None)
-    return {_REASONS[reason][counts[reason] > 1]: counts[reason] for reason in sorted(counts)}
+    by_message = {}
+    for reason, count in sorted(counts.items()):
+        singular, plural = _REASONS[reason]
+        by_message[singular if count == 1 else plural] = count
+    return by_message
 
 
 def _matching(filters: dict[str, str]) -> tuple[list[str], bool]:
@@ -180,22 +190,26 @@ def redrive_many() -> Response:
     ids = _ids(request.form.get("ids", "").split())
     if not ids or str(len(ids)) != request.form.get("count"):
         abort(400, "This is not what was confirmed, so nothing was done. Go back and choose again.")
-    url = page_url("live.dead", **{k: v for k, v in filters_of(request.values).items() if k != "status"})
+    filters = filters_of(request.values)
+    filters.pop("status", None)
+    url = page_url("live.dead", **filters)
     try:
         rows = service().queue.redrive_many(
             ids,
             actor=operator().name,
             note=request.form.get("note", "").strip(),
-            spread_millis=_seconds("spread") or 0,
+            spread_millis=_millis("spread") or 0,
         )
     except StoreError:
         raise
     except (JobQueueError, TypeError, ValueError) as refusal:
-        return _to(url, _words(refusal), is_refusal=True)
+        return _redirect_with_notice(url, _words(refusal), is_refusal=True)
     skipped = _counted(row.reason for row in rows if row.outcome != "done")
     done = len(rows) - sum(skipped.values())
     words = "".join(f" Skipped: {count} {why}" for why, count in skipped.items())
-    return _to(url, f"{done} of {len(rows)} dead letters redriven.{words}", is_refusal=bool(skipped))
+    return _redirect_with_notice(
+        url, f"{done} of {len(rows)} dead letters redriven.{words}", is_refusal=bool(skipped)
+    )
 
 
 @live.post("/types/<any(pause, resume):verb>")
@@ -205,13 +219,15 @@ def set_paused(verb: str) -> Response:
     The type is in the query: it may hold slashes and dots, which a proxy or a browser tidies in a path, and
     line breaks, which a browser changes in a form.
     """
-    url, type = url_for("live.overview"), request.values.get("type", "")
+    url = url_for("live.overview")
+    type = request.values.get("type", "")
+    change = service().queue.pause if verb == "pause" else service().queue.resume
     try:
-        getattr(service().queue, verb)(type)
+        change(type)
     except ValueError as wrong:
-        return _to(url, _words(wrong), is_refusal=True)
-    stopped = "is paused: no job of it is handed out" if verb == "pause" else "is resumed"
-    return _to(url, f"Type {type} {stopped}.")
+        return _redirect_with_notice(url, _words(wrong), is_refusal=True)
+    outcome = "is paused: no job of it is handed out" if verb == "pause" else "is resumed"
+    return _redirect_with_notice(url, f"Type {type} {outcome}.")
 
 
 # -- what was typed --------------------------------------------------------------------------------------
@@ -225,23 +241,23 @@ def _ids(given: list[str]) -> list[str]:
     return ids
 
 
-def _whole(field: str, default: int) -> int:
+def _whole_number(field: str, default: int) -> int:
     typed = request.form.get(field, "").strip()
     if not typed:
         return default
     if len(typed) > _LONGEST_NUMBER or not re.fullmatch(r"[+-]?[0-9]+", typed, re.ASCII):
-        raise _WrongError(f"{field}: expected a whole number, such as 5 or -1, found {typed[:30]!a}")
+        raise _NotANumberError(f"{field}: expected a whole number, such as 5 or -1, found {typed[:30]!a}")
     return int(typed)
 
 
-def _seconds(field: str) -> int | None:
+def _millis(field: str) -> int | None:
     """Read a form field that holds seconds, and return it in milliseconds; None if it is empty."""
     typed = request.form.get(field, "").strip()
     if not typed:
         return None
     is_number = len(typed) <= _LONGEST_NUMBER and re.fullmatch(r"[0-9]+(\.[0-9]+)?", typed, re.ASCII)
     if not is_number or float(typed) > _LONGEST_DELAY_SECONDS:
-        raise _WrongError(f"{field}: expected seconds, such as 5 or 1.5, found {typed[:30]!a}")
+        raise _NotANumberError(f"{field}: expected seconds, such as 5 or 1.5, found {typed[:30]!a}")
     return round(float(typed) * 1000)
 
 
@@ -252,4 +268,4 @@ def _words(error: Exception) -> str:
         text = text.replace(f"{name}: ", f"{shown}: ")
     text = text.replace("pass a corrected payload, or unchanged=True to retry it as it is", _CORRECT_IT)
     text = text.replace("pass a later deadline", "enter a new deadline")
-    return text[:1].upper() + text[1:] + "." * (not text.endswith("."))
+    return text[:1].upper() + text[1:].removesuffix(".") + "."

@@ -2,17 +2,18 @@
 
 import logging
 import threading
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from jobqueue import JobQueueError, TimeSource
+from webui.live.served_queue import ServedQueue
 from webui.live.snapshots import Snapshots
 
 _logger = logging.getLogger(__name__)
 
 SWEEP_MILLIS = 1000
 LONGEST_WITHOUT_SWEEP = 30_000
-LARGEST_LAG = 5000
-LONGEST_TRANSACTION = 60_000
+LARGEST_LAG_MILLIS = 5000
+LONGEST_TRANSACTION_MILLIS = 60_000
 
 
 class Problem(NamedTuple):
@@ -36,19 +37,20 @@ class Health:
     are seen when they happen.
 
     Args:
-        queue: any queue.
+        queue: the queue to sweep.
         snapshots: the source of the queue's statistics.
         wall: the clock that the queue uses.
         monotonic: the clock for measuring elapsed time.
     """
 
-    def __init__(self, queue: Any, snapshots: Snapshots, wall: TimeSource, monotonic: TimeSource) -> None:
+    def __init__(
+        self, queue: ServedQueue, snapshots: Snapshots, wall: TimeSource, monotonic: TimeSource
+    ) -> None:
         self._queue = queue
         self._snapshots = snapshots
         self._wall = wall
         self._monotonic = monotonic
-        self._began_at = monotonic.now()
-        self._swept_at: int | None = None
+        self._swept_at = monotonic.now()  # the start counts as a sweep
         self._error: str | None = None
         self._stopped = threading.Event()
         self._thread: threading.Thread | None = None
@@ -62,7 +64,8 @@ class Health:
                 _logger.warning("the sweep failed: %s", error)
             self._error = str(error)
         else:
-            self._swept_at, self._error = self._monotonic.now(), None
+            self._swept_at = self._monotonic.now()
+            self._error = None
 
     def start(self) -> None:
         """Sweep in the background from now on."""
@@ -82,23 +85,26 @@ class Health:
     def problems(self) -> list[Problem]:
         """Return the queue's current health problems; an empty list if it is healthy."""
         found = []
-        since = self._monotonic.now() - (self._began_at if self._swept_at is None else self._swept_at)
+        since = self._monotonic.now() - self._swept_at
         if since >= LONGEST_WITHOUT_SWEEP:
             found.append(Problem(f"no sweep for {since // 1000} s", is_outage=True, error=self._error))
-        oldest = getattr(self._queue, "oldest_transaction_millis", None)  # where the store knows
+
+        # Only a queue in a database has transactions.
+        oldest_transaction_millis = getattr(self._queue, "oldest_transaction_millis", lambda: None)
         try:
             lag = self._snapshots.now().stats.at - self._wall.now()
-            age = oldest() if callable(oldest) else None
+            age = oldest_transaction_millis()
         except JobQueueError as error:
             return [*found, Problem("the store does not answer", is_outage=True, error=str(error))]
-        if lag > LARGEST_LAG:
+
+        if lag > LARGEST_LAG_MILLIS:
             found.append(
                 Problem(
                     f"the queue's time is {lag} ms ahead of this machine's: a clock went back, "
                     "or the database server's clock differs"
                 )
             )
-        if isinstance(age, int) and age > LONGEST_TRANSACTION:
+        if age is not None and age > LONGEST_TRANSACTION_MILLIS:
             found.append(Problem(f"a transaction has been open for {age // 1000} s, which can slow polls"))
         return found
 

@@ -1,9 +1,10 @@
 """Formats times and durations for the live pages."""
 
 from datetime import UTC, datetime, timedelta
+from itertools import pairwise
 
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
-_UNITS = ((86_400_000, "d"), (3_600_000, "h"), (60_000, "min"))
+_UNITS = (("d", 86_400_000), ("h", 3_600_000), ("min", 60_000), ("s", 1000))
 _TEN_SECONDS = 10_000
 
 
@@ -14,7 +15,9 @@ def utc(millis: int) -> str:
     '2021-08-01 13:20:19Z'
     """
     instant = _instant(millis)
-    return f"{millis} ms" if instant is None else f"{instant:%Y-%m-%d %H:%M:%S}Z".rjust(20, "0")
+    if instant is None:
+        return f"{millis} ms"
+    return f"{instant.year:04}-{instant:%m-%d %H:%M:%S}Z"  # %Y doesn't pad early years on every system
 
 
 def iso(millis: int) -> str:
@@ -37,11 +40,11 @@ def span(millis: int) -> str:
         return f"-{span(-millis)}"
     if millis < _TEN_SECONDS:
         return f"{millis // 100 / 10} s"
-    for place, (unit, name) in enumerate(_UNITS):
-        if millis >= unit:
-            rest = _UNITS[place + 1 : place + 2]
-            small = f" {millis % unit // rest[0][0]} {rest[0][1]}" if rest else f" {millis % unit // 1000} s"
-            return f"{millis // unit} {name}" + ("" if small.startswith(" 0 ") else small)
+    for (unit, unit_millis), (small_unit, small_unit_millis) in pairwise(_UNITS):
+        count, rest = divmod(millis, unit_millis)
+        small_count = rest // small_unit_millis
+        if count:
+            return f"{count} {unit} {small_count} {small_unit}" if small_count else f"{count} {unit}"
     return f"{millis // 1000} s"
 
 

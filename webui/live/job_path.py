@@ -38,40 +38,41 @@ def life_of(job: JobView, history: Sequence[Attempt], redrives: Sequence[Redrive
     """Return the job's path through the state machine; times count from its submit."""
     steps = [Step(step.verb, step.at - job.submitted_at) for step in steps_of(job, history, redrives)]
     if len(steps) > MOST_STEPS:
-        steps = steps[:1] + steps[1 - MOST_STEPS :]
-    return Life(
-        LifeDiagram(steps, job.id, words=_WORDS).svg(),
-        [(seconds(s.at), _WORDS.get(s.verb, s.verb), _WORDS[TRANSITIONS[s.verb].target]) for s in steps],
-    )
+        steps = steps[:1] + steps[1 - MOST_STEPS :]  # the submit, and the latest
+
+    rows = []
+    for step in steps:
+        state = TRANSITIONS[step.verb].target
+        rows.append((seconds(step.at), _WORDS.get(step.verb, step.verb), _WORDS[state]))
+    return Life(LifeDiagram(steps, job.id, words=_WORDS).svg(), rows)
 
 
 def steps_of(job: JobView, history: Sequence[Attempt], redrives: Sequence[Redrive]) -> Iterator[Step]:
     """Yield each state transition of a job, in order, derived from its attempts and redrives."""
     yield Step("submit", job.submitted_at)
-    brought_back = {redrive.redrive_generation: redrive for redrive in redrives}
+    redrive_by_era = {redrive.redrive_generation: redrive for redrive in redrives}
     for era in range(job.redrive_generation + 1):
-        if era in brought_back:
-            yield Step("retry_dead", brought_back[era].at)
+        if era in redrive_by_era:
+            yield Step("retry_dead", redrive_by_era[era].at)
         attempts = [attempt for attempt in history if attempt.era == era]
-        yield from _era(job, attempts, brought_back.get(era + 1))
+        yield from _era(job, attempts, redrive_by_era.get(era + 1))
     if job.status is JobStatus.CANCELLED and job.finished_at is not None:
         yield Step("cancel", job.finished_at)
 
 
 def _era(job: JobView, attempts: Sequence[Attempt], ended_by: Redrive | None) -> Iterator[Step]:
     """Yield a job's state transitions between two redrives. If `ended_by` is set, they end in a dead letter."""
-    is_last_era = ended_by is None
-    died_at = job.failed_at if is_last_era else None
+    died_at = job.failed_at if ended_by is None else None  # known only for the last era
     for place, attempt in enumerate(attempts, 1):
         yield Step("poll", attempt.started_at)
         if attempt.ended_at is None:
             continue
         is_last = place == len(attempts)
-        was_buried = is_last and (died_at == attempt.ended_at if is_last_era else True)
+        was_buried = is_last and (ended_by is not None or died_at == attempt.ended_at)
         yield Step(_verb(attempt.outcome, was_buried=was_buried), attempt.ended_at)
     if died_at is not None and (not attempts or attempts[-1].ended_at != died_at):
         yield Step(MISS, died_at)
-    if not is_last_era and not attempts and ended_by is not None:
+    if ended_by is not None and not attempts:
         yield Step(MISS, ended_by.at)  # not recorded when; it was before the redrive
 
 

@@ -49,7 +49,7 @@ def filters_of(given: Mapping[str, str]) -> dict[str, str]:
         for name, text in found.items():
             check_text(name, text)
     except ValueError as error:
-        # Refused, not passed over: without it more would fit, and might all be redriven.
+        # A bad filter isn't ignored: more jobs would match without it, and they might all be redriven.
         abort(400, f"{error}.")
     if found.get("status") not in set(JobStatus):
         found.pop("status", None)
@@ -66,10 +66,9 @@ def notice() -> Notice | None:
 def job_or_404(job_id: str) -> JobView:
     """Return the job with this id, or abort with a 404 page."""
     try:
-        job: JobView = service().queue.view(job_id)
+        return service().queue.view(job_id)
     except UnknownJobError:
         abort(404, "There is no such job, or it ended long ago and has been deleted.")
-    return job
 
 
 def page_url(endpoint: str, **values: Any) -> str:
@@ -81,11 +80,11 @@ def page_url(endpoint: str, **values: Any) -> str:
 @live.get("/")
 def overview() -> str:
     """Show the queue's overview page: its counts, workers and health."""
-    found = service()
+    shared = service()
     return render_template(
         "live/overview.html",
-        view=overview_of(found.snapshots.now(), found.workers.seen()),
-        complaints=found.health.complaints(),
+        view=overview_of(shared.snapshots.now(), shared.workers.seen()),
+        complaints=shared.health.complaints(),
         notice=notice(),
         here=url_for("live.overview"),
     )
@@ -105,21 +104,22 @@ def dead() -> str:
 
 
 def _list(template: str, endpoint: str, filters: dict[str, str]) -> str:
-    found, after = service(), request.args.get("after", "")[:20]
+    shared = service()
+    after = request.args.get("after", "")[:20]
     asked: dict[str, Any] = {**filters, "after": after or None, "limit": ON_PAGE}
     if after and number_of(after) is None:
         abort(400, "There is no such page of jobs.")
-    views, following = found.page(operator(), **asked)
-    snapshot = found.snapshots.now()
+    views, following = shared.page(operator(), **asked)
+    snapshot = shared.snapshots.now()
     shown = {name: value for name, value in filters.items() if endpoint == "live.jobs" or name != "status"}
-    now = max(snapshot.stats.at, found.wall.now())
+    now = max(snapshot.stats.at, shared.wall.now())
     return render_template(
         template,
         rows=rows_of(views, now),
         groups=groups_of(views, now) if endpoint == "live.dead" else [],
         filters=shown,
         statuses=STATUS_WORDS,
-        counts={str(s): counted(snapshot.stats.by_status.get(s, 0)) for s in JobStatus},
+        counts={str(status): counted(snapshot.stats.by_status.get(status, 0)) for status in JobStatus},
         here=page_url(endpoint, **shown, after=after),
         older=page_url(endpoint, **shown, after=following) if following else None,
         newest=page_url(endpoint, **shown) if after else None,
@@ -131,31 +131,32 @@ def _list(template: str, endpoint: str, filters: dict[str, str]) -> str:
 @live.get("/jobs/<job_id>")
 def job(job_id: str) -> str:
     """Show everything about one job."""
-    found, seen = service(), job_or_404(job_id)
-    history = found.queue.history(seen.id)
-    redrives = found.queue.redrives(seen.id)
-    now = max(found.snapshots.now().stats.at, found.wall.now())
-    is_ready = seen.status is JobStatus.PENDING and seen.next_run_at <= now
-    why = in_words(found.queue.why_not(seen.id)) if is_ready else ""
-    if is_ready and seen.type in found.snapshots.now().untaken:
-        why += f", but no worker has taken type {seen.type} in the last minute"
+    shared = service()
+    view = job_or_404(job_id)
+    history = shared.queue.history(view.id)
+    redrives = shared.queue.redrives(view.id)
+    now = max(shared.snapshots.now().stats.at, shared.wall.now())
+    is_ready = view.status is JobStatus.PENDING and view.next_run_at <= now
+    why = in_words(shared.queue.why_not(view.id)) if is_ready else ""
+    if is_ready and view.type in shared.snapshots.now().untaken:
+        why += f", but no worker has taken type {view.type} in the last minute"
     elif why == "it is next":  # the queue doesn't know which types its workers take
-        why += f" for a worker that takes type {seen.type}"
+        why += f" for a worker that takes type {view.type}"
     return render_template(
         "live/job.html",
-        job=seen,
-        row=row_of(seen, now),
-        facts=facts_of(seen),
+        job=view,
+        row=row_of(view, now),
+        facts=facts_of(view),
         why=why,
-        life=life_of(seen, history, redrives),
+        life=life_of(view, history, redrives),
         attempts=attempts_page(history, _page_number()),
-        payload=payload_of(found.queue.payload(seen.id)),
+        payload=payload_of(shared.queue.payload(view.id)),
         redrives=redrives[-ON_PAGE:],
-        result=None if seen.result is None else cut(seen.result),
-        error=cut(seen.last_error or ""),
-        traceback=found.queue.traceback(seen.id) if seen.last_error is not None else None,
+        result=None if view.result is None else cut(view.result),
+        error=cut(view.last_error or ""),
+        traceback=shared.queue.traceback(view.id) if view.last_error is not None else None,
         notice=notice(),
-        here=_here(seen.id),
+        here=_here(view.id),
     )
 
 
@@ -172,10 +173,10 @@ def _page_number() -> int | None:
 @live.get("/jobs/<job_id>/payload")
 def payload(job_id: str) -> Response:
     """Send a job's whole payload as a file download."""
-    seen = job_or_404(job_id)
-    answer = Response(service().queue.payload(seen.id), mimetype="text/plain")
+    view = job_or_404(job_id)
+    answer = Response(service().queue.payload(view.id), mimetype="text/plain")
     # A file and never a page: what a stranger submitted must not run here.
-    answer.headers["Content-Disposition"] = f'attachment; filename="{seen.id}-payload.txt"'
+    answer.headers["Content-Disposition"] = f'attachment; filename="{view.id}-payload.txt"'
     answer.headers["Content-Security-Policy"] = "default-src 'none'; sandbox"
     return answer
 
@@ -196,38 +197,38 @@ def stream() -> Response:
 
     Each stream takes a thread, so their number is limited; pages without a stream poll now and then instead.
     """
-    found = service()
-    if not found.streams.enter():
+    shared = service()
+    if not shared.streams.enter():
         answer = problem(503, "Too many listen", "There is no room for one more; ask now and then instead.")
         answer.headers["Retry-After"] = "5"
         return answer
-    answer = Response(_events(found), mimetype="text/event-stream")
+    answer = Response(_events(shared), mimetype="text/event-stream")
     answer.headers["X-Accel-Buffering"] = "no"
-    # Not in the generator: one that is never begun never ends either.
-    answer.call_on_close(found.streams.leave)
+    # Not in the generator's `finally`: that never runs if the generator is never started.
+    answer.call_on_close(shared.streams.leave)
     return answer
 
 
-def _events(found: Service) -> Iterator[str]:
+def _events(shared: Service) -> Iterator[str]:
     """Yield a server-sent event whenever the queue's snapshot changes, and a keep-alive when it doesn't."""
     yield ": welcome\n\n"
     shown: Snapshot | None = None
-    quiet = 0
-    while not found.streams.wait(found.tick_seconds):
+    quiet_ticks = 0
+    while not shared.streams.wait(shared.tick_seconds):
         snapshot: Snapshot | None
         try:
-            snapshot = found.snapshots.now()
+            snapshot = shared.snapshots.now()
         except StoreError:
-            snapshot = shown  # the pages say it when they are asked for
+            snapshot = shown  # the next request for a page reports the error
         # The first one counts too: something can have changed since the page was made.
         if snapshot is not None and (shown is None or not snapshot.is_like(shown)):
-            quiet = 0
+            quiet_ticks = 0
             yield f"data: {snapshot.stats.at}\n\n"
         else:
-            quiet += 1
+            quiet_ticks += 1
         shown = snapshot
-        if quiet >= BEAT_TICKS:
-            quiet = 0
-            # How long ago a worker was seen goes on also where nothing else does.
-            is_aging = snapshot is not None and found.workers.seen()
+        if quiet_ticks >= BEAT_TICKS:
+            quiet_ticks = 0
+            # A worker's "last seen" grows older even if nothing else changes.
+            is_aging = snapshot is not None and shared.workers.seen()
             yield "data: workers\n\n" if is_aging else ": nothing new\n\n"

@@ -3,6 +3,8 @@
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
+from math import ceil
+from typing import NamedTuple
 
 from jobqueue import Attempt, JobStatus, JobView, Stats
 from jobqueue.model import BANDS, band_of
@@ -129,7 +131,8 @@ def groups_of(dead: Iterable[JobView], now: int) -> list[DeadGroup]:
     """Return dead letters grouped by error: first those that can be redriven together, then by size."""
     groups: dict[tuple[str, str, str], list[JobRow]] = {}
     for job in dead:
-        row, obstacle = row_of(job, now), ""
+        row = row_of(job, now)
+        obstacle = ""
         if job.deadline is not None and job.deadline <= now:
             obstacle = "Open a job to give it a new deadline."
         elif job.dead_reason == "permanent":
@@ -180,12 +183,21 @@ class Figure:
     is_paused: bool = False
 
 
+class Tile(NamedTuple):
+    """One count at the top of the overview page. It links to the jobs with that `status`."""
+
+    status: str
+    label: str
+    number: str
+    look: str
+
+
 @dataclass(frozen=True, slots=True)
 class Overview:
     """All the data that the overview page shows."""
 
     at: int
-    tiles: list[tuple[str, str, str, str]]
+    tiles: list[Tile]
     bands: list[Figure]
     tenants: list[Figure]
     more_tenants: int
@@ -213,12 +225,12 @@ def overview_of(snapshot: Snapshot, seen: Mapping[str, Seen]) -> Overview:
     """
     stats = snapshot.stats
     # Workers that open the store themselves count their own hand-outs, so their leases are sampled instead.
-    sampled = 0 if stats.actual_share else sum(snapshot.leases_by_band.values())
-    shares = (
-        {band: snapshot.leases_by_band.get(band, 0) / sampled for band in BANDS}
-        if sampled
-        else stats.actual_share
-    )
+    shares = stats.actual_share
+    sampled = 0 if shares else sum(snapshot.leases_by_band.values())
+    if sampled:
+        shares = {band: snapshot.leases_by_band.get(band, 0) / sampled for band in BANDS}
+
+    workers = _workers(snapshot, seen)
     tenants = _figures(stats.by_tenant, stats.oldest_ready_millis_by_tenant)
     types = _types(snapshot)
     return Overview(
@@ -229,7 +241,7 @@ def overview_of(snapshot: Snapshot, seen: Mapping[str, Seen]) -> Overview:
         more_tenants=max(0, len(tenants) - MOST_ROWS),
         types=types[:MOST_ROWS],
         more_types=max(0, len(types) - MOST_ROWS),
-        workers=(workers := _workers(snapshot, seen)),
+        workers=workers,
         summary=_counts(workers),
         has_shares=bool(shares),
         sampled=sampled,
@@ -243,19 +255,20 @@ def overview_of(snapshot: Snapshot, seen: Mapping[str, Seen]) -> Overview:
     )
 
 
-def _tiles(snapshot: Snapshot) -> list[tuple[str, str, str, str]]:
-    """Return (status, label, count, style) for each status tile.
+def _tiles(snapshot: Snapshot) -> list[Tile]:
+    """Return a tile for each status.
 
     Pending jobs are split into scheduled and ready, unless too many are scheduled to count them all.
     """
-    counts, waiting = snapshot.stats.by_status, len(snapshot.waiting_until)
-    tiles = [(str(s), STATUS_WORDS[s], counted(counts.get(s, 0)), _LOOKS.get(s, "ready")) for s in JobStatus]
-    if waiting < MOST_WAITING:
-        pending, ready = JobStatus.PENDING, max(0, counts.get(JobStatus.PENDING, 0) - waiting)
-        tiles[:1] = [
-            (pending, "scheduled", counted(waiting), "wait"),
-            (pending, "ready", counted(ready), "ready"),
-        ]
+    scheduled = len(snapshot.waiting_until)
+    tiles = []
+    for status in JobStatus:
+        count = snapshot.stats.by_status.get(status, 0)
+        if status is JobStatus.PENDING and scheduled < MOST_WAITING:
+            tiles.append(Tile(status, "scheduled", counted(scheduled), "wait"))
+            tiles.append(Tile(status, "ready", counted(max(0, count - scheduled)), "ready"))
+        else:
+            tiles.append(Tile(status, STATUS_WORDS[status], counted(count), _LOOKS.get(status, "ready")))
     return tiles
 
 
@@ -285,14 +298,13 @@ def _workers(snapshot: Snapshot, seen: Mapping[str, Seen]) -> list[WorkerRow]:
     held: dict[str, list[LeaseBar]] = {}
     for job in snapshot.running:
         left = (job.lease_until or 0) - snapshot.stats.at
-        words, length = f"{span(left)} of lease left", snapshot.lease_lengths[job.id]
-        bar = LeaseBar(job.id, job.type, job.attempts, max(0, left), length, words)
+        length = snapshot.lease_lengths[job.id]
+        bar = LeaseBar(job.id, job.type, job.attempts, max(0, left), length, f"{span(left)} of lease left")
         held.setdefault(job.worker_id or "", []).append(bar)
     rows = [WorkerRow(name, "working", "run", "", held[name]) for name in sorted(held)]
     rows += [_without_lease(name, sign, snapshot) for name, sign in seen.items() if name not in held]
-    return sorted(
-        rows[:MOST_ROWS], key=lambda row: row.name
-    )  # a card keeps its place, whatever its worker does
+    # By name, so that a card keeps its place, whatever its worker does.
+    return sorted(rows[:MOST_ROWS], key=lambda row: row.name)
 
 
 def _without_lease(name: str, sign: Seen, snapshot: Snapshot) -> WorkerRow:
@@ -314,7 +326,8 @@ def _without_lease(name: str, sign: Seen, snapshot: Snapshot) -> WorkerRow:
 
 def _counts(workers: list[WorkerRow]) -> str:
     """Return how many workers are in each state, those at work first."""
-    counts = Counter(worker.state for worker in sorted(workers, key=lambda w: (not w.leases, w.state)))
+    in_order = sorted(workers, key=lambda worker: (not worker.leases, worker.state))
+    counts = Counter(worker.state for worker in in_order)
     return ", ".join(f"{count} {state}" for state, count in counts.items())
 
 
@@ -348,7 +361,7 @@ class Attempts:
 
 def attempts_page(history: list[Attempt], asked: int | None) -> Attempts:
     """Return a page of attempts; pages count from 1, the oldest, and the last is shown first."""
-    pages = max(1, -(-len(history) // ATTEMPTS_ON_PAGE))
+    pages = max(1, ceil(len(history) / ATTEMPTS_ON_PAGE))
     page = pages if asked is None else min(max(asked, 1), pages)
     # From the end, so that the last page is a full one.
     end = len(history) - (pages - page) * ATTEMPTS_ON_PAGE
@@ -395,7 +408,7 @@ def facts_of(job: JobView) -> list[tuple[str, str, int | None]]:
         ("cause", _cause(job), None),
         ("redriven", {0: "", 1: "once"}.get(job.redrive_generation, f"{job.redrive_generation} times"), None),
     ]
-    return [row for row in rows if row[1] or row[2] is not None]
+    return [(label, text, time) for label, text, time in rows if text or time is not None]
 
 
 def cut(text: str, most: int = SHOWN_TEXT) -> str:

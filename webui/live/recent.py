@@ -6,9 +6,10 @@ a snapshot saw that job running, and few jobs have ended since.
 
 from bisect import bisect_right
 from collections import Counter, deque
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from itertools import pairwise
+from itertools import chain, pairwise
+from typing import NamedTuple, TypeVar
 
 from jobqueue import Attempt, JobStatus, JobView, Outcome, Stats
 from jobqueue.model import band_of
@@ -21,7 +22,16 @@ MOST_NAMED = 5
 MOST_SAMPLED = 200
 """How many of the most recently seen leases are used to estimate each band's share."""
 SHOWN_ERROR = 80
-MOST_WAITING, WAITING_MILLIS, WAITING_PARTS = 1000, 60_000, 12
+MOST_WAITING = 1000
+WAITING_MILLIS = 60_000
+WAITING_PARTS = 12
+
+
+class Tally(NamedTuple):
+    """Successful and failed attempts: as counts, or per second."""
+
+    done: float
+    failed: float
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,8 +55,11 @@ class Line:
     tally: tuple[int, int] | None = None
 
 
-Ended = dict[str, tuple[JobView, Attempt | None]]
-"""Leases that have ended since the last snapshot: the job as it was, and its attempt, by job id."""
+class _Ended(NamedTuple):
+    """A lease that has ended since the last snapshot: the job as it was then, and its attempt."""
+
+    job: JobView
+    attempt: Attempt
 
 
 class Recent:
@@ -61,140 +74,162 @@ class Recent:
         self._running: dict[str, JobView] = {}
         self._lost: dict[str, JobView] = {}
         self._bands: deque[str] = deque(maxlen=MOST_SAMPLED)
-        self._dead = self._started = 0
-        self.successors: dict[
-            tuple[str, str], str
-        ] = {}  # who took a job over, by the worker that lost it and its id
+        self._dead = 0
+        self._started = 0
+        # Who took a job over, by the worker that lost it and the job's id.
+        self.successors: dict[tuple[str, str], str] = {}
         self.samples: deque[Sample] = deque()
         self.lines: deque[Line] = deque(maxlen=MOST_LINES)
 
     def note(self, stats: Stats, running: Sequence[JobView]) -> list[tuple[str, str]]:
         """Record the next snapshot. Return (worker id, job id) for each lease found to have expired."""
-        before = self.samples[-1] if self.samples else None
-        failed = stats.attempts_failed + stats.attempts_expired
-        dead, self._dead = self._dead, stats.by_status.get(JobStatus.DEAD, 0)
-        sample = Sample(stats.at, stats.attempts_succeeded, failed, stats.by_status.get(JobStatus.PENDING, 0))
-        self.samples.append(sample)
-        while len(self.samples) > 1 and self.samples[1].at <= stats.at - SPAN_MILLIS:
-            self.samples.popleft()
-        now = {job.id: job for job in running}
-        ended = self._ended(now, stats.at, is_failing=before is not None and failed > before.failed)
-        self._bands.extend(
-            band_of(job.priority)
-            for job in running
-            if job.id not in self._running or self._running[job.id].generation != job.generation
-        )
-        self._running = now
-        if before is not None:
-            self._tell_attempts(stats.at, sample.done - before.done, failed - before.failed, ended)
-            self._tell_dead(stats.at, self._dead - dead)
-        expired = [job for job, attempt in ended.values() if _outcome(attempt) == Outcome.EXPIRED]
+        previous = self.samples[-1] if self.samples else None
+        sample = self._add_sample(stats)
+        dead = stats.by_status.get(JobStatus.DEAD, 0)
+        running_by_id = {job.id: job for job in running}
+
+        ended = []
+        if previous is not None:
+            # Only failures are looked up, so a busy queue's many successes cost no query each.
+            if sample.failed > previous.failed:
+                ended = self._ended_leases(running_by_id, stats.at)
+            self._report_attempts(stats.at, sample.done - previous.done, sample.failed - previous.failed, ended)
+            self._report_dead(stats.at, dead - self._dead)
+
+        expired = [job for job, attempt in ended if attempt.outcome == Outcome.EXPIRED]
         self._lost |= {job.id: job for job in expired}
         if expired or stats.attempts_started != self._started:
-            self._tell_handed_on(stats.at, now)
+            self._report_takeovers(stats.at, running_by_id)
+
+        self._bands.extend(band_of(job.priority) for job in running if not _has_same_lease(job, self._running))
+        self._running = running_by_id
+        self._dead = dead
         self._started = stats.attempts_started
-        self._lost = dict([*self._lost.items()][-MOST_LINES:])
-        self.successors = dict([*self.successors.items()][-MOST_LINES:])
+        self._lost = _newest(self._lost)
+        self.successors = _newest(self.successors)
         return [(job.worker_id or "", job.id) for job in expired]
 
     def leases_by_band(self) -> Counter[str]:
         """Return how many of the latest leases that a snapshot saw were in each band."""
         return Counter(self._bands)
 
-    def _ended(self, now: dict[str, JobView], at: int, *, is_failing: bool) -> Ended:
-        """Look up the attempts whose leases ended since the last snapshot, if the failure count has risen.
+    def _add_sample(self, stats: Stats) -> Sample:
+        sample = Sample(
+            at=stats.at,
+            done=stats.attempts_succeeded,
+            failed=stats.attempts_failed + stats.attempts_expired,
+            pending=stats.by_status.get(JobStatus.PENDING, 0),
+        )
+        self.samples.append(sample)
+        while len(self.samples) > 1 and self.samples[1].at <= stats.at - SPAN_MILLIS:
+            self.samples.popleft()
+        return sample
 
-        A busy queue's many successes then cost no query each.
-        """
-        if not is_failing:
-            return {}
-        gone = [
-            job
-            for job in self._running.values()
-            if job.id not in now or now[job.id].generation != job.generation
-        ]
+    def _ended_leases(self, running: Mapping[str, JobView], at: int) -> list[_Ended]:
+        """Look up the attempts whose leases ended since the last snapshot; of many, only the overdue ones."""
+        gone = [job for job in self._running.values() if not _has_same_lease(job, running)]
         if len(gone) > MOST_NAMED:
             gone = [job for job in gone if (job.lease_until or 0) <= at]
-        found: Ended = {}
+
+        ended = []
         for job in gone:
-            attempts = self._history(job.id)
-            found[job.id] = job, next((a for a in attempts if a.generation == job.generation), None)
-        return found
+            by_generation = {attempt.generation: attempt for attempt in self._history(job.id)}
+            if job.generation in by_generation:
+                ended.append(_Ended(job, by_generation[job.generation]))
+        return ended
 
-    def _tell_attempts(self, at: int, done: int, failed: int, ended: Ended) -> None:
-        bad = [(job, a) for job, a in ended.values() if _outcome(a) in {Outcome.FAILED, Outcome.EXPIRED}]
-        named = bad[:MOST_NAMED]
-        self._count(at, done, failed - len(named))
+    def _report_attempts(self, at: int, done: int, failed: int, ended: Sequence[_Ended]) -> None:
+        failures = [lease for lease in ended if lease.attempt.outcome in {Outcome.FAILED, Outcome.EXPIRED}]
+        named = failures[:MOST_NAMED]
+        self._report_tally(at, done, failed - len(named))
         for job, attempt in named:
-            if _outcome(attempt) == Outcome.EXPIRED:
-                text, look = f"{job.worker_id}'s lease on {job.id} expired", "ghost"
+            if attempt.outcome == Outcome.EXPIRED:
+                line = Line(at, "ghost", f"{job.worker_id}'s lease on {job.id} expired", job.id)
             else:
-                error = (attempt.error if attempt else "") or "no error given"
-                text, look = f"{job.id} failed on {job.worker_id}: {error[:SHOWN_ERROR]}", "run"
-            self.lines.appendleft(Line(at, look, text, job.id))
+                error = attempt.error or "no error given"
+                line = Line(at, "run", f"{job.id} failed on {job.worker_id}: {error[:SHOWN_ERROR]}", job.id)
+            self.lines.appendleft(line)
 
-    def _count(self, at: int, done: int, failed: int) -> None:
+    def _report_tally(self, at: int, done: int, failed: int) -> None:
         """Add done and failed attempts to the feed's newest line if it is a tally, else start a new tally."""
         if done <= 0 and failed <= 0:
             return
-        if self.lines and (before := self.lines[0].tally) is not None:
+        if self.lines and self.lines[0].tally is not None:
+            done_before, failed_before = self.lines[0].tally
+            done += done_before
+            failed += failed_before
             self.lines.popleft()
-            done, failed = done + before[0], failed + before[1]
         words = [f"{count:,} {what}" for count, what in ((done, "done"), (failed, "failed")) if count > 0]
         self.lines.appendleft(Line(at, "ok" if done > 0 else "run", ", ".join(words), tally=(done, failed)))
 
-    def _tell_dead(self, at: int, count: int) -> None:
+    def _report_dead(self, at: int, count: int) -> None:
         if count > 0:
             what = "job became a dead letter" if count == 1 else "jobs became dead letters"
             self.lines.appendleft(Line(at, "dead", f"{count:,} {what}"))
 
-    def _tell_handed_on(self, at: int, now: dict[str, JobView]) -> None:
+    def _report_takeovers(self, at: int, running: Mapping[str, JobView]) -> None:
         """Add a feed line for each expired job that has been leased again.
 
-        A short job can run between two snapshots, so its history is queried.
+        A short job can run between two snapshots, so the history of the newest is queried in any case.
         """
-        newest = [*self._lost][-MOST_NAMED:]
-        for lost in [job for job in self._lost.values() if job.id in now or job.id in newest]:
-            later = [a.worker_id for a in self._history(lost.id) if a.generation > lost.generation]
+        newest = list(self._lost)[-MOST_NAMED:]
+        to_look_up = [job for job in self._lost.values() if job.id in running or job.id in newest]
+        for lost in to_look_up:
+            later = [attempt for attempt in self._history(lost.id) if attempt.generation > lost.generation]
             if later:
+                successor = later[0].worker_id
                 del self._lost[lost.id]
-                self.successors[lost.worker_id or "", lost.id] = later[0]
-                text = f"{later[0]} took over {lost.id} from {lost.worker_id}"
+                self.successors[lost.worker_id or "", lost.id] = successor
+                text = f"{successor} took over {lost.id} from {lost.worker_id}"
                 self.lines.appendleft(Line(at, "run", text, lost.id))
 
 
-def _outcome(attempt: Attempt | None) -> Outcome | None:
-    return None if attempt is None else attempt.outcome
+def _has_same_lease(job: JobView, running: Mapping[str, JobView]) -> bool:
+    """Return whether another snapshot's running jobs have this job with the same lease."""
+    return job.id in running and running[job.id].generation == job.generation
 
 
-def rates(samples: Sequence[Sample], begin: int, now: int, steps: int) -> list[tuple[float, float]]:
+_Key = TypeVar("_Key")
+_Value = TypeVar("_Value")
+
+
+def _newest(entries: dict[_Key, _Value]) -> dict[_Key, _Value]:
+    return dict(list(entries.items())[-MOST_LINES:])
+
+
+def rates(samples: Sequence[Sample], begin: int, now: int, steps: int) -> list[Tally]:
     """Return successes and failures per second, for equal steps from `begin` to `now`.
 
     >>> rates([Sample(0, 0, 0, 9), Sample(6000, 12, 0, 3)], 0, 6000, 2)
-    [(2.0, 0.0), (2.0, 0.0)]
+    [Tally(done=2.0, failed=0.0), Tally(done=2.0, failed=0.0)]
     """
-    length = (now - begin) / steps
-    marks = [_counts_at(samples, begin + length * step) for step in range(steps + 1)]
-    return [((b[0] - a[0]) * 1000 / length, (b[1] - a[1]) * 1000 / length) for a, b in pairwise(marks)]
+    step_millis = (now - begin) / steps
+    totals = [_counts_at(samples, begin + step_millis * step) for step in range(steps + 1)]
+    return [
+        Tally((end.done - start.done) * 1000 / step_millis, (end.failed - start.failed) * 1000 / step_millis)
+        for start, end in pairwise(totals)
+    ]
 
 
-def _counts_at(samples: Sequence[Sample], at: float) -> tuple[float, float]:
+def _counts_at(samples: Sequence[Sample], at: float) -> Tally:
     """Return the totals of successes and failures at a time, interpolated linearly between samples."""
     place = bisect_right(samples, at, key=lambda sample: sample.at)
     later = samples[min(place, len(samples) - 1)]
     earlier = samples[max(place - 1, 0)]
     part = (at - earlier.at) / (later.at - earlier.at) if later.at > earlier.at else 0.0
     part = min(1.0, max(0.0, part))
-    return (
-        earlier.done + (later.done - earlier.done) * part,
-        earlier.failed + (later.failed - earlier.failed) * part,
+    return Tally(
+        done=earlier.done + (later.done - earlier.done) * part,
+        failed=earlier.failed + (later.failed - earlier.failed) * part,
     )
 
 
-STEPS, SHORTEST_STEP_MILLIS = 60, 3000
+STEPS = 60
+SHORTEST_STEP_MILLIS = 3000
 GAP_MILLIS = 10_000
 """If two samples are further apart than this, no page was open, and nobody knows what happened when."""
-WIDTH, HEIGHT = 600, 100
+WIDTH = 600
+HEIGHT = 100
 
 
 @dataclass(frozen=True, slots=True)
@@ -221,26 +256,40 @@ def trend_of(samples: Sequence[Sample], now: int) -> Trend | None:
         return None
     length = now - stretches[0][0].at
     step_millis = max(SHORTEST_STEP_MILLIS, length // STEPS)
-    steps = [
-        rates(one, one[0].at, one[-1].at, max(1, (one[-1].at - one[0].at) // step_millis)) for one in stretches
-    ]
-    most_done, most_failed = (max(step[kind] for some in steps for step in some) for kind in (0, 1))
-    most_pending = max(sample.pending for one in stretches for sample in one)
+
+    rates_by_stretch = []
+    for stretch in stretches:
+        begin, end = stretch[0].at, stretch[-1].at
+        rates_by_stretch.append(rates(stretch, begin, end, steps=max(1, (end - begin) // step_millis)))
+
+    most_done = max(rate.done for rate in chain.from_iterable(rates_by_stretch))
+    most_failed = max(rate.failed for rate in chain.from_iterable(rates_by_stretch))
+    most_pending = max(sample.pending for sample in chain.from_iterable(stretches))
     if not (most_done or most_failed or most_pending):
         return None
-    top_rate, top_pending = round_top(max(most_done, most_failed)), round_top(most_pending)
+    top_rate = round_top(max(most_done, most_failed))
+    top_pending = round_top(most_pending)
 
     def x(sample: Sample) -> float:
         return WIDTH - (now - sample.at) * WIDTH / length
 
-    done = failed = pending = ""
-    for one, some in zip(stretches, steps, strict=True):
-        done += _stairs([step[0] for step in some], top_rate, x(one[0]), x(one[-1]))
-        failed += _stairs([step[1] for step in some], top_rate, x(one[0]), x(one[-1]))
-        points = "".join(f"L{x(sample):.0f} {_y(sample.pending, top_pending)}" for sample in one)
-        pending += f"M{x(one[0]):.0f} {HEIGHT}{points}V{HEIGHT}z"
-    starts = [*(x(one[0]) for one in stretches[1:]), WIDTH]
-    gaps = [(x(one[-1]), start) for one, start in zip(stretches, starts, strict=True) if x(one[-1]) < start]
+    # The SVG paths. Each stretch is followed by a gap, up to the next stretch or the chart's edge.
+    done = failed = pending = gaps = ""
+    gap_ends = [*(x(stretch[0]) for stretch in stretches[1:]), WIDTH]
+    for stretch, its_rates, gap_end in zip(stretches, rates_by_stretch, gap_ends, strict=True):
+        left, right = x(stretch[0]), x(stretch[-1])
+        done += _stairs([rate.done for rate in its_rates], top_rate, left, right)
+        failed += _stairs([rate.failed for rate in its_rates], top_rate, left, right)
+        points = "".join(f"L{x(sample):.0f} {_y(sample.pending, top_pending)}" for sample in stretch)
+        pending += f"M{left:.0f} {HEIGHT}{points}V{HEIGHT}z"
+        if right < gap_end:
+            gaps += f"M{right:.0f} 0H{gap_end:.0f}V{HEIGHT}H{right:.0f}z"
+
+    words = (
+        f"At most {most_done:.1f} done and {most_failed:.1f} failed per second, and {most_pending:,} pending."
+    )
+    if gaps:
+        words += " Part of the time is not recorded."
     return Trend(
         done=done,
         failed=failed if most_failed else "",
@@ -248,9 +297,8 @@ def trend_of(samples: Sequence[Sample], now: int) -> Trend | None:
         pending=pending,
         top_pending=top_pending,
         ticks=(f"{span(length)} ago", f"{span(length // 2)} ago", "now"),
-        words=f"At most {most_done:.1f} done and {most_failed:.1f} failed per second, "
-        f"and {most_pending:,} pending.{' Part of the time is not recorded.' if gaps else ''}",
-        gaps="".join(f"M{left:.0f} 0H{right:.0f}V{HEIGHT}H{left:.0f}z" for left, right in gaps),
+        words=words,
+        gaps=gaps,
     )
 
 
@@ -311,7 +359,10 @@ def waiting_of(instants: Sequence[int], now: int) -> Waiting | None:
         if instant - now < WAITING_MILLIS:
             parts[max(0, instant - now) * WAITING_PARTS // WAITING_MILLIS] += 1
     later = len(instants) - sum(parts)
-    more = f" {later} {'waits' if later == 1 else 'wait'} for more than a minute." if later else ""
+
+    words = f"The next one is due in {span(instants[0] - now)}."
     if len(instants) >= MOST_WAITING:
-        more = f" Only the next {MOST_WAITING} are counted."
-    return Waiting(parts, f"The next one is due in {span(instants[0] - now)}.{more}")
+        words += f" Only the next {MOST_WAITING} are counted."
+    elif later:
+        words += f" {later} {'waits' if later == 1 else 'wait'} for more than a minute."
+    return Waiting(parts, words)

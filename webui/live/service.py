@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
 from jobqueue import (
+    JobQueue,
     JobView,
     Limits,
     MonotonicClock,
@@ -28,6 +29,7 @@ from jobqueue.stores.urls import FAIR_ORDER, POLICY
 from jobqueue.wording import masked, scheme_of
 from webui.auth import Access, Grant, Role, own_tokens, read_tokens
 from webui.live.health import Health
+from webui.live.served_queue import ServedQueue
 from webui.live.snapshots import MOST_CLAIMS, MOST_STREAMS, TICK_MILLIS, Snapshots, Streams, Workers
 from webui.user_folder import own_folder
 
@@ -40,7 +42,7 @@ class Service:
     """The state that the live pages and the API share: the queue, its access tokens, snapshots and health.
 
     Args:
-        queue: any queue.
+        queue: the queue to serve.
         access: the valid API tokens and their grants.
         wall: the clock that the queue uses.
         monotonic: the clock for measuring elapsed time.
@@ -51,7 +53,7 @@ class Service:
 
     def __init__(
         self,
-        queue: Any,
+        queue: ServedQueue,
         access: Access,
         *,
         wall: TimeSource | None = None,
@@ -83,15 +85,20 @@ class Service:
             limit: the most jobs on the page; fewer if their results are long.
             asked: the other filters of `list_jobs`.
         """
-        if tenant is None and grant.tenants is not None:
-            names: list[str | None] = sorted(grant.tenants)  # type: ignore[assignment]
+        tenants: Sequence[str | None]
+        if tenant is not None:
+            tenants = [tenant] if grant.covers(tenant) else []
+        elif grant.tenants is not None:
+            tenants = sorted(grant.tenants)
         else:
-            names = [tenant] if tenant is None or grant.covers(tenant) else []
+            tenants = [None]  # one query for all
+
         # One more than asked for tells whether there is a next page.
-        lists = [self.queue.list_jobs(tenant=name, limit=limit + 1, **asked) for name in names]
+        lists = [self.queue.list_jobs(tenant=name, limit=limit + 1, **asked) for name in tenants]
         jobs = list(merge(*lists, key=lambda job: -job_number(job.id)))
-        fits = min(limit, _fitting(jobs))
-        return jobs[:fits], jobs[fits - 1].id if len(jobs) > fits else None
+        page = jobs[: min(limit, _fitting(jobs))]
+        cursor = page[-1].id if len(jobs) > len(page) else None
+        return page, cursor
 
 
 def _fitting(jobs: Sequence[JobView]) -> int:
@@ -191,7 +198,7 @@ def without_secrets(url: str) -> str:
     return f"{parts.scheme}://{parts.netloc.rpartition('@')[2]}{parts.path}"
 
 
-def open_shared(url: str | None, rules: Rules = DEFAULT_RULES) -> Any:
+def open_shared(url: str | None, rules: Rules = DEFAULT_RULES) -> JobQueue:
     """Open the queue at `url` with these rules. None means `default_url()`."""
     url = default_url() if url is None else url
     # A page or a request should not hang for as long as a program in the background may.
@@ -236,5 +243,5 @@ def serving_queue(
         yield service, tokens
     finally:
         service.health.stop()
-        with suppress(Exception):  # what cannot be closed any more is closed
-            close(queue)
+        with suppress(Exception):  # the server is ending, and a store that is down mustn't hide why
+            queue.close()

@@ -5,10 +5,11 @@ from collections import OrderedDict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
-from typing import Any
+from typing import NamedTuple
 
 from jobqueue import Attempt, JobView, Stats, TimeSource, UnknownJobError
 from webui.live.recent import MOST_WAITING, Line, Recent, Sample
+from webui.live.served_queue import ServedQueue
 
 TICK_MILLIS = 1000
 REST = 4
@@ -64,20 +65,27 @@ class Snapshot:
         return replace(self, stats=replace(self.stats, at=0, dead_ages_millis=()))
 
 
+class _SeenLease(NamedTuple):
+    """When a lease expires, and how much of it was left when a snapshot first saw that expiry."""
+
+    until: int
+    length_millis: int
+
+
 class Snapshots:
     """Caches a snapshot of the queue for all viewers, and takes a new one on demand once it is a tick old.
 
     If a large store makes snapshots slow, they are taken less often, so that watching doesn't slow the queue.
 
     Args:
-        queue: any queue.
+        queue: the queue to watch.
         time: the clock for a snapshot's age.
         workers: the record of workers; each snapshot adds who has got, renewed or lost a lease.
     """
 
     def __init__(
         self,
-        queue: Any,
+        queue: ServedQueue,
         time: TimeSource,
         tick_millis: int = TICK_MILLIS,
         workers: "Workers | None" = None,
@@ -88,41 +96,33 @@ class Snapshots:
         self._workers = Workers(time) if workers is None else workers
         self._lock = threading.Lock()
         self._newest: Snapshot | None = None
-        self._leases: dict[str, tuple[int, int]] = {}
+        self._leases: dict[str, _SeenLease] = {}
         self._next_jobs: dict[str, JobView] = {}
         self._recent = Recent(self._history)
-        self._taken_at = self._took = 0
+        self._taken_at = 0
+        self._took_millis = 0
 
     def now(self) -> Snapshot:
         """Return the cached snapshot, or take a new one if it has expired."""
         with self._lock:  # a second caller waits for the snapshot that is being taken
             now = self._time.now()
-            if self._newest is None or now - self._taken_at >= self._due_after():
-                self._newest = self._taken()
+            if self._newest is None or now - self._taken_at >= self._valid_millis():
+                self._newest = self._take()
                 self._taken_at = self._time.now()
-                self._took = self._taken_at - now
+                self._took_millis = self._taken_at - now
             return self._newest
 
-    def _due_after(self) -> int:
+    def _valid_millis(self) -> int:
         """Return for how many milliseconds the newest snapshot stays valid; 0 if the tick is 0."""
-        return max(self._tick_millis, REST * self._took) if self._tick_millis else 0
+        return max(self._tick_millis, REST * self._took_millis) if self._tick_millis else 0
 
-    def _taken(self) -> Snapshot:
+    def _take(self) -> Snapshot:
         stats = self._queue.stats()
         running = tuple(self._queue.list_jobs(status="RUNNING", limit=MOST_RUNNING))
-        seen = {job.id: (job.lease_until or stats.at) for job in running}
-        for job in running:
-            if job.worker_id is not None and self._leases.get(job.id, (None,))[0] != job.lease_until:
-                self._workers.saw(job.worker_id)
+        self._note_leases(running, stats.at)
         for worker_id, job_id in self._recent.note(stats, running):
             self._workers.lost(worker_id, job_id)
-        self._leases = {
-            job_id: found
-            if (found := self._leases.get(job_id)) is not None and found[0] == until
-            else (until, max(1, until - stats.at))
-            for job_id, until in seen.items()
-        }
-        lengths = {job_id: length for job_id, (_, length) in self._leases.items()}
+
         next_up = tuple(self._queue.next_up(MOST_NEXT))
         return Snapshot(
             stats=stats,
@@ -130,7 +130,7 @@ class Snapshots:
             running=running,
             next_up=next_up,
             waiting_until=tuple(self._queue.waiting_until(MOST_WAITING)),
-            lease_lengths=lengths,
+            lease_lengths={job_id: lease.length_millis for job_id, lease in self._leases.items()},
             samples=tuple(self._recent.samples),
             lines=tuple(self._recent.lines),
             untaken=self._untaken(stats, running, next_up),
@@ -138,24 +138,49 @@ class Snapshots:
             successors=dict(self._recent.successors),
         )
 
+    def _note_leases(self, running: Sequence[JobView], now: int) -> None:
+        """Remember the running jobs' leases. A new or renewed one shows that its worker is alive."""
+        leases = {}
+        for job in running:
+            until = job.lease_until or now
+            lease = self._leases.get(job.id)
+            if lease is None or lease.until != until:
+                lease = _SeenLease(until, length_millis=max(1, until - now))
+                if job.worker_id is not None:
+                    self._workers.saw(job.worker_id)
+            leases[job.id] = lease
+        self._leases = leases
+
     def _untaken(self, stats: Stats, running: Sequence[JobView], next_up: Sequence[str]) -> dict[str, str]:
         """Return the job types that no worker seems to take, each with the id of a job that keeps waiting."""
         self._workers.serves({job.type for job in running})
-        doubted = {type_ for type_ in stats.by_type if not self._workers.is_served(type_)}
-        if not doubted or max(stats.oldest_ready_millis_by_band.values(), default=0) < UNTAKEN_MILLIS:
+        unserved = {type_ for type_ in stats.by_type if not self._workers.is_served(type_)}
+        longest_wait = max(stats.oldest_ready_millis_by_band.values(), default=0)
+        if not unserved or longest_wait < UNTAKEN_MILLIS:
             return {}
-        known, self._next_jobs, found = self._next_jobs, {}, dict[str, str]()
+
+        waiting: dict[str, str] = {}
+        for job in self._views_of_next(next_up):
+            ready_since = max(job.next_run_at, job.submitted_at)
+            if job.type in unserved and stats.at - ready_since >= UNTAKEN_MILLIS:
+                waiting.setdefault(job.type, job.id)
+        # Short jobs begin and end between two snapshots.
+        return {
+            type_: job_id for type_, job_id in waiting.items() if not self._succeeded_lately(type_, stats.at)
+        }
+
+    def _views_of_next(self, next_up: Sequence[str]) -> list[JobView]:
+        """Return the jobs that are up next. Those that the last call returned cost no query."""
+        views = {}
         for job_id in next_up:
             with suppress(UnknownJobError):
-                job = self._next_jobs[job_id] = known.get(job_id) or self._queue.view(job_id)
-                if job.type in doubted and stats.at - max(job.next_run_at, job.submitted_at) >= UNTAKEN_MILLIS:
-                    found.setdefault(job.type, job_id)
-        # Short jobs begin and end between two snapshots.
-        for type_ in [*found]:
-            done = self._queue.list_jobs(status="SUCCEEDED", type=type_, limit=1)
-            if done and stats.at - done[0].finished_at < SERVED_MILLIS:
-                del found[type_]
-        return found
+                views[job_id] = self._next_jobs.get(job_id) or self._queue.view(job_id)
+        self._next_jobs = views
+        return list(views.values())
+
+    def _succeeded_lately(self, type_: str, now: int) -> bool:
+        newest = self._queue.list_jobs(status="SUCCEEDED", type=type_, limit=1)
+        return any(now - (job.finished_at or 0) < SERVED_MILLIS for job in newest)
 
     def _history(self, job_id: str) -> list[Attempt]:
         with suppress(UnknownJobError):
@@ -192,7 +217,9 @@ class Workers:
     def __init__(self, time: TimeSource) -> None:
         self._time = time
         self._lock = threading.Lock()
-        self._seen: OrderedDict[str, Seen] = OrderedDict()
+        self._seen: OrderedDict[str, Seen] = (
+            OrderedDict()
+        )  # here `millis` is an instant; `seen` makes it an age
         self._served: OrderedDict[str | None, int] = OrderedDict()  # when, by type; None for all types
 
     def serves(self, types: Iterable[str] | None) -> None:

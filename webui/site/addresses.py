@@ -29,8 +29,11 @@ def address_of(file: str, query: str = "") -> str:
     """
     path = re.sub(r"\.html(?=/|$)", "", file)
     if path.startswith("load/"):
-        path, query = "load", query or f"preset={path.removeprefix('load/')}"
-    return f"/{path * (path != 'index')}{'?' * bool(query)}{query}"
+        query = query or f"preset={path.removeprefix('load/')}"
+        path = "load"
+    elif path == "index":
+        path = ""
+    return f"/{path}?{query}" if query else f"/{path}"
 
 
 def addresses_in(text: str) -> list[str]:

@@ -22,7 +22,8 @@ def answer(
     top: str, method: str, url: str, headers: dict[str, str], body: bytes
 ) -> tuple[int, list[list[str]], bytes]:
     """Return the status, headers and body of the answer to a request. `top` is the site's own address."""
-    site, asked = urlsplit(top), urlsplit(url)
+    site = urlsplit(top)
+    asked = urlsplit(url)
     address = address_of(asked.path.removeprefix(site.path), asked.query)
     request = EnvironBuilder(
         address, f"{site.scheme}://{site.netloc}", method=method, headers=headers.items(), data=body

@@ -32,9 +32,11 @@ def build(out: Path, site: Site, report: Callable[[str], None]) -> int:
         raise SiteError("This installation has no manual (README.md and docs/). Run the command in a clone.")
     if find_spec("simpy") is None:  # a late lesson would fail, minutes from now
         raise SiteError(f"The site runs the lessons, and they need an extra: {install_command('jupyter')}")
+
     out.parent.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(prefix=f".{out.name}-", dir=out.parent) as scratch:
-        fresh, old = Path(scratch, "fresh"), Path(scratch, "old")
+        fresh = Path(scratch, "fresh")
+        old = Path(scratch, "old")
         fresh.mkdir()
         old.mkdir()
         if site.has_lite:  # first: it needs npm and the network, so it is the likeliest part to fail
@@ -45,11 +47,9 @@ def build(out: Path, site: Site, report: Callable[[str], None]) -> int:
                 raise SiteError(str(error)) from error
             report("Packing the pages that run in the browser ...")
             write_bundle(fresh)
-        pages = _write_pages(
-            Writer(static_board(site, _lesson_outputs(report)), site, fresh),
-            ["/", *["/404"] * site.has_lite],
-            report,
-        )
+
+        writer = Writer(static_board(site, _lesson_outputs(report)), site, fresh)
+        pages = _write_pages(writer, ["/", "/404"] if site.has_lite else ["/"], report)
         (fresh / ".nojekyll").touch()  # else GitHub Pages, serving a branch, drops names that begin with _
         (fresh / MARKER).write_text("\n".join(_contents(fresh)), encoding="utf-8")
         _replace(out, former, fresh, old)
@@ -59,19 +59,20 @@ def build(out: Path, site: Site, report: Callable[[str], None]) -> int:
 def _former_site(out: Path) -> list[Path]:
     """Return the top-level paths that the last build wrote. Raise `SiteError` if other files would be lost."""
     if not (out / MARKER).is_file():
-        if not out.exists() or all(one.name.startswith(".") for one in out.iterdir()):  # such as .git
+        if not out.exists() or all(path.name.startswith(".") for path in out.iterdir()):  # such as .git
             return []
         raise SiteError(f"{out} isn't empty, and isn't a site that jobkit wrote. Name a new or empty folder.")
-    names = {MARKER, *(out / MARKER).read_text(encoding="utf-8", errors="replace").splitlines()}
+    written = {MARKER, *(out / MARKER).read_text(encoding="utf-8", errors="replace").splitlines()}
     for name in _contents(out):
-        if name not in names and name.partition("/")[0] in names and not name.endswith("/.DS_Store"):
+        is_in_our_folder = name.partition("/")[0] in written
+        if is_in_our_folder and name not in written and not name.endswith("/.DS_Store"):
             raise SiteError(f"{out / name} would be lost, and jobkit didn't write it. Move it, then try again.")
-    return [one for one in out.iterdir() if one.name in names]
+    return [path for path in out.iterdir() if path.name in written]
 
 
 def _contents(folder: Path) -> list[str]:
     """Return all files and folders below a folder, as relative paths."""
-    return sorted(one.relative_to(folder).as_posix() for one in folder.rglob("*"))
+    return sorted(path.relative_to(folder).as_posix() for path in folder.rglob("*"))
 
 
 def _lesson_outputs(report: Callable[[str], None]) -> dict[str, Outputs]:
@@ -93,8 +94,10 @@ def _write_pages(writer: Writer, first: list[str], report: Callable[[str], None]
     report("Writing the pages ...")
     writer.write_static()
     addresses = list(first)
-    for count, address in enumerate(addresses, 1):
-        addresses += [one for one in dict.fromkeys(writer.write(address)) if one not in addresses]
+    for count, address in enumerate(addresses, 1):  # the list grows as links are found
+        for link in writer.write(address):
+            if link not in addresses:
+                addresses.append(link)
         if count % _PAGES_PER_REPORT == 0:
             report(f"  {count} pages written")
     return len(addresses)
@@ -102,7 +105,8 @@ def _write_pages(writer: Writer, first: list[str], report: Callable[[str], None]
 
 def _replace(out: Path, former: list[Path], fresh: Path, old: Path) -> None:
     """Swap the former site for the fresh one, or undo every move. Other files, such as .git, stay."""
-    moves = [(one, old / one.name) for one in former] + [(one, out / one.name) for one in fresh.iterdir()]
+    moves = [(path, old / path.name) for path in former]
+    moves += [(path, out / path.name) for path in fresh.iterdir()]
     out.mkdir(exist_ok=True)
     made: list[tuple[Path, Path]] = []
     try:
@@ -112,6 +116,7 @@ def _replace(out: Path, former: list[Path], fresh: Path, old: Path) -> None:
             source.rename(target)
             made.append((source, target))
     except BaseException:
+        # The last move first: a new file has to leave before the former one of that name can return.
         for source, target in reversed(made):
             target.rename(source)
         raise

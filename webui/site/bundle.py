@@ -57,9 +57,11 @@ def write_bundle(site: Path) -> None:
 def _files() -> Iterator[tuple[Path, str]]:
     """Yield each file to bundle, with its name in the zip file. Exercises' solutions are left out."""
     packages = [KIT / name for name in ("jobqueue", "webui", "exercises")]
-    packages += [
-        Path(spec.origin).parent for name in _LIBRARIES.split() if (spec := find_spec(name)) and spec.origin
-    ]
+    for library in _LIBRARIES.split():
+        spec = find_spec(library)
+        if spec and spec.origin:
+            packages.append(Path(spec.origin).parent)
+
     for package in packages:
         for path in package.rglob("*"):
             name = path.relative_to(package.parent).as_posix()
@@ -67,5 +69,6 @@ def _files() -> Iterator[tuple[Path, str]]:
                 is_needed = path.name == "task.md" or path.parent == package
             else:
                 is_needed = path.suffix in {".py", ".html", ".json", ".toml"}
-            if is_needed and path.is_file() and (path.parent.name != "lexers" or path.name in _LEXERS):
+            is_unused_lexer = path.parent.name == "lexers" and path.name not in _LEXERS
+            if is_needed and path.is_file() and not is_unused_lexer:
                 yield path, name

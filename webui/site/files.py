@@ -28,7 +28,9 @@ class Writer:
     """Requests pages from the Flask application, and writes them into a folder as the static site."""
 
     def __init__(self, app: Flask, site: Site, folder: Path) -> None:
-        self._app, self._site, self._folder = app, site, folder
+        self._app = app
+        self._site = site
+        self._folder = folder
 
     def write_static(self) -> None:
         """Copy the style sheets and scripts."""
@@ -40,28 +42,35 @@ class Writer:
         Raises:
             SiteError: the board has no such page.
         """
-        file, answer = file_of(address), self._app.test_client().get(address)
+        file = file_of(address)
+        answer = self._app.test_client().get(address)
         if answer.status_code != 200:  # noqa: PLR2004 - a whole page
             raise SiteError(f"A page links to {address}, which doesn't exist. Correct that link.")
         if answer.mimetype in {"image/gif", "image/webp"}:
             self._put(file, answer.data)
             return []
+
         text = self._with_preview(answer.text, file) if answer.mimetype == "text/html" else answer.text
         if not self._site.has_lite:
             text = _LINK_TO_PYTHON.sub(r'\1 <small class="needs">needs Python</small>\2', text)
-        here = posixpath.dirname(f"/{file}")
-        # A host shows its page for missing files in any folder.
-        top = self._site.base_url if address == "/404" else ""
-        self._put(
-            file, relocated(text, lambda to: top + to if top else posixpath.relpath(f"/{to}", here)).encode()
-        )
-        pages = (one for one in addresses_in(text) if not one.startswith(("/static/", f"/{LITE_FOLDER}/")))
-        return [one for one in pages if not _ONLY_PYTHON.fullmatch(one)]
+
+        def link_to(target: str) -> str:
+            # A host shows its page for missing files in any folder, so relative links wouldn't work there.
+            if address == "/404" and self._site.base_url:
+                return self._site.base_url + target
+            return posixpath.relpath(f"/{target}", posixpath.dirname(f"/{file}"))
+
+        self._put(file, relocated(text, link_to).encode())
+        pages = [link for link in addresses_in(text) if not link.startswith(("/static/", f"/{LITE_FOLDER}/"))]
+        return [page for page in pages if not _ONLY_PYTHON.fullmatch(page)]
 
     def _with_preview(self, page: str, file: str) -> str:
         """Draw a page's preview picture, and return the page with the meta tags for link previews."""
-        title, description = (unescape(kind.findall(page)[0]).strip() for kind in (_TITLE, _DESCRIPTION))
-        name, picture = file.removesuffix(".html"), ""
+        title = unescape(_TITLE.findall(page)[0]).strip()
+        description = unescape(_DESCRIPTION.findall(page)[0]).strip()
+        name = file.removesuffix(".html")
+
+        picture = ""
         if preview.can_draw():
             picture = f"previews/{name}.png"
             story = name.removeprefix("scenarios/") if name.startswith("scenarios/") else "zombie"

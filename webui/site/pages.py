@@ -103,8 +103,10 @@ class Site:
         steps: dict[str, tuple[Idea | None, dict[str, CoursePath]]] = {}
         for name, path in PATHS.items():
             if idea in path.ideas:
-                later = next(iter(path.ideas[path.ideas.index(idea) + 1 :]), None)
-                steps.setdefault(later.number if later else "", (later, {}))[1][name] = path
+                rest = path.ideas[path.ideas.index(idea) + 1 :]
+                following = rest[0] if rest else None
+                _, its_paths = steps.setdefault(following.number if following else "", (following, {}))
+                its_paths[name] = path
         return list(steps.values())
 
 

@@ -9,8 +9,12 @@ from jobqueue.simulation.drawing.timeline_svg import HEIGHT, WIDTH
 
 SIZE = (1200, 630)
 
-_MARGIN, _STRIP_TOP, _STRIP_HEIGHT = 70, 460, 110
-_PAPER, _INK, _FAINT = "#f5f2ea", "#1f2328", "#565b63"
+_MARGIN = 70
+_STRIP_TOP = 460
+_STRIP_HEIGHT = 110
+_PAPER = "#f5f2ea"
+_INK = "#1f2328"
+_FAINT = "#565b63"
 _ATTRIBUTE = re.compile(r'([\w-]+)="([^"]*)"')
 
 
@@ -25,6 +29,7 @@ def draw(title: str, description: str, strip: str) -> bytes:
 
     image = Image.new("RGB", SIZE, _PAPER)
     pen = ImageDraw.Draw(image, "RGBA")
+
     top = 50
     for text, size, colour, letters, most_lines in (
         ("jobkit", 34, _FAINT, 10, 1),
@@ -35,12 +40,19 @@ def draw(title: str, description: str, strip: str) -> bytes:
             pen.text((_MARGIN, top), line, colour, ImageFont.load_default(size))
             top += round(size * 1.25)
         top += 18
-    across, down = (SIZE[0] - 2 * _MARGIN) / WIDTH, _STRIP_HEIGHT / HEIGHT
+
+    # Pillow reads no SVG, so the strip's rectangles are drawn one by one.
+    x_scale = (image.width - 2 * _MARGIN) / WIDTH
+    y_scale = _STRIP_HEIGHT / HEIGHT
     for rect in re.findall(r"<rect [^>]*>", strip):
         bar = dict(_ATTRIBUTE.findall(rect))
-        x, y = _MARGIN + float(bar["x"]) * across, _STRIP_TOP + float(bar["y"]) * down
-        box = (x, y, x + float(bar["width"]) * across, y + max(1, float(bar["height"]) * down))
-        pen.rectangle(box, (*ImageColor.getrgb(bar["fill"])[:3], round(255 * float(bar["opacity"]))))
+        x = _MARGIN + float(bar["x"]) * x_scale
+        y = _STRIP_TOP + float(bar["y"]) * y_scale
+        width = float(bar["width"]) * x_scale
+        height = max(1, float(bar["height"]) * y_scale)
+        red, green, blue = ImageColor.getrgb(bar["fill"])[:3]
+        pen.rectangle((x, y, x + width, y + height), (red, green, blue, round(255 * float(bar["opacity"]))))
+
     written = BytesIO()
     image.save(written, "PNG")
     return written.getvalue()
