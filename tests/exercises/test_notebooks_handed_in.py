@@ -228,7 +228,7 @@ def test_the_marked_answer_cell_wins_over_a_later_definition(is_filled_in: bool)
 
 @pytest.mark.parametrize(
     ("line", "doubted"),
-    [("display(1)", True), ("__init__ = lambda *_: heapq", True), ("__init__ = lambda *_: typo", False)],
+    [("get_ipython()", True), ("__init__ = lambda *_: heapq", True), ("__init__ = lambda *_: typo", False)],
 )
 def test_a_cell_that_needs_its_notebook_goes_to_the_teacher(line: str, doubted: bool) -> None:
     """A name that no other cell has either is a mistake like any other."""

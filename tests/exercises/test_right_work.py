@@ -9,7 +9,7 @@ import pytest
 from exercises.grader.classroom.notebook import notebook, points
 from exercises.grader.classroom.single import grade
 from exercises.grader.judging import catalogue, runner
-from tests.exercises.classes import EX01, RIGHT, WRONG, jobkit
+from tests.exercises.classes import EX01, RIGHT, WRONG, downloaded, jobkit, table_in
 
 PATH = PurePosixPath("ex01.py")
 
@@ -78,6 +78,33 @@ def test_no_break_spaces_cost_nothing():
 def test_prints_that_use_up_the_time_cost_nothing():
     noisy = RIGHT.replace("take(self, now):\n", "take(self, now):\n        print('x' * 20_000_000)\n")
     assert grade(EX01, PATH, noisy.encode(), 0).points == 27
+
+
+def with_line_in_init(line):
+    return RIGHT.replace("self.count = 0", f"self.count = 0; {line}")
+
+
+def notebook_of(*texts):
+    return json.dumps({"cells": [{"cell_type": "code", "source": text} for text in texts]})
+
+
+def test_what_is_left_from_debugging_costs_nothing_in_the_gradebook(tmp_path):
+    files = {
+        "ada/ex01.py": with_line_in_init("display(self); breakpoint(); import pdb; pdb.set_trace()"),
+        "bo/ex01.ipynb": notebook_of(f"%%exercise ex01\n{with_line_in_init('display(self); breakpoint()')}"),
+        "cy/ex01.ipynb": notebook_of(
+            "import pdb\nfrom IPython.display import display",
+            with_line_in_init("display(self); pdb.set_trace()"),
+            "pdb.set_trace()\ndisplay(WaitingRoom())",
+        ),
+        "di/ex01.py": f"import tools\n{with_line_in_init('tools.look(self)')}",
+        "di/tools.py": "import pdb\ndef look(room):\n    display(room)\n    pdb.set_trace()\n",
+    }
+    export = tmp_path / "export.csv"
+    export.write_text("Student,ID,ex01 (7)\nada,1,\nbo,2,\ncy,3,\ndi,4,\n", encoding="utf-8")
+    said = jobkit("grade", downloaded(tmp_path, files), "--gradebook", export, "--out", tmp_path / "out")
+    assert said.exit_code == 0, said.output
+    assert [row["ex01 (7)"] for row in table_in(tmp_path / "out/gradebook.csv")] == ["27"] * 4
 
 
 def test_trimming_neither_mends_a_mistake_nor_moves_its_line():
