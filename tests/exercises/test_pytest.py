@@ -180,3 +180,9 @@ def test_pdb_stops_in_the_answer_and_not_in_the_grader():
     assert "(Pdb) 'J1:1'" in done.stdout
     assert done.stdout.count("(Pdb) ") == 2
     assert "1 failed" in done.stdout
+
+
+def test_a_learners_queue_py_doesnt_hide_pythons():
+    start(OWN_ANSWER)
+    Path("answers/queue.py").write_text("MINE = 1\n", encoding="utf-8")
+    assert run_pytest("answers").returncode == 0

@@ -14,7 +14,13 @@ CONFTEST = f'''\
 # Written by jobkit, so that pytest checks the answers in this folder.
 """Shows each check of an exercise as a test. You can add your own fixtures: jobkit never rewrites this file."""
 
+import sys
+from pathlib import Path
+
 import pytest
+
+# pytest puts this folder first on the path, where your queue.py would hide Python's. Move it to the end.
+sys.path.sort(key=lambda folder: Path(folder) == Path(__file__).parent)
 
 try:
     {IMPORT}  # noqa: F403
