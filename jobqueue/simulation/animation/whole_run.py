@@ -20,7 +20,7 @@ from jobqueue.simulation.captions.measures import Happening, Measure, On, Run
 from jobqueue.simulation.captions.model import WORKERS, Guide, Subject, filled
 from jobqueue.simulation.drawing.icons import kind_of
 from jobqueue.simulation.drawing.lanes import job_lanes, outside_lanes, places_of, worker_lanes
-from jobqueue.simulation.drawing.time_axis import THIN, Flag, Lane, Line, Pin, Row, Span
+from jobqueue.simulation.drawing.rows import THIN, Flag, Lane, Line, Pin, Row, Span
 from jobqueue.simulation.drawing.timeline_svg import TimelinePicture
 from jobqueue.simulation.scenarios import find_scenario
 from jobqueue.simulation.timeline import Bar, Cap, caps_of

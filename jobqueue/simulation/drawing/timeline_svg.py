@@ -3,8 +3,9 @@
 from collections.abc import Mapping, Sequence
 
 from jobqueue.simulation.drawing.lanes import bar_words, job_lanes, outside_lanes, worker_lanes
+from jobqueue.simulation.drawing.rows import Flag, Row
 from jobqueue.simulation.drawing.svg import tag
-from jobqueue.simulation.drawing.time_axis import Flag, Row, TimeAxis
+from jobqueue.simulation.drawing.time_axis import TimeAxis
 from jobqueue.simulation.drawing.time_axis_style import STYLE
 from jobqueue.simulation.timeline import Bar, Cap, Timeline, Wait
 from jobqueue.simulation.units import seconds
@@ -35,7 +36,7 @@ class TimelinePicture:
         waits: Sequence[Wait] = (),
         flags: Sequence[Flag] = (),
     ) -> None:
-        self._t = timeline
+        self._timeline = timeline
         self._standalone = standalone
         self._width = width
         self._caps = caps or {}
@@ -57,35 +58,47 @@ class TimelinePicture:
 
     def summary(self) -> str:
         """Return what the picture shows, in words."""
-        bars = "; ".join(bar_words(bar) for bar in self._t.bars) or "no job was handed out yet"
-        answers = [
-            f"{m.worker} {_MARKED[m.kind]} at {seconds(m.at)}" for m in self._t.marks if m.kind in _MARKED
-        ]
-        whole = self._t.begin == 0 and self._t.end >= self._t.now
-        part = f"until {seconds(self._t.now)}"
-        if not whole:
-            part = f"from {seconds(self._t.begin)} to {seconds(self._t.end)}"
-        return f"Timeline {part}: {'; '.join([bars, *answers, *map(self.wait_words, self._waits)])}"
+        timeline = self._timeline
+        parts = [bar_words(bar) for bar in timeline.bars] or ["no job was handed out yet"]
+        reports = [mark for mark in timeline.marks if mark.kind in _MARKED]
+        parts += [f"{mark.worker} {_MARKED[mark.kind]} at {seconds(mark.at)}" for mark in reports]
+        parts += [self.wait_words(wait) for wait in self._waits]
+
+        if timeline.begin == 0 and timeline.end >= timeline.now:
+            period = f"until {seconds(timeline.now)}"
+        else:
+            period = f"from {seconds(timeline.begin)} to {seconds(timeline.end)}"
+        return f"Timeline {period}: {'; '.join(parts)}"
 
     def wait_words(self, wait: Wait) -> str:
         """Return a phrase that says how long a job waited, or that it's still waiting."""
-        who = wait.job_id + (f" ({self._caps[wait.job_id].word})" if wait.job_id in self._caps else "")
-        if wait.end is None:
-            return f"{who} is still waiting after {seconds(self._t.now - wait.start)}"
-        return f"{who} waits {seconds(wait.end - wait.start)}"
+        who = wait.job_id
+        if cap := self._caps.get(wait.job_id):
+            who += f" ({cap.word})"
+        verb = "is still waiting after" if wait.end is None else "waits"
+        return f"{who} {verb} {seconds(self._length(wait))}"
+
+    def _length(self, wait: Wait) -> int:
+        end = self._timeline.now if wait.end is None else wait.end
+        return end - wait.start
 
     def _laid_out(self) -> tuple[TimeAxis, Row]:
-        t = self._t
-        by_job = not self._caps and 0 < len(t.jobs) <= _MOST_JOB_LANES
-        lanes = job_lanes(t, t.jobs, has_tokens=True) if by_job else worker_lanes(t, self._caps)
-        row = Row([*lanes.values(), *outside_lanes(t)], list(self._flags))
-        if len(t.jobs) == 1 and by_job and len(row.lanes) > 1:
-            row.lanes[0].name = ("queue knows",)
-        waits = {wait: (t.now if wait.end is None else wait.end) - wait.start for wait in self._waits}
-        for wait in sorted(waits, key=waits.__getitem__)[-1:]:
-            words = (self.wait_words(wait), f"waits {seconds(waits[wait])}")
-            row.flags.append(Flag(wait.start, wait.start + waits[wait], words))
-        return TimeAxis([row], t.end, t.begin), row
+        timeline = self._timeline
+        outside = outside_lanes(timeline)
+        if not self._caps and 0 < len(timeline.jobs) <= _MOST_JOB_LANES:
+            lanes = list(job_lanes(timeline, timeline.jobs, has_tokens=True).values())
+            if len(lanes) == 1 and outside:
+                lanes[0].name = ("queue knows",)
+        else:
+            lanes = list(worker_lanes(timeline, self._caps).values())
+        row = Row([*lanes, *outside], list(self._flags))
+
+        if self._waits:
+            longest = max(reversed(self._waits), key=self._length)  # the last, if several are as long
+            length = self._length(longest)
+            words = (self.wait_words(longest), f"waits {seconds(length)}")
+            row.flags.append(Flag(longest.start, longest.start + length, words))
+        return TimeAxis([row], timeline.end, timeline.begin), row
 
 
 WIDTH, HEIGHT = 150, 40
@@ -102,19 +115,19 @@ def strip_of(timeline: Timeline) -> str:
     1
     """
     lanes = {name: number for number, name in enumerate(timeline.workers)}
-    high = HEIGHT / max(1, len(lanes)) - _GAP
+    height = HEIGHT / max(1, len(lanes)) - _GAP
     span = max(1, timeline.end - timeline.begin)
 
     def rect(begin: int, end: int, lane: int, fill: str, opacity: float = 1) -> str:
         x = (begin - timeline.begin) / span * WIDTH
         width = max(1.5, (end - begin) / span * WIDTH - 1)
-        y = lane * (high + _GAP) + _GAP / 2
+        y = lane * (height + _GAP) + _GAP / 2
         return tag(
             "rect",
             x=round(x, 1),
             y=round(y, 1),
             width=round(width, 1),
-            height=round(high, 1),
+            height=round(height, 1),
             rx=2,
             fill=fill,
             opacity=opacity,
