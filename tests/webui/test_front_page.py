@@ -588,3 +588,29 @@ def test_a_cures_listing_has_every_line_that_asks_for_it(cure):
     ]
     assert asking
     assert [line for line in asking if line not in shown] == []
+
+
+def test_the_caption_and_the_picture_follow_what_is_true_now(visitor):
+    visitor.press("crash B", "rate 5")
+    visitor.wait(6)
+    assert "its job was" in visitor.html
+    visitor.wait(30)
+    assert "The line keeps growing, and B is still down." in visitor.caption
+    assert "its job was" not in visitor.html
+    visitor.press("restart B")
+    assert "The line keeps growing. " in visitor.caption
+    assert visitor.offer == "cure backlog on"
+
+
+def test_the_shelf_is_drawn_only_while_jobs_are_on_it(visitor):
+    seen = set()
+    visitor.press("submit broken")
+    for _ in range(40):
+        visitor.post("tick")
+        hidden, jobs = re.search(r'class="shelf"( hidden)?>\s*(\d+)', visitor.html).groups()
+        seen.add((bool(hidden), jobs == "0"))
+    assert seen == {(True, True), (False, False)}
+
+
+def test_freeze_is_the_first_button(visitor):
+    assert visitor.moves[0] == "freeze A"

@@ -92,6 +92,11 @@ class Discoveries:
         """Whether the visitor has had time to read the caption."""
         return self.clock.now() >= self.news_until
 
+    def lately_stuck(self, worker: Worker) -> int:
+        """Return how long a crashed worker's job was stuck, for as long as that is news; else 0."""
+        stuck = self.stuck.get(worker.name, 0)
+        return stuck if self.clock.now() < worker.crashed_at + stuck + NEWS_LASTS else 0
+
     def keep_news(self) -> None:
         """Restart the display time of the caption's current message, unless that time is already over."""
         if not self.is_news_old:

@@ -8,7 +8,7 @@ from contextlib import suppress
 from typing import Any, NamedTuple
 
 from jobqueue import EventKind, JobQueue, JobStatus, JobView, UnknownJobError
-from webui.front.discoveries import TROUBLES, YOURS
+from webui.front.discoveries import BACKLOG_JOBS, TROUBLES, YOURS
 from webui.front.workers import LEASE, TICK, WORK, Worker
 from webui.front.world import FULL_LINE, MOST_PENDING, MOST_REDRIVES, World
 
@@ -112,6 +112,7 @@ def picture_of(world: World) -> dict[str, Any]:
         },
         "held_back": len(held_back),
         "has_crowd": len(ready) > FULL_LINE,
+        "is_flooded": len(ready) >= BACKLOG_JOBS and world.jobs_a_second > 1 and not world.turns_jobs_away(),
         "rows": rows,
         # Always in the same order: an element that keeps its place in the page can glide.
         "chips": sorted(chips, key=lambda chip: chip.job.id),
