@@ -42,10 +42,13 @@ def words_of(error: HTTPException) -> tuple[str, str]:
     return title, error.description if "description" in vars(error) and error.description else text
 
 
-def problem(code: int, title: str, text: str) -> Response:
-    """Return an error page with this status, title and text; for an htmx request, only the error card."""
+def problem(code: int, title: str, text: str, suggested: dict[str, str] | None = None) -> Response:
+    """Return an error page with this status, title and text; for an htmx request, only the error card.
+
+    `suggested` has the addresses that may have been meant, by their titles.
+    """
     is_live = "service" in current_app.extensions and f"{request.path}/".startswith("/live/")
-    shown = {"code": code, "title": title, "text": text, "is_live": is_live}
+    shown = {"code": code, "title": title, "text": text, "is_live": is_live, "suggested": suggested}
     return make_response(render_template("problem.html", **shown), code)
 
 

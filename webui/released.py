@@ -46,7 +46,7 @@ _FILES = frozenset({"test.py", "story.json", "timeline.svg", "timeline.txt"})
 @_old.post("/scenarios/<name>/labs")
 def _open_lab(name: str) -> BaseResponse:
     if name not in SCENARIOS:
-        abort(404, "There is no such scenario.")
+        abort(404, "There is no such story.")
     return redirect(url_for("pages.board", code=encode((Recipe(name),))), 303)
 
 
@@ -54,7 +54,7 @@ def _open_lab(name: str) -> BaseResponse:
 def _strip(name: str) -> Response:
     """Return a story's thumbnail."""
     if name not in SCENARIOS:
-        abort(404, "There is no such scenario.")
+        abort(404, "There is no such story.")
     world = World(SCENARIOS[name])
     world.advance_to(SCENARIOS[name].teaser_at)
     return Response(strip_of(world.timeline()), mimetype="image/svg+xml")

@@ -137,7 +137,7 @@ def context(profile: BrowserContext) -> Iterator[BrowserContext]:
         other.close()
     page.unroute_all(behavior="ignoreErrors")
     if page.url.startswith("http"):
-        page.evaluate("localStorage.removeItem('tinker')")
+        page.evaluate("localStorage.clear()")
     page.goto("about:blank")
     page.emulate_media(media="null", color_scheme="null", reduced_motion="null")
     page.set_viewport_size(window or {"width": 1280, "height": 720})

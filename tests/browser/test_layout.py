@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
     from playwright.sync_api import BrowserContext, Page, Request
 
-WINDOWS = [(1440, 900), (1366, 768), (390, 844)]
+WINDOWS = [(1440, 900), (1366, 650), (390, 844)]
 OTHER_WINDOWS = [(1280, 800), (900, 620), (810, 620), (720, 844)]  # the second is a notebook's frame
 DARK = {1366, 810}  # the widths that are tried in the dark theme
 
@@ -35,19 +35,25 @@ LONG_NAMES = FreeLab(
 )
 FORK = Board((Recipe(FREE, 1, RuleSettings(), LONG_NAMES),)).at_instant(3000).fork()
 PROBLEMS = Path(__file__).with_name("visible.js").read_text(encoding="utf-8")
-# What can reach below the fold: on a phone a card or the lower of two queues, and the answer under two queues.
+# What can reach below the fold: on a phone a card or the lower of two queues. An answer is checked by ANSWER.
 SCROLLS = """() => {
   const has = (selector) => document.querySelector(selector), card = '[data-card]:not([hidden])';
   const words = has(`${card} h2, #narrator:not([hidden])`).getBoundingClientRect();
   if (words.bottom > has('.bar').getBoundingClientRect().top) return true;
-  return document.documentElement.scrollHeight > innerHeight
-    && !has(innerWidth <= 800 ? `.twins, ${card}` : '.twins ~ [data-card=answer]:not([hidden])');
+  return document.documentElement.scrollHeight > innerHeight && !(innerWidth <= 800 && has(`.twins, ${card}`));
+}"""
+# A laptop shows all of an answer with its controls. A phone shows it down to the end of its reason.
+ANSWER = """() => {
+  const box = (selector) => document.querySelector(selector).getBoundingClientRect(), found = [];
+  if (box('#frame').bottom > box('.bar').top + 1) found.push('the answer is under the bar');
+  if (box(innerWidth > 760 ? '.bar' : '#answered').bottom > innerHeight) found.push('the answer scrolls');
+  return found;
 }"""
 
 
 def keys_of(name: str) -> list[str]:
-    """Return the keys that lead from a story's question through each caption to its answer."""
-    return ["ArrowRight"] * (len(GUIDES[name].captions) + 1)
+    """Return the keys that lead from a story's question, with a guess, through each caption to its answer."""
+    return ["1"] + ["ArrowRight"] * len(GUIDES[name].captions)
 
 
 def problems_of(
@@ -66,6 +72,8 @@ def problems_of(
             found = page.evaluate(PROBLEMS)
             if height > 700 and "/missions/" not in address and page.evaluate(SCROLLS):
                 found.append("scrolls")
+            if (width, height) in WINDOWS and page.locator("#whole-run").is_visible():
+                found += page.evaluate(ANSWER)
             if found:
                 wrong[width, moment] = found
     return wrong
@@ -73,9 +81,15 @@ def problems_of(
 
 @pytest.mark.parametrize("name", SCENARIOS)
 def test_every_text_can_be_read_at_each_key_moment(page: Page, site: str, name: str) -> None:
-    """The question, each caption and the answer: no text is covered, clipped or outside its box."""
+    """The question, each caption and the answer: no text is covered, clipped or under the bar."""
     assert problems_of(page, f"{site}/scenarios/{name}", keys_of(name), WINDOWS) == {}
     assert page.locator("[data-card=answer]").is_visible()
+
+    if GUIDES[name].knob:  # with every value tried
+        page.set_viewport_size({"width": 1366, "height": 650})
+        while (button := page.locator(".values .tile").first).is_visible():
+            button.click()
+        assert page.evaluate(PROBLEMS) + page.evaluate(ANSWER) == []
 
 
 @pytest.mark.parametrize(

@@ -180,25 +180,29 @@ def test_a_line_is_in_the_order_of_hand_out_also_on_a_phone(page: Page, site: st
     assert shown == [job.id for job in animation_of(Recipe("retry_storm")).scene(49).in_state("ready")]
 
 
-def test_the_knob_fills_a_row_in_place_and_a_switch_breaks_a_rule(page: Page, site: str) -> None:
+def test_a_tried_value_gets_a_row_and_a_switch_breaks_a_rule(page: Page, site: str) -> None:
     """Each stop has its address and its replay. The switch that is on leads back to the answer."""
     visit(page, f"{site}/scenarios/zombie")
     page.keyboard.press("End")
-    row, number = page.locator(".stop", has_text="Make the lease 40"), page.locator("#answered .number:visible")
-    expect(number).to_have_text("2")
-    expect(row.locator(".tl")).to_be_hidden()
-    places = [one.bounding_box() for one in page.locator(".stop, .bar").all()]
-    row.get_by_role("link", name="Make the lease 40").click()
+    row, number = page.locator(".stop", has_text="Lease 40"), page.locator("#answered .number:visible")
+    expect(number).to_have_text("B's report")
+    expect(page.locator(".rows .tl:visible")).to_have_count(1)
+    page.get_by_role("link", name="Make the lease 40").click()
     expect(number).to_have_text("1")
     expect(row.get_by_role("img")).to_have_accessible_name(re.compile(r"^1 invoice\. Timeline"))
-    assert [one.bounding_box() for one in page.locator(".stop, .bar").all()] == places
+    expect(page.locator(".rows .tl:visible")).to_have_count(2)
+    expect(page.locator(".values .tile")).to_have_count(2)
+    page.go_back()
+    expect(number).to_have_text("B's report")
+    page.go_forward()
+    expect(number).to_have_text("1")
     page.wait_for_url("**/zombie_lease_40_s?position=*")
     page.get_by_role("button", name="Watch this run").click()
     expect(page.locator("#play")).to_contain_text("Pause")
     page.keyboard.press("End")
     expect(number).to_have_text("1")
     page.locator(".knob a.own").click()
-    expect(number).to_have_text("2")
+    expect(number).to_have_text("B's report")
     expect(row.locator(".tl")).to_be_visible()
     page.locator("a.switch[href$='/flawed_by_id']").click()
     expect(page.locator("#stages > .scene")).to_have_count(2)
@@ -299,7 +303,7 @@ def test_a_story_asks_and_answers_without_a_server(page: Page, site: str) -> Non
     expect(answer).to_be_visible()
     expect(answer.locator(".number:visible")).to_have_text("10.5 s")
     expect(answer.locator(".verdict:visible")).to_contain_text("Not quite. You guessed: About 5 s.")
-    expect(page.locator("#whole-run .stop.on .tl")).to_contain_text(["bo waits 10.5 s", "bo waits 0.5 s"])
+    expect(page.locator("#whole-run .alone .rows .tl")).to_contain_text(["bo waits 10.5 s", "bo waits 0.5 s"])
     expect(page.locator("#stages")).to_be_hidden()
     assert page.evaluate("() => window.heard") == [
         ["jobkit:guess", {"story": "noisy_neighbour", "option": 1}],

@@ -19,7 +19,7 @@ async () => {
     while (walker.nextNode()) {
       const { parentElement: element, data } = walker.currentNode,
         range = new Range();
-      if (!data.trim() || element.closest(".unseen, .knob-name, details:not([open]) dl, :is(.presenting, .bare) .title") || !isShown(element)) continue;
+      if (!data.trim() || element.closest(".unseen, details:not([open]) dl, :is(.presenting, .bare) .title") || !isShown(element)) continue;
       if (element.closest(".scene, .tl") && parseFloat(getComputedStyle(element).fontSize) < 11.95) found.push(`too small: ${data}`);
       range.selectNode(walker.currentNode);
       // A line's box is higher than its letters.

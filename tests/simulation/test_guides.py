@@ -61,7 +61,8 @@ def settings_in(value, name=""):
 def untrue(name, text, measures):
     """Return the numbers and tokens of a text that the run doesn't give, and the measures that it lacks."""
     run = original_run(name)
-    measured = {as_written(measure.of(run)) for measure in measures}
+    values = [measure.of(run) for measure in measures]
+    measured = {as_written(value) for value in values if isinstance(value, int)}
     stated = numbers_in(text)
     tenants = len({task.tenant for task in find_scenario(name).tasks}), False
     tokens = set(re.findall(r"J\d+:\d+", text)) - {each.move.get("token") for each in run.own + run.twin}
@@ -89,7 +90,16 @@ def test_every_number_in_the_texts_is_that_of_the_run(name):
         f"{answer.headline} {answer.reason}": (answer.number, *answer.numbers),
     } | {f"{caption.claim} {caption.sentence}": caption.numbers for caption in guide.captions}
     assert {text: wrong for text, measures in texts.items() if (wrong := untrue(name, text, measures))} == {}
-    assert re.match(rf"{re.escape(place_guide(story(name)).number)}[ :,]", answer.headline)
+    assert re.match(rf"{re.escape(answer.lead or place_guide(story(name)).number)}[ :,]", answer.headline)
+
+
+@every_story
+def test_a_headline_answers_in_the_terms_of_the_right_option(name):
+    placed = place_guide(story(name))
+    answer, right = placed.guide.answer, placed.guide.options[placed.right]
+    if answer.decided_by:  # the options stand for something other than the number
+        assert answer.lead
+    assert answer.lead.lower().removeprefix("it ") in right.text.lower()
 
 
 @pytest.mark.parametrize(

@@ -9,9 +9,10 @@ import pytest
 
 from jobqueue import RetryPolicy
 from jobqueue.simulation import SCENARIOS, Habits, World, run
+from jobqueue.simulation.drawing.lanes import places_of
 from jobqueue.simulation.drawing.time_axis import width_of
 from jobqueue.simulation.drawing.timeline_svg import TimelinePicture
-from jobqueue.simulation.timeline import Bar, Gap, Mark, Rest, Timeline, timeline_text
+from jobqueue.simulation.timeline import Bar, Gap, Mark, Rest, Timeline, Wait, timeline_text
 from tests.simulation.worlds import mails, played, world
 
 
@@ -263,6 +264,20 @@ def test_a_life_has_the_times_in_which_no_worker_holds_the_job() -> None:
     assert job.gaps == (Gap("backoff", 5000, 6000), Gap("ready", 6000, 60_000))
     assert (job.ending, job.ended_at) == ("done", 63_000)
     assert Gap("dead", 4500, 20_000) in played("redrive").timeline().jobs[0].gaps
+
+
+def test_attempts_that_touch_share_a_lane_and_those_that_overlap_do_not() -> None:
+    bars = [Bar("A", "J1", 1, "", start, 9000, end) for start, end in ((0, 1000), (1000, 2000), (1999, 3000))]
+    timeline = Timeline(("A",), tuple(bars), (), (), now=3000, begin=0, end=3000)
+    assert [place for _, place in places_of(timeline)] == [("A", 0), ("A", 0), ("A", 1)]
+
+
+def test_the_longest_wait_gets_the_bracket() -> None:
+    waits = [Wait("J1", 0, 1000), Wait("J2", 0, 20_000), Wait("J3", 0, 3000)]
+    root = parsed(TimelinePicture(played("zombie").timeline(), waits=waits).svg())
+    assert [element.text for element in root.iter() if "tl-on tl-mark" in element.get("class", "")] == [
+        "J2 waits 20.0 s"
+    ]
 
 
 def run_picture(name: str) -> str:

@@ -7,14 +7,16 @@ import pytest
 
 from jobqueue.simulation.animation.placed_captions import original_run, placed_guide_of
 from jobqueue.simulation.animation.whole_run import runs_of
-from jobqueue.simulation.captions.measures import Between, When
+from jobqueue.simulation.captions.measures import Between, When, Which
+from jobqueue.simulation.drawing.rows import FAILED
 from jobqueue.simulation.drawing.time_axis import WIDTHS, TimeAxis
 from jobqueue.simulation.scenarios import GUIDES
 from tests.simulation.test_guides import TOLD
 
 TIMES = "\N{MULTIPLICATION SIGN}"
 ANSWERS = {
-    "life_of_a_job": ["2 mails after the invoice"],
+    "life_of_a_job": ["J3 is done first"],
+    "redrive": ["token J1:4"],
     "late_poll": ["ready at 6 s"],
     "zombie_lease_40_s": ["1 invoice"],
     "crash_loop": ["3 crashes"],
@@ -29,8 +31,7 @@ ANSWERS = {
 
 
 def first_row(name):
-    knob = TOLD[name].knob
-    return runs_of(name, len(knob.stops) if knob else 1)[0]
+    return runs_of(name)[0]
 
 
 def written(row, width):
@@ -38,9 +39,11 @@ def written(row, width):
     return [one.text for one in ET.fromstring(svg).iter("{http://www.w3.org/2000/svg}text")]  # noqa: S314 - our own
 
 
-@pytest.mark.parametrize("name", TOLD)
-def test_the_mark_is_the_answer(name):
-    run, measure, number = first_row(name), TOLD[name].answer.number, placed_guide_of(name).number
+@pytest.mark.parametrize("is_alone", [True, False])
+@pytest.mark.parametrize("name", [name for name in TOLD if not isinstance(TOLD[name].answer.number, Which)])
+def test_the_mark_is_the_answer(name, is_alone):
+    knob, measure, number = TOLD[name].knob, TOLD[name].answer.number, placed_guide_of(name).number
+    run = runs_of(name, 1 if is_alone or not knob else len(knob.stops))[0]
     row, value = run.row, measure.of(original_run(name))
     assert re.search(rf"(?<![\d.]){number}(?!\d)", run.words)
     if isinstance(measure, When | Between):
@@ -54,6 +57,7 @@ def test_the_mark_is_the_answer(name):
     bars = [span for lane in row.lanes for span in lane.spans if span.look == "mark"]
     assert len(discs) + len(tags) + len(bars) == value
     badges = [int(pin.sign[1:]) for pin in pins if pin.look == "mark" and pin.sign.startswith(TIMES)]
+    badges += [pin.pile for pin in pins if pin.look == "mark" and pin.pile]
     assert not badges or sum(badges) == value
     assert discs == list(range(1, len(discs) + 1))
     assert not discs or all(number in written(row, width) for width in WIDTHS)
@@ -65,9 +69,64 @@ def test_a_twin_is_measured_in_its_own_run(name):
 
 
 def test_a_question_about_a_token_shows_the_tokens():
-    assert {"J1:1", "J1:2", "J1:3", "J1:4", "an operator redrives it"} <= set(
-        written(first_row("redrive").row, 940)
-    )
+    row = first_row("redrive").row
+    assert {"J1:1", "J1:2", "J1:3", "J1:4", "an operator redrives it"} <= set(written(row, 940))
+    assert [pin.sign for pin in row.lanes[0].pins if pin.look == "mark"] == ["J1:4"]
+
+
+@pytest.mark.parametrize(
+    ("name", "places"),
+    [
+        ("life_of_a_job", {"invoice J3": 1, "mail J2": 2, "mail J1": 3}),
+        ("life_of_a_job_priority_0", {"mail J2": 1, "invoice J3": 2, "mail J1": 3}),
+    ],
+)
+def test_a_question_about_an_order_numbers_the_jobs_as_they_finish(name, places):
+    assert {lane.name[0]: lane.pins[-1].number for lane in first_row(name).row.lanes} == places
+
+
+@pytest.mark.parametrize(
+    ("name", "words"),
+    [
+        ("life_of_a_job", {"mail J1", "mail J2", "invoice J3"}),
+        ("zombie", {"refused", "accepted"}),
+        ("retry_storm", {"10 old", "8 new", "payments"}),
+        ("hhhnnl", {"high:", "normal:", "low: reports"}),
+    ],
+)
+def test_a_phone_keeps_the_words_that_are_the_answer(name, words):
+    shown = " ".join(written(first_row(name).row, WIDTHS[1]))
+    assert [phrase for phrase in words if phrase not in shown] == []
+
+
+def test_the_storm_shows_every_failure():
+    pins = [pin for lane in first_row("retry_storm").row.lanes for pin in lane.pins]
+    assert sum(pin.sign == FAILED for pin in pins) == 18
+
+
+def test_thumbnails_too_short_to_draw_are_piles():
+    piles = [
+        [(pin.pile, pin.look) for lane in run.row.lanes for pin in lane.pins] for run in runs_of("long_jobs")
+    ]
+    assert piles == [[(1, "mark"), (1, "mark"), (38, "run")], [(30, "mark"), (10, "mark")]]
+
+
+def test_a_tenant_waits_on_its_lane_until_its_job_starts():
+    _, bo = first_row("noisy_neighbour").row.lanes
+    assert [(span.start, span.end) for span in bo.spans if span.look == "ready"] == [(1500, 12_000)]
+
+
+def test_a_lease_that_outlasts_a_freeze_shows_its_margin():
+    spare = first_row("zombie_lease_40_s").row.lanes[0].spans[-1]
+    assert (spare.look, spare.start, spare.end) == ("ahead", 35_000, 40_000)
+
+
+@pytest.mark.parametrize("name", GUIDES)
+def test_every_wrong_guess_has_its_label_at_every_width(name):
+    row = first_row(name).row
+    guesses = [line for line in row.lines if line.guess is not None]
+    for width in WIDTHS:
+        assert sum(words.startswith("your guess") for words in written(row, width)) == len(guesses)
 
 
 def test_each_effect_says_what_became_of_its_report():

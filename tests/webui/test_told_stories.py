@@ -117,3 +117,27 @@ def test_a_report_is_drawn_at_the_worker_who_made_it():
 def test_a_job_that_ages_at_its_hand_out_has_its_new_band():
     moves = [move for (beat,) in animation_of(Recipe("aging")).steps for move in beat.moves]
     assert [(move["job"], move["aged"]) for move in moves if "aged" in move] == [("J1", "H")]
+
+
+@pytest.mark.parametrize(
+    ("name", "following"),
+    [
+        ("late_poll", "/scenarios/zombie"),  # on the default path, which leaves out the heartbeat
+        ("flawed_by_id", "/scenarios/effect_then_crash"),
+        ("effect_then_crash", "/course"),
+        ("backoff", "/scenarios/jitter"),  # off the path
+        ("backoff_cap_4_s", "/scenarios/jitter"),
+        ("flawed_no_cap", "/scenarios/jitter"),
+        ("retry_storm_budget", "/course"),
+    ],
+)
+def test_next_follows_the_path_or_else_the_catalogue(client, name, following):
+    links = Parsed(client.get(f"/scenarios/{name}").text).all("a")
+    assert [link["href"] for link in links if link.get("id") == "following"] == [following]
+
+
+def test_a_mistyped_story_suggests_the_right_one(client):
+    answer = client.get("/scenarios/zombi")
+    assert answer.status_code == 404
+    assert "There is no such story. Did you mean The zombie" in words(answer.text)
+    assert "Did you mean" not in client.get("/scenarios/xyz").text

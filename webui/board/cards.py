@@ -11,8 +11,8 @@ from jobqueue.simulation.animation.placed_captions import PlacedGuide, placed_gu
 from jobqueue.simulation.captions.model import Knob, filled
 from jobqueue.simulation.missions import MISSIONS, Mission
 from jobqueue.simulation.scenarios import GUIDES
-from webui.board.catalogue import FLAWED, TWIN, card_of, stories_under
-from webui.board.knob import DrawnStop, drawn_stops
+from webui.board.catalogue import FLAWED, TWIN, card_after, card_of, stories_under
+from webui.board.knob import DrawnStop, drawn_alone, drawn_stops
 from webui.course import learner
 from webui.course.onward import next_story
 from webui.reading.pages import further_of
@@ -42,10 +42,10 @@ class Ending:
         state: "on" for the page's run, "own" for the story's own stop, and "suggested" for the stop to try.
         address: the URL of its answer.
         replay: the address that plays it from the start.
-        number: how the answer's sentence begins, which is shown large.
+        lead: how the answer's sentence begins, which is shown large.
         headline: the rest of that sentence.
         reason: the explanation of the answer.
-        drawn: its picture.
+        drawn: its row in the picture that compares the stops.
     """
 
     name: str
@@ -54,7 +54,7 @@ class Ending:
     state: str
     address: str
     replay: str
-    number: str
+    lead: str
     headline: str
     reason: str
     drawn: DrawnStop
@@ -67,14 +67,16 @@ class Cards:
     Args:
         placed: the question and the answer.
         guess: the option that the address names; a page without a script has no other memory.
+        alone: the page's own run, drawn large.
         endings: one for each stop of the knob; only the story's own if it has no knob.
         switches: the flawed queues under the same card.
         ways: where the idea goes on: a twin, a lesson, a mission, an exercise.
-        following: the next story on the learner's path, or the course's map after the last.
+        following: the next story, or the course's map after the last.
     """
 
     placed: PlacedGuide
     guess: int | None
+    alone: DrawnStop
     endings: tuple[Ending, ...]
     switches: tuple[Way, ...]
     ways: tuple[Way, ...]
@@ -85,19 +87,31 @@ def cards_of(scenario: Scenario, placed: PlacedGuide, guess: int) -> Cards:
     """Return a story's question and answer cards. A guess that isn't an option's index is ignored."""
     guide, card = placed.guide, card_of(scenario)
     listed = SCENARIOS.get(scenario.name, card)  # a stop counts as its story
-    following = next_story(card if guide.switch else listed, learner.progress().course.chosen)
-    if following == scenario.name:
-        following = next_story(scenario, learner.progress().course.chosen)
     return Cards(
         placed,
         guess if 0 <= guess < len(guide.options) else None,
+        drawn_alone(scenario.name),
         tuple(_endings(scenario, listed, guide.knob)),
         _switches(scenario, card),
         _ways(listed, card),
-        Way("Next", SCENARIOS[following].title, _address(following))
-        if following
-        else Way("Next", "The course", url_for("course.home")),
+        _following(listed, card),
     )
+
+
+def _following(story: Scenario, card: Scenario) -> Way:
+    """Return the link onward: along the learner's path if the story is on it, else through the catalogue."""
+    path = learner.progress().course.chosen
+    on_path = {name for idea in path.ideas for name in idea.stories}
+    if story.name in on_path:
+        name = next_story(story, path)
+    elif card.name in on_path:
+        name = next_story(card, path)
+    else:
+        name = card_after(card)
+
+    if name is None:
+        return Way("Next", "The course", url_for("course.home"))
+    return Way("Next", SCENARIOS[name].title, _address(name))
 
 
 def _address(name: str) -> str:
@@ -114,8 +128,11 @@ def _endings(scenario: Scenario, story: Scenario, knob: Knob | None) -> Iterator
     values = {knob.name_at(story.name, stop): stop.value for stop in knob.stops} if knob else {story.name: ""}
     stops = drawn_stops(tuple(values), is_shared=knob is None or knob.shares_axis)
     for (name, value), drawn in zip(values.items(), stops, strict=True):
-        placed, label = placed_guide_of(name), knob.label(value) if knob else ""
-        punctuation, _, headline = placed.guide.answer.headline.removeprefix(placed.number).partition(" ")
+        placed = placed_guide_of(name)
+        answer = placed.guide.answer
+        label = knob.label(value) if knob else ""
+        lead = answer.lead or placed.number
+        punctuation, _, headline = answer.headline.removeprefix(lead).partition(" ")
         states = {
             "on": name == scenario.name,
             "own": name == story.name,
@@ -125,27 +142,30 @@ def _endings(scenario: Scenario, story: Scenario, knob: Knob | None) -> Iterator
             name,
             label,
             filled(knob.invitation, label) if knob else "",
-            " ".join(filter(states.get, states)),
+            " ".join(state for state, holds in states.items() if holds),
             _answer_of(name),
             f"{_address(name)}?play=1",
-            placed.number + punctuation,
+            lead + punctuation,
             headline,
-            placed.guide.answer.reason,
+            answer.reason,
             drawn,
         )
 
 
 def _switches(scenario: Scenario, card: Scenario) -> tuple[Way, ...]:
     """Return a link to each flawed variant of a story. The active variant's link leads back to the original."""
-    return tuple(
-        Way(GUIDES[one.name].switch, one.title, _answer_of(card.name), "on")
-        if one.name == scenario.name
-        else Way(GUIDES[one.name].switch, one.title, _address(one.name))
-        for one in stories_under(card).get(FLAWED, ())
-    )
+    switches = []
+    for flawed in stories_under(card).get(FLAWED, ()):
+        words = GUIDES[flawed.name].switch
+        if flawed.name == scenario.name:
+            switches.append(Way(words, flawed.title, _answer_of(card.name), "on"))
+        else:
+            switches.append(Way(words, flawed.title, _address(flawed.name)))
+    return tuple(switches)
 
 
 def _likeness(scenario: Scenario, mission: Mission) -> tuple[bool, ...]:
+    """Return what a mission has in common with a story, most important first."""
     return (
         scenario.flaw is not None and mission.flaw.changed is scenario.flaw.changed,
         mission.name == scenario.name,
@@ -156,16 +176,18 @@ def _likeness(scenario: Scenario, mission: Mission) -> tuple[bool, ...]:
 
 def _ways(scenario: Scenario, card: Scenario) -> tuple[Way, ...]:
     """Return the answer card's links: related stories, and the lesson, mission and exercise on this topic."""
-    ways, further = list[Way](), further_of(scenario)
+    ways = []
     for kind, stories in stories_under(card).items():
         if kind != FLAWED and scenario in stories:
             ways.append(Way(TWIN if kind == TWIN else "Part one", card.title, _address(card.name)))
         elif kind != FLAWED:
-            ways += [Way(kind, one.title, _address(one.name)) for one in stories]
+            ways += [Way(kind, story.title, _address(story.name)) for story in stories]
+
+    further = further_of(scenario)
     if further.lesson:
         number = further.lesson.partition("_")[0]
         ways.append(Way("Read why", f"Lesson {number}", url_for("texts.lesson", name=further.lesson)))
-    if missions := [one for one in MISSIONS.values() if one.lesson == scenario.lesson]:
+    if missions := [mission for mission in MISSIONS.values() if mission.lesson == scenario.lesson]:
         mission = max(missions, key=partial(_likeness, scenario))
         ways.append(
             Way("Break it", f"Mission “{mission.title}”", url_for("missions.mission", name=mission.name))

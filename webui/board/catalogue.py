@@ -1,9 +1,11 @@
 """The catalogue of stories: the main ones, each with a card, by chapter, and the variants under each."""
 
 from functools import cache
+from itertools import pairwise
 
 from exercises.course import IDEAS
 from jobqueue.simulation import SCENARIOS, Scenario
+from jobqueue.simulation.captions.model import Guide
 from jobqueue.simulation.missions import Mission
 from jobqueue.simulation.scenarios import GUIDES
 
@@ -22,6 +24,12 @@ def chapters() -> dict[str, list[Scenario]]:
     return found
 
 
+def card_after(card: Scenario) -> str | None:
+    """Return the name of the story whose card follows this one in the catalogue; None after the last."""
+    names = [story.name for stories in chapters().values() for story in stories]
+    return dict(pairwise(names)).get(card.name)
+
+
 def card_of(story: Scenario) -> Scenario:
     """Return the main story whose catalogue card lists this story; a main story returns itself."""
     return SCENARIOS[story.guide.under] if story.guide and story.guide.under else story
@@ -29,8 +37,10 @@ def card_of(story: Scenario) -> Scenario:
 
 def card_of_mission(mission: Mission) -> Scenario:
     """Return the main story for a mission: the one with the same flaw, or else its lesson's first story."""
-    alike = (story for story in SCENARIOS.values() if story.flaw and story.flaw.changed is mission.flaw.changed)
-    return card_of(next(alike, None) or next(one for one in SCENARIOS.values() if one.lesson == mission.lesson))
+    for story in SCENARIOS.values():
+        if story.flaw and story.flaw.changed is mission.flaw.changed:
+            return card_of(story)
+    return card_of(next(story for story in SCENARIOS.values() if story.lesson == mission.lesson))
 
 
 def stories_under(card: Scenario) -> dict[str, list[Scenario]]:
@@ -38,6 +48,11 @@ def stories_under(card: Scenario) -> dict[str, list[Scenario]]:
     found: dict[str, list[Scenario]] = {}
     for name, guide in GUIDES.items():
         if guide.under == card.name:
-            kind = FLAWED if guide.switch else TWIN if guide.beside == card.name else PART_TWO
-            found.setdefault(kind, []).append(SCENARIOS[name])
+            found.setdefault(_kind_of(guide), []).append(SCENARIOS[name])
     return found
+
+
+def _kind_of(variant: Guide) -> str:
+    if variant.switch:
+        return FLAWED
+    return TWIN if variant.beside == variant.under else PART_TWO

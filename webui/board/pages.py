@@ -1,5 +1,6 @@
 """The read-only pages: the catalogue, simulations, source code."""
 
+from difflib import get_close_matches
 from typing import Any
 from urllib.parse import urlencode
 
@@ -19,6 +20,7 @@ from webui.board.cards import cards_of
 from webui.board.drawers import TITLES, render_drawer
 from webui.board.payload import MOST_STEPS, payload_of, steps_of
 from webui.course import learner
+from webui.failures import problem
 from webui.reading.source import blocks_of, source_files
 
 pages = Blueprint("pages", __name__)
@@ -38,10 +40,12 @@ def time_axis_style() -> Response:
 
 
 @pages.get("/scenarios/<name>")
-def scenario(name: str) -> str:
+def scenario(name: str) -> str | Response:
     """Show a story, or its variant for another knob value. With `bare` the page has only Back and Next."""
     if name not in SCENARIOS and name not in VARIANTS:
-        abort(404, "There is no such scenario.")
+        similar = get_close_matches(name[:60], SCENARIOS, n=3)
+        links = {SCENARIOS[other].title: url_for("pages.scenario", name=other) for other in similar}
+        return problem(404, "There's nothing here", "There is no such story.", suggested=links)
     return render_board(Board.of((Recipe(name),), request.args))
 
 

@@ -7,5 +7,6 @@ cycle.py            the pointer of a queue's band cycle, and its tenants' credit
 questions.py        the predictions that come right before a deciding beat
 animation.py        `Animation`: all steps of a run, alone or beside a second queue
 placed_captions.py  finds a guide's captions in an animation
-whole_run.py        a story's last picture: its whole run, with the answer marked
+story_row.py        the lanes of a story's last picture
+whole_run.py        marks the answer in them
 """

@@ -73,7 +73,7 @@ class Answer:
 
     Args:
         number: the measure that computes the answer's number.
-        headline: the answer in a sentence, which begins with that number.
+        headline: the answer in a sentence, in the question's terms. It begins with `lead`.
         reason: why, in a sentence or two.
         numbers: the measures that compute the other numbers in the text.
         decided_by: what the values of the options stand for, if it isn't `number`. Several give a tuple.
@@ -81,6 +81,7 @@ class Answer:
             defaults to its story's.
         line: the words at the event up to which, or after which, the number counts. It defaults likewise.
         compared_mark: like `mark`, for the number that a `Compared` in `decided_by` holds the answer against.
+        lead: the headline's first words, which are shown large; by default the number.
     """
 
     number: Measure
@@ -91,6 +92,7 @@ class Answer:
     mark: str = ""
     line: str = ""
     compared_mark: str = ""
+    lead: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -179,9 +181,10 @@ class Guide:
         under: the name of the story that it stands under.
         switch: for a flawed queue, what its switch at the end of that story says.
         knob: what a reader can change at its end.
-        lanes: the jobs that the last picture shows, or `WORKERS`. By default the followed jobs, and the
-            workers if the story is about tenants or bands.
+        lanes: the jobs that the last picture shows, or `WORKERS`. By default the followed jobs; or the
+            tenants or bands, if the story is about those.
         reference: a further line in that picture.
+        crowd_as: a word for the jobs that aren't followed, such as "old", if that picture shows them too.
     """
 
     subject: Subject
@@ -202,6 +205,7 @@ class Guide:
     knob: Knob | None = None
     lanes: tuple[str, ...] = ()
     reference: Reference | None = None
+    crowd_as: str = ""
 
 
 def jobs(first: int, last: int) -> tuple[str, ...]:

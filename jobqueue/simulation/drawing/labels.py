@@ -1,6 +1,7 @@
 """Lays out a row's words and signs for one width, so that none lies on another."""
 
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 
 from jobqueue.simulation.drawing import signs
 from jobqueue.simulation.drawing.icons import SYMBOLS
@@ -9,6 +10,7 @@ from jobqueue.simulation.drawing.rows import (
     FAILED,
     RIGHT_MARGIN,
     STRIP,
+    TALL_OUTSIDE,
     THIN,
     Flag,
     Lane,
@@ -18,12 +20,14 @@ from jobqueue.simulation.drawing.rows import (
     Words,
     width_of,
 )
-from jobqueue.simulation.drawing.svg import tag
+from jobqueue.simulation.drawing.svg import percent, tag
 
 NAME_GAP = 14
 """The pixels between a lane's name and the axis."""
 WIDEST_GUTTER = 128
 """The most room that the lanes' names get, left of the axis."""
+_TWO_LINES = 26  # the height that a name of two lines needs
+_ENLARGED, _ROOMY_PLOT = 1.5, 500  # a tall lane's pins grow by so much on an axis of so many pixels
 _LEFTMOST = -9  # for a pin, which has to stay clear of the lane's name
 
 
@@ -79,6 +83,7 @@ class Labels:
     def __iter__(self) -> Iterator[str]:
         """Yield each label as SVG."""
         yield from self._band()
+        yield from self._guesses()
         yield from self._outages()
         for lane, y in self._row.middles():
             yield from self._name(lane, y)
@@ -86,38 +91,54 @@ class Labels:
                 ends = (pin for pin in lane.pins if pin.side > 0 or pin.sign == FAILED)
                 yield from (self._anchored(pin.at, y, signs.small_sign_of(pin)) for pin in ends)
             else:
-                room = Room(_LEFTMOST, self._plot + RIGHT_MARGIN - 2)
-                yield from self._pins(lane, room, y)
+                room = self._lane_room()
+                pins = self._pins_over_words if lane.height == TALL_OUTSIDE else self._pins
+                yield from pins(lane, room, y)
                 for span in lane.spans:
                     yield from self._span_words(span, room, y)
+
+    def _lane_room(self) -> Room:
+        return Room(_LEFTMOST, self._plot + RIGHT_MARGIN - 2)
+
+    def _full_room(self) -> Room:
+        return Room(2 - self._gutter, self._plot + RIGHT_MARGIN - 2)
 
     def _pixel(self, at: int) -> float:
         return self._part_of(at) * self._plot
 
     def _anchored(self, at: int, y: float, shapes: str) -> str:
         """Wrap shapes in an `<svg>` whose origin is at the instant `at` and the height `y`."""
-        return tag("svg", raw=shapes, x=signs.percent(self._part_of(at)), y=y)
+        return tag("svg", raw=shapes, x=percent(self._part_of(at)), y=self._row.y(y))
 
     def _centred(self, words: str, cls: str, middle: float, y: float) -> str:
         """Return a line of text whose middle is at a pixel."""
-        return signs.text(words, cls, signs.percent(middle / self._plot), y)
+        return signs.text(words, cls, percent(middle / self._plot), self._row.y(y))
 
     # -- above the lanes ---------------------------------------------------------------------------------
 
     def _band(self) -> Iterator[str]:
         """Yield the words of the flags, and then those of the vertical lines."""
         room = Room(2 - self._gutter, self._plot + RIGHT_MARGIN - 8)
-        y = BAND / 2 + 1
+        y = self._row.band_top + BAND / 2 + 1
         for flag in self._row.flags:
             yield from self._flag_words(flag, room, y)
             room.take(self._pixel(flag.start), self._pixel(flag.end))
 
-        for line in self._row.lines:
-            if line.guess is None:
-                room.take(self._pixel(line.at) - 1, self._pixel(line.at) + 1)
-        for line in self._row.lines:
+        lines = [line for line in self._row.lines if line.guess is None]
+        for line in lines:
+            room.take(self._pixel(line.at) - 1, self._pixel(line.at) + 1)
+        for line in lines:
             x = self._pixel(line.at)
-            if words := _beside(line.words, f"tl-{line.look}", room, (x - 1, x + 1), x):
+            if words := _beside(line.words, f"tl-halo tl-{line.look}", room, (x - 1, x + 1), x):
+                yield self._anchored(line.at, y, words)
+
+    def _guesses(self) -> Iterator[str]:
+        """Yield the words of each guess. Only one is ever shown, so each has the whole strip."""
+        y = self._row.guess_top + STRIP / 2 + 2
+        for line in self._row.lines:
+            if line.guess is not None:
+                x = self._pixel(line.at)
+                words = _beside(line.words, f"tl-{line.look}", self._lane_room(), (x - 1, x + 1), x)
                 yield signs.for_guess(line, self._anchored(line.at, y, words))
 
     def _flag_words(self, flag: Flag, room: Room, y: float) -> Iterator[str]:
@@ -144,44 +165,80 @@ class Labels:
                 return
 
     def _outages(self) -> Iterator[str]:
-        room = Room(0, self._plot)
+        room = self._full_room()
         for outage in self._row.outages:  # its words can be wider than its tint
             near = (self._pixel(outage.start) + self._pixel(outage.end)) / 2
             for words in outage.words:
-                middle = room.find(width_of(words), 0, self._plot, near)
+                middle = room.find(width_of(words), -self._gutter, self._plot + RIGHT_MARGIN, near)
                 if middle is not None:
-                    yield self._centred(words, "tl-halo tl-down", middle, self._row.top - STRIP / 2 - 1)
+                    yield self._centred(words, "tl-halo tl-down", middle, STRIP / 2 + 2)
                     break
 
     # -- on a lane ---------------------------------------------------------------------------------------
 
     def _name(self, lane: Lane, y: float) -> Iterator[str]:
         """Yield the longest of a lane's names that fits the gutter, if any does."""
-        names = list(lane.name)
+        names = [name for name in lane.name if name]
         if names and self._gutter == WIDEST_GUTTER:
             names.append(f"{names[-1][:10]}…")
-        name = next((name for name in names if width_of(name) <= self._gutter - NAME_GAP), "")
-        if name:
-            yield signs.text(name, "tl-quiet", -NAME_GAP, y, "end")
+        # A thin lane's name is that of its whole group, and has the neighbours' room too.
+        has_two_lines = self._row.stretches and not THIN <= self._row.height_of(lane) < _TWO_LINES
+
+        for name in names:
+            if self._fits_gutter(name):
+                yield signs.text(name, "tl-quiet", -NAME_GAP, self._row.y(y), "end")
+                return
+            wrapped = "\n".join(name.rsplit(" ", 1))
+            if has_two_lines and self._fits_gutter(wrapped):
+                lines = signs.stacked(wrapped, "tl-quiet", -NAME_GAP, -7, "end")
+                yield tag("svg", raw=lines, y=self._row.y(y))
+                return
+
+    def _fits_gutter(self, name: str) -> bool:
+        return signs.label_width(name) <= self._gutter - NAME_GAP
 
     def _pins(self, lane: Lane, room: Room, y: float) -> Iterator[str]:
-        placed = self._spread([pin for pin in lane.pins if not pin.is_minor])
+        """Yield a lane's pins, with their words beside them."""
+        halo = "tl-halo tl-light" if lane.is_outside else "tl-halo"
+        for pin, left in self._placed(lane.pins, room):
+            x = self._pixel(pin.at)
+            words = _beside(pin.words, f"{halo} tl-{pin.look}", room, (left, left + pin.width), x)
+            yield self._anchored(pin.at, y, signs.sign_of(pin, left - x) + words)
+
+    def _pins_over_words(self, lane: Lane, room: Room, y: float) -> Iterator[str]:
+        """Yield a tall lane's pins, with their words below them."""
+        scale = _ENLARGED if self._plot >= _ROOMY_PLOT else 1
+        placed = self._placed([replace(pin, scale=scale) for pin in lane.pins], room)
+        middles = [left + pin.width - pin.sign_width * scale / 2 for pin, left in placed]
+        effects = [index for index, (pin, _) in enumerate(placed) if pin.sign.startswith("icon")]
+
+        below = self._full_room()
+        for index, (pin, left) in enumerate(placed):
+            x, middle = self._pixel(pin.at), middles[index]
+            # Its words stay out from under the effects that are still to be labelled, which matter most.
+            waiting = [middles[later] for later in effects if later > index]
+            low = max((other + 12 for other in waiting if other < middle), default=-self._gutter)
+            high = min((other - 12 for other in waiting if other > middle), default=self._plot + RIGHT_MARGIN)
+
+            label = ""
+            if found := _find_below(pin.words, below, middle, (low, high)):
+                words, centre = found
+                label = signs.stacked(words, f"tl-{pin.look}", centre - x, 12 * scale + 10)
+            yield self._anchored(pin.at, y, signs.sign_of(pin, left - x) + label)
+
+    def _placed(self, pins: Sequence[Pin], room: Room) -> list[tuple[Pin, float]]:
+        """Return the pins that fit, with their left edges. Numbered and later ones come first."""
+        placed = self._spread([pin for pin in pins if not pin.is_minor])
         for pin, left in placed:
             room.take(left, left + pin.width)
 
-        # Where room is short, numbered pins come first, and then the later ones.
-        minor = [pin for pin in lane.pins if pin.is_minor]
+        minor = [pin for pin in pins if pin.is_minor]
         for pin in sorted(minor, key=lambda pin: (not pin.number, -pin.at)):
             left = self._left_of(pin)
             if room.is_free(left, left + pin.width):
                 room.take(left, left + pin.width)
                 placed.append((pin, left))
-
-        halo = "tl-halo tl-light" if lane.is_outside else "tl-halo"
-        for pin, left in sorted(placed, key=_numbered_and_later_first):
-            x = self._pixel(pin.at)
-            words = _beside(pin.words, f"{halo} tl-{pin.look}", room, (left, left + pin.width), x)
-            yield self._anchored(pin.at, y, signs.sign_of(pin, left - x) + words)
+        return sorted(placed, key=_numbered_and_later_first)
 
     def _spread(self, pins: Sequence[Pin]) -> list[tuple[Pin, float]]:
         """Return pins with their left edges, moved apart where they touch; without those that don't fit."""
@@ -210,7 +267,7 @@ class Labels:
         if pin.side < 0:
             return x - pin.width - 1
         if pin.sign:  # the sign is on the instant, and its number before it
-            return x - (pin.width + pin.disc_width) / 2
+            return x - (pin.width + pin.disc_width * pin.scale) / 2
         return x - pin.width / 2
 
     def _span_words(self, span: Span, room: Room, y: float) -> Iterator[str]:
@@ -226,7 +283,8 @@ class Labels:
             if middle is None:
                 continue
             if is_icon:
-                yield tag("svg", raw=signs.icon(words, cls, 0), x=signs.percent(middle / self._plot), y=y)
+                icon = signs.icon(words, cls, 0)
+                yield tag("svg", raw=icon, x=percent(middle / self._plot), y=self._row.y(y))
             else:
                 yield self._centred(words, f"tl-halo {cls}" if span.is_line else cls, middle, y)
             return
@@ -249,3 +307,17 @@ def _beside(wordings: Words, cls: str, room: Room, around: tuple[float, float], 
             room.take(left - width, left)
             return signs.label(words, cls, round(left - 4 - origin), "end")
     return ""
+
+
+def _find_below(
+    wordings: Words, room: Room, sign_middle: float, bounds: tuple[float, float]
+) -> tuple[str, float] | None:
+    """Return the longest wording that fits below a sign and within bounds, with its middle; or None."""
+    low, high = bounds
+    for words in wordings:
+        width = signs.label_width(words) + 4
+        # It can slide aside, as long as some of it stays below the sign.
+        middle = room.find(width, max(low, sign_middle - width), min(high, sign_middle + width), sign_middle)
+        if middle is not None:
+            return words, middle
+    return None

@@ -15,6 +15,7 @@ from jobqueue.simulation.units import brief, seconds
 ENDINGS = {"done": ("ok", "✓"), "dead": ("dead", "dead"), "cancelled": ("wait", "cancelled")}
 """For each way that a job can end, the colour class and the badge text of its pin."""
 
+_BAND_NAMES = {"H": "high", "N": "normal", "L": "low"}
 _MARK_STYLES = {
     "crashed": ("dead", "face-crashed", "crashes"),
     "refused": ("ghost", "face-refused", "is refused"),
@@ -101,6 +102,53 @@ def _cap_style(cap: Cap, job_type: str, *, show_type: bool) -> tuple[str, Words]
     if cap.look == "other":
         return "run", (*label, f"icon-{icon}")
     return cap.look, label
+
+
+def cap_lanes(timeline: Timeline, caps: Mapping[str, Cap]) -> dict[str, Lane]:
+    """Return a lane for each band or tenant, by its cap's word: its attempts, and a line while it waits.
+
+    Attempts that overlap would hide each other, so this is for runs with one attempt at a time.
+    """
+    job_types = {job.job_id: job.type for job in timeline.jobs}
+    lanes = {}
+    for cap in sorted(dict.fromkeys(caps.values()), key=_high_band_first):
+        jobs = [job for job in timeline.jobs if caps[job.job_id] == cap]
+        name = _BAND_NAMES.get(cap.word, cap.word)
+        lanes[cap.word] = Lane(name=(name,), spans=_waits(timeline, jobs))
+
+        # Its jobs' type is worth naming if they share one, and other lanes have another.
+        types = {job.type for job in jobs}
+        if len(types) == 1 and types != set(job_types.values()):
+            _, noun, _ = kind_of(jobs[0].type)
+            lanes[cap.word].name = (f"{name}: {noun}{'s' if len(jobs) > 1 else ''}", name)
+
+    for bar in timeline.bars:
+        cap = caps[bar.job_id]
+        icon, noun, _ = kind_of(job_types[bar.job_id])
+        label = (cap.word,) if cap.look in BANDS else (noun, f"icon-{icon}")
+        _add_attempt(lanes[cap.word], bar, timeline.now, "run" if cap.look == "other" else cap.look, label)
+    return lanes
+
+
+def _high_band_first(cap: Cap) -> int:
+    return BANDS.index(cap.look) if cap.look in BANDS else 0
+
+
+def _waits(timeline: Timeline, jobs: Sequence[Life]) -> list[Span]:
+    """Return a line for each period in which some of these jobs are ready, and none of them runs."""
+    ids = {job.job_id for job in jobs}
+    bars = [bar for bar in timeline.bars if bar.job_id in ids]
+    ready = [gap for job in jobs for gap in job.gaps if gap.kind == "ready"]
+
+    lines = []
+    idle_since = 0
+    for bar in bars:
+        starts = [gap.start for gap in ready if gap.start < bar.start <= gap.end]
+        start = max(idle_since, min(starts, default=bar.start))
+        if start < bar.start:
+            lines.append(Span("ready", start, bar.start, ("waits",)))
+        idle_since = timeline.now if bar.end is None else bar.end
+    return lines
 
 
 def places_of(timeline: Timeline) -> Iterator[tuple[Bar, tuple[str, int]]]:
@@ -290,14 +338,15 @@ def _effect_pins(effect: Effect, icon: str, *, show_job: bool) -> list[Pin]:
         label = (f"{report} is lost", "report lost", "lost")
         return [pin, Pin(effect.at, "dead", "icon-lost", label)]
 
-    subjects = [report, "report"]
+    subjects = [report]
     if show_job:
         subjects.insert(0, f"{effect.job_id}: {report}")
     wordings = [f"{subject}\n{effect.fate}" for subject in subjects]
+    short = f"{effect.worker}:\n{effect.fate}"
 
     if effect.fate == "accepted":
-        return [replace(pin, look="ok", words=(*wordings, f"{effect.worker} ✓"))]
-    return [replace(pin, look="ghost", words=(*wordings, effect.worker))]
+        return [replace(pin, look="ok", words=(*wordings, short, f"{effect.worker} ✓"))]
+    return [replace(pin, look="ghost", words=(*wordings, short, effect.worker))]
 
 
 def _mark_pin(mark: Mark) -> Pin:

@@ -4,8 +4,10 @@ Instants are in milliseconds, and sizes in pixels.
 """
 
 from dataclasses import dataclass, field
+from math import ceil
 
 from jobqueue.simulation.drawing.icons import SYMBOLS
+from jobqueue.simulation.drawing.svg import percent
 
 LANE = 34
 """The usual height of a lane."""
@@ -17,12 +19,17 @@ STRIP = 16
 """The height of a strip with one line of words, such as an outage's."""
 OUTSIDE = 30
 """The height of the lane for events that the queue can't see."""
+TALL_OUTSIDE = 74
+"""That lane's height if its words stand below its pins, where there's more room than between them."""
 RIGHT_MARGIN = 48
 """The room right of the axis, for the signs at a run's end."""
 FAILED = "✕"
 """The sign at the end of an attempt whose worker reports a failure."""
 
-_THINNEST, _THICKEST = 7, 44
+PILE_ROWS, PILE_PITCH = 4, 6
+"""How many squares a column of a pile has, and the distance from one square to the next."""
+
+_THINNEST, _THICKEST = 6, 56
 _LINE_LOOKS = {"ready", "wait", "frozen", "zombie", "marked"}
 _NARROW_LETTERS = " .,:;'!|()ijlftrIJ"
 _WIDE_LETTERS = "mwMW…✓✕♥↻"
@@ -70,6 +77,8 @@ class Pin:
         number: its place among the events that the answer counts; 0 if it isn't counted.
         side: -1 before the instant, 0 on it, 1 after it.
         is_minor: whether it's left out where it touches a later pin. Other pins move aside.
+        pile: how many small squares it shows in place of a sign: one for each attempt too short to draw.
+        scale: how much its number and its sign are enlarged.
     """
 
     at: int
@@ -79,6 +88,8 @@ class Pin:
     number: int = 0
     side: int = 0
     is_minor: bool = False
+    pile: int = 0
+    scale: float = 1
 
     @property
     def disc_width(self) -> float:
@@ -88,6 +99,8 @@ class Pin:
     @property
     def sign_width(self) -> float:
         """The width of its icon or badge. A minor pin's sign is bare text."""
+        if self.pile:
+            return ceil(self.pile / PILE_ROWS) * PILE_PITCH
         if self.sign in SYMBOLS:
             return 24
         if self.is_minor or not self.sign:
@@ -96,25 +109,30 @@ class Pin:
 
     @property
     def width(self) -> float:
-        """The width of its number and its sign together."""
-        return self.disc_width + self.sign_width
+        """The width of its number and its sign together, as they are drawn."""
+        return (self.disc_width + self.sign_width) * self.scale
 
     @property
     def reach(self) -> int:
         """The instant that the axis has to reach, so that the sign and the words fit."""
         if self.side > 0 and self.sign_width > RIGHT_MARGIN:
-            return self.at * 112 // 100
+            return self.at * (130 if self.pile else 112) // 100
         return self.at * 108 // 100 if self.words else self.at
 
 
 @dataclass(slots=True)
 class Lane:
-    """One horizontal track, for a job or a worker; or, if `is_outside`, for events the queue can't see."""
+    """One horizontal track, for a job or a worker; or, if `is_outside`, for events the queue can't see.
+
+    A narrow picture makes room for the last wording of `name`; end it with "" if the name can go.
+    `height` is 0 for the usual height of the row's lanes.
+    """
 
     name: Words = ()
     spans: list[Span] = field(default_factory=list)
     pins: list[Pin] = field(default_factory=list)
     is_outside: bool = False
+    height: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -138,23 +156,35 @@ class Line:
 
 @dataclass(slots=True)
 class Row:
-    """The picture of one run: its lanes, the flags and vertical lines over them, and its outages."""
+    """The picture of one run: its lanes, the flags and vertical lines over them, and its outages.
+
+    Above the lanes are up to three strips of words: for outages, for the reader's guess, and the band. If the
+    row `stretches`, its heights are written as percentages, so a page can give it any greater height.
+    """
 
     lanes: list[Lane]
     flags: list[Flag] = field(default_factory=list)
     lines: list[Line] = field(default_factory=list)
     outages: list[Span] = field(default_factory=list)
     lane_height: int = LANE
+    stretches: bool = False
+
+    @property
+    def guess_top(self) -> int:
+        """Where the strip for the reader's guess begins. No line reaches higher, into an outage's words."""
+        return STRIP if any(outage.words for outage in self.outages) else 0
+
+    @property
+    def band_top(self) -> int:
+        """Where the band begins."""
+        has_guesses = any(line.guess is not None for line in self.lines)
+        return self.guess_top + STRIP if has_guesses else self.guess_top
 
     @property
     def top(self) -> int:
-        """Where the lanes begin, below the labels."""
-        top = 2
-        if self.flags or any(line.words for line in self.lines):
-            top += BAND
-        if any(outage.words for outage in self.outages):
-            top += STRIP
-        return top
+        """Where the lanes begin."""
+        has_band = self.flags or any(line.words for line in self.lines if line.guess is None)
+        return self.band_top + (BAND if has_band else 0) + 2
 
     @property
     def bottom(self) -> int:
@@ -178,20 +208,26 @@ class Row:
 
     def height_of(self, lane: Lane) -> int:
         """Return the height of one of its lanes."""
-        return OUTSIDE if lane.is_outside else self.lane_height
+        return lane.height or (OUTSIDE if lane.is_outside else self.lane_height)
+
+    def y(self, pixels: float) -> float | str:
+        """Return a height, or a distance from the top, as an SVG coordinate."""
+        return percent(pixels / self.height) if self.stretches else pixels
 
     def middles(self) -> list[tuple[Lane, float]]:
-        """Return each lane with the y coordinate of its centre line."""
+        """Return each lane with its centre line's distance from the top."""
         middles = []
         y = self.top
         for lane in self.lanes:
-            middle = self.bottom + OUTSIDE / 2 if lane.is_outside else y + self.height_of(lane) / 2
-            middles.append((lane, middle))
+            top = self.bottom if lane.is_outside else y
+            # A tall lane's pins are in its upper part, above their words.
+            middle = 23 if lane.height == TALL_OUTSIDE else self.height_of(lane) / 2
+            middles.append((lane, top + middle))
             y += self.height_of(lane)
         return middles
 
-    def fit(self, height: int) -> None:
-        """Make the lanes thinner or thicker, so that the row is about this high."""
-        lanes = [lane for lane in self.lanes if not lane.is_outside]
+    def fit(self, height: int, thinnest: int = _THINNEST) -> None:
+        """Make the lanes of the usual height thinner or thicker, so that the row is about this high."""
+        lanes = [lane for lane in self.lanes if not lane.is_outside and not lane.height]
         change = (height - self.height) // max(1, len(lanes))
-        self.lane_height = max(_THINNEST, min(_THICKEST, self.lane_height + change))
+        self.lane_height = max(thinnest, min(_THICKEST, self.lane_height + change))

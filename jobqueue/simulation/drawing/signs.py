@@ -1,18 +1,23 @@
 """The small pieces of a picture on a time axis, as SVG: texts, badges, icons, and the signs of pins."""
 
+from dataclasses import replace
+
 from jobqueue.simulation.drawing.icons import SYMBOLS, symbol
-from jobqueue.simulation.drawing.rows import FAILED, Line, Pin, width_of
+from jobqueue.simulation.drawing.rows import FAILED, PILE_PITCH, PILE_ROWS, Line, Pin, width_of
 from jobqueue.simulation.drawing.svg import tag
 
 
-def percent(part: float) -> str:
-    """Return a part of the picture's width or height as a coordinate."""
-    return f"{round(part * 100, 2):g}%"
-
-
-def text(words: str, cls: str, x: object, y: float, anchor: str = "middle") -> str:
-    """Return one line of text, centred on the height `y`."""
+def text(words: str, cls: str, x: object, y: float | str, anchor: str = "middle") -> str:
+    """Return one line of text, centred on the height `y`: in pixels, or as a percentage."""
+    if isinstance(y, str):
+        return tag("text", words, cls=cls, x=x, y=y, dy=4, **{"text-anchor": anchor})
     return tag("text", words, cls=cls, x=x, y=y + 4, **{"text-anchor": anchor})
+
+
+def stacked(words: str, cls: str, x: float, top: float, anchor: str = "middle") -> str:
+    """Return the lines of a label below each other, the first centred on the height `top`."""
+    lines = enumerate(words.split("\n"))
+    return "".join(text(line, cls, round(x), top + 13 * number, anchor) for number, line in lines)
 
 
 def label(words: str, cls: str, x: int, anchor: str) -> str:
@@ -53,10 +58,16 @@ def badge(words: str, look: str, middle: float, width: float) -> str:
 
 def sign_of(pin: Pin, left: float) -> str:
     """Return a pin's numbered disc and its icon or badge, starting at the pixel `left`."""
+    if pin.scale != 1:
+        usual = sign_of(replace(pin, scale=1), 0)
+        return tag("g", raw=usual, transform=f"translate({round(left)}) scale({pin.scale})")
+
     disc = badge(str(pin.number), "mark", left + pin.disc_width / 2, pin.disc_width) if pin.number else ""
     middle = round(left + (pin.disc_width + pin.width) / 2)
     cls = f"tl-{pin.look}"
 
+    if pin.pile:
+        return _pile(pin, left)
     if pin.sign in SYMBOLS:
         corner = 12 if pin.sign.startswith("face") else 6
         behind = tag("rect", cls=f"tl-sign {cls}", x=middle - 11.5, y=-11.5, width=23, height=23, rx=corner)
@@ -68,10 +79,26 @@ def sign_of(pin: Pin, left: float) -> str:
     return disc + badge(pin.sign, pin.look, middle, pin.sign_width)
 
 
+def _pile(pin: Pin, left: float) -> str:
+    """Return a pin's squares, column by column."""
+    top = -min(pin.pile, PILE_ROWS) * PILE_PITCH // 2
+    side = PILE_PITCH - 1
+    squares = []
+    for number in range(pin.pile):
+        column, row = divmod(number, PILE_ROWS)
+        squares.append(f"M{column * PILE_PITCH} {top + row * PILE_PITCH}h{side}v{side}h-{side}z")
+
+    # The lane's own line would show between the squares.
+    cover = tag("rect", cls="tl-queue", x=-1, y=-4, width=pin.width + 4, height=8)
+    shape = tag("path", cls=f"tl-badge tl-{pin.look}", d="".join(squares))
+    return tag("g", raw=cover + shape, transform=f"translate({round(left)})")
+
+
 def small_sign_of(pin: Pin) -> str:
     """Return a pin's sign for a thin lane: a cross for a failure, and otherwise a dot."""
     if pin.sign == FAILED:
-        return tag("path", cls=f"tl-rule tl-{pin.look}", d="M2 -3l6 6m0 -6l-6 6")
+        left = 2 if pin.side else -3
+        return tag("path", cls=f"tl-rule tl-{pin.look}", d=f"M{left} -3l6 6m0 -6l-6 6")
     return tag("circle", cls=f"tl-badge tl-{pin.look}", cx=5, r=3)
 
 

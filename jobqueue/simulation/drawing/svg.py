@@ -80,6 +80,11 @@ def frame(shapes: Iterable[str], width: float, height: float, title: str, style:
     return tag("svg", raw=inside, xmlns="http://www.w3.org/2000/svg", viewBox=box, role="img")
 
 
+def percent(part: float) -> str:
+    """Return a part of a picture's width or height as a coordinate."""
+    return f"{round(part * 100, 2):g}%"
+
+
 def tag(name: str, text: str = "", *, raw: str = "", cls: str = "", **attributes: object) -> str:
     """Return the markup of one SVG or HTML element.
 

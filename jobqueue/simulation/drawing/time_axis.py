@@ -22,16 +22,16 @@ from jobqueue.simulation.drawing.rows import (
     Words,
     width_of,
 )
-from jobqueue.simulation.drawing.svg import frame, tag
+from jobqueue.simulation.drawing.svg import frame, percent, tag
 from jobqueue.simulation.drawing.time_axis_style import STYLE
 from jobqueue.simulation.units import brief
 
 __all__ = ["WIDTHS", "Flag", "Lane", "Line", "Pin", "Row", "Span", "TimeAxis", "Words", "width_of"]
 
-WIDTHS = (300, 385, 520, 740, 940, 1120)
+WIDTHS = (300, 360, 520, 740, 940, 1120)
 """The picture widths in pixels at which the labels' layout changes, as in the style sheet."""
 _NARROW_BELOW = 520
-_NO_GUTTER, _SHORT_GUTTER = 20, 48  # left of the axis; the style sheet has a class for each gutter
+_NO_GUTTER, _SHORT_GUTTER, _WORD_GUTTER = 20, 48, 96  # left of the axis; each has a class in the style sheet
 _AXIS_HEIGHT = 22
 _TICK_DISTANCE = 58  # the fewest pixels from one round instant to the next
 
@@ -55,7 +55,7 @@ class TimeAxis:
 
         lanes = [lane for row in rows for lane in row.lanes if lane.name]
         self._wide_gutter = _wide_gutter(lanes)
-        self._narrow_gutter = _narrow_gutter(lanes)
+        self._narrow_gutter = _narrow_gutter(lanes, keeps_words=any(row.stretches for row in rows))
 
     def axis_html(self) -> str:
         """Return the axis for a page that has `STYLE`."""
@@ -106,7 +106,7 @@ class TimeAxis:
         return min(max((at - self._begin) / (self._end - self._begin), 0), 1)
 
     def _x(self, at: int) -> str:
-        return signs.percent(self._part(at))
+        return percent(self._part(at))
 
     # -- words, laid out for one width -------------------------------------------------------------------
 
@@ -122,7 +122,7 @@ class TimeAxis:
             needed = width_of(words) + 2
             middle = room.find(needed, x - needed * 0.8, x + needed * 0.8, x)
             if middle is not None:
-                yield signs.text(words, f"tl-{tick.look}", signs.percent(middle / plot), 10)
+                yield signs.text(words, f"tl-{tick.look}", percent(middle / plot), 10)
                 yield signs.upright(self._x(tick.at), _AXIS_HEIGHT - 4, _AXIS_HEIGHT, "tl-tick")
 
     def _round_ticks(self, plot: int) -> list[Line]:
@@ -136,37 +136,44 @@ class TimeAxis:
 
     def _shapes(self, row: Row) -> str:
         # The backgrounds reach far past both margins; the picture's box cuts them off.
-        parts = [tag("rect", cls="tl-queue", x=-200, width=4000, height=row.bottom)]
-        parts += [self._rect(outage, "tl-outage", 0, row.bottom) for outage in row.outages]
+        parts = [tag("rect", cls="tl-queue", x=-200, width=4000, height=row.y(row.bottom))]
+        parts += [self._rect(outage, "tl-outage", 0, row.y(row.bottom)) for outage in row.outages]
         parts += [self._bracket(row, flag) for flag in row.flags]  # behind the bars, so it crosses no word
         if row.height > row.bottom:
-            height = row.height - row.bottom
-            parts.append(tag("rect", cls="tl-outside", x=-200, y=row.bottom, width=4000, height=height))
+            top, height = row.y(row.bottom), row.y(row.height - row.bottom)
+            parts.append(tag("rect", cls="tl-outside", x=-200, y=top, width=4000, height=height))
 
         for lane, y in row.middles():
-            parts += [self._span(row, span, y) for span in lane.spans]
-
-        for line in row.lines:
-            top = 4 if line.words else row.top
-            rule = signs.upright(self._x(line.at), top, row.bottom, f"tl-rule tl-{line.look}")
-            parts.append(signs.for_guess(line, rule))
+            parts += [self._span(row, lane, span, y) for span in lane.spans]
+        parts += [self._rule(row, line) for line in row.lines]
         return "".join(parts)
+
+    def _rule(self, row: Row, line: Line) -> str:
+        """Return a vertical line, from the strip that has its words down through the queue's lanes."""
+        top = row.top
+        if line.guess is not None:
+            top = row.guess_top + 4
+        elif line.words:
+            top = row.band_top + 4
+        rule = signs.upright(self._x(line.at), row.y(top), row.y(row.bottom), f"tl-rule tl-{line.look}")
+        return signs.for_guess(line, rule)
 
     def _bracket(self, row: Row, flag: Flag) -> str:
         left, right = self._x(flag.start), self._x(flag.end)
-        y = BAND / 2 + 1
-        sides = [signs.upright(x, y - 6, row.bottom, "tl-rule tl-mark") for x in (left, right)]
+        middle = row.band_top + BAND / 2 + 1
+        top, y, bottom = row.y(middle - 6), row.y(middle), row.y(row.bottom)
+        sides = [signs.upright(x, top, bottom, "tl-rule tl-mark") for x in (left, right)]
         return "".join(sides) + tag("line", cls="tl-line tl-mark", x1=left, x2=right, y1=y, y2=y)
 
-    def _span(self, row: Row, span: Span, y: float) -> str:
+    def _span(self, row: Row, lane: Lane, span: Span, middle: float) -> str:
         if span.is_line:
-            left, right = self._x(span.start), self._x(span.end)
+            left, right, y = self._x(span.start), self._x(span.end), row.y(middle)
             return tag("line", cls=f"tl-line tl-{span.look}", y1=y, y2=y, x1=left, x2=right)
-        height = row.lane_height - max(2, row.lane_height // 5)
-        return self._rect(span, f"tl-bar tl-{span.look}", y - height / 2, height)
+        height = row.height_of(lane) - max(2, row.height_of(lane) // 5)
+        return self._rect(span, f"tl-bar tl-{span.look}", row.y(middle - height / 2), row.y(height))
 
-    def _rect(self, span: Span, cls: str, y: float, height: float) -> str:
-        width = signs.percent(max(0.001, self._part(span.end) - self._part(span.start)))
+    def _rect(self, span: Span, cls: str, y: float | str, height: float | str) -> str:
+        width = percent(max(0.001, self._part(span.end) - self._part(span.start)))
         title = tag("title", span.title) if span.title else ""
         return tag("rect", raw=title, cls=cls, x=self._x(span.start), y=y, width=width, height=height, rx=4)
 
@@ -182,6 +189,9 @@ def _wide_gutter(named: Sequence[Lane]) -> int:
     return _SHORT_GUTTER if all(_is_short(lane.name[0]) for lane in named) else WIDEST_GUTTER
 
 
-def _narrow_gutter(named: Sequence[Lane]) -> int:
-    """Return the room for the lanes' names in a narrow picture, which shows only short ones."""
-    return _SHORT_GUTTER if any(_is_short(lane.name[-1]) for lane in named) else _NO_GUTTER
+def _narrow_gutter(named: Sequence[Lane], *, keeps_words: bool) -> int:
+    """Return the room for the lanes' names in a narrow picture: for short ones, unless it `keeps_words`."""
+    shortest = [lane.name[-1] for lane in named if not lane.is_outside and lane.name[-1]]
+    if keeps_words and not all(_is_short(name) for name in shortest):
+        return _WORD_GUTTER
+    return _SHORT_GUTTER if any(_is_short(name) for name in shortest) else _NO_GUTTER

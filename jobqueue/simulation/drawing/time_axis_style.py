@@ -15,9 +15,10 @@ div.tl .tl-plot { display: block; max-width: none; }
 .tl-some { display: none; }
 .tl-wide-20 { padding-left: 20px; } .tl-wide-48 { padding-left: 48px; } .tl-wide-128 { padding-left: 128px; }
 @container tl (max-width: 519.9px) {
-  .tl-narrow-20 { padding-left: 20px; } .tl-narrow-48 { padding-left: 48px; } }
-@container tl (max-width: 384.9px) { .tl-0 { display: inline; } }
-@container tl (min-width: 385px) and (max-width: 519.9px) { .tl-1 { display: inline; } }
+  .tl-narrow-20 { padding-left: 20px; } .tl-narrow-48 { padding-left: 48px; }
+  .tl-narrow-96 { padding-left: 96px; } }
+@container tl (max-width: 359.9px) { .tl-0 { display: inline; } }
+@container tl (min-width: 360px) and (max-width: 519.9px) { .tl-1 { display: inline; } }
 @container tl (min-width: 520px) and (max-width: 739.9px) { .tl-2 { display: inline; } }
 @container tl (min-width: 740px) and (max-width: 939.9px) { .tl-3 { display: inline; } }
 @container tl (min-width: 940px) and (max-width: 1119.9px) { .tl-4 { display: inline; } }

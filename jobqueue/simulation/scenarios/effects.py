@@ -171,13 +171,14 @@ LOST_ACKNOWLEDGEMENT = story(
         ),
         answer=Answer(
             Count(On("effect", "J1")),
-            "2 charges reach the bank, and nobody crashed.",
+            "It runs again, so 2 charges reach the bank.",
             (
                 "One dropped message is enough to run a job again. Only the receiver can spot the duplicate, "
                 "by the job's id."
             ),
             decided_by=(Count(On("effect", "J1")), Count(On("done", "J1"))),
             mark="{} charge[s]",
+            lead="It runs again",
         ),
         knob=Knob(
             "lease",
@@ -201,11 +202,12 @@ LOST_ACKNOWLEDGEMENT = story(
                     ),
                     Answer(
                         Count(On("effect", "J1")),
-                        "2 charges, a minute apart.",
+                        "It runs again: 2 charges, a minute apart.",
                         (
                             "No lease is long enough for a report that never comes. Only the bank can stop "
                             "the duplicate."
                         ),
+                        lead="It runs again",
                     ),
                 ),
             ),
@@ -267,13 +269,14 @@ UNCERTAIN_REDRIVE = story(
         ),
         answer=Answer(
             Count(On("effect")),
-            "2 parcels: the dead letter says nothing about the work.",
+            "Nothing: it had been shipped, and now 2 parcels go out.",
             (
                 "The queue only knows that the worker went silent. Check the receiver before you redrive, or "
                 "have it remember job ids."
             ),
             decided_by=(Count(On("effect"), by=On("dead")),),
             mark="{} parcel[s]",
+            lead="Nothing",
         ),
     ),
 )

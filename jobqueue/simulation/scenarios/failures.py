@@ -238,14 +238,13 @@ REDRIVE = story(
             ),
         ),
         answer=Answer(
-            Count(On("lease", "J1")),
-            "4 hand-outs, and each has its own token.",
+            Which("token", On("lease", "J1", 4)),
+            "J1:4, a token that no worker has had before.",
             (
                 "A redrive resets the attempts, but the tokens keep counting. Otherwise a zombie from before "
                 "the redrive could pass for the new worker."
             ),
-            decided_by=(Which("token", On("lease", "J1", 4)),),
-            mark="{} hand-out[s]",
+            mark="token {}",
         ),
         knob=Knob(
             "attempts",
@@ -277,8 +276,8 @@ REDRIVE = story(
                         ),
                     ),
                     Answer(
-                        Count(On("lease", "J1")),
-                        "5 hand-outs, and no operator was needed.",
+                        Which("token", On("lease", "J1", nth=-1)),
+                        "J1:5 finishes the job, and no operator was needed.",
                         "Retries cover the outages that they outlast. A redrive is for the longer ones.",
                     ),
                 ),
@@ -474,7 +473,7 @@ JITTER = story(
         ),
         answer=Answer(
             Overlap(On("lease", attempt=2)),
-            "2 at once, instead of all 6.",
+            "2 retries at once, instead of all 6.",
             (
                 "Jobs that fail together would retry together, and could knock the bank over again. Jitter "
                 "spreads them out."
@@ -514,7 +513,7 @@ JITTER = story(
                     ),
                     Answer(
                         Overlap(On("lease", attempt=2)),
-                        "4 at once: a short backoff leaves little room.",
+                        "4 retries at once: a short backoff leaves little room.",
                         (
                             "Jitter can only spread the retries within the backoff. That has to be long "
                             "compared with the work."
@@ -567,6 +566,7 @@ RETRY_STORM = story(
         Subject.RETRIES,
         follow=jobs(11, 18),
         follow_as="new",
+        crowd_as="old",
         outside="the bank",
         beside="retry_storm_budget",
         teaser="The bank is down. Who gets the workers?",
@@ -621,12 +621,13 @@ RETRY_STORM = story(
         ),
         answer=Answer(
             wait("J18"),
-            "7.5 s: the wait keeps growing after the bank is back.",
+            "Longer: 7.5 s, though the bank is back by then.",
             "All 18 failures rejoined the line. A retry budget cuts the wait to 3.5 s, and delays the retries.",
             numbers=(Count(On("fail")), wait("J18", twin=True)),
             decided_by=(Compared(wait("J18"), wait("J11")),),
             mark="the last new payment waits {}",
             compared_mark="the first: {}",
+            lead="Longer",
         ),
         knob=Knob(
             "outage",
@@ -661,11 +662,12 @@ RETRY_STORM = story(
                     ),
                     Answer(
                         wait("J18"),
-                        "1.5 s: the wait shrinks instead of growing.",
+                        "Less: 1.5 s. The wait shrinks instead of growing.",
                         (
                             "A short outage leaves only a few retries, and spare workers clear them. The "
                             "budget hardly matters here."
                         ),
+                        lead="Less",
                     ),
                 ),
                 Stop(10_000),
@@ -758,7 +760,7 @@ RETRY_STORM_BUDGET = story(
         ),
         answer=Answer(
             Between(On("done", nth=-1, twin=True), On("done", nth=-1)),
-            "5 s later: the queue with the budget finishes last.",
+            "The one without: with the budget, it takes 5 s longer.",
             (
                 "A budget protects new work and makes the retries pay. The last new payment waits 3.5 s "
                 "instead of 7.5 s."
@@ -767,6 +769,7 @@ RETRY_STORM_BUDGET = story(
             decided_by=(Compared(When(On("done", nth=-1)), When(On("done", nth=-1, twin=True))),),
             mark="finishes {} later",
             line="the last payment is done",
+            lead="The one without",
         ),
     ),
 )

@@ -10,7 +10,6 @@ from jobqueue.simulation.captions.model import (
     Guide,
     Knob,
     Option,
-    Reference,
     Stop,
     Subject,
     jobs,
@@ -253,7 +252,6 @@ NOISY_NEIGHBOUR = story(
             "acme sends 12 pictures at once, then bo sends two. How long does bo's first one wait in the upper "
             "queue?"
         ),
-        reference=Reference("acme: all its pictures", On("submit", "J1"), 0),
         options=(Option("About 1 s", 1000), Option("About 5 s", 5000), Option("About 10 s", 10_500)),
         captions=(
             Caption(
@@ -529,7 +527,7 @@ STARVATION = story(
                 ),
             ),
             unit="s",
-            title="interval",
+            title="Interval",
         ),
     ),
 )

@@ -64,13 +64,14 @@ LATE_BY_ONE = story(
         ),
         answer=Answer(
             Count(On("done", "J1", 1)),
-            "1 late report counts, in the flawed queue only.",
+            "The flawed one accepts 1 report that comes too late.",
             (
                 "A lease is valid while now is less than its end. If the end counts too, one worker's lease "
                 "can overlap the next one's."
             ),
             decided_by=(Count(On("done", "J1", 1)), Count(On("done", "J1", 1, twin=True))),
             mark="{} late report[s] accepted",
+            lead="The flawed one",
         ),
     ),
 )
@@ -136,13 +137,14 @@ SWEEPS_ONLY_IN_POLL = story(
         ),
         answer=Answer(
             Between(On("broken"), On("done", "J1")),
-            "7 s after the lease ended, the report still counts.",
+            "It accepts it, 7 s after the lease ended.",
             (
                 "Here a lease lasts until some other worker happens to poll. The right queue expires what is "
                 "due before every operation."
             ),
             decided_by=(Count(On("done", "J1", 1)),),
             mark="accepted {} too late",
+            lead="It accepts it",
         ),
     ),
 )
@@ -258,13 +260,14 @@ LEAVES_THE_LAST_RUNNING = story(
         ),
         answer=Answer(
             Count(On("dead")),
-            "0 dead letters: the job shows as running forever.",
+            "Still running, forever, with 0 dead letters.",
             (
                 "The last expiry needs an ending too. Without one, no operator finds the job, and nobody can "
                 "redrive it."
             ),
             decided_by=(Count(On("lease", "J1")), Count(On("dead"))),
             mark="{} dead letter[s]",
+            lead="Still running",
         ),
     ),
 )
@@ -469,13 +472,14 @@ RENEWS_AFTER_THE_END = story(
         ),
         answer=Answer(
             Count(On(("expire", "done"), "J1", 1)),
-            "2 endings for one attempt.",
+            "Twice: one attempt has 2 endings.",
             (
                 "An expiry is final, even if no other worker wants the job. A late worker has to poll again, "
                 "and gets a new attempt with a new token."
             ),
             decided_by=(Count(On("expire", "J1", 1)), Count(On("done", "J1", 1))),
             mark="the first attempt ends {} time[s]",
+            lead="Twice",
         ),
     ),
 )

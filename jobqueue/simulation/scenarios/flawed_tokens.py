@@ -64,13 +64,14 @@ BELIEVES_ANYBODY = story(
         ),
         answer=Answer(
             Count(On("done", "J1")),
-            "2 reports count, and one job succeeds twice.",
+            "Both: 2 reports count, and one job succeeds twice.",
             (
                 "An id says which job a report is about, but not who holds it. Only the token can tell the "
                 "zombie from the current worker."
             ),
             decided_by=(Count(On("done", "J1", 1)), Count(On("done", "J1", 2))),
             mark="{} report[s] accepted",
+            lead="Both",
         ),
     ),
 )
@@ -121,10 +122,11 @@ BELIEVES_WHILE_RUNNING = story(
         ),
         answer=Answer(
             Count(On("done", "J1")),
-            "1 report counts, and it's the zombie's.",
+            "Only A's: 1 report counts, and it's the zombie's.",
             "The status says that somebody holds the job, but not who. The right queue compares the token.",
             decided_by=(Count(On("done", "J1", 1)), Count(On("done", "J1", 2))),
             mark="{} report[s] accepted",
+            lead="Only A's",
         ),
     ),
 )
@@ -175,9 +177,10 @@ COUNTS_TOKENS_ANEW = story(
         ),
         answer=Answer(
             When(On("refuse", "J1")),
-            "41 s: the queue refuses the rightful worker.",
+            "B's, at 41 s: the queue refuses the rightful worker.",
             "Checking a token only helps if no token is ever used again. The right queue gives B J1:2.",
             mark="refuses a report at {}",
+            lead="B's, at 41 s",
         ),
     ),
 )
@@ -476,13 +479,14 @@ COUNTS_TOKENS_ANEW_AFTER_REDRIVE = story(
         ),
         answer=Answer(
             Count(On("lease", token="J1:1")),  # noqa: S106 - a lease token
-            "2 hand-outs share the token J1:1.",
+            "Yes, the first one: 2 hand-outs share J1:1.",
             (
                 "A zombie from before the redrive could have completed the new attempt. Attempts can start "
                 "over, but tokens never can."
             ),
             decided_by=(Which("token", On("lease", "J1", 4)),),
             mark="{} hand-out[s] with token J1:1",
+            lead="Yes",
         ),
     ),
 )

@@ -148,13 +148,14 @@ MOVES_WHILE_IDLE = story(
         ),
         answer=Answer(
             Polls(On("empty")),
-            "5 empty polls put the low job first.",
+            "Low: 5 empty polls have moved the cycle to its slot.",
             (
                 "The order now depends on how often idle workers poll. In the right queue, a poll that gets "
                 "nothing changes nothing."
             ),
             decided_by=(Which("band", On("lease")),),
             mark="{} empty polls",
+            lead="Low",
         ),
     ),
 )

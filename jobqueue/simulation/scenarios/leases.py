@@ -83,12 +83,11 @@ LIFE_OF_A_JOB = story(
             ),
         ),
         answer=Answer(
-            Count(On("done", jobs(1, 2)), after=On("done", "J3")),
-            "2 older mails finish after the invoice.",
+            Which("job", On("done")),
+            "The invoice is done first, though it came last.",
             "A failed job backs off and blocks nobody. Among the ready jobs, the highest priority goes first.",
-            decided_by=(Which("job", On("done")),),
-            mark="{} mail[s] after the invoice",
-            line="the invoice is done first",
+            mark="{} is done first",
+            lead="The invoice",
         ),
         knob=Knob(
             "priority",
@@ -120,11 +119,10 @@ LIFE_OF_A_JOB = story(
                         ),
                     ),
                     Answer(
-                        Count(On("done", jobs(1, 2)), by=On("done", "J3")),
-                        "1 mail finishes before the invoice.",
+                        Which("job", On("done")),
+                        "The second mail is done first, and then the invoice.",
                         "Among jobs of equal priority, the one that has been ready longest goes first.",
-                        mark="{} mail[s] before the invoice",
-                        line="the invoice is done",
+                        lead="The second mail",
                     ),
                 ),
                 Stop(5),
@@ -464,13 +462,14 @@ ZOMBIE = story(
         ),
         answer=Answer(
             Count(On("effect", "J1")),
-            "2 invoices reach the customer, though only B's report counts.",
+            "B's report counts, but 2 invoices reach the customer.",
             (
                 "A showed an old token, so the queue refused its report. But A had already sent its invoice, "
                 "and no token can take that back."
             ),
             decided_by=(Which("worker", On("done", "J1")), Count(On("effect", "J1"))),
             mark="{} invoice[s]",
+            lead="B's report",
         ),
         knob=Knob(
             "lease",

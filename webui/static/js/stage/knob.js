@@ -1,17 +1,26 @@
-// The answer's picture, which the server draws. Choosing a stop of the knob opens its row in place, and shows its caption.
+// The answer's picture, which the server draws. Trying a stop of the knob adds its row, and shows its caption.
 
 import { clamp, find } from "./dom.js";
 import { roomFor } from "./stage.js";
 
-const COMFORTABLE = 1280, // pixels: a wider picture is enlarged, as far as the height allows
-  LARGEST = 1.7;
-const all = (selector) => document.querySelectorAll(selector);
+const COMFORTABLE = { alone: 940, compared: 1280 }, // pixels: a wider picture is enlarged, as far as the height allows
+  LARGEST = 1.7,
+  MOST_STRETCH = 2,
+  LEAST_ON_A_PHONE = 250;
+const all = (selector) => [...document.querySelectorAll(selector)];
 
 export class Knob {
   /** @param {function} stored reads or writes what this browser remembers */
   constructor(stored) {
     Object.assign(this, { stored, root: find("#whole-run"), own: find(".stop > a.on") });
-    for (const link of all(".stop > a")) if (stored(`tried ${link.dataset.stop}`)) link.parentElement.classList.add("tried");
+    for (const link of all(".stop:not(.tried) > a")) if (stored(`tried ${link.dataset.stop}`)) this.addRow(link);
+  }
+
+  /** Give a stop its row, in place of its button. */
+  addRow(link) {
+    link.parentElement.classList.add("tried");
+    this.root.classList.add("comparing");
+    find(`.values [data-stop="${link.dataset.stop}"]`).remove();
   }
 
   /** The link of the chosen stop, unless that is the page's own run. */
@@ -26,10 +35,11 @@ export class Knob {
     for (const link of all(".stop > a")) {
       const isOn = link.dataset.stop === name,
         row = link.parentElement;
-      for (const one of [link, row]) one.classList.toggle("on", isOn);
+      for (const element of [link, row]) element.classList.toggle("on", isOn);
       link.ariaCurrent = isOn || null;
       if (isOn && !row.matches(".tried")) {
-        row.classList.add("tried", "filling");
+        this.addRow(link);
+        row.classList.add("filling");
         link.focus({ preventScroll: true }); // the button that had the focus is gone
       }
     }
@@ -37,15 +47,27 @@ export class Knob {
     this.stored(`tried ${name}`, "yes");
   }
 
-  /** Take the height that the window leaves, down to the end of `last` and `more` pixels. */
+  /** Take the height that the window leaves, down to the end of `last` and `more` pixels: enlarge, and then stretch. */
   fit(last, more) {
     const { root } = this;
     if (!root || root.hidden) return;
+    const picture = all("#whole-run > div").find((part) => part.offsetHeight),
+      plots = [...picture.querySelectorAll(".rows .tl-plot")].filter((plot) => plot.getBoundingClientRect().height),
+      drawnHeight = (plot) => Number(plot.getAttribute("height"));
     root.style.minHeight = "";
     root.style.setProperty("--zoom", 1);
-    const room = roomFor(root, last, more),
-      zoom = clamp(Math.min(room / root.offsetHeight, root.offsetWidth / COMFORTABLE), 1, LARGEST);
-    root.style.setProperty("--zoom", Math.floor(zoom * 20) / 20);
-    if (innerWidth > 760) root.style.minHeight = `${Math.floor(Math.min(room, root.offsetWidth * 0.6))}px`;
+    for (const plot of plots) plot.style.height = "";
+
+    // A phone would rather scroll than squeeze the picture.
+    const buttons = root.offsetHeight - picture.offsetHeight,
+      left = roomFor(root, last, more) - buttons,
+      room = innerWidth > 760 ? Math.min(left, root.offsetWidth * 0.55) : Math.max(left, LEAST_ON_A_PHONE),
+      largest = Math.min(room / picture.offsetHeight, root.offsetWidth / COMFORTABLE[picture.className]),
+      zoom = Math.floor(clamp(largest, 1, LARGEST) * 20) / 20,
+      spare = room / zoom - picture.offsetHeight - 2,
+      stretch = clamp(1 + spare / plots.reduce((sum, plot) => sum + drawnHeight(plot), 0), 1, MOST_STRETCH);
+    root.style.setProperty("--zoom", zoom);
+    for (const plot of plots) plot.style.height = `${Math.floor(drawnHeight(plot) * stretch)}px`;
+    if (innerWidth > 760) root.style.minHeight = `${Math.floor(room + buttons)}px`;
   }
 }

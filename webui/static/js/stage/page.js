@@ -211,18 +211,20 @@ function frame() {
 }
 
 /** The address is the whole state: send it, and a friend sees this very picture. */
+function address() {
+  if (knob.other) return knob.other.href;
+  const fields = new URLSearchParams({ ...Object.fromEntries(new URLSearchParams(search)), ...here() });
+  if (player.now === player.placeAt(player.position).at) fields.delete("at");
+  if (modes.contains("presenting")) fields.set("present", "1");
+  else fields.delete("present");
+  fields.delete("play");
+  fields.delete("drawer");
+  return `${path}?${fields}`;
+}
+
 function remember() {
   clearTimeout(saving);
-  saving = setTimeout(() => {
-    if (knob.other) return history.replaceState(null, "", knob.other.href);
-    const fields = new URLSearchParams({ ...Object.fromEntries(new URLSearchParams(search)), ...here() });
-    if (player.now === player.placeAt(player.position).at) fields.delete("at");
-    if (modes.contains("presenting")) fields.set("present", "1");
-    else fields.delete("present");
-    fields.delete("play");
-    fields.delete("drawer");
-    history.replaceState(null, "", `${path}?${fields}`);
-  }, 150);
+  saving = setTimeout(() => history.replaceState(null, "", address()), 150);
 }
 
 // -- what the learner does --------------------------------------------------------------------------------------
@@ -295,8 +297,12 @@ const CLICKS = {
     else drawers.open(open);
   },
   stop(target) {
+    const before = knob.other;
+    history.replaceState(null, "", address());
     knob.choose(target.dataset.stop);
-    remember();
+    // Each value is a step in the history, as each move of a mission is.
+    if (knob.other !== before) history.pushState(null, "", address());
+    fit();
   },
   close: () => drawers.close(),
   verb: (target) => drawers.act(`${base}/${target.dataset.verb}`, { target: target.value }),
