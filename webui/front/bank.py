@@ -27,7 +27,8 @@ class Bank:
     def __init__(self, on_repeat: Callable[[Payment, Payment], None]) -> None:
         self.on_repeat = on_repeat
         self.is_up = True
-        self.missed_calls = self.paid_twice = 0
+        self.missed_calls = 0
+        self.paid_twice = 0
         self.ledger = deque[Payment](maxlen=9)  # newest first
         self.payments: dict[str, Payment] = {}  # by job id
 
@@ -41,18 +42,27 @@ class Bank:
         """Pay an invoice, unless it was already paid with the same idempotency key."""
         self.connect()
         earlier = self.payments.get(lease.job_id)
-        if earlier and key is not None and key == earlier.key:
+        if earlier is None:
+            payment = Payment(lease, key, "paid")
+        elif key is not None and key == earlier.key:
             payment = Payment(lease, key, "ignored")
         else:
-            payment = self.payments[lease.job_id] = Payment(lease, key, "again" if earlier else "paid")
-            self.paid_twice += earlier is not None
-        if earlier:  # the two lines stand together
+            payment = Payment(lease, key, "again")
+            self.paid_twice += 1
+
+        if payment.verdict != "ignored":
+            self.payments[lease.job_id] = payment
+        self.write_in_ledger(payment, earlier)
+        if earlier:
+            self.on_repeat(earlier, payment)
+
+    def write_in_ledger(self, payment: Payment, earlier: Payment | None) -> None:
+        """Put a payment at the top of the ledger. The same invoice's earlier payment moves up next to it."""
+        if earlier:
             if earlier in self.ledger:
                 self.ledger.remove(earlier)
             self.ledger.appendleft(earlier)
         self.ledger.appendleft(payment)
-        if earlier:
-            self.on_repeat(earlier, payment)
 
     def keep_only(self, job_ids: Container[str]) -> None:
         """Forget the payments of all other jobs."""

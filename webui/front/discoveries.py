@@ -13,9 +13,9 @@ from webui.front.workers import Cure, Worker
 YOURS = 2
 """The priority of the visitor's own jobs."""
 
-NEWS_LASTS = 12_000
-BACKLOG_JOBS = 16
-STORM_RETRIES = 2
+NEWS_LASTS = 12_000  # milliseconds
+BACKLOG_JOBS = 16  # so many ready jobs are a backlog
+STORM_RETRIES = 2  # so many failed retries at the bank are a storm
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,8 +63,11 @@ class Discoveries:
     """The problems that one visitor has found and cured, as keys of `TROUBLES`, and the caption's news."""
 
     def __init__(self, queue: JobQueue, clock: ManualClock, workers: dict[str, Worker]) -> None:
-        self.queue, self.clock, self.workers = queue, clock, workers
-        self.found, self.cured = set[str](), set[str]()
+        self.queue = queue
+        self.clock = clock
+        self.workers = workers
+        self.found: set[str] = set()
+        self.cured: set[str] = set()
         self.news: dict[str, Any] = {"what": "nothing", "at": 0}
         self.news_until = 0
         self.spotlight = ""  # while the clock is held: the worker that has paid a second time
@@ -117,38 +120,58 @@ class Discoveries:
 
     def on_event(self, event: Event) -> None:
         """Handle a queue event: record the problem or the cure that it reveals, if any."""
-        leases = (worker.lease for worker in self.workers.values() if worker.lease)
-        held = next((lease for lease in leases if lease.token == event.detail.get("token")), None)
+        held = self.lease_in_hand(event.detail.get("token"))
         match event.kind:
             case EventKind.LEASE_EXPIRED if held:
                 self.find("zombie", lease=held)
-            case EventKind.LEASE_EXPIRED:
-                worker = self.workers[str(event.worker_id)]
-                stuck = self.stuck[worker.name] = event.at - worker.crashed_at
-                if not worker.has_heartbeat:
-                    self.stuck_without_heartbeats = stuck
-                self.find("crash", is_cured=worker.has_heartbeat, worker=worker.name, millis=stuck)
+            case EventKind.LEASE_EXPIRED:  # nobody has it in hand, so its worker has crashed
+                self.on_stuck_job(self.workers[str(event.worker_id)], expired_at=event.at)
             case EventKind.COMPLETED if held and held.lease_until <= event.at:
-                self.late_report = {"lease": held, "is_accepted": True}
-                if not self.was_just_paid_twice(held):
-                    self.tell("accepted", lease=held)
+                self.on_late_success(held)
             case EventKind.DEAD_LETTERED if self.is_your_broken_job(str(event.job_id)):
                 self.find("dead", is_cured=event.detail["reason"] == "permanent")
             case EventKind.FAILED if event.attempt > 1 and "BankDownError" in event.detail["error"]:
-                self.failed_retries += 1
-                if self.failed_retries == STORM_RETRIES and not self.queue.paused():
-                    self.find("storm")
+                self.on_failed_retry()
             case EventKind.PAUSED:
                 self.find("storm", is_cured=True)
-            case EventKind.SUBMITTED if self.expects_backlog:
-                if len(self.queue.next_up(BACKLOG_JOBS)) == BACKLOG_JOBS:
-                    self.expects_backlog = False
-                    self.find("backlog")
+            case EventKind.SUBMITTED if self.expects_backlog and self.has_backlog():
+                self.expects_backlog = False
+                self.find("backlog")
+
+    def lease_in_hand(self, token: str | None) -> Lease | None:
+        """Return the lease with this token, if a worker still thinks that it holds it."""
+        leases = (worker.lease for worker in self.workers.values() if worker.lease)
+        return next((lease for lease in leases if lease.token == token), None)
+
+    def has_backlog(self) -> bool:
+        """Return whether enough jobs are ready to call it a backlog."""
+        return len(self.queue.next_up(BACKLOG_JOBS)) == BACKLOG_JOBS
+
+    def on_stuck_job(self, worker: Worker, expired_at: int) -> None:
+        """Called when a crashed worker's lease expires. It records how long the job was stuck."""
+        stuck = expired_at - worker.crashed_at
+        self.stuck[worker.name] = stuck
+        if not worker.has_heartbeat:
+            self.stuck_without_heartbeats = stuck
+        self.find("crash", is_cured=worker.has_heartbeat, worker=worker.name, millis=stuck)
+
+    def on_late_success(self, lease: Lease) -> None:
+        """Called when the queue accepts a zombie's report, because the token check is off."""
+        self.late_report = {"lease": lease, "is_accepted": True}
+        if not self.was_just_paid_twice(lease):
+            self.tell("accepted", lease=lease)
+
+    def on_failed_retry(self) -> None:
+        """Called when a retry finds the bank still down."""
+        self.failed_retries += 1
+        if self.failed_retries == STORM_RETRIES and not self.queue.paused():
+            self.find("storm")
 
     def on_turned_away(self, limit: int) -> None:
         """Called when backpressure rejects a job because `limit` jobs are ready: the backlog is cured."""
         if self.expects_backlog:
-            self.expects_backlog, self.longest_line = False, self.queue.stats().by_status["PENDING"]
+            self.expects_backlog = False
+            self.longest_line = self.queue.stats().by_status["PENDING"]
             self.find("backlog", is_cured=True, jobs=limit)
 
     def on_refusal(self, lease: Lease, refusal: JobQueueError) -> None:
@@ -157,17 +180,27 @@ class Discoveries:
         if call == "complete":
             self.cured.add("zombie")
             self.late_report = {"lease": lease, "is_accepted": False}
-        if not self.was_just_paid_twice(lease):
-            self.tell({None: "deleted", "renew": "no heartbeat"}.get(call, "refused"), lease=lease)
-        elif self.news["lease"].token == lease.token:
-            self.hold_the_clock()
+
+        if self.was_just_paid_twice(lease):  # that is the bigger news, so it stays
+            if self.news["lease"].token == lease.token:
+                self.hold_the_clock()
+        elif call is None:
+            self.tell("deleted", lease=lease)
+        elif call == "renew":
+            self.tell("no heartbeat", lease=lease)
+        else:
+            self.tell("refused", lease=lease)
 
     def on_repeat(self, earlier: Payment, payment: Payment) -> None:
         """Called when an invoice reaches the bank a second time. It records the double payment, or its cure."""
-        lease, is_ignored = payment.lease, payment.verdict == "ignored"
+        lease = payment.lease
+        is_ignored = payment.verdict == "ignored"
         self.find("twice", is_cured=is_ignored, lease=lease, key=payment.key, earlier=earlier.lease)
+
+        # If a refusal is about to follow, the clock stops then, and the picture shows both.
         is_zombie = lease.lease_until <= self.clock.now()
-        if not (is_zombie and Cure.TOKEN in self.workers[lease.worker_id].cures):  # else wait for the refusal
+        will_be_refused = is_zombie and Cure.TOKEN in self.workers[lease.worker_id].cures
+        if not will_be_refused:
             self.hold_the_clock()
 
     def was_just_paid_twice(self, lease: Lease) -> bool:
@@ -179,7 +212,8 @@ class Discoveries:
     def hold_the_clock(self) -> None:
         """Pause the simulation at the first double payment, so that the visitor can't miss it."""
         if not self.has_held and not self.news["is_cured"]:
-            self.has_held, self.spotlight = True, self.news["lease"].worker_id
+            self.has_held = True
+            self.spotlight = self.news["lease"].worker_id
 
     def is_your_broken_job(self, job_id: str) -> bool:
         """Return whether the visitor submitted this broken job; the simulated producer submits some too."""

@@ -49,9 +49,10 @@ class Listing(NamedTuple):
 @cache
 def listings() -> dict[str, list[Listing]]:
     """Return the listings for the worker and for each cure."""
-    return {
-        topic: [_listing(each, marked) for each in functions] for topic, (functions, marked) in SHOWN.items()
-    }
+    found = {}
+    for topic, (functions, marked) in SHOWN.items():
+        found[topic] = [_listing(function, marked) for function in functions]
+    return found
 
 
 def _listing(function: Callable[..., object], marked: str) -> Listing:

@@ -12,13 +12,21 @@ from webui.front.discoveries import BACKLOG_JOBS, TROUBLES, YOURS
 from webui.front.workers import LEASE, TICK, WORK, Worker
 from webui.front.world import FULL_LINE, MOST_PENDING, MOST_REDRIVES, World
 
-CROWD_ROW, ON_SHELF, IN_DONE, IN_DEAD = 12, 4, 7, 5
+# How many jobs each place shows. Ready jobs that don't fit the line stand behind it in two small rows.
+CROWD_ROW = 12
+ON_SHELF = 4
+IN_DONE = 7
+IN_DEAD = 5
 
-# The hue of a job's place, and of a worker's face.
-HUES = {"line": "ready", "crowd": "ready", "far": "ready", "shelf": "wait", "lease": "run", "done": "ok"}
-HUES |= {"working": "run", "idle": "wait", "starting": "wait"}
-HUES |= dict.fromkeys(("frozen", "zombie", "refused"), "ghost")
-HUES |= dict.fromkeys(("dead", "crashed", "failed"), "dead")
+PLACE_HUES = {
+    "line": "ready", "crowd": "ready", "far": "ready", "shelf": "wait",
+    "lease": "run", "done": "ok", "dead": "dead",
+}  # fmt: skip
+FACE_HUES = {
+    "working": "run", "idle": "wait", "starting": "wait",
+    "frozen": "ghost", "zombie": "ghost", "refused": "ghost",
+    "crashed": "dead", "failed": "dead",
+}  # fmt: skip
 
 
 class Chip(NamedTuple):
@@ -38,26 +46,36 @@ class Row:
     """One worker's row in the picture: its real state, and `record`, the job leased to it by the queue."""
 
     def __init__(self, worker: Worker, record: JobView | None) -> None:
-        self.worker, self.record, lease = worker, record, worker.lease
-        self.is_zombie = lease is not None and record is None
-        self.progress = round(worker.worked / WORK[lease.type], 2) if lease else 0
-        self.face: str = "working" if lease else worker.mood
-        if self.is_zombie or worker.state != "awake":
-            self.face = "zombie" if self.is_zombie else worker.state
-        self.hue = HUES[self.face]
+        self.worker = worker
+        self.record = record
+        self.is_zombie = worker.lease is not None and record is None
+        self.progress = round(worker.worked / WORK[worker.lease.type], 2) if worker.lease else 0
+        self.hue = FACE_HUES[self.face]
+
+    @property
+    def face(self) -> str:
+        """The name of the worker's face, such as "frozen"."""
+        if self.is_zombie:
+            return "zombie"
+        if self.worker.state != "awake":
+            return self.worker.state
+        return "working" if self.worker.lease else self.worker.mood
 
     @property
     def tether(self) -> str:
         """The style of the line from the queue's record to the worker, such as "taut"; "" for no line."""
         if self.worker.lease:
             return "taut" if self.record else "snapped"
-        return "hanging" if self.record else "polling" if self.face == "idle" else ""
+        if self.record:
+            return "hanging"
+        return "polling" if self.face == "idle" else ""
 
     @property
     def lost_job(self) -> JobView | None:
         """The job of a zombie or a refused worker, as the queue has it now. None if it's deleted."""
         lease = self.worker.lease or self.worker.refused
-        return next(iter(views(self.worker.queue, [lease.job_id] if lease else [])), None)
+        found = views(self.worker.queue, [lease.job_id]) if lease else []
+        return found[0] if found else None
 
     @property
     def fate(self) -> str:
@@ -71,10 +89,13 @@ class Row:
 
 def picture_of(world: World) -> dict[str, Any]:
     """Return the variables of `templates/front/world.html`."""
-    queue, stats = world.queue, world.queue.stats()
+    queue = world.queue
+    stats = queue.stats()
     records = {job.worker_id: job for job in queue.list_jobs(status="RUNNING")}
     rows = [Row(worker, records.get(name)) for name, worker in world.workers.items()]
-    ready, held_back = views(queue, queue.next_up(FULL_LINE + 2 * CROWD_ROW)), not_ready(world)
+
+    ready = views(queue, queue.next_up(FULL_LINE + 2 * CROWD_ROW))
+    held_back = not_ready(world)
     done = views(queue, world.latest[EventKind.COMPLETED])[:IN_DONE]
     places: dict[str, Iterable[JobView | None]] = {
         "line": ready[:FULL_LINE],
@@ -85,22 +106,7 @@ def picture_of(world: World) -> dict[str, Any]:
         "done": done,
         "dead": latest_dead(world),
     }
-    haunted = {row.worker.lease.job_id for row in rows if row.is_zombie and row.worker.lease}
-    chips = [
-        Chip(
-            job,
-            place,
-            position,
-            hue="ghost" if job.id in haunted else HUES[place],
-            icon="broken" if job.type == "photo" and queue.payload(job.id) == "broken" else job.type,
-            attempt=job.attempts,
-            is_yours=job.priority == YOURS,
-            can_redrive=place == "dead" and job.redrive_generation < MOST_REDRIVES,
-        )
-        for place, jobs in places.items()
-        for position, job in enumerate(jobs)
-        if job
-    ]
+
     return {
         "world": world,
         "now": world.clock.now(),
@@ -114,11 +120,35 @@ def picture_of(world: World) -> dict[str, Any]:
         "has_crowd": len(ready) > FULL_LINE,
         "is_flooded": len(ready) >= BACKLOG_JOBS and world.jobs_a_second > 1 and not world.turns_jobs_away(),
         "rows": rows,
-        # Always in the same order: an element that keeps its place in the page can glide.
-        "chips": sorted(chips, key=lambda chip: chip.job.id),
+        "chips": chips_of(queue, places, rows),
         "troubles": TROUBLES,
         "times": {"tick": TICK, "lease": LEASE},
     }
+
+
+def chips_of(queue: JobQueue, places: dict[str, Iterable[JobView | None]], rows: list[Row]) -> list[Chip]:
+    """Return a chip for each job in these places. None stands for a position that stays empty."""
+    held_by_zombies = {row.worker.lease.job_id for row in rows if row.is_zombie and row.worker.lease}
+    chips = []
+    for place, jobs in places.items():
+        for position, job in enumerate(jobs):
+            if job is None:
+                continue
+            is_broken = job.type == "photo" and queue.payload(job.id) == "broken"
+            chip = Chip(
+                job,
+                place,
+                position,
+                hue="ghost" if job.id in held_by_zombies else PLACE_HUES[place],
+                icon="broken" if is_broken else job.type,
+                attempt=job.attempts,
+                is_yours=job.priority == YOURS,
+                can_redrive=place == "dead" and job.redrive_generation < MOST_REDRIVES,
+            )
+            chips.append(chip)
+
+    # Always in the same order: an element that keeps its place in the page can glide.
+    return sorted(chips, key=lambda chip: chip.job.id)
 
 
 def not_ready(world: World) -> list[JobView]:

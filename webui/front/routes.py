@@ -22,7 +22,8 @@ from webui.front.world import UnknownMoveError, World
 
 front = Blueprint("front", __name__)
 
-COOKIE, A_YEAR = "world", 365 * 86_400
+COOKIE = "world"
+A_YEAR = 365 * 86_400
 
 
 @front.get("/")
@@ -32,13 +33,17 @@ def page() -> str:
 
     A lesson frames the bare page, which always shows a new world. So does the address `?world=new`.
     """
-    asked, is_bare = request.args.get("world", ""), request.endpoint == "front.bare_page"
+    asked = request.args.get("world", "")
+    is_bare = request.endpoint == "front.bare_page"
     cookie = "" if is_bare or asked == "new" else request.cookies.get(COOKIE, "")
     last_played, _, cards = cookie.partition(":")
+
     name = world_name(asked or last_played)
     known = visitors().find(name)
     world = known or World(cards)  # a new one isn't kept: a GET creates nothing
-    name = name if known or asked else ""
+    if not known and not asked:  # only the cookie remembers it, so the visitor just starts afresh
+        name = ""
+
     with world.lock:
         return render_template(
             "front/page.html",
@@ -54,24 +59,28 @@ def page() -> str:
 @front.post("/play/moves")
 def move() -> Response:
     """Make a move in the visitor's world, and return the new picture. The first move creates the world."""
-    asked, is_bare = world_name(request.form.get("world", "")), "bare" in request.form
-    name, known = asked or token_hex(8), visitors().find(asked)
+    asked = world_name(request.form.get("world", ""))
+    is_bare = "bare" in request.form
+    name = asked or token_hex(8)
+    known = visitors().find(asked)
     world = known or World(request.form.get("cards", ""))
     address = url_for("front.bare_page" if is_bare else "front.page", world=name)
+
     with world.lock:
         play(world, request.form.get("move", ""))
         if asked and not known:
             world.discoveries.tell("forgotten")
         visitors().keep(name, world)
+
         if is_fragment_wanted():
             picture = render_template("front/world.html", name=name, is_bare=is_bare, **picture_of(world))
-            # The address names the new world, so that Reload and Back find it.
-            response = Response(
-                picture, mimetype="text/html", headers={} if asked else {"HX-Replace-Url": address}
-            )
+            response = Response(picture, mimetype="text/html")
+            if not asked:  # the address names the new world, so that Reload and Back find it
+                response.headers["HX-Replace-Url"] = address
         else:
             response = redirect(address, 303)
         cookie = f"{name}:{world.discoveries.cards}"
+
     if not is_bare and cookie != request.cookies.get(COOKIE):
         response.set_cookie(
             COOKIE, cookie, A_YEAR, path=f"{request.script_root}/", httponly=True, samesite="Lax"

@@ -10,9 +10,12 @@ from webui.front.bank import Bank, BankDownError
 
 # All times are milliseconds on the world's own clock.
 TICK = 200
-LEASE, SHORT_LEASE, HEARTBEAT = 5000, 1600, 400
+LEASE = 5000
+SHORT_LEASE = 1600  # with heartbeats
+HEARTBEAT = 400
 WORK = {"mail": 1800, "photo": 2800, "invoice": 2800}
-FAILS_AFTER, PAYS_AFTER = 600, 2200
+FAILS_AFTER = 600  # of work, a broken payload or a bank that is down shows
+PAYS_AFTER = 2200  # of work, an invoice is paid
 
 Mood = Literal["idle", "failed", "refused", "starting"]
 
@@ -46,7 +49,7 @@ class Worker:
     state: Literal["awake", "frozen", "crashed"] = "awake"
     lease: Lease | None = None  # the job that it thinks it holds
     refused: Lease | None = None  # the lease whose token the queue has just refused
-    worked: int = 0
+    worked: int = 0  # on its current job
     has_heartbeat: bool = False
     mood: Mood = "idle"  # its face while it holds no job
     polls_at: int = 0
@@ -65,7 +68,8 @@ class Worker:
         """Ask the queue for a job. With heartbeats, a short lease is enough."""
         self.has_heartbeat = Cure.HEARTBEATS in self.cures
         self.lease = self.queue.poll(self.name, SHORT_LEASE if self.has_heartbeat else LEASE)
-        self.mood, self.refused = "idle", None
+        self.mood = "idle"
+        self.refused = None
 
     def carry_on(self, lease: Lease) -> None:
         """Go on with the job. The worker learns that it has lost the job only when the queue refuses a call."""
@@ -73,7 +77,7 @@ class Worker:
             self.work(lease)
         except (StaleTokenError, UnknownJobError) as refusal:
             self.on_refusal(lease, refusal)
-            self.drop_job("refused", 4000)  # long enough to read why
+            self.drop_job("refused", pause=4000)  # long enough to read why
             self.refused = lease
 
     def work(self, lease: Lease) -> None:
@@ -85,16 +89,16 @@ class Worker:
             self.handle(lease)
         except BrokenJobError as error:
             self.queue.fail(lease.job_id, lease.token, error, permanent=Cure.FAIL_FAST in self.cures)
-            self.drop_job("failed", 400)
+            self.drop_job("failed", pause=400)
         except BankDownError as error:
             if Cure.BREAKER in self.cures:
                 self.queue.pause("invoice")
             self.queue.fail(lease.job_id, lease.token, error)
-            self.drop_job("failed", 400)
+            self.drop_job("failed", pause=400)
         else:
             if self.worked >= WORK[lease.type]:
                 self.queue.complete(lease.job_id, lease.token)
-                self.drop_job("idle", 0)
+                self.drop_job("idle", pause=0)
 
     def handle(self, lease: Lease) -> None:
         """Do the job itself. The payment comes before the report, and anything can happen between the two."""
@@ -108,8 +112,10 @@ class Worker:
 
     def drop_job(self, mood: Mood, pause: int) -> None:
         """Forget the job, and poll again after a pause."""
-        self.lease, self.worked = None, 0
-        self.mood, self.polls_at = mood, self.clock.now() + pause
+        self.lease = None
+        self.worked = 0
+        self.mood = mood
+        self.polls_at = self.clock.now() + pause
 
     def freeze(self) -> None:
         """Freeze the worker in the middle of its job. It still thinks that it holds the lease."""
@@ -117,10 +123,11 @@ class Worker:
 
     def crash(self) -> None:
         """Crash the worker, which forgets its job. Once restarted, it polls after that lease has expired."""
-        self.state, self.refused = "crashed", None
+        self.state = "crashed"
+        self.refused = None
         if self.lease:
             self.crashed_at = self.clock.now()
-            self.drop_job("starting", self.lease.lease_until - self.crashed_at)
+            self.drop_job("starting", pause=self.lease.lease_until - self.crashed_at)
 
     @property
     def holds_unpaid_invoice(self) -> bool:

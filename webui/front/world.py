@@ -14,13 +14,16 @@ from webui.front.discoveries import TROUBLES, YOURS, Discoveries
 from webui.front.workers import TICK, Cure, Worker
 
 POLICY = RetryPolicy(max_attempts=3, base_backoff_millis=800, max_backoff_millis=5000)
-ARRIVALS = [("photo", "broken"), *[(type, "fine") for type in ("invoice", "mail", "invoice", "photo")] * 8]
-FULL_LINE = 7
+_FINE_JOBS = [("invoice", "fine"), ("mail", "fine"), ("invoice", "fine"), ("photo", "fine")]
+ARRIVALS = [("photo", "broken"), *_FINE_JOBS * 8]  # the producer's types and payloads, over and over
+FULL_LINE = 7  # so many ready jobs fit on the page's rail, and backpressure lets no more in
 OPENS_AT = 25_000
 MOST_TICKS_AT_ONCE = 10
 
 # A world runs for as long as its page is open, so everything in it has a bound.
-MOST_PENDING, MOST_KEPT, MOST_REDRIVES = 200, 99, 20
+MOST_PENDING = 200
+MOST_KEPT = 99
+MOST_REDRIVES = 20
 
 
 class UnknownMoveError(ValueError):
@@ -45,21 +48,27 @@ class World:
         self.queue = SwitchableQueue(
             self.clock, POLICY, limits=Limits(max_queued=MOST_PENDING), keep_finished=MOST_KEPT
         )
+
         self.cures = {Cure.TOKEN}
         self.workers: dict[str, Worker] = {}
         self.discoveries = Discoveries(self.queue, self.clock, self.workers)
         self.discoveries.unlock(cards)
         self.queue.subscribe(self.discoveries.on_event)
+
         # For each kind of event, the ids of the latest jobs. The picture finds those that just ended here.
         self.latest = defaultdict[EventKind, deque[str]](lambda: deque(maxlen=9))
         self.queue.subscribe(lambda event: self.latest[event.kind].appendleft(event.job_id or ""))
+
         self.bank = Bank(self.discoveries.on_repeat)
         for name in "ABC":
             self.workers[name] = Worker(
                 name, self.queue, self.clock, self.bank, self.cures, self.discoveries.on_refusal
             )
+
         self.arrivals = cycle(ARRIVALS)
-        self.jobs_a_second, self.jobs_due, self.turned_away = 1, 4.0, 0
+        self.jobs_a_second = 1
+        self.jobs_due = 4.0
+        self.turned_away = 0
         self.is_paused = False
         self.caught_up_at: int | None = None  # in real time
         while self.clock.now() < OPENS_AT:  # the visitor walks in on a busy day
@@ -143,7 +152,7 @@ class World:
 
     # -- buttons -----------------------------------------------------------------------------------------
 
-    def play(self, move: str) -> None:  # noqa: PLR0912 - a case for each button
+    def play(self, move: str) -> None:
         """Make a move, such as "freeze A". It's the value of the button that was pressed."""
         self.discoveries.spotlight = ""
         match move.split():
@@ -152,30 +161,50 @@ class World:
             case ["wake" | "restart", name] if name in self.workers:
                 self.wake(self.workers[name])
             case ["submit", "fine" | "broken" as payload]:
-                has_room = self.submit("invoice" if payload == "fine" else "photo", payload, YOURS)
-                if payload == "broken" or not has_room:
-                    self.discoveries.tell("broken" if has_room else "full", jobs=MOST_PENDING)
+                self.submit_for_visitor(payload)
             case ["rate", "0" | "1" | "5" as rate]:
                 self.jobs_a_second = int(rate)
                 self.discoveries.expects_backlog = self.jobs_a_second > 1
             case ["bank", "on" | "off" as state]:
-                self.bank.is_up = state == "on"
-                self.bank.missed_calls = self.discoveries.failed_retries = 0
+                self.switch_bank(is_up=state == "on")
             case ["redrive", job_id]:
                 self.redrive(job_id)
             case ["cancel"]:
-                for job in self.queue.list_jobs(status="PENDING", limit=1000):
-                    self.queue.cancel(job.id)
+                self.cancel_pending()
             case ["cure", trouble, "on" | "off" as state] if trouble in TROUBLES:
                 self.switch(TROUBLES[trouble].cure, is_on=state == "on")
                 self.discoveries.tell("switched", trouble=trouble)
-            case ["pause" | "play" as verb]:
-                self.is_paused, self.caught_up_at = verb == "pause", None
-            case ["step"]:
-                self.is_paused = True
-                self.run(1000 // TICK)
+            case ["pause" | "play" | "step" as verb]:
+                self.control_clock(verb)
             case _:
                 raise UnknownMoveError(move)
+
+    def control_clock(self, verb: str) -> None:
+        """Pause the clock, let it play, or step it by one second and leave it paused."""
+        self.is_paused = verb != "play"
+        if verb == "step":
+            self.run(1000 // TICK)
+        else:
+            self.caught_up_at = None
+
+    def submit_for_visitor(self, payload: str) -> None:
+        """Submit a fine invoice or a broken photo, ahead of the producer's jobs."""
+        has_room = self.submit("invoice" if payload == "fine" else "photo", payload, YOURS)
+        if not has_room:
+            self.discoveries.tell("full", jobs=MOST_PENDING)
+        elif payload == "broken":
+            self.discoveries.tell("broken")
+
+    def switch_bank(self, *, is_up: bool) -> None:
+        """Switch the bank on or off, and count failed calls from zero again."""
+        self.bank.is_up = is_up
+        self.bank.missed_calls = 0
+        self.discoveries.failed_retries = 0
+
+    def cancel_pending(self) -> None:
+        """Cancel every pending job."""
+        for job in self.queue.list_jobs(status="PENDING", limit=1000):
+            self.queue.cancel(job.id)
 
     def stop(self, worker: Worker, verb: str) -> None:
         """Freeze or crash a worker."""
@@ -222,4 +251,5 @@ class World:
             self.cures.discard(cure)
         self.queue.check_tokens(is_on=Cure.TOKEN in self.cures)
         if cure is Cure.BACKPRESSURE:
-            self.discoveries.expects_backlog, self.discoveries.longest_line = self.jobs_a_second > 1, 0
+            self.discoveries.expects_backlog = self.jobs_a_second > 1
+            self.discoveries.longest_line = 0

@@ -61,11 +61,9 @@ class Animation:
 
     def is_quiet(self, number: int) -> bool:
         """Return whether a step has only polls that get nothing; stepping passes over it."""
-        beats = [beat for beat in self.steps[number] if beat]
-        only_polls = all(
-            {move["kind"] for move in beat.moves} == {"empty"} and not beat.broken for beat in beats
-        )
-        return self.is_of_recipe and only_polls
+        if not self.is_of_recipe:
+            return False
+        return all(beat.kinds == {"empty"} and not beat.broken for beat in self.steps[number] if beat)
 
     @property
     def workers(self) -> tuple[str, ...]:
@@ -75,7 +73,7 @@ class Animation:
     @property
     def end(self) -> int:
         """The instant of the last step."""
-        return max((beat.at for beat in self.steps[-1] if beat), default=0) if self.steps else 0
+        return self.at(len(self.steps))
 
     def at(self, position: int) -> int:
         """Return the instant reached after `position` steps; 0 before the first step."""
@@ -85,9 +83,14 @@ class Animation:
         """Return how many of the user's interventions were applied in the first `position` steps."""
         return 0 if position == 0 else max(beat.applied for beat in self.steps[position - 1] if beat)
 
+    def beats(self, position: int | None = None, number: int = 0) -> list[Beat]:
+        """Return the beats of queue `number` (0 or 1) in the first `position` steps; by default in all."""
+        beats = (step[number] for step in self.steps[:position])
+        return [beat for beat in beats if beat is not None]
+
     def events(self, position: int) -> tuple[Event, ...]:
         """Return the events that the first queue had logged after `position` steps."""
-        beats = [step[0] for step in self.steps[:position] if step[0] is not None]
+        beats = self.beats(position)
         return self.log.events[: beats[-1].events if beats else 0]
 
     def queue(self, position: int, now: int) -> JobQueue:
@@ -97,15 +100,16 @@ class Animation:
 
     def outages(self, position: int, now: int) -> set[str]:
         """Return the job types that are down after `position` steps; manual switches override the plan."""
-        moves = (move for step in self.steps[:position] if step[0] for move in step[0].moves)
-        planned = {outage.type: True for outage in self.scenario.outages if outage.is_on(now)}
-        switched = {move["type"]: move["kind"] == "down" for move in moves if move["kind"] in {"down", "up"}}
-        return {name for name, is_down in (planned | switched).items() if is_down}
+        states = {outage.type: True for outage in self.scenario.outages if outage.is_on(now)}
+        for beat in self.beats(position):
+            for move in beat.moves:
+                if move["kind"] in {"down", "up"}:
+                    states[move["type"]] = move["kind"] == "down"
+        return {name for name, is_down in states.items() if is_down}
 
     def scene(self, position: int, number: int = 0) -> Scene:
         """Return the `Scene` of queue `number` (0 or 1) after `position` steps."""
-        beats = [step[number] for step in self.steps[:position]]
-        return Scene.after(self.workers, [beat for beat in beats if beat is not None])
+        return Scene.after(self.workers, self.beats(position, number))
 
 
 @lru_cache(maxsize=96)
@@ -116,33 +120,29 @@ def animation_of(recipe: Recipe, beside: Recipe | None = None) -> Animation:
         recipe: the story to play.
         beside: a second recipe to compare with. Without one, a flawed queue is compared with the correct queue.
     """
-    walk = Playback(recipe.at_the_start())
-    world = walk.world
-    others = [world.twin] if world.twin is not None and beside is None else []
-    lists = _played(walk, [world, *others])
+    playback = Playback(recipe.at_the_start())
+    world, scenario = playback.world, recipe.scenario()
+    own_name = "The flawed queue" if scenario.flaw else scenario.title
+
+    names: tuple[str, ...]
     if beside is not None:
         other = Playback(beside.at_the_start())
-        lists += _played(other, [other.world])
-    steps, parts = _paired(lists) if len(lists) > 1 else ([(beat,) for beat in lists[0]], None)
-    scenario = recipe.scenario()
-    asker = Asker(
-        Scene.after([habits.name for habits in scenario.workers], ()),
-        scenario.policy.max_attempts,
-        asks_when=scenario.options.jitter is None,
-    )
-    numbers = [number for number, step in enumerate(steps) if step[0] is not None]
-    asked = asker.questions(lists[0])
-    names = (
-        ("This fork", "The other fork")
-        if beside
-        else ("The flawed queue" if scenario.flaw else scenario.title, "The right queue")
-    )
+        names = ("This fork", "The other fork")
+        runs = _played(playback, [world]) + _played(other, [other.world])
+    elif world.twin is not None:
+        names = (own_name, "The right queue")
+        runs = _played(playback, [world, world.twin])
+    else:
+        names = (own_name,)
+        runs = _played(playback, [world])
+
+    steps = _paired(*runs) if len(runs) > 1 else [(beat,) for beat in runs[0]]
     return Animation(
         scenario,
-        names[: len(lists)],
+        names,
         tuple(steps),
-        parts,
-        {numbers[number]: question for number, question in asked.items()},
+        _first_difference(steps) if len(runs) > 1 else None,
+        _questions(scenario, steps),
         _ending(world),
         world.log,
         is_of_recipe=True,
@@ -150,7 +150,7 @@ def animation_of(recipe: Recipe, beside: Recipe | None = None) -> Animation:
     )
 
 
-def _played(walk: Playback, worlds: Sequence[World]) -> list[list[Beat]]:
+def _played(playback: Playback, worlds: Sequence[World]) -> list[list[Beat]]:
     """Play a story to its end, and return the beats of each world in it."""
     writers = [BeatWriter(WorldSource(world)) for world in worlds]
     readers = [(Pointer(world), Purses(world)) for world in worlds]
@@ -162,22 +162,45 @@ def _played(walk: Playback, worlds: Sequence[World]) -> list[list[Beat]]:
             purses.note(writer.beats)
 
     look(0)
-    while walk.step():
-        look(walk.position[1])
+    while playback.step():
+        _, applied = playback.position
+        look(applied)
     return [finished(writer.beats) for writer in writers]
 
 
-def _paired(lists: Sequence[Sequence[Beat]]) -> tuple[list[Step], int | None]:
-    """Align two queues' beats into steps; return the steps and the index of the first that differs."""
-    by_instant = [{at: list(beats) for at, beats in groupby(one, key=lambda beat: beat.at)} for one in lists]
-    steps = list[Step]()
-    for at in sorted({at for beats in by_instant for at in beats}):
-        here, there = (beats.get(at, []) for beats in by_instant)
+def _questions(scenario: Scenario, steps: Sequence[Step]) -> dict[int, Question]:
+    """Return the questions about the first queue, by the index of the step that answers each."""
+    empty_stage = Scene.after([habits.name for habits in scenario.workers], ())
+    asker = Asker(empty_stage, scenario.policy.max_attempts, asks_when=scenario.options.jitter is None)
+
+    # The asker counts the first queue's beats, and the other queue can have steps of its own between them.
+    beats = {index: step[0] for index, step in enumerate(steps) if step[0] is not None}
+    indexes = list(beats)
+    return {indexes[number]: question for number, question in asker.questions(list(beats.values())).items()}
+
+
+def _paired(own: Sequence[Beat], other: Sequence[Beat]) -> list[Step]:
+    """Align two queues' beats into steps. Within an instant, beats with the same action share a step."""
+    own_at, other_at = _by_instant(own), _by_instant(other)
+    steps: list[Step] = []
+    for at in sorted(own_at.keys() | other_at.keys()):
+        here, there = own_at.get(at, []), other_at.get(at, [])
         matcher = SequenceMatcher(None, [*map(_action, here)], [*map(_action, there)], autojunk=False)
         for _, first, last, other_first, other_last in matcher.get_opcodes():
             steps += zip_longest(here[first:last], there[other_first:other_last])
-    alike = (here and there and _narrated(here) == _narrated(there) for here, there in steps)
-    return steps, next((number for number, same in enumerate(alike) if not same), None)
+    return steps
+
+
+def _by_instant(beats: Sequence[Beat]) -> dict[int, list[Beat]]:
+    return {at: list(together) for at, together in groupby(beats, key=lambda beat: beat.at)}
+
+
+def _first_difference(steps: Sequence[Step]) -> int | None:
+    """Return the index of the first step in which two queues differ; None if none does."""
+    for index, (here, there) in enumerate(steps):
+        if here is None or there is None or _narrated(here) != _narrated(there):
+            return index
+    return None
 
 
 def _narrated(beat: Beat) -> list[dict[str, object]]:

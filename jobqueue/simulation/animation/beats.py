@@ -16,8 +16,10 @@ from jobqueue.simulation.narration import OPERATOR, PRODUCER, QUEUE, Rule, Sente
 from jobqueue.simulation.units import seconds
 
 _TOGETHER = frozenset({"submit", "due", "empty"})
-_FOLLOWS = frozenset({"rest", "dead"})
+"""Several moves of one of these kinds share a beat."""
 _ENDS = frozenset({"expire", "fail", "release"})
+_FOLLOWS = frozenset({"rest", "dead"})
+"""What the queue does with a job after one of `_ENDS`, in the same beat."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,6 +52,11 @@ class Beat:
     slots: tuple[int, ...] = ()
     credit: tuple[tuple[str, int], ...] | None = None
 
+    @property
+    def kinds(self) -> set[str]:
+        """The kinds of its moves."""
+        return {move["kind"] for move in self.moves}
+
 
 @dataclass(slots=True)
 class BeatWriter:
@@ -57,13 +64,15 @@ class BeatWriter:
 
     source: Source
     beats: list[Beat] = field(default_factory=list)
+    # How many of each the beats already cover.
     _entries: int = 0
     _polls: int = 0
     _violations: int = 0
     _events: int = 0
+    # By job id: when a waiting job becomes ready, and the band that a ready job counts in.
     _due: dict[str, int] = field(default_factory=dict)
     _bands: dict[str, str] = field(default_factory=dict)
-    _applied: int = 0
+    _applied: int = 0  # the interventions at the last look
 
     def look(self, applied: int = 0) -> None:
         """Append beats for everything that has happened in the source since the last call.
@@ -71,15 +80,20 @@ class BeatWriter:
         Args:
             applied: how many interventions have been made.
         """
-        first, now = len(self.beats), self.source.now()
+        first = len(self.beats)
+        now = self.source.now()
         self._note_due(now, self._applied)  # by itself, and so before what somebody did now
-        entries, polls = self.source.since(self._entries), self.source.empty_polls()[self._polls :]
+
+        # Each series of empty polls knows after how many entries it began.
+        entries = self.source.since(self._entries)
+        polls = self.source.empty_polls()[self._polls :]
         for number, entry in enumerate(entries, self._entries):
             self._note_polls([run for run in polls if run.after == number], applied)
             self._note_entry(entry, now, applied)
         self._entries += len(entries)
         self._note_polls([run for run in polls if run.after >= self._entries], applied)
         self._polls += len(polls)
+
         self._note_ages(now, applied)
         self._note_violations(now, applied, first)
         self._note_line(first)
@@ -90,7 +104,7 @@ class BeatWriter:
     def _note_due(self, now: int, applied: int) -> None:
         """Add a beat for each instant at which waiting jobs became ready; the queue logs no such event."""
         for at in sorted({at for at in self._due.values() if at <= now}):
-            ready = [job_id for job_id, due in self._due.items() if due == at]
+            ready = [job_id for job_id, due_at in self._due.items() if due_at == at]
             for job_id in ready:
                 del self._due[job_id]
             moves = tuple({"kind": "due", "job": job_id} for job_id in ready)
@@ -98,30 +112,42 @@ class BeatWriter:
             self._add(Beat(shown, applied, moves, due(ready)))
 
     def _note_entry(self, entry: Entry, now: int, applied: int) -> None:
-        move, sentence = move_of(entry), self.source.sentence(entry)
+        """Add an event or a note to the last beat if it belongs there, or else as a new beat."""
+        move = move_of(entry)
+        sentence = self.source.sentence(entry)
         if isinstance(entry, Event):
             self._events = entry.seq
+
         if move["kind"] == "lease":
-            work = self.source.work_millis(move["worker"], move["job"], move.pop("generation"))
-            move |= {} if work is None else {"work": work}
-            move |= {"aged": band} if (band := self.source.aged(move["job"])) else {}
-            move |= {"at": entry.at} if entry.at < now else {}  # a mission's move can be a whole job
-        elif move["kind"] == "expire" and entry.at < now:  # it happened on time, and shows only now
+            self._describe_attempt(move)
+        # A mission's move can be a whole job, and an expiry happens on time but can show only later.
+        if move["kind"] in {"lease", "expire"} and entry.at < now:
             move["at"] = entry.at
+        if move["kind"] == "expire" and entry.at < now:
             dated = sentence.text.replace(" expires:", f" expired at {seconds(entry.at)}:")
             sentence = replace(sentence, text=dated)
         self._follow(move)
-        last = self.beats[-1] if self.beats else None
-        if move["kind"] in {"done", "refuse"} and last is not None and last.at == now:
+
+        last = self.beats[-1] if self.beats and self.beats[-1].at == now else None
+        if last and move["kind"] in {"done", "refuse"}:
             move |= _reporter(move, last)
-        if last is None or (last.at, last.applied) != (now, applied) or not _belongs(move, last.moves):
-            self._add(Beat(now, applied, (move,), _closed(spoken(sentence)), sentence.rule, _mark(move)))
-            return
-        moves = (*last.moves, move)
-        text = _submits(moves) if move["kind"] == "submit" else f"{last.text} {_closed(spoken(sentence))}"
-        self.beats[-1] = replace(
-            last, moves=moves, text=text, mark=_mark(move) or last.mark, events=self._events
-        )
+
+        text = _closed(spoken(sentence))
+        if last and last.applied == applied and _belongs(move, last.moves):
+            moves = (*last.moves, move)
+            text = _submits(moves) if move["kind"] == "submit" else f"{last.text} {text}"
+            mark = _mark(move) or last.mark
+            self.beats[-1] = replace(last, moves=moves, text=text, mark=mark, events=self._events)
+        else:
+            self._add(Beat(now, applied, (move,), text, sentence.rule, _mark(move)))
+
+    def _describe_attempt(self, lease: Move) -> None:
+        """Add to a hand-out how long its work takes, and the band that aging has moved its job to."""
+        work = self.source.work_millis(lease["worker"], lease["job"], lease.pop("generation"))
+        if work is not None:
+            lease["work"] = work
+        if band := self.source.aged(lease["job"]):
+            lease["aged"] = band
 
     def _follow(self, move: Move) -> None:
         """Track the instant at which a delayed, retried or redriven job becomes ready."""
@@ -133,17 +159,9 @@ class BeatWriter:
     def _note_polls(self, runs: Sequence[EmptyPolls], applied: int) -> None:
         for at, why in sorted({(run.at, run.why) for run in runs}):
             together = [run for run in runs if (run.at, run.why) == (at, why)]
-            one, every = len(together) == 1, {run.every for run in together}
-            polls = "polls and gets" if one else "poll and get"
-            again = (
-                f" {'It polls' if one else 'They poll'} again every {seconds(min(every))}."
-                if len(every) == 1
-                else ""
-            )
-            text = f"{listed([run.worker for run in together])} {polls} nothing: {why}.{again}"
             made = applied if at == self.source.now() else self._applied
             # The runs themselves are kept: how long they last is known only later.
-            self._add(Beat(at, made, tuple(_Polls(run) for run in together), text))
+            self._add(Beat(at, made, tuple(_Polls(run) for run in together), _got_nothing(together, why)))
 
     def _note_ages(self, now: int, applied: int) -> None:
         """Add a beat for each ready job that aging has moved up a band."""
@@ -161,7 +179,8 @@ class BeatWriter:
         self._violations += len(new)
         for found in new:
             sentence = in_stage_words(found.sentence)
-            broken, number = (found.invariant.name, sentence), self._breaker(found, first)
+            broken = (found.invariant.name, sentence)
+            number = self._breaker(found, first)
             if number is None:
                 self._add(Beat(now, applied, (), f"{_capital(sentence)}.", mark="broken", broken=(broken,)))
             else:
@@ -169,6 +188,7 @@ class BeatWriter:
                 self.beats[number] = replace(beat, rule=None, mark="broken", broken=(*beat.broken, broken))
 
     def _breaker(self, found: Violation, first: int) -> int | None:
+        """Return the number of the new beat whose event caused a violation; None if no event did."""
         if found.invariant.judge is None:
             return None
         numbers = range(first, len(self.beats))
@@ -200,12 +220,11 @@ class _Polls(dict[str, object]):
 
 def finished(beats: Iterable[Beat]) -> list[Beat]:
     """Return a finished story's beats, with the final end time filled into each series of empty polls."""
-    return [
-        replace(beat, moves=tuple(empty_move(m.run) if isinstance(m, _Polls) else m for m in beat.moves))
-        if any(isinstance(move, _Polls) for move in beat.moves)
-        else beat
-        for beat in beats
-    ]
+    return [replace(beat, moves=tuple(map(_finished_move, beat.moves))) for beat in beats]
+
+
+def _finished_move(move: Move) -> Move:
+    return empty_move(move.run) if isinstance(move, _Polls) else move
 
 
 # -- words -----------------------------------------------------------------------------------------------
@@ -254,10 +273,24 @@ def _reporter(report: Move, before: Beat) -> Move:
 
 def _belongs(move: Move, before: Sequence[Move]) -> bool:
     """Return whether a move joins the beat whose moves are `before`, instead of starting a new beat."""
-    kind, last = str(move["kind"]), before[-1] if before else {"kind": ""}
+    if not before:
+        return False
+    kind, last = str(move["kind"]), before[-1]
     if kind in _TOGETHER:
         return kind == last["kind"]
     return kind in _FOLLOWS and last["kind"] in _ENDS and bool(last.get("job") == move.get("job"))
+
+
+def _got_nothing(runs: Sequence[EmptyPolls], why: str) -> str:
+    """Return the empty polls of one or several workers in a sentence or two."""
+    is_alone = len(runs) == 1
+    workers = listed([run.worker for run in runs])
+    text = f"{workers} {'polls and gets' if is_alone else 'poll and get'} nothing: {why}."
+
+    intervals = {run.every for run in runs}
+    if len(intervals) == 1:
+        text += f" {'It polls' if is_alone else 'They poll'} again every {seconds(intervals.pop())}."
+    return text
 
 
 def _submits(moves: Sequence[Move]) -> str:
@@ -269,6 +302,7 @@ def _submits(moves: Sequence[Move]) -> str:
 
 
 def _mark(move: Move) -> str:
+    """Return the label of a move that is worth finding again; "" for any other."""
     who = move.get("worker", "")
     match move["kind"]:
         case "freeze":

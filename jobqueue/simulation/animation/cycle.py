@@ -1,7 +1,9 @@
 """Follows what no event records of a scheduler: the pointer of its band cycle, and its tenants' credit."""
 
 from collections import Counter
+from collections.abc import Iterator
 from dataclasses import dataclass, replace
+from typing import Any
 
 from jobqueue.model import band_of
 from jobqueue.scheduling import DeficitRoundRobin, WeightedBands
@@ -20,12 +22,18 @@ def cycle_of(scenario: Scenario) -> str:
     scheduler = scenario.options.scheduler
     if not isinstance(scheduler, WeightedBands) or scheduler.aging_millis is not None:
         return ""
-    return scheduler.cycle if len(set(scheduler.cycle)) > 1 and len(scheduler.cycle) <= LONGEST_DRAWN else ""
+    has_several_bands = len(set(scheduler.cycle)) > 1
+    return scheduler.cycle if has_several_bands and len(scheduler.cycle) <= LONGEST_DRAWN else ""
 
 
 def has_credit(scenario: Scenario) -> bool:
     """Return whether the scenario shares turns among tenants by deficit round robin."""
     return isinstance(getattr(scenario.options.scheduler, "tenants", None), DeficitRoundRobin)
+
+
+def _turns_of(world: World) -> Any:
+    """Return what the queue's scheduler would save: its slot in the cycle, and each band's tenants' turns."""
+    return world.queue._store.schedule._turns.save()  # type: ignore[attr-defined]  # noqa: SLF001
 
 
 @dataclass(slots=True)
@@ -38,17 +46,26 @@ class Purses:
 
     def note(self, beats: list[Beat]) -> None:
         """If the credit has changed, store it in the last new beat with a hand-out, or else the last beat."""
-        new, self._seen = range(self._seen, len(beats)), len(beats)
+        new = range(self._seen, len(beats))
+        self._seen = len(beats)
         if not new or not has_credit(self.world.scenario):
             return
-        bands = self.world.queue._store.schedule._turns.save()[1]  # type: ignore[attr-defined]  # noqa: SLF001
-        saved = Counter[str]()
-        for position in bands.values():
-            saved.update(position[1] if isinstance(position, tuple) else {})  # a flawed queue can keep none
-        if (credit := tuple(sorted(saved.items()))) != self._credit:
-            leases = [number for number in new if any(move["kind"] == "lease" for move in beats[number].moves)]
-            number = (leases or new)[-1]
-            beats[number], self._credit = replace(beats[number], credit=credit), credit
+
+        credit = self._credit_now()
+        if credit != self._credit:
+            leases = [number for number in new if "lease" in beats[number].kinds]
+            number = leases[-1] if leases else new[-1]
+            beats[number] = replace(beats[number], credit=credit)
+            self._credit = credit
+
+    def _credit_now(self) -> tuple[tuple[str, int], ...]:
+        """Return each tenant's credit, summed over the bands."""
+        _, turns_by_band = _turns_of(self.world)
+        total = Counter[str]()
+        for turns in turns_by_band.values():
+            if isinstance(turns, tuple):  # a flawed queue can keep no credit
+                total.update(turns[1])
+        return tuple(sorted(total.items()))
 
 
 @dataclass(slots=True)
@@ -64,19 +81,26 @@ class Pointer:
         cycle = cycle_of(self.world.scenario)
         if not cycle:
             return
-        after = self.world.queue._store.schedule._turns.save()[0]  # type: ignore[attr-defined]  # noqa: SLF001
-        leases = [
-            (number, band)
-            for number in range(self._seen, len(beats))
-            for move in beats[number].moves
-            if move["kind"] == "lease"
-            and (band := band_of(self.world.queue.view(move["job"]).priority)) in cycle
-        ]
+
+        after, _ = _turns_of(self.world)
+        leases = [(number, band) for number, band in self._new_hand_outs(beats) if band in cycle]
         for number, band in leases:
             ahead = [(self._slot + step) % len(cycle) for step in range(len(cycle))]
-            # Of several hand-outs at one stop, the pointer shows only the last one.
-            is_last = number == leases[-1][0]
-            taken = (after - 1) % len(cycle) if is_last else next(slot for slot in ahead if cycle[slot] == band)
+            # The queue's pointer tells only where the last of several hand-outs was.
+            last_number, _ = leases[-1]
+            if number == last_number:
+                taken = (after - 1) % len(cycle)
+            else:
+                taken = next(slot for slot in ahead if cycle[slot] == band)
             beats[number] = replace(beats[number], slots=tuple(ahead[: ahead.index(taken) + 1]))
             self._slot = (taken + 1) % len(cycle)
-        self._slot, self._seen = after, len(beats)
+
+        self._slot = after
+        self._seen = len(beats)
+
+    def _new_hand_outs(self, beats: list[Beat]) -> Iterator[tuple[int, str]]:
+        """Yield the beat's number and the job's band for each hand-out since the last call."""
+        for number in range(self._seen, len(beats)):
+            for move in beats[number].moves:
+                if move["kind"] == "lease":
+                    yield number, band_of(self.world.queue.view(move["job"]).priority)

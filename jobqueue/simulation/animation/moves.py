@@ -55,6 +55,7 @@ def move_of(entry: Entry) -> Move:
     """
     kind = _KINDS[entry.kind]
     if isinstance(entry, Note):
+        # An outage's note has the job type in place of a worker.
         who = {"type": entry.worker} if kind in {"down", "up"} else {"worker": entry.worker}
         return _without_none(kind=kind, **who, job=entry.job_id, times=entry.times if entry.times > 1 else None)
     return _without_none(kind=kind, job=entry.job_id, worker=entry.worker_id, **_details(kind, entry))
@@ -69,12 +70,11 @@ def _details(kind: str, event: Event) -> Move:  # noqa: PLR0911 - one return for
     detail = event.detail
     match kind:
         case "submit":
-            run_at, tenant = detail["run_at_millis"], detail["tenant"]
             return {
                 "type": detail["type"],
-                "until": run_at if run_at is not None and run_at > event.at else None,
+                "until": _if_later(detail["run_at_millis"], event),
                 "band": band_of(detail["priority"]),
-                "tenant": tenant if tenant != "default" else None,
+                "tenant": detail["tenant"] if detail["tenant"] != "default" else None,
                 "cost": detail["cost"] if detail.get("cost", 1) != 1 else None,
                 "deadline": detail.get("deadline_millis"),
             }
@@ -88,9 +88,9 @@ def _details(kind: str, event: Event) -> Move:  # noqa: PLR0911 - one return for
         case "renew":
             return {"token": token_of(str(event.job_id), event.generation), "until": detail["lease_until"]}
         case "rest":
-            return {"until": detail["run_at"] if detail["run_at"] > event.at else None}
+            return {"until": _if_later(detail["run_at"], event)}
         case "redrive":
-            until = detail["run_at"] if detail["run_at"] > event.at else None
+            until = _if_later(detail["run_at"], event)
             return {"until": until, "attempt": event.attempt or None}  # a flawed queue keeps the old attempts
         case "dead":
             return {"reason": detail.get("reason")}
@@ -101,6 +101,11 @@ def _details(kind: str, event: Event) -> Move:  # noqa: PLR0911 - one return for
         case "done" | "fail":
             return {"token": detail.get("token", token_of(str(event.job_id), event.generation))}
     return {}
+
+
+def _if_later(at: int | None, event: Event) -> int | None:
+    """Return an instant if it's after the event, so that the job has to wait for it; else None."""
+    return at if at is not None and at > event.at else None
 
 
 def _without_none(**values: Any) -> Move:
@@ -180,9 +185,9 @@ class WorldSource:
     def work_millis(self, worker: str, job_id: str, generation: int) -> int | None:
         """Return how long an attempt takes in this world."""
         known = self.world.workers.get(worker)
-        return (
-            None if known is None else known.work_millis(job_id, self.world.queue.view(job_id).type, generation)
-        )
+        if known is None:
+            return None
+        return known.work_millis(job_id, self.world.queue.view(job_id).type, generation)
 
     def next_up(self) -> list[str]:
         """Return the first ready jobs in the order of hand-out, as the queue says."""
@@ -190,7 +195,8 @@ class WorldSource:
 
     def bands(self) -> Iterable[tuple[str, str, int]]:
         """Yield (id, effective band, milliseconds ready) for each ready job; nothing without aging."""
-        scheduler, now = self.world.scenario.options.scheduler, self.world.now()
+        scheduler = self.world.scenario.options.scheduler
+        now = self.world.now()
         if isinstance(scheduler, StrictPriority) or scheduler.aging_millis is None:
             return
         for job in self.world.watch.ledger.ready(now):
@@ -198,6 +204,7 @@ class WorldSource:
 
     def aged(self, job_id: str) -> str | None:
         """Return the band that aging has moved a job to by now; None if the job is in its original band."""
-        job, aging = self.world.watch.ledger.jobs[job_id], self.world.scenario.options.scheduler.aging_millis
+        job = self.world.watch.ledger.jobs[job_id]
+        aging = self.world.scenario.options.scheduler.aging_millis
         band = band_at(job.band, job.ready_since, self.world.now(), aging)
         return band if band != job.band else None

@@ -66,21 +66,29 @@ def place_guide(story: animation.Animation) -> PlacedGuide | None:
     if story.scenario.guide is None or not story.is_of_recipe or story.has_branch:
         return None
     name = story.scenario.name
-    run, original = Run(story.steps), Run(animation.animation_of(Recipe(name)).steps)
-    return placed_guide_of(name) if _seen(run.own + run.twin) == _seen(original.own + original.twin) else None
+    original = animation.animation_of(Recipe(name))
+    return placed_guide_of(name) if _seen(story) == _seen(original) else None
 
 
 @cache
 def placed_guide_of(name: str) -> PlacedGuide:
     """Return the `PlacedGuide` of a scenario or of a knob's variant, played without interventions."""
-    guide, run, story = _guide(name), original_run(name), animation.animation_of(Recipe(name))
+    guide = _guide(name)
+    run = original_run(name)
+    story = animation.animation_of(Recipe(name))
     pins = tuple(_pin(name, caption) for caption in guide.captions)
     end = max((len(story.steps), story.end), (pins[-1].position, pins[-1].at + 1))
     value = guide.answer.number.of(run)
-    decided = tuple(measure.of(run) for measure in guide.answer.decided_by) or (value,)
+    return PlacedGuide(guide, pins, end, as_read(value), _right_option(guide, run))
+
+
+def _right_option(guide: Guide, run: Run) -> int:
+    """Return the index of the option that the run bears out; -1 if there are no options."""
+    if not guide.options:
+        return -1
+    results = tuple(measure.of(run) for measure in guide.answer.decided_by or (guide.answer.number,))
     values = [option.value for option in guide.options]
-    right = values.index(decided if len(decided) > 1 else decided[0]) if values else -1
-    return PlacedGuide(guide, pins, end, as_read(value), right)
+    return values.index(results if len(results) > 1 else results[0])
 
 
 def as_read(value: int | str) -> str:
@@ -91,11 +99,14 @@ def as_read(value: int | str) -> str:
 def _pin(name: str, caption: Caption) -> Pin:
     found = caption.on.one(original_run(name))
     at = found.beat.at - caption.before_millis
-    steps = _paired(name).steps[: found.position]
+
     # A twin that plays below a story adds no steps to it; the right queue below a flawed one does.
+    steps = _paired(name).steps[: found.position]
     beats = [step[0] if _guide(name).beside else step[0] or step[1] for step in steps]
     position = sum(beat is not None and beat.at <= at for beat in beats)
-    return Pin(caption, position, at, tuple(caption.about.split()) or _subjects(found, original_run(name)))
+
+    about = tuple(caption.about.split()) or _subjects(found, original_run(name))
+    return Pin(caption, position, at, about)
 
 
 def _subjects(found: Happening, run: Run) -> tuple[str, ...]:
@@ -104,12 +115,13 @@ def _subjects(found: Happening, run: Run) -> tuple[str, ...]:
     "outside", the receiver, is added if the job's work takes effect or fails at the same instant.
     """
     job, worker = found.move.get("job", ""), found.move.get("worker", "")
-    is_outside = any(
-        each.move["kind"] in {"effect", "fail"} and (each.move["job"], each.beat.at) == (job, found.beat.at)
-        for each in run.own
-    )
     names = (worker, job) if found.move["kind"] in _OF_A_WORKER else (job, worker)
-    return (*filter(None, names), *["outside"] * is_outside)
+    subjects = [name for name in names if name]
+
+    at_once = (happening.move for happening in run.own if happening.beat.at == found.beat.at)
+    if any(move["kind"] in {"effect", "fail"} and move["job"] == job for move in at_once):
+        subjects.append("outside")
+    return tuple(subjects)
 
 
 @cache
@@ -129,9 +141,11 @@ def _guide(name: str) -> Guide:
     return guide
 
 
-def _seen(happenings: list[Happening]) -> list[tuple[object, ...]]:
+def _seen(story: animation.Animation) -> list[tuple[int, dict[str, object]]]:
     """Return (instant, move) pairs for comparing two runs, without the end times of empty polls."""
-    return [
-        (each.beat.at, each.move | {"until": None} if each.move["kind"] == "empty" else each.move)
-        for each in happenings
-    ]
+    run = Run(story.steps)
+    seen = []
+    for happening in run.own + run.twin:
+        move = happening.move
+        seen.append((happening.beat.at, move | {"until": None} if move["kind"] == "empty" else move))
+    return seen

@@ -6,6 +6,7 @@ Only what can be reasoned out is asked. No question repeats, and `_MOST` limits 
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 from jobqueue.simulation.animation.beats import Beat
 from jobqueue.simulation.animation.moves import Move
@@ -14,6 +15,14 @@ from jobqueue.simulation.units import seconds
 
 _MOST = {"pick": 4, "token": 2, "retry": 2, "fate": 1, "again": 1}
 _MOST_OPTIONS = 4
+
+
+class _Sort(NamedTuple):
+    """What a scheduler can tell jobs apart by."""
+
+    band: str
+    tenant: str
+    is_retry: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,8 +49,8 @@ class Asker:
     asks_when: bool = True
     _asked: Counter[str] = field(default_factory=Counter)
     _known: set[Question] = field(default_factory=set)
-    _last: tuple[object, ...] = ()
-    _mixes: set[frozenset[tuple[object, ...]]] = field(default_factory=set)
+    _last_picked: _Sort | None = None
+    _asked_mixes: set[frozenset[_Sort]] = field(default_factory=set)
 
     def questions(self, beats: Sequence[Beat]) -> dict[int, Question]:
         """Return the questions by the number of the beat that answers each."""
@@ -56,6 +65,7 @@ class Asker:
         return found
 
     def _question(self, beats: Sequence[Beat], number: int) -> tuple[str, Question | None]:
+        """Return the kind of question that a beat answers, and the question; None if it answers none."""
         beat = beats[number]
         move, last = beat.moves[0], beat.moves[-1]
         match move["kind"]:
@@ -73,7 +83,8 @@ class Asker:
 
     def _is_late(self, move: Move, at: int) -> bool:
         """Return whether a move is a worker's report after its lease ended, whether accepted or refused."""
-        worker, job = self.scene.workers.get(move.get("worker", "")), self.scene.jobs.get(move.get("job", ""))
+        worker = self.scene.workers.get(move.get("worker", ""))
+        job = self.scene.jobs.get(move.get("job", ""))
         if worker is None or job is None or worker.task.job != job.id:
             return False
         return worker.task.lost or at >= job.lease_until
@@ -83,17 +94,23 @@ class Asker:
         ready = {job.id: job for job in self.scene.jobs.values() if job.state == READY}
         if move["job"] not in ready:
             return None
-        mix = frozenset(_sort_of(job) for job in ready.values())
-        sort, before = _sort_of(ready[move["job"]]), self._last or _sort_of(next(iter(ready.values())))
-        self._last = sort
-        if len(mix) == 1 or (sort == before and mix in self._mixes):
-            return None
-        self._mixes.add(mix)
         ids = list(ready)
-        others = [job_id for job_id in (ids[0], *self.scene.line[1:3], ids[-1], *ids) if job_id in ready]
-        options = sorted(list(dict.fromkeys((move["job"], *others)))[:_MOST_OPTIONS], key=ids.index)
+
+        mix = frozenset(_sort_of(job) for job in ready.values())
+        picked = _sort_of(ready[move["job"]])
+        picked_before = self._last_picked or _sort_of(ready[ids[0]])
+        self._last_picked = picked
+        is_repeat = picked == picked_before and mix in self._asked_mixes
+        if len(mix) == 1 or is_repeat:
+            return None
+        self._asked_mixes.add(mix)
+
+        # The most tempting wrong answers: the oldest job, the next ones in line, and the newest.
+        tempting = [job_id for job_id in (ids[0], *self.scene.line[1:3], ids[-1], *ids) if job_id in ready]
+        distinct = list(dict.fromkeys((move["job"], *tempting)))
+        options = sorted(distinct[:_MOST_OPTIONS], key=ids.index)
         text = f"{move['worker']} polls. Which job does it get?"
-        return Question(text, tuple(map(_named, map(ready.__getitem__, options))), options.index(move["job"]))
+        return Question(text, tuple(_named(ready[job_id]) for job_id in options), options.index(move["job"]))
 
     def _fate(self, move: Move) -> Question | None:
         job = self.scene.jobs[move["job"]]
@@ -101,8 +118,8 @@ class Asker:
         return Question(text, ("It is retried", "It becomes a dead letter"), 1)
 
 
-def _sort_of(job: StagedJob) -> tuple[object, ...]:
-    return job.band, job.tenant, job.attempts > 0
+def _sort_of(job: StagedJob) -> _Sort:
+    return _Sort(job.band, job.tenant, is_retry=job.attempts > 0)
 
 
 def _named(job: StagedJob) -> str:
@@ -115,16 +132,19 @@ def _named(job: StagedJob) -> str:
 def _token(move: Move) -> Question:
     tries = f"{move['worker']} tries to {move.get('asked', 'complete')} {move['job']}"
     text = f"{tries} with token {move.get('token', '')}. What does the queue do?"
-    return Question(text, ("It accepts", "It refuses"), int(move["kind"] == "refuse"))
+    return Question(text, ("It accepts", "It refuses"), 1 if move["kind"] == "refuse" else 0)
 
 
 def _retry(beats: Sequence[Beat], number: int, until: int) -> Question:
     """Return a question on when a backoff ends; wrong options start it at another instant, or omit it."""
     beat = beats[number]
-    move, rest = beat.moves[0], until - beat.at
+    move = beat.moves[0]
     job = move["job"]
-    noticed = next((later.at for later in beats[number + 1 :] if _hands_out(later, job)), beat.at + 2 * rest)
-    instants = dict.fromkeys((until, beat.at, noticed, noticed + rest, beat.at + 2 * rest))
+    rest = until - beat.at
+
+    doubled = beat.at + 2 * rest
+    next_hand_out = next((later.at for later in beats[number + 1 :] if _hands_out(later, job)), doubled)
+    instants = dict.fromkeys((until, beat.at, next_hand_out, next_hand_out + rest, doubled))
     options = sorted(list(instants)[:_MOST_OPTIONS])
     what = f"{move['worker']}'s lease on {job} expires" if move["kind"] == "expire" else f"{job} fails"
     text = f"{what} at {seconds(beat.at)}, and the backoff is {seconds(rest)}. When can {job} be retried?"

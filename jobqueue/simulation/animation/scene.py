@@ -12,15 +12,21 @@ from jobqueue.simulation.animation.beats import Beat
 from jobqueue.simulation.animation.moves import Move
 from jobqueue.simulation.units import seconds
 
-WAITING, READY, RUNNING, SUCCEEDED, DEAD, CANCELLED = (
-    "waiting",
-    "ready",
-    "running",
-    "succeeded",
-    "dead",
-    "cancelled",
-)
-IDLE, WORKING, FROZEN, CRASHED, ZOMBIE = "idle", "working", "frozen", "crashed", "zombie"
+# The states of a job on the stage.
+WAITING = "waiting"
+READY = "ready"
+RUNNING = "running"
+SUCCEEDED = "succeeded"
+DEAD = "dead"
+CANCELLED = "cancelled"
+_STATE_AFTER = {"due": READY, "done": SUCCEEDED, "dead": DEAD, "cancel": CANCELLED}
+
+# The states of a worker.
+IDLE = "idle"
+WORKING = "working"
+FROZEN = "frozen"
+CRASHED = "crashed"
+ZOMBIE = "zombie"
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,7 +104,10 @@ class Scene:
     def play(self, beat: Beat) -> None:
         """Apply one beat's moves to the scene."""
         for move in beat.moves:
-            self._play(move, beat.at)
+            self._move_workers(move)
+            self._move_jobs(move, beat.at)
+            if move["kind"] == "effect":
+                self.effects[move["job"]] = self.effects.get(move["job"], 0) + 1
         self.line = beat.line
 
     def in_state(self, state: str) -> list[StagedJob]:
@@ -121,64 +130,75 @@ class Scene:
         parts.append(f"Done: {done}. Dead letters: {dead}.")
         return " ".join([*parts, f"Work done in the outside world: {sum(self.effects.values())}."])
 
-    def _play(self, move: Move, at: int) -> None:  # noqa: PLR0912 - one branch for each kind of move
-        job, worker = move.get("job", ""), self.workers.get(move.get("worker", ""))
+    # -- what the queue knows ----------------------------------------------------------------------------
+
+    def _move_jobs(self, move: Move, at: int) -> None:
+        """Apply a move to its job."""
+        job = move.get("job", "")
+        due = move.get("until", at)
+        pending = WAITING if due > at else READY
         match move["kind"]:
             case "submit":
-                until, tenant = move.get("until", at), move.get("tenant", "")
-                state = WAITING if until > at else READY
-                self.jobs[job] = StagedJob(job, move["type"], move["band"], tenant, state, until)
-            case "lease":
-                before, token = self.jobs[job], move["token"]
-                if before.state == RUNNING and before.worker != move["worker"]:
-                    self._lose(job)  # a flawed queue gives one job to two workers
-                self._put(
-                    job,
-                    RUNNING,
-                    attempts=move["attempt"],
-                    worker=move["worker"],
-                    token=token,
-                    lease_until=move["until"],
+                self.jobs[job] = StagedJob(
+                    job, move["type"], move["band"], move.get("tenant", ""), pending, due
                 )
-                if worker is not None:
-                    self._worker(worker.name, tasks=(*worker.tasks, StagedTask(job, token)), refused="")
+            case "lease":
+                self._run(move, attempts=move["attempt"])
             case "renew":
-                self._put(job, RUNNING, worker=move["worker"], token=move["token"], lease_until=move["until"])
-                self._mark(job, move["worker"], lost=False)
-            case "due":
-                self._put(job, READY)
+                self._run(move)
             case "age":
                 self.jobs[job] = replace(self.jobs[job], band=move["band"])
-            case "expire":
-                self._lose(job)
-            case "rest" | "redrive":
-                until = move.get("until", at)
-                used = {"attempts": move.get("attempt", 0)} if move["kind"] == "redrive" else {}
-                self._put(job, WAITING if until > at else READY, due=until, worker="", token="", **used)
+            case "rest":
+                self._put(job, pending, due=due, worker="", token="")
+            case "redrive":
+                self._put(job, pending, due=due, worker="", token="", attempts=move.get("attempt", 0))
             case "release":
-                self._drop(job, worker)
                 self._put(job, READY, attempts=self.jobs[job].attempts - 1, worker="", token="")
-            case "done":
-                self._drop(job, worker)
-                self._lose(job)
-                self._put(job, SUCCEEDED, worker="", token="")
-            case "fail" | "lost":
-                self._drop(job, worker)
-            case "dead":
-                self._put(job, DEAD, worker="", token="")
-            case "cancel":
-                self._put(job, CANCELLED)
             case "drop":
                 self.jobs.pop(job, None)
-            case "refuse" if worker is not None and any(task.job == job for task in worker.tasks):
-                self._drop(job, worker)
-                self._worker(worker.name, refused=move.get("token", ""))
-            case "effect":
-                self.effects[job] = self.effects.get(job, 0) + 1
+            case kind if kind in _STATE_AFTER:
+                self._put(job, _STATE_AFTER[kind], worker="", token="")
+
+    def _run(self, lease: Move, **changes: object) -> None:
+        """Record who holds a job, with which token, and until when."""
+        held = {"worker": lease["worker"], "token": lease["token"], "lease_until": lease["until"]}
+        self._put(lease["job"], RUNNING, **held, **changes)
+
+    def _put(self, job: str, state: str, **changes: object) -> None:
+        if job in self.jobs:
+            self.jobs[job] = replace(self.jobs[job], state=state, **changes)  # type: ignore[arg-type]
+
+    # -- what the workers believe ------------------------------------------------------------------------
+
+    def _move_workers(self, move: Move) -> None:
+        """Apply a move to the workers. The jobs must still be as they were before it."""
+        job, name = move.get("job", ""), move.get("worker", "")
+        match move["kind"]:
+            case "lease":
+                self._take(job, name, move["token"])
+            case "renew":
+                self._mark(job, name, lost=False)
+            case "expire":
+                self._lose(job)
+            case "done":
+                self._drop(job, name)
+                self._lose(job)
+            case "release" | "fail" | "lost":
+                self._drop(job, name)
+            case "refuse" if any(task.job == job for task in self._tasks(name)):
+                self._drop(job, name)
+                self._worker(name, refused=move.get("token", ""))
             case "freeze" | "wake":
-                self._worker(move["worker"], frozen=move["kind"] == "freeze")
+                self._worker(name, frozen=move["kind"] == "freeze")
             case "crash" | "restart":
-                self._worker(move["worker"], crashed=move["kind"] == "crash", frozen=False, tasks=())
+                self._worker(name, crashed=move["kind"] == "crash", frozen=False, tasks=())
+
+    def _take(self, job: str, name: str, token: str) -> None:
+        """Add a job to a worker's tasks."""
+        before = self.jobs[job]
+        if before.state == RUNNING and before.worker != name:
+            self._lose(job)  # a flawed queue gives one job to two workers
+        self._worker(name, tasks=(*self._tasks(name), StagedTask(job, token)), refused="")
 
     def _lose(self, job: str) -> None:
         """Mark a job as lost for every worker that still works on it, which makes those workers zombies."""
@@ -186,17 +206,15 @@ class Scene:
             self._mark(job, name, lost=True)
 
     def _mark(self, job: str, name: str, *, lost: bool) -> None:
-        tasks = self.workers[name].tasks if name in self.workers else ()
-        self._worker(name, tasks=tuple(replace(one, lost=lost) if one.job == job else one for one in tasks))
+        tasks = (replace(task, lost=lost) if task.job == job else task for task in self._tasks(name))
+        self._worker(name, tasks=tuple(tasks))
 
-    def _drop(self, job: str, worker: StagedWorker | None) -> None:
+    def _drop(self, job: str, name: str) -> None:
         """Remove a job from a worker's tasks."""
-        if worker is not None:
-            self._worker(worker.name, tasks=tuple(task for task in worker.tasks if task.job != job))
+        self._worker(name, tasks=tuple(task for task in self._tasks(name) if task.job != job))
 
-    def _put(self, job: str, state: str, **changes: object) -> None:
-        if job in self.jobs:
-            self.jobs[job] = replace(self.jobs[job], state=state, **changes)  # type: ignore[arg-type]
+    def _tasks(self, name: str) -> tuple[StagedTask, ...]:
+        return self.workers[name].tasks if name in self.workers else ()
 
     def _worker(self, name: str, **changes: object) -> None:
         if name in self.workers:

@@ -1,6 +1,6 @@
 """Finds events in the run of a story, and measures it: instants, durations, counts, and who did what."""
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any, Protocol
@@ -56,9 +56,10 @@ class Run:
 
 
 def _happenings(beats: Sequence[Beat | None]) -> Iterator[Happening]:
-    labels: dict[str, Move] = {}
-    hand_outs = Counter[str]()
-    held: dict[tuple[str, str], int] = {}
+    """Yield the moves of one queue's beats, each with its job's band and tenant, and its attempt."""
+    labels: dict[str, Move] = {}  # by job
+    hand_outs = Counter[str]()  # by job
+    held: dict[tuple[str, str], int] = {}  # by job and worker: a zombie's move belongs to its own attempt
     for position, beat in enumerate(beats, 1):
         if beat is None:
             continue
@@ -105,7 +106,7 @@ class On:
         for name in ("kind", "job", "attempt", "worker", "band", "tenant", "token"):
             if wanted := getattr(self, name):
                 values = wanted if isinstance(wanted, tuple) else (wanted,)
-                found = [each for each in found if each.move.get(name) in values]
+                found = [event for event in found if event.move.get(name) in values]
         return found
 
     def one(self, run: Run) -> Happening:
@@ -192,8 +193,11 @@ class Count(_Counting):
     def events(self, run: Run) -> list[Happening]:
         """Return the matching events after `after`, up to and including the step of `by`."""
         first = self.after.one(run).position if self.after else 0
-        found = [each for each in self.on.all(run) if each.position > first]
-        return [each for each in found if self.by is None or each.position <= self.by.one(run).position]
+        found = [event for event in self.on.all(run) if event.position > first]
+        if self.by is None or not found:
+            return found
+        last = self.by.one(run).position
+        return [event for event in found if event.position <= last]
 
 
 @dataclass(frozen=True, slots=True)
@@ -204,8 +208,10 @@ class AtOnce(_Counting):
 
     def events(self, run: Run) -> list[Happening]:
         """Return the matching events of the instant that has the most; the earliest if there is a tie."""
-        found = self.on.all(run)
-        return max(([each for each in found if each.beat.at == one.beat.at] for one in found), key=len)
+        by_instant = defaultdict[int, list[Happening]](list)
+        for event in self.on.all(run):
+            by_instant[event.beat.at].append(event)
+        return max(by_instant.values(), key=len)
 
 
 @dataclass(frozen=True, slots=True)
@@ -217,10 +223,12 @@ class Overlap(_Counting):
     def events(self, run: Run) -> list[Happening]:
         """Return the largest set of matching hand-outs in progress at once; the earliest if there is a tie."""
         found = self.on.all(run)
-        at_work = (
-            [each for each in found if 0 <= one.beat.at - each.beat.at < each.move["work"]] for one in found
-        )
-        return max(at_work, key=len)
+
+        def at_work(at: int) -> list[Happening]:
+            return [event for event in found if event.beat.at <= at < event.beat.at + event.move["work"]]
+
+        # The number at work only rises at a hand-out.
+        return max((at_work(event.beat.at) for event in found), key=len)
 
 
 @dataclass(frozen=True, slots=True)
@@ -281,5 +289,7 @@ class Compared:
 
     def of(self, run: Run) -> str:
         """Return "less", "same" or "more": how `one` compares with `other` in this run."""
-        one, other = int(self.one.of(run)), int(self.other.of(run))
-        return "same" if one == other else "less" if one < other else "more"
+        difference = int(self.one.of(run)) - int(self.other.of(run))
+        if difference == 0:
+            return "same"
+        return "less" if difference < 0 else "more"

@@ -26,9 +26,7 @@ def worker_columns(workers: Sequence[str], steps: Iterable[Step]) -> str:
         if step.worker is None:
             rows.append(tag("td", raw=step.html, colspan=len(workers), style=_ACROSS))
         else:
-            own, empty = (
-                tag("td", raw=step.html, style=f"{_CELL};background:{step.tint}"),
-                tag("td", style=_CELL),
-            )
+            own = tag("td", raw=step.html, style=f"{_CELL};background:{step.tint}")
+            empty = tag("td", style=_CELL)
             rows.append("".join(own if name == step.worker else empty for name in workers))
     return tag("table", raw="".join(tag("tr", raw=row, style="background:none") for row in rows), style=_TABLE)

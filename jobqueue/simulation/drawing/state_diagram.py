@@ -4,9 +4,10 @@ The arrows come from `transitions.TRANSITIONS`, every one of them, so the pictur
 the queue has. Only where the boxes stand is decided here. Looks are classes, never inline styles.
 """
 
+from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from math import hypot
+from math import dist
 
 from jobqueue.events import EventKind
 from jobqueue.model import JobStatus
@@ -135,11 +136,11 @@ class LifeDiagram:
         """Return what the picture shows, in words."""
         if not self._path:
             return "State machine of a job: " + "; ".join(self._arrow_words(verb) for verb in TRANSITIONS)
-        steps = "; ".join(
-            f"{seconds(s.at)} {self._word(s.verb)}, {self._word(TRANSITIONS[s.verb].target)}"
-            for s in self._path
-        )
-        return f"{self._job_id}'s path: {steps}"
+        steps = []
+        for step in self._path:
+            target = TRANSITIONS[step.verb].target
+            steps.append(f"{seconds(step.at)} {self._word(step.verb)}, {self._word(target)}")
+        return f"{self._job_id}'s path: {'; '.join(steps)}"
 
     # -- parts -------------------------------------------------------------------------------------------
 
@@ -152,9 +153,14 @@ class LifeDiagram:
         return f"{self._word(verb)} leads{origin} to {self._word(arrow.target)}"
 
     def _state(self, status: JobStatus) -> str:
-        (x, y), is_now = PLACES[status], status is self._status
+        x, y = PLACES[status]
+        is_now = status is self._status
         looks = ["sm-state", f"sm-{status.lower()}"]
-        looks += ["sm-been"] * (status in self._been) + ["sm-now"] * is_now
+        if status in self._been:
+            looks.append("sm-been")
+        if is_now:
+            looks.append("sm-now")
+
         box = tag(
             "rect",
             cls="sm-box",
@@ -170,19 +176,21 @@ class LifeDiagram:
         return tag("g", raw=box + "".join(words), cls=" ".join(looks))
 
     def _arrows(self) -> list[str]:
-        taken: dict[tuple[JobStatus | None, JobStatus], int] = {}
+        between = Counter[tuple[JobStatus | None, JobStatus]]()  # the arrows so far, by their ends
         drawn = []
         for verb, arrow in TRANSITIONS.items():
             ends = (arrow.source, arrow.target)
-            lane = taken[ends] = taken.get(ends, -1) + 1
-            drawn.append(self._arrow(verb, _line(arrow, lane)))
+            drawn.append(self._arrow(verb, _line(arrow, lane=between[ends])))
+            between[ends] += 1
         return drawn
 
     def _arrow(self, verb: str, line: "_Line") -> str:
         times = [seconds(step.at) for step in self._path if step.verb == verb]
         shaft = tag("path", cls="sm-arrow", d=line.path)
         head = tag("path", cls="sm-head", d=_head(line.tip, line.heading))
-        words = [self._word(verb)] + ([_in_short(times)] if times else [])
+        words = [self._word(verb)]
+        if times:
+            words.append(_in_short(times))
         label = _label(words, line.middle, line.side)
         title = tag("title", f"{self._arrow_words(verb)}. {TRANSITIONS[verb].rule}")
         return tag("g", raw=title + shaft + head + label, cls="sm-gone" if times else "sm-open")
@@ -210,27 +218,44 @@ def _line(arrow: Arrow, lane: int) -> _Line:
 
 def _straight(arrow: Arrow, lane: int) -> _Line:
     """Compute a straight arrow between two boxes, shifted to its left if an opposite arrow exists."""
-    (x1, y1), (x2, y2) = PLACES[arrow.source], PLACES[arrow.target]
-    length = hypot(x2 - x1, y2 - y1)
-    ux, uy = (x2 - x1) / length, (y2 - y1) / length
-    side = (uy, -ux)
-    comes_back = any(a.source is arrow.target and a.target is arrow.source for a in TRANSITIONS.values())
-    off = (_LANE if comes_back else 0) + lane * _LANES
-    ox, oy = side[0] * off, side[1] * off
-    out = _DOT + 4.0 if arrow.source is None else _way_out((ox, oy), (ux, uy))
-    back = _way_out((ox, oy), (-ux, -uy)) + 3
-    start = (x1 + ox + ux * out, y1 + oy + uy * out)
-    tip = (x2 + ox - ux * back, y2 + oy - uy * back)
-    middle = (start[0] + (tip[0] - start[0]) * _LABEL_AT, start[1] + (tip[1] - start[1]) * _LABEL_AT)
-    # The shaft ends inside the head: a thick one would blunt the tip.
-    end = (tip[0] - ux * 6, tip[1] - uy * 6)
-    return _Line(f"M{_xy(start)}L{_xy(end)}", tip, (ux, uy), middle, side)
+    source, target = PLACES[arrow.source], PLACES[arrow.target]
+    heading = _heading(source, target)
+    across, down = heading
+    left = (down, -across)
+
+    comes_back = any(
+        other.source is arrow.target and other.target is arrow.source for other in TRANSITIONS.values()
+    )
+    shift = (_LANE if comes_back else 0) + lane * _LANES
+    offset = _moved((0, 0), left, shift)
+
+    leaves_after = _DOT + 4.0 if arrow.source is None else _way_out(offset, heading)
+    stops_before = _way_out(offset, (-across, -down)) + 3
+    start = _moved(_moved(source, left, shift), heading, leaves_after)
+    tip = _moved(_moved(target, left, shift), heading, -stops_before)
+
+    middle = _moved(start, heading, dist(start, tip) * _LABEL_AT)
+    end = _moved(tip, heading, -6)  # the shaft ends inside the head: a thick one would blunt the tip
+    return _Line(f"M{_xy(start)}L{_xy(end)}", tip, heading, middle, left)
+
+
+def _heading(start: Point, end: Point) -> Point:
+    """Return the direction from one point to another, with a length of 1."""
+    (x1, y1), (x2, y2) = start, end
+    length = dist(start, end)
+    return (x2 - x1) / length, (y2 - y1) / length
+
+
+def _moved(point: Point, heading: Point, distance: float) -> Point:
+    (x, y), (across, down) = point, heading
+    return x + across * distance, y + down * distance
 
 
 def _loop(arrow: Arrow, lane: int) -> _Line:
     """Compute a loop above a box, for a transition that stays in the same state."""
     x, y = PLACES[arrow.source]
-    x, top = x + lane * 3 * _LANES, y - _HALF_HEIGHT - 2
+    x += lane * 3 * _LANES
+    top = y - _HALF_HEIGHT - 2
     path = f"M{x - 24} {top}C{x - 34} {top - 52} {x + 34} {top - 52} {x + 24.5} {top - 7}"
     return _Line(path, (x + 23, top), (-0.2, 0.98), (x, top - 40), (0, -1))
 
@@ -238,8 +263,11 @@ def _loop(arrow: Arrow, lane: int) -> _Line:
 def _arc(arrow: Arrow, lane: int) -> _Line:
     """Compute an arrow that arcs over the straight arrows between two boxes at the same height."""
     (x1, y), (x2, _) = PLACES[arrow.source], PLACES[arrow.target]
-    toward, top, rise = (1 if x2 > x1 else -1), y - _HALF_HEIGHT - 2, 8 + 40 * lane
-    start, tip = x1 + toward * 56, x2 - toward * 56
+    toward = 1 if x2 > x1 else -1
+    top = y - _HALF_HEIGHT - 2
+    rise = 8 + 40 * lane
+    start = x1 + toward * 56
+    tip = x2 - toward * 56
     path = f"M{start} {top}C{start + toward * 20} {top - rise} {tip - toward * 20} {top - rise} {tip} {top - 6}"
     return _Line(path, (tip, top), (toward * 0.43, 0.9), ((start + tip) / 2, top - 0.75 * rise + 4), (0, -1))
 
@@ -254,19 +282,25 @@ def _way_out(offset: Point, heading: Point) -> float:
 
 
 def _head(tip: Point, heading: Point) -> str:
-    (x, y), (ux, uy) = tip, heading
-    left, right = (x - 11 * ux + 5 * uy, y - 11 * uy - 5 * ux), (x - 11 * ux - 5 * uy, y - 11 * uy + 5 * ux)
+    """Return the path of an arrow's head: a triangle that is 11 pixels long and 10 wide."""
+    across, down = heading
+    base = _moved(tip, heading, -11)
+    left = _moved(base, (down, -across), 5)
+    right = _moved(base, (down, -across), -5)
     return f"M{_xy(tip)}L{_xy(left)}L{_xy(right)}Z"
 
 
 def _label(lines: list[str], middle: Point, side: Point) -> str:
     """Return SVG text for an arrow's label, on the arrow's outer side so that no arrow crosses it."""
-    x, y = middle[0] + side[0] * 10, middle[1] + side[1] * 10
-    anchor = "middle" if abs(side[0]) < _STEEP else "start" if side[0] > 0 else "end"
-    if anchor != "middle":
-        y += 5 - 8 * (len(lines) - 1) + side[1] * 6
-    else:
-        y += 10 if side[1] > 0 else -16 * (len(lines) - 1)
+    x, y = _moved(middle, side, 10)
+    across, down = side
+    further_lines = len(lines) - 1
+    if abs(across) >= _STEEP:  # beside the arrow
+        anchor = "start" if across > 0 else "end"
+        y += 5 - 8 * further_lines + down * 6
+    else:  # below or above it
+        anchor = "middle"
+        y += 10 if down > 0 else -16 * further_lines
     looks = ("sm-verb", "sm-small")
     return "".join(_text(words, x, y + 16 * row, anchor, looks[row]) for row, words in enumerate(lines))
 

@@ -13,9 +13,10 @@ def of_workers(field: str, only: str = "") -> Turn:
     """Return a function that sets a `Habits` field in a scenario, for all workers or `only` that one."""
 
     def turn(scenario: Scenario, value: Any) -> Scenario:
-        workers = (
-            replace(one, **{field: value}) if only in {"", one.name} else one for one in scenario.workers
-        )
+        workers = list(scenario.workers)
+        for index, habits in enumerate(workers):
+            if only in {"", habits.name}:
+                workers[index] = replace(habits, **{field: value})
         return replace(scenario, workers=tuple(workers))
 
     return turn
@@ -57,16 +58,13 @@ def stops_of(story: Scenario, known: Mapping[str, Scenario]) -> Iterator[Scenari
     for stop in knob.stops:
         if stop.answer is None:
             continue
-        turned, beside = knob.turn(story, stop.value), guide.beside and knob.name_at(guide.beside, stop)
-        # The stop follows the same tenant, whose jobs can have other ids now.
-        tenants = [
-            task.tenant for task in sorted(turned.tasks, key=lambda task: task.at) for _ in range(task.times)
-        ]
-        of_tenant = tuple(f"J{number}" for number, one in enumerate(tenants, 1) if one == guide.follow_as)
+        turned = knob.turn(story, stop.value)
+        beside = knob.name_at(guide.beside, stop) if guide.beside else ""
         setup = knob.setting.format(knob.label(stop.value))
         told = replace(
             guide,
-            follow=of_tenant or guide.follow,
+            # The stop follows the same tenant, whose jobs can have other ids now.
+            follow=_jobs_of(turned, guide.follow_as) or guide.follow,
             setup=f"{setup}.",
             question=knob.question,
             numbers=(),
@@ -85,3 +83,11 @@ def stops_of(story: Scenario, known: Mapping[str, Scenario]) -> Iterator[Scenari
         yield replace(turned, name=name, question=knob.question, story=told.setup, watch=(), guide=told)
         if beside:
             yield replace(knob.turn(known[guide.beside], stop.value), name=beside, guide=None)
+
+
+def _jobs_of(scenario: Scenario, tenant: str) -> tuple[str, ...]:
+    """Return the ids that a tenant's jobs get in a scenario."""
+    owners = []
+    for task in sorted(scenario.tasks, key=lambda task: task.at):
+        owners += [task.tenant] * task.times
+    return tuple(f"J{number}" for number, owner in enumerate(owners, 1) if owner == tenant)
