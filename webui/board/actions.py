@@ -29,14 +29,14 @@ def act(code: str, verb: str) -> Response | BaseResponse:
     board = Board.from_code(code, {**request.args, **form})
     errors: dict[str, str] = {}
     try:
-        changed = (
-            _branched(board, verb, form, errors)
-            if verb in _BRANCHES
-            else board.do(verb, _arguments(verb, form))
-        )
+        if verb in _BRANCHES:
+            changed = _branched(board, verb, form, errors)
+        else:
+            changed = board.do(verb, _arguments(verb, form))
     except RefusedError as refusal:
         return _refused(board, str(refusal), errors, form)
-    steps = verb in VERBS and changed.position < len(changed.story.steps)
+
+    has_new_step = verb in VERBS and changed.position < len(changed.story.steps)
     if _wants_json():
         details = {
             "base": address_of(changed, query=False),
@@ -45,15 +45,16 @@ def act(code: str, verb: str) -> Response | BaseResponse:
         }
         if verb == "fork":
             details["said"] = "Both queues are the same so far. Now change something: click a worker or a job."
-        return jsonify(details | {"position": changed.position, "at": changed.at, "steps": steps})
+        return jsonify(details | {"position": changed.position, "at": changed.at, "steps": has_new_step})
     # Without a script the step that the action has brought is shown at once.
-    return redirect(address_of(changed, position=changed.position + steps), 303)
+    position = changed.position + 1 if has_new_step else changed.position
+    return redirect(address_of(changed, position=position), 303)
 
 
 def _branched(board: Board, verb: str, form: Mapping[str, str], errors: dict[str, str]) -> Board:
-    number = (
-        int(form["target"]) if form.get("target", "") in {str(n) for n in range(len(board.recipes))} else -1
-    )
+    """Return the simulation after an action on its forks. Errors in a form of rules are added to `errors`."""
+    numbers = {str(number): number for number in range(len(board.recipes))}
+    number = numbers.get(form.get("target", ""), -1)
     match verb:
         case "fork":
             return board.fork()
@@ -77,10 +78,8 @@ def _arguments(verb: str, form: Mapping[str, str]) -> dict[str, Any]:
     if len(payload) > MOST_PAYLOAD:
         raise RefusedError(f"The payload has {len(payload)} characters; at most {MOST_PAYLOAD} fit.")
     try:
-        priority, delay = (
-            whole(form.get("priority", "0")),
-            millis(form.get("delay", "0"), 0, _LONGEST_DELAY_MILLIS),
-        )
+        priority = whole(form.get("priority", "0"))
+        delay = millis(form.get("delay", "0"), 0, _LONGEST_DELAY_MILLIS)
     except ValueError as wrong:
         raise RefusedError(
             f"Not submitted: priority and delay are numbers, and this one is not right: {wrong}."

@@ -49,15 +49,19 @@ class Board:
         beside = number_of(query.get("beside", ""))
         starts = tuple(recipe.at_the_start() for recipe in recipes)
         board = cls(starts, beside if beside < len(recipes) else 0)
-        story, first = board.story, recipes[0]
+        story = board.story
+
         position = number_of(query.get("position", ""), -1)
-        if position < 0:  # a link from before there were positions, or no link
-            reached = (first.at, first.applied)
-            position = sum((story.at(n), story.applied(n)) <= reached for n in range(1, len(story.steps) + 1))
-            position *= first.at > 0 or first.applied > 0
+        if position < 0:  # a link without a position says in its recipe how far it was played
+            played = recipes[0]
+            has_begun = played.at > 0 or played.applied > 0
+            position = _steps_until(story, played.at, played.applied) if has_begun else 0
         position = min(position, len(story.steps))
-        latest = story.at(position + 1) if position < len(story.steps) else max(story.at(position), _LATEST)
-        at = min(max(number_of(query.get("at", "")), story.at(position)), latest)
+
+        # The instant lies between this step and the next.
+        earliest = story.at(position)
+        latest = story.at(position + 1) if position < len(story.steps) else max(earliest, _LATEST)
+        at = min(max(number_of(query.get("at", "")), earliest), latest)
         return board.moved_to(position, at)
 
     @classmethod
@@ -108,12 +112,15 @@ class Board:
         pairs = {"position": str(self.position)}
         if self.at != self.story.at(self.position):
             pairs["at"] = str(self.at)
-        return pairs | ({"beside": str(self.beside)} if self.beside else {})
+        if self.beside:
+            pairs["beside"] = str(self.beside)
+        return pairs
 
     @cached_property
     def here(self) -> Recipe:
         """The recipe of the played branch, stopped at the displayed step."""
-        recipe, applied = self.recipes[0], self.story.applied(self.position)
+        recipe = self.recipes[0]
+        applied = self.story.applied(self.position)
         # The step may be the other branch's own, and an intervention that came to nothing has no step.
         applied = min(max(applied, recipe.made_before(self.at)), recipe.made_by(self.at))
         return replace(recipe, at=self.at, applied=applied)
@@ -141,24 +148,28 @@ class Board:
             raise RefusedError(f"You have interfered {MOST_INTERVENTIONS} times, which is the limit.")
         if verb == "submit" and len(self.scene.jobs) >= MOST_JOBS:
             raise RefusedError(f"This simulation has {MOST_JOBS} jobs, which is the limit. Start again.")
+
         playback = Playback(here.without_ahead())
         try:
             is_done = playback.do(verb, **arguments) is not False
         except (TypeError, *REFUSALS) as refusal:
             if playback.recipe.applied == here.applied:  # it never reached the queue
                 raise RefusedError(f"Refused: {in_seconds(str(refusal))}.") from refusal
-            is_done = True
+            is_done = True  # the queue has recorded its refusal, and the story shows that
         if not is_done:
             raise RefusedError(_why_unchanged(playback, verb, next(iter(arguments.values()))))
+
         made = playback.recipe.at_the_start()
-        kept = self.recipes if here.interventions[here.applied :] else self.recipes[1:]
-        return self._with((made, *kept), self.beside + len(kept) - len(self.recipes) + 1 if self.beside else 0)
+        has_later_interventions = len(here.interventions) > here.applied
+        if has_later_interventions:  # the old branch stays, so all others move down by one
+            return self._with((made, *self.recipes), self.beside + 1 if self.beside else 0)
+        return self._with((made, *self.recipes[1:]), self.beside)
 
     def fork(self) -> "Board":
         """Return the simulation forked at the displayed step, with the old branch shown for comparison."""
         board = self._with((self.here.without_ahead().at_the_start(), *self.recipes), 1)
         # What stood beside this branch had steps of its own, so the number of the step can be another one now.
-        shown = sum(step[0] is not None for step in self.story.steps[: self.position])
+        shown = len(self.story.beats(self.position))
         own = [0, *(number for number, step in enumerate(board.story.steps, 1) if step[0] is not None)]
         return board.moved_to(own[min(shown, len(own) - 1)], board.at)
 
@@ -185,7 +196,7 @@ class Board:
     def drop(self, number: int) -> "Board":
         """Return the simulation without branch `number`."""
         self._check_number(number)
-        recipes = tuple(recipe for n, recipe in enumerate(self.recipes) if n != number)
+        recipes = (*self.recipes[:number], *self.recipes[number + 1 :])
         return Board(recipes).at_instant(self.at)
 
     def _check_number(self, number: int) -> None:
@@ -201,7 +212,7 @@ class Board:
     def moved_to(self, position: int, at: int) -> "Board":
         """Return the simulation at another step and instant, reusing the animation that is already built."""
         board = replace(self, position=position, at=at)
-        vars(board)["story"] = self.story
+        vars(board)["story"] = self.story  # where `cached_property` looks first
         return board
 
     def _with(self, recipes: tuple[Recipe, ...], beside: int) -> "Board":
@@ -211,10 +222,14 @@ class Board:
         if len(encode(recipes)) > LONGEST_CODE:
             raise RefusedError("This simulation's address can't hold more. Delete a fork or start again.")
         board = replace(self, recipes=recipes, beside=beside)
-        story, reached = board.story, (self.at, self.here.applied)
-        steps = range(len(story.steps))
-        old = sum((story.at(n + 1), story.applied(n + 1)) <= reached for n in steps)
-        return board.moved_to(old or min(self.position, len(story.steps)), board.at)
+        old_steps = _steps_until(board.story, self.at, self.here.applied)
+        return board.moved_to(old_steps or min(self.position, len(board.story.steps)), board.at)
+
+
+def _steps_until(story: Animation, at: int, applied: int) -> int:
+    """Return how many steps a story has up to an instant, and at that instant up to so many interventions."""
+    positions = range(1, len(story.steps) + 1)
+    return sum((story.at(position), story.applied(position)) <= (at, applied) for position in positions)
 
 
 _LATEST = 2 * 3_600_000
@@ -231,7 +246,8 @@ def number_of(typed: str, default: int = 0) -> int:
 
 
 def _why_unchanged(playback: Playback, verb: str, target: object) -> str:
-    name, world = str(target), playback.world
+    name = str(target)
+    world = playback.world
     if name in world.workers:
         return f"{name} is {world.workers[name].state}, so nothing changes."
     if verb == "fail":

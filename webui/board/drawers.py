@@ -38,7 +38,8 @@ def charts_of(board: Board, *, standalone: bool = False) -> list[tuple[str, str]
         board: the simulation, at its displayed step.
         standalone: each brings its own style sheet, for a file.
     """
-    stats, events = board.queue.stats(), board.story.events(board.position)
+    stats = board.queue.stats()
+    events = board.story.events(board.position)
     jobs = [event.detail for event in events if event.kind is EventKind.SUBMITTED]
     charts: list[tuple[str, str]] = []
     if stats.promised_share:
@@ -46,12 +47,9 @@ def charts_of(board: Board, *, standalone: bool = False) -> list[tuple[str, str]
             Row(band, stats.actual_share.get(band, 0), _share_words(stats, band), promised)
             for band, promised in stats.promised_share.items()
         ]
-        charts.append(
-            (
-                "Share of hand-outs vs. target",
-                BarChart("Share of hand-outs", rows, 1, standalone=standalone).svg(),
-            )
-        )
+        chart = BarChart("Share of hand-outs", rows, 1, standalone=standalone)
+        charts.append(("Share of hand-outs vs. target", chart.svg()))
+
     ages: list[tuple[str, Mapping[str, int], Iterable[str]]] = []
     if stats.promised_share or len({job["priority"] for job in jobs}) > 1:
         ages.append(("band", stats.oldest_ready_millis_by_band, BANDS))
@@ -66,8 +64,7 @@ def charts_of(board: Board, *, standalone: bool = False) -> list[tuple[str, str]
 
 
 def _share_words(stats: Stats, band: str) -> str:
-    actual, promised = stats.actual_share.get(band, 0), stats.promised_share[band]
-    return f"{actual:.0%}, target {promised:.0%}"
+    return f"{stats.actual_share.get(band, 0):.0%}, target {stats.promised_share[band]:.0%}"
 
 
 drawers = Blueprint("drawers", __name__)
@@ -144,9 +141,11 @@ def worker_card(code: str, name: str) -> str:
 
 def job_of(board: Board, job_id: str) -> dict[str, Any]:
     """Return the template variables for one job at the displayed step: state, history and actions."""
-    story, queue, job = board.story, board.queue, board.scene.jobs.get(job_id)
+    story = board.story
+    job = board.scene.jobs.get(job_id)
     try:
-        why, history = in_seconds(queue.why_not(job_id)), queue.history(job_id)
+        why = in_seconds(board.queue.why_not(job_id))
+        history = board.queue.history(job_id)
     except UnknownJobError:
         abort(404, "There is no such job at this point of the story.")
     if job is None:
@@ -197,19 +196,31 @@ _LOOKS = {
 
 def _log(story: Animation) -> dict[str, Any]:
     """Return the whole log, grouped by job and attempt."""
-    rows, last, attempts = list[LogRow](), "", dict[str, object]()
+    rows = []
+    attempts: dict[str, int] = {}  # the latest of each job
+    last_group = ""
     titles = {invariant.name: invariant.title for invariant in INVARIANTS}
     for number, step in enumerate(story.steps):
         beat = next(beat for beat in step if beat is not None)
         move = beat.moves[0] if beat.moves else {"kind": ""}
         if move["kind"] == "lease":
             attempts[move["job"]] = move["attempt"]
+
         job = move.get("job", "")
-        group = f"{job}, attempt {attempts[job]}" if job in attempts else f"{job}, new" if job else last
-        broken = titles.get(beat.broken[0][0], "") if beat.broken else ""
+        group = last_group  # a step without a job stays under the heading above
+        if job in attempts:
+            group = f"{job}, attempt {attempts[job]}"
+        elif job:
+            group = f"{job}, new"
+        heading = group if group != last_group else ""
+        last_group = group
+
+        broken = ""
+        if beat.broken:
+            name, _ = beat.broken[0]
+            broken = titles.get(name, "")
         look = _LOOKS.get(move["kind"], "wait")
-        rows.append(LogRow(number, seconds(beat.at), beat.text, group if group != last else "", look, broken))
-        last = group
+        rows.append(LogRow(number, seconds(beat.at), beat.text, heading, look, broken))
     return {"rows": rows}
 
 
@@ -227,14 +238,15 @@ def _lamps(story: Animation) -> dict[str, Any]:
 
 
 def _outages(board: Board) -> dict[str, Any]:
-    paused, down = board.queue.paused(), board.story.outages(board.after_instant.position, board.at)
+    paused = board.queue.paused()
+    down = board.story.outages(board.after_instant.position, board.at)
     types = sorted({*paused, *(job.type for job in board.scene.jobs.values())})
     return {"types": [(name, name in paused, name in down) for name in types]}
 
 
 def _rules(board: Board) -> dict[str, Any]:
-    story, flaw = board.story, board.story.scenario.flaw
-    rules = dict.fromkeys(beat.rule for step in story.steps if (beat := step[0]) and beat.rule)
+    flaw = board.story.scenario.flaw
+    rules = dict.fromkeys(beat.rule for beat in board.story.beats() if beat.rule)
     lines = [] if flaw is None else [("Wrong", *_source(flaw.wrong)), ("Right", *_source(flaw.right))]
     return {"flaw": flaw, "lines": lines, "rules": [(rule, place_of(rule)) for rule in rules]}
 
@@ -248,7 +260,8 @@ def _source(method: Callable[..., Any]) -> tuple[str, str, str]:
 def _branches(board: Board) -> dict[str, Any]:
     return {
         "branches": [
-            (number, _name_of(board, number), _parts(board, number)) for number in range(len(board.recipes))
+            (number, _name_of(board, number), _divergence(board, number))
+            for number in range(len(board.recipes))
         ]
     }
 
@@ -259,15 +272,12 @@ def _name_of(board: Board, number: int) -> str:
     if not recipe.interventions:
         return "The story as it was" if recipe.rules == board.recipes[-1].rules else "With other rules"
     last = recipe.interventions[-1]
-    target = (
-        dict(last.arguments).get("worker")
-        or dict(last.arguments).get("job_id")
-        or dict(last.arguments).get("type", "")
-    )
+    arguments = dict(last.arguments)
+    target = arguments.get("worker") or arguments.get("job_id") or arguments.get("type", "")
     return f"{last.verb.replace('_', ' ').replace('thaw', 'wake')} {target} at {seconds(last.at)}"
 
 
-def _parts(board: Board, number: int) -> str:
+def _divergence(board: Board, number: int) -> str:
     """Return a phrase that says when a branch diverges from the played one; empty for the played branch."""
     if number == 0:
         return ""

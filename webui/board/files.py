@@ -64,7 +64,8 @@ def timeline(code: str, form: str) -> Response:
     if form not in {"svg", "txt"}:
         abort(404, "A timeline is there as .svg and as .txt.")
     board = Board.from_code(code, request.args)
-    recipe, shown = board.here, board.world.timeline()
+    recipe = board.here
+    shown = board.world.timeline()
     if form == "txt":
         return _picture(timeline_text(shown), "text/plain", f"{recipe.name}.txt")
     return _picture(
@@ -79,10 +80,11 @@ def timeline(code: str, form: str) -> Response:
 def chart(code: str, number: int) -> Response:
     """Return one of the charts as a file."""
     board = Board.from_code(code, request.args)
-    recipe, drawn = board.here, charts_of(board, standalone=True)
+    drawn = charts_of(board, standalone=True)
     if not 1 <= number <= len(drawn):
         abort(404, "There is no such chart in this simulation.")
-    return _picture(drawn[number - 1][1], "image/svg+xml", f"{recipe.name}-chart-{number}.svg", bar_chart.STYLE)
+    _, svg = drawn[number - 1]
+    return _picture(svg, "image/svg+xml", f"{board.here.name}-chart-{number}.svg", bar_chart.STYLE)
 
 
 def _download(text: str, name: str, mimetype: str) -> Response:
@@ -124,19 +126,26 @@ def open_file() -> Response | BaseResponse:
 @board_files.get("/free")
 def free_form() -> Response | str:
     """Show the free lab's form, with the settings or the search result that the query string names."""
-    code, name = request.args.get("s", ""), request.args.get("search", "")
-    if not name:
-        typed = typed_recipe(decode(code)[0] if code else OPENING)
-        try:
-            return _free_page(typed, {}, run=run_of(read_recipe(typed)))
-        except BadFormError as wrong:
-            return _free_page(typed, wrong.errors)
+    if search := request.args.get("search", ""):
+        return _search_page(search)
+
+    code = request.args.get("s", "")
+    typed = typed_recipe(decode(code)[0] if code else OPENING)
+    try:
+        return _free_page(typed, {}, run=run_of(read_recipe(typed)))
+    except BadFormError as wrong:
+        return _free_page(typed, wrong.errors)
+
+
+def _search_page(name: str) -> Response:
+    """Show the form with the result of a search for a broken guarantee, or with its progress."""
     try:
         recipe, parts = parts_of(name)
     except LookupError:
         raise BadLinkError("It names no search: perhaps a part was lost when it was copied.") from None
     mission = own_mission(name)
-    hint, example = hint_of(Play(mission)), example_of(parts["flaw"])
+    hint = hint_of(Play(mission))
+    example = example_of(parts["flaw"])
     page = _free_page(
         typed_recipe(recipe) | parts, {}, mission=mission, hint=hint, example=example, seconds=SEARCH_SECONDS
     )
@@ -159,8 +168,8 @@ def open_free_lab() -> Response | BaseResponse:
         return make_response(_free_page(typed, wrong.errors), 422)
     # It opens on the first hand-out, and plays on from there, so the stage isn't empty.
     board = Board((recipe,))
-    kinds = ({move["kind"] for beat in step if beat for move in beat.moves} for step in board.story.steps)
-    position = next((number for number, moves in enumerate(kinds, 1) if "lease" in moves), 0)
+    steps = enumerate(board.story.steps, 1)
+    position = next((number for number, step in steps if step[0] and "lease" in step[0].kinds), 0)
     return redirect(f"{address_of(board, position=position)}&play=1", 303)
 
 

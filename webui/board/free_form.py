@@ -20,7 +20,7 @@ from jobqueue.simulation.saved_runs.free_lab import (
 from jobqueue.simulation.saved_runs.parameters import SOME_SEED, Parameter, Unit
 from jobqueue.simulation.saved_runs.recipe import Recipe
 from jobqueue.simulation.saved_runs.rule_settings import OPTION_FIELDS, RETRIES, TURNS, RuleSettings
-from jobqueue.simulation.scenario import Outage, Task
+from jobqueue.simulation.scenario import Habits, Outage, Task
 from webui.board.forms import Field, fields, read, typed_of
 
 SEED = (
@@ -53,7 +53,7 @@ class Table:
     Args:
         name: what its fields' names begin with.
         title: what stands above it.
-        one: what one row is called.
+        row_title: what one row is called.
         empty: what an empty first field means.
         parameters: the fields of a row.
         rows: how many rows the form has.
@@ -62,7 +62,7 @@ class Table:
 
     name: str
     title: str
-    one: str
+    row_title: str
     empty: str
     parameters: tuple[Parameter, ...]
     rows: int
@@ -129,8 +129,8 @@ class Section:
     def used(self) -> int:
         """The number of the last row with a value or an error, at least 1. Later rows can be folded."""
         filled = [
-            n
-            for n, row in enumerate(self.rows, 1)
+            number
+            for number, row in enumerate(self.rows, 1)
             if row.fields[0].value or any(field.error for field in (*row.fields, *row.further))
         ]
         return max(filled, default=1)
@@ -157,11 +157,12 @@ def typed_recipe(recipe: Recipe | None) -> dict[str, str]:
         "outage": free.outages,
     }
     for table in TABLES:
-        usual = {p.name: p.default for p in table.parameters}
+        first_field, *_ = table.parameters
+        unused = {parameter.name: parameter.default for parameter in table.parameters} | {first_field.name: ""}
+        records = rows[table.name]
         for number in range(1, table.rows + 1):
-            prefix, used = f"{table.name}{number}_", number <= len(rows[table.name])
-            record = rows[table.name][number - 1] if used else usual | {table.parameters[0].name: ""}
-            typed |= typed_of(record, table.parameters, prefix)
+            record = records[number - 1] if number <= len(records) else unused
+            typed |= typed_of(record, table.parameters, f"{table.name}{number}_")
     return typed
 
 
@@ -176,7 +177,8 @@ def read_search(typed: Mapping[str, str]) -> str:
     Raises:
         BadFormError: a field is invalid.
     """
-    recipe, errors = read_recipe(typed), dict[str, str]()
+    recipe = read_recipe(typed)
+    errors: dict[str, str] = {}
     chosen = read(PARTS, typed, errors)
     if errors:
         raise BadFormError(errors)
@@ -189,14 +191,12 @@ def read_search(typed: Mapping[str, str]) -> str:
 
 def first_error(typed: Mapping[str, str], errors: Mapping[str, str]) -> str:
     """Return the first error as a sentence that names its field."""
-    found = (
-        f"{row.title or section.title}, {field.label}: {field.error.removesuffix('.')}."
-        for section in sections(typed, errors)
-        for row in section.rows
-        for field in (*row.fields, *row.further)
-        if field.error
-    )
-    return next(found, "A field needs another look.")
+    for section in sections(typed, errors):
+        for row in section.rows:
+            for field in (*row.fields, *row.further):
+                if field.error:
+                    return f"{row.title or section.title}, {field.label}: {field.error.removesuffix('.')}."
+    return "A field needs another look."
 
 
 def sections(typed: Mapping[str, str], errors: Mapping[str, str]) -> list[Section]:
@@ -210,25 +210,29 @@ def sections(typed: Mapping[str, str], errors: Mapping[str, str]) -> list[Sectio
     return [
         *(_section(table, typed, errors, usual) for table in TABLES),
         *(
-            Section(name, title, "", [Row("", fields(them, typed, errors), [])], usual)
-            for name, title, them in others
+            Section(name, title, "", [Row("", fields(parameters, typed, errors), [])], usual)
+            for name, title, parameters in others
         ),
     ]
 
 
 _RARE = frozenset({"duration", "outage"})
+"""The tables that are folded away while they have only their default values."""
 
 
 def _section(
     table: Table, typed: Mapping[str, str], errors: Mapping[str, str], usual: Mapping[str, str]
 ) -> Section:
+    shown = [parameter for parameter in table.parameters if parameter.name not in table.further]
+    folded = [parameter for parameter in table.parameters if parameter.name in table.further]
     rows = []
     for number in range(1, table.rows + 1):
         prefix = f"{table.name}{number}_"
-        shown = [p for p in table.parameters if p.name not in table.further]
-        further = fields((p for p in table.parameters if p.name in table.further), typed, errors, prefix)
+        further = fields(folded, typed, errors, prefix)
         is_unusual = not all(_is_usual(field, usual) for field in further)
-        rows.append(Row(f"{table.one} {number}", fields(shown, typed, errors, prefix), further, is_unusual))
+        rows.append(
+            Row(f"{table.row_title} {number}", fields(shown, typed, errors, prefix), further, is_unusual)
+        )
     return Section(table.name, table.title, table.empty, rows, usual if table.name in _RARE else None)
 
 
@@ -291,14 +295,17 @@ def _where(wrong: ValueError, rows: Mapping[str, list[tuple[str, dict[str, Any]]
     """Return the form field at which to show an error about a whole table: usually one in its last row."""
     name = str(wrong).partition(":")[0]
     if name == "deadline_millis":  # this one is about a single row
-        return next(p + name for p, row in rows["task"] if is_hopeless(row["delay_millis"], row[name]))
+        hopeless = (prefix for prefix, row in rows["task"] if is_hopeless(row["delay_millis"], row[name]))
+        return next(hopeless) + name
     table = {"times": "task", "name": "worker", "ends_at": "outage"}.get(name, "task")
     prefix = rows[table][-1][0] if rows[table] else f"{table}1_"
     return f"{prefix}{name}"
 
 
-def _worker_values(habits: Any) -> dict[str, Any]:
-    values = {p.name: getattr(habits, p.name) for p in WORKERS} | {p.name: p.default for p in MISHAPS}
+def _worker_values(habits: Habits) -> dict[str, Any]:
+    """Return a worker's habits and its planned failure as the values of one row."""
+    values = {parameter.name: getattr(habits, parameter.name) for parameter in WORKERS}
+    values |= {parameter.name: parameter.default for parameter in MISHAPS}
     if habits.mishap is not None:
         mishap = habits.mishap
         values |= {"kind": mishap.kind.value, "after_millis": mishap.after_millis}

@@ -35,7 +35,11 @@ def run_of(recipe: Recipe) -> dict[str, Any]:
 
 
 def _outcome(story: Animation) -> str:
-    moves = Counter(move["kind"] for step in story.steps for beat in step if beat for move in beat.moves)
+    """Return how a simulation ends, in one sentence."""
+    moves = Counter[str]()
+    for beat in story.beats():
+        moves.update(move["kind"] for move in beat.moves)
+
     counts = [f"{moves['done']} of {plural(moves['submit'], 'job')} done"]
     nouns = {"dead": "dead letter", "fail": "failed attempt", "expire": "expired lease"}
     counts += [plural(moves[kind], noun) for kind, noun in nouns.items() if moves[kind]]
@@ -47,7 +51,9 @@ def sliders_of(typed: Mapping[str, str]) -> list[dict[str, Any]]:
     names = [name for row in _ROWS if (name := typed[f"worker{row}_name"])]
     all_names = names + [letter for letter in "ABCDEF" if letter not in names]
     type_ = typed["task1_type"] or "mail"
+    begins = float(typed["outage1_begins_at"])
 
+    # Each of these takes a slider's value, and returns the fields that it sets.
     def workers(count: int) -> dict[str, str]:
         return {f"worker{row}_name": all_names[row - 1] if row <= count else "" for row in _ROWS}
 
@@ -65,7 +71,6 @@ def sliders_of(typed: Mapping[str, str]) -> list[dict[str, Any]]:
             "outage1_ends_at": f"{begins + length:.3f}".removesuffix(".000"),
         }
 
-    begins = float(typed["outage1_begins_at"])
     down = float(typed["outage1_ends_at"]) - begins if typed["outage1_type"] else 0
     return [
         _slider("Jobs", "", range(1, 31), typed["task1_times"] if typed["task1_type"] else 0, jobs),
@@ -85,6 +90,6 @@ def _slider(
     return {
         "label": label,
         "words": f"{value:g}{unit}",
-        "position": min(range(len(values)), key=lambda stop: abs(values[stop] - value)),
-        "stops": [{"words": f"{each}{unit}", "fields": fields(each)} for each in values],
+        "position": min(range(len(values)), key=lambda index: abs(values[index] - value)),
+        "stops": [{"words": f"{stop}{unit}", "fields": fields(stop)} for stop in values],
     }

@@ -8,7 +8,7 @@ from flask import Blueprint, Response, abort, jsonify, render_template, request,
 
 from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.animation.animation import Animation
-from jobqueue.simulation.animation.placed_captions import place_guide
+from jobqueue.simulation.animation.placed_captions import Moment, PlacedGuide, place_guide
 from jobqueue.simulation.drawing.icons import SYMBOLS
 from jobqueue.simulation.drawing.time_axis_style import STYLE
 from jobqueue.simulation.saved_runs.recipe import Recipe
@@ -108,24 +108,29 @@ def render_story(
     """
     if position is None:
         position = min(number_of(request.args.get("position", "")), len(story.steps))
+    at = max(at, story.at(position))
     beats = [step[0] or step[-1] for step in story.steps]
-    at, told = max(at, story.at(position)), place_guide(story)
-    marks = (
-        [(pin.moment, pin.caption.claim.removesuffix(".")) for pin in told.pins]
-        if told
-        else [((number, beat.at), beat.mark) for number, beat in enumerate(beats, 1) if beat and beat.mark]
-    )
-    pinned = {position for (position, _), _ in marks}
-    stops = [number for number in range(1, len(beats)) if number in pinned or not story.is_quiet(number - 1)]
-    ends = [(len(beats), story.end) if told is None else told.end]
-    moments = [(0, 0), *([moment for moment, _ in marks] if told else [(n, story.at(n)) for n in stops]), *ends]
+    told = place_guide(story)
+
+    # Without a script, the page moves by links: from moment to moment, or from step to step.
+    marks = _marks(story, told)
+    marked = {position for (position, _), _ in marks}
+    stops = [number for number in range(1, len(beats)) if number in marked or not story.is_quiet(number - 1)]
+    if told:
+        moments = [(0, 0), *(pin.moment for pin in told.pins), told.end]
+    else:
+        moments = [(0, 0), *((stop, story.at(stop)) for stop in stops), (len(beats), story.end)]
+
     cards = told and cards_of(story.scenario, told, number_of(request.args.get("guess", ""), -1))
-    query, scene = more.pop("query", {}), more.pop("scene", None) or story.scene(position)
+    scene = more.pop("scene", None) or story.scene(position)
+    payload = payload_of(story, len(story.steps) if told or more.get("is_whole") else position)
+
+    # What every link of the page passes on.
+    query = more.pop("query", {})
     if cards and cards.guess is not None:
         query = query | {"guess": cards.guess}
     if is_bare := "bare" in request.args:
         query = query | {"bare": 1}
-    payload = payload_of(story, len(story.steps) if told or more.get("is_whole") else position)
 
     def to(position: int, at: int = 0, **look: object) -> str:
         later = {"at": at} if at > story.at(position) else {}
@@ -153,6 +158,14 @@ def render_story(
         to=to,
         **{"drawers": TITLES} | more,
     )
+
+
+def _marks(story: Animation, told: PlacedGuide | None) -> list[tuple[Moment, str]]:
+    """Return the moments worth finding again, with their labels: a guide's captions, or the marked beats."""
+    if told:
+        return [(pin.moment, pin.caption.claim.removesuffix(".")) for pin in told.pins]
+    beats = (step[0] or step[-1] for step in story.steps)
+    return [((number, beat.at), beat.mark) for number, beat in enumerate(beats, 1) if beat and beat.mark]
 
 
 @pages.get("/code/jobqueue/<path:name>")

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Sequence
+from itertools import chain
 from typing import Any
 
 from flask import url_for
@@ -24,7 +25,8 @@ def payload_of(story: Animation, position: int = 0) -> dict[str, Any]:
 
     For its last position that is the whole story, which then plays without a server.
     """
-    rules, placed = _rules_of(story), place_guide(story)
+    rules = _rules_of(story)
+    placed = place_guide(story)
     twin = animation_of(Recipe(placed.guide.beside)) if placed and placed.guide.beside else None
     return {
         "name": story.scenario.name,
@@ -51,10 +53,12 @@ def _told(story: Animation, placed: PlacedGuide) -> dict[str, Any]:
     `opening` is the position at which the jobs of 0.0 s are in line; the start shows that.
     """
     guide = placed.guide
-    submits = [
-        beat is not None and beat.at == 0 and {move["kind"] for move in beat.moves} == {"submit"}
-        for beat, *_ in story.steps
-    ]
+    opening = 0
+    for beat, *_ in story.steps:
+        if beat is None or beat.at > 0 or beat.kinds != {"submit"}:
+            break
+        opening += 1
+
     captions = [
         {
             "position": pin.position,
@@ -70,7 +74,7 @@ def _told(story: Animation, placed: PlacedGuide) -> dict[str, Any]:
     start = {"position": 0, "at": 0, "claim": guide.question, "sentence": guide.setup}
     answer = {"claim": guide.answer.headline, "sentence": guide.answer.reason}
     return {
-        "opening": [*submits, False].index(False),
+        "opening": opening,
         "asks": bool(guide.options),
         "moments": [start, *captions, {"position": placed.end[0], "at": placed.end[1]} | answer],
     }
@@ -90,9 +94,11 @@ def _twin(story: Animation, twin: Animation) -> dict[str, Any]:
 
     Each step's `after` is how many steps of the upper story come before it, so old links keep their positions.
     """
-    steps, after = [], 0
+    steps = []
+    after = 0
     for here, there in animation_of(Recipe(story.scenario.name), Recipe(twin.scenario.name)).steps:
-        after += here is not None
+        if here is not None:
+            after += 1
         if there is not None:
             beat = {name: value for name, value in _beat(there, {}).items() if name != "text"}
             steps.append({"at": there.at, "after": after, "runs": [beat]})
@@ -110,7 +116,9 @@ def _steps(story: Animation, part: slice, rules: Sequence[Rule]) -> list[dict[st
 
 
 def _rules_of(story: Animation) -> list[Rule]:
-    return list(dict.fromkeys(beat.rule for step in story.steps for beat in step if beat and beat.rule))
+    """Return each rule that a story's beats name, in the order of their first use."""
+    beats = chain.from_iterable(story.steps)
+    return list(dict.fromkeys(beat.rule for beat in beats if beat and beat.rule))
 
 
 def promised(story: Animation) -> list[Guarantee]:
@@ -157,6 +165,6 @@ def _beat(beat: Beat, rules: dict[Rule, int]) -> dict[str, Any]:
 
 def _damage(beat: Beat) -> list[str]:
     """Return the job ids that a broken guarantee's message names, or else those of the jobs that move."""
-    named = [job for _, sentence in beat.broken for job in re.findall(r"\bJ\d+\b", sentence)]
+    named = re.findall(r"\bJ\d+\b", " ".join(sentence for _, sentence in beat.broken))
     moved = [move["job"] for move in beat.moves if "job" in move and beat.broken]
     return list(dict.fromkeys(named or moved))

@@ -1,6 +1,7 @@
 """Plans a story's layout of rows, labels and regions once, so that nothing shifts during playback."""
 
 from collections.abc import Sequence
+from itertools import chain
 from typing import Any
 
 from jobqueue import EventKind, StrictPriority
@@ -30,22 +31,27 @@ def plan_of(stories: Sequence[Animation]) -> dict[str, Any]:
     scenario = stories[0].scenario
     guide = scenario.guide
     runs = [_timed(story, run) for story in stories for run in range(len(story.names))]
-    moves = [move for run in runs for _, move in run]
+    moves = [move for _, move in chain.from_iterable(runs)]
     kinds = {move["kind"] for move in moves}
+
     submits = {move["job"]: move for move in moves if move["kind"] == "submit"}
     jobs = [*submits.values(), *_planned(scenario)]
     tenants = sorted({job.get("tenant", "") for job in jobs})
     bands = [band for band in BANDS if any(move.get("band") == band for move in [*moves, *jobs])]
-    has_costs = len({job.get("cost", 1) for job in jobs}) > 1 or any(
-        has_credit(one.scenario) for one in stories
-    )
+    costs_differ = len({job.get("cost", 1) for job in jobs}) > 1
+    has_costs = costs_differ or any(has_credit(story.scenario) for story in stories)
+
     subject = guide.subject if guide else _subject_of(scenario, tenants, bands)
     rows = _rows(subject, scenario, tenants if has_costs else (), bands)
-    follow = list(guide.follow) if guide and len(guide.follow) < len(submits) else []  # all is nobody
+    # If a story follows all of its jobs, none stands out.
+    follow = list(guide.follow) if guide and len(guide.follow) < len(submits) else []
+
     outages = _outages(scenario, runs[0])
-    outside = guide.outside if guide else "the service" if outages else ""
-    if not guide and not outages and any(move.get("times") for move in moves):
-        outside = "the outside"  # some work was done twice
+    outside = guide.outside if guide else _outside_of(moves, has_outages=bool(outages))
+    is_service = bool(outages) and subject is not Subject.EFFECTS
+    served = {outage.type for outage in scenario.outages}
+    served |= {move["type"] for move in moves if move["kind"] == "down"}
+
     has_leases = bool(kinds & {"expire", "renew"}) or any(habits.mishap for habits in scenario.workers)
     is_refused = any(move["kind"] == "refuse" and "token" in move for move in moves)
     return {
@@ -53,10 +59,10 @@ def plan_of(stories: Sequence[Animation]) -> dict[str, Any]:
         "types": {job["type"]: kind_of(job["type"]) for job in jobs},
         "poison": _poison(stories[0]),
         "rows": rows,
-        "tag": "tenant" if len(tenants) > 1 else "band" if len(bands) > 1 else "",
+        "tag": _tag_of(tenants, bands),
         "cycle": cycle_of(scenario) if "band" in rows[0] and stories[0].is_of_recipe else "",
         "costs": has_costs,
-        "holds": "pause" in kinds or any(Promises.of(one.scenario).has_limits for one in stories),
+        "holds": "pause" in kinds or any(Promises.of(story.scenario).has_limits for story in stories),
         "leases": has_leases or scenario.name == FREE,
         "check": "always" if any(map(_has_old_token, runs)) else "",
         "tokens": has_leases or is_refused or (guide is not None and subject is Subject.LEASES),
@@ -68,16 +74,32 @@ def plan_of(stories: Sequence[Animation]) -> dict[str, Any]:
         "wait": _longest_wait(runs, follow) if guide and guide.follow_as else 0,
         "shelf": _shelf(runs),
         "outages": outages,
-        "served": sorted(
-            {*(one.type for one in scenario.outages), *(m["type"] for m in moves if m["kind"] == "down")}
-        ),
-        "service": outside if outages and subject is not Subject.EFFECTS else "",
-        "receiver": "" if outages and subject is not Subject.EFFECTS else outside,
+        "served": sorted(served),
+        "service": outside if is_service else "",
+        "receiver": "" if is_service else outside,
     }
 
 
 def _timed(story: Animation, run: int) -> Timed:
-    return [(beat.at, move) for step in story.steps if (beat := step[run]) for move in beat.moves]
+    timed = []
+    for beat in story.beats(number=run):
+        timed += [(beat.at, move) for move in beat.moves]
+    return timed
+
+
+def _tag_of(tenants: Sequence[str], bands: Sequence[str]) -> str:
+    """Return what the tag on a job tells: its "tenant", its "band", or nothing if all jobs are alike."""
+    if len(tenants) > 1:
+        return "tenant"
+    return "band" if len(bands) > 1 else ""
+
+
+def _outside_of(moves: Sequence[Move], *, has_outages: bool) -> str:
+    """Return a name for the outside world of a story that has no guide; "" if it plays no part."""
+    if has_outages:
+        return "the service"
+    is_done_twice = any(move.get("times") for move in moves)
+    return "the outside" if is_done_twice else ""
 
 
 def _has_old_token(run: Timed) -> bool:
@@ -86,11 +108,10 @@ def _has_old_token(run: Timed) -> bool:
     for _, move in run:
         if move["kind"] == "lease":
             newest[move["job"]] = move["token"]
-        elif move["kind"] in {"refuse", "done"} and newest.get(move.get("job", "")) not in {
-            None,
-            move.get("token"),
-        }:
-            return True
+        elif move["kind"] in {"refuse", "done"}:
+            token = newest.get(move.get("job", ""))
+            if token is not None and token != move.get("token"):
+                return True
     return False
 
 
@@ -146,11 +167,12 @@ def _shelf(runs: Sequence[Timed]) -> int:
     """Return the time span, in milliseconds, of the scale of delayed jobs; 0 if no job is ever delayed."""
     waits = [
         move["until"] - at
-        for run in runs
-        for at, move in run
+        for at, move in chain.from_iterable(runs)
         if move["kind"] in {"submit", "rest", "redrive"} and "until" in move
     ]
-    return next((length for length in SHELVES if length >= max(waits)), SHELVES[-1]) if waits else 0
+    if not waits:
+        return 0
+    return next((length for length in SHELVES if length >= max(waits)), SHELVES[-1])
 
 
 def _outages(scenario: Scenario, run: Timed) -> list[tuple[int, int | None]]:
@@ -161,14 +183,22 @@ def _outages(scenario: Scenario, run: Timed) -> list[tuple[int, int | None]]:
     switches = [
         (at, move["type"], move["kind"] == "down") for at, move in run if move["kind"] in {"down", "up"}
     ]
-    instants = {at for outage in scenario.outages for at in (outage.begins_at, outage.ends_at)}
-    found = list[tuple[int, int | None]]()
-    for now in sorted({*instants, *(at for at, _, _ in switches)}):
+    instants = {at for at, _, _ in switches}
+    for outage in scenario.outages:
+        instants |= {outage.begins_at, outage.ends_at}
+
+    periods: list[tuple[int, int | None]] = []
+    down_since = None
+    for now in sorted(instants):
         planned = {outage.type: True for outage in scenario.outages if outage.is_on(now)}
-        is_down = any((planned | {name: down for at, name, down in switches if at <= now}).values())
-        was_down = bool(found) and found[-1][1] is None
-        if is_down and not was_down:
-            found.append((now, None))
-        elif was_down and not is_down:
-            found[-1] = (found[-1][0], now)
-    return found
+        switched = {name: is_down for at, name, is_down in switches if at <= now}
+        is_any_down = any((planned | switched).values())
+        if is_any_down and down_since is None:
+            down_since = now
+        elif not is_any_down and down_since is not None:
+            periods.append((down_since, now))
+            down_since = None
+
+    if down_since is not None:
+        periods.append((down_since, None))
+    return periods

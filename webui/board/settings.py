@@ -1,7 +1,7 @@
 """Describes all settings that affect a story's outcome, for the Settings panel."""
 
-from jobqueue import DeficitRoundRobin, StrictPriority
-from jobqueue.simulation import Mishap, MishapKind, Scenario, ScenarioOptions, Task
+from jobqueue import DeficitRoundRobin, Limits, StrictPriority
+from jobqueue.simulation import Habits, Mishap, MishapKind, Scenario, ScenarioOptions, Task
 from jobqueue.simulation.saved_runs.free_lab import FREE
 from jobqueue.simulation.saved_runs.recipe import Recipe
 from jobqueue.simulation.units import seconds
@@ -17,14 +17,19 @@ def settings_of(recipe: Recipe) -> list[tuple[str, str]]:
 
 
 def _task_words(task: Task) -> str:
-    words = [
-        f"at {seconds(task.at)}" + (f", one each {seconds(task.every_millis)}" if task.every_millis else "")
-    ]
-    words += [f"priority {task.priority}"] if task.priority else []
-    words += [f"for {task.tenant}"] if task.tenant != "default" else []
-    words += [f"cost {task.cost}"] if task.cost != 1 else []
-    words += [f"due {seconds(task.delay_millis)} later"] if task.delay_millis else []
-    words += [] if task.deadline_millis is None else [f"given up after {seconds(task.deadline_millis)}"]
+    words = [f"at {seconds(task.at)}"]
+    if task.every_millis:
+        words.append(f"one each {seconds(task.every_millis)}")
+    if task.priority:
+        words.append(f"priority {task.priority}")
+    if task.tenant != "default":
+        words.append(f"for {task.tenant}")
+    if task.cost != 1:
+        words.append(f"cost {task.cost}")
+    if task.delay_millis:
+        words.append(f"due {seconds(task.delay_millis)} later")
+    if task.deadline_millis is not None:
+        words.append(f"given up after {seconds(task.deadline_millis)}")
     return ", ".join(words)
 
 
@@ -39,16 +44,12 @@ def parameters_of(scenario: Scenario) -> list[tuple[str, str]]:
         ),
         *_option_rows(scenario.options),
         *((f"a {name} takes", seconds(millis)) for name, millis in scenario.work_millis.items()),
-        *((("seed", str(scenario.seed)),) if any(h.spread_millis for h in scenario.workers) else ()),
     ]
+    if any(habits.spread_millis for habits in scenario.workers):  # nothing else is random
+        rows.append(("seed", str(scenario.seed)))
+
     for habits in scenario.workers:
-        longest = habits.work_millis + habits.spread_millis
-        work = seconds(habits.work_millis) + (f" to {seconds(longest)}" if habits.spread_millis else "")
-        renews = f", renews every {seconds(habits.renew_millis)}" if habits.renew_millis else ""
-        starts = f", starts at {seconds(habits.first_poll_at)}" if habits.first_poll_at else ""
-        lease, polls = seconds(habits.lease_millis), seconds(habits.poll_millis)
-        words = f"takes {work} per job, lease {lease}{renews}, polls every {polls}{starts}"
-        rows.append((f"worker {habits.name}", words))
+        rows.append((f"worker {habits.name}", _habits_words(habits)))
         if habits.mishap is not None:
             rows.append((f"{habits.name}'s planned failure", _mishap_words(habits.mishap)))
     rows += [
@@ -56,6 +57,20 @@ def parameters_of(scenario: Scenario) -> list[tuple[str, str]]:
         for outage in scenario.outages
     ]
     return rows
+
+
+def _habits_words(habits: Habits) -> str:
+    work = seconds(habits.work_millis)
+    if habits.spread_millis:
+        work += f" to {seconds(habits.work_millis + habits.spread_millis)}"
+
+    words = [f"takes {work} per job", f"lease {seconds(habits.lease_millis)}"]
+    if habits.renew_millis:
+        words.append(f"renews every {seconds(habits.renew_millis)}")
+    words.append(f"polls every {seconds(habits.poll_millis)}")
+    if habits.first_poll_at:
+        words.append(f"starts at {seconds(habits.first_poll_at)}")
+    return ", ".join(words)
 
 
 def _mishap_words(mishap: Mishap) -> str:
@@ -75,25 +90,9 @@ def _mishap_words(mishap: Mishap) -> str:
 
 def _option_rows(options: ScenarioOptions) -> list[tuple[str, str]]:
     """Return the queue's options beyond its retry policy, as pairs of a label and a formatted value."""
-    rows: list[tuple[str, str]] = []
-    scheduler = options.scheduler
-    if isinstance(scheduler, StrictPriority):
-        rows.append(("who is next", "highest priority, then earliest due, then first submitted"))
-    else:
-        rows.append(("who is next", f"bands by the cycle {scheduler.cycle}"))
-        by_cost = isinstance(scheduler.tenants, DeficitRoundRobin)
-        rows.append(("tenants", f"by cost, {scheduler.tenants.quantum} a turn" if by_cost else "take turns"))  # type: ignore[attr-defined]
-        if scheduler.aging_millis is not None:
-            rows.append(("aging", f"one band up for each {seconds(scheduler.aging_millis)} of being ready"))
+    rows = _scheduler_rows(options)
     if options.limits is not None:
-        bands = options.limits.max_running_per_band or {}
-        rows += [(f"band {band}", f"at most {most} running") for band, most in bands.items()]
-        if options.limits.max_running_per_tenant is not None:
-            rows.append(("each tenant", f"at most {options.limits.max_running_per_tenant} running"))
-        if options.limits.max_queued is not None:
-            rows.append(("the queue", f"at most {options.limits.max_queued} waiting"))
-        if options.limits.max_queued_per_tenant is not None:
-            rows.append(("each tenant's queue", f"at most {options.limits.max_queued_per_tenant} waiting"))
+        rows += _limit_rows(options.limits)
     if options.jitter is not None:
         rows.append(("jitter", f"{options.jitter.kind}, seed {options.jitter.seed}"))
     if options.retry_budget is not None:
@@ -104,4 +103,31 @@ def _option_rows(options: ScenarioOptions) -> list[tuple[str, str]]:
         rows.append(("dispatch limit", f"from {dispatch.ceiling} of a type running, down to {dispatch.floor}"))
     if options.max_run_millis is not None:
         rows.append(("longest run", seconds(options.max_run_millis)))
+    return rows
+
+
+def _scheduler_rows(options: ScenarioOptions) -> list[tuple[str, str]]:
+    scheduler = options.scheduler
+    if isinstance(scheduler, StrictPriority):
+        return [("who is next", "highest priority, then earliest due, then first submitted")]
+
+    rows = [("who is next", f"bands by the cycle {scheduler.cycle}")]
+    if isinstance(scheduler.tenants, DeficitRoundRobin):
+        rows.append(("tenants", f"by cost, {scheduler.tenants.quantum} a turn"))
+    else:
+        rows.append(("tenants", "take turns"))
+    if scheduler.aging_millis is not None:
+        rows.append(("aging", f"one band up for each {seconds(scheduler.aging_millis)} of being ready"))
+    return rows
+
+
+def _limit_rows(limits: Limits) -> list[tuple[str, str]]:
+    bands = limits.max_running_per_band or {}
+    rows = [(f"band {band}", f"at most {most} running") for band, most in bands.items()]
+    if limits.max_running_per_tenant is not None:
+        rows.append(("each tenant", f"at most {limits.max_running_per_tenant} running"))
+    if limits.max_queued is not None:
+        rows.append(("the queue", f"at most {limits.max_queued} waiting"))
+    if limits.max_queued_per_tenant is not None:
+        rows.append(("each tenant's queue", f"at most {limits.max_queued_per_tenant} waiting"))
     return rows

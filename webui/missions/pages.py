@@ -76,7 +76,8 @@ def outlook(name: str) -> str:
 @missions.post("/missions/<name>/moves")
 def move(name: str) -> BaseResponse:
     """Make a move in a mission, record a win, and redirect to the URL that includes the move."""
-    made, queue = request.form.get("made", ""), request.form.get("queue", "")
+    made = request.form.get("made", "")
+    queue = request.form.get("queue", "")
     play = _play_of(name, made, queue).play
     chosen = {offered.code: offered for offered in play.moves()}.get(request.form.get("move", ""))
     if chosen is None:
@@ -145,13 +146,23 @@ def _address(play: Play, moves: Sequence[Move], *, right: bool | None = None, hi
 
 def _shown(shown: StagedPlay, level: int) -> dict[str, Any]:
     """Return the template variables for a mission's page."""
-    play, story, mission = shown.play, shown.story, shown.play.mission
+    play = shown.play
+    story = shown.story
+    mission = play.mission
     made = tuple(step.move for step in play.steps)
     summary = {job.id: job_words(play, job) for job in play.jobs()}
     summary |= {f"Worker {worker}": worker_words(play, worker) for worker in play.hands}
     possible, refused = _on_right_queue(mission.name, made) if play.is_won or play.right else ((), None)
     lamp = {"name": mission.invariant.name, "title": mission.invariant.title}
     rule = rule_of(shown)
+    payload = _payload(story, mission, rule)
+    payload |= {"lamps": [lamp], "summary": summary, "setup": "" if made else mission.story}
+
+    last_beat = story.steps[-1][0] if made else None
+    codes = []
+    if play.is_won:
+        codes = [("Wrong", code_of(mission.flaw.wrong)), ("Right", code_of(mission.flaw.right))]
+
     return {
         "mission": mission,
         "play": play,
@@ -160,8 +171,7 @@ def _shown(shown: StagedPlay, level: int) -> dict[str, Any]:
         "begins": shown.begins,
         "rule": [(line, _KEYWORD.split(line.text) if "#" not in line.text else [line.text]) for line in rule],
         "is_long": any(len(line.text) > _WIDEST_RULE for line in rule),
-        "payload": _payload(story, mission, rule)
-        | {"lamps": [lamp], "summary": summary, "setup": "" if made else mission.story},
+        "payload": payload,
         "steps": [
             {"text": step.move.text, "url": _address(play, made[:number])}
             for number, step in enumerate(play.steps, 1)
@@ -169,7 +179,7 @@ def _shown(shown: StagedPlay, level: int) -> dict[str, Any]:
         "made": codes_of(made),
         "offered": play.moves(),
         "now": seconds(play.now()),
-        "said": story.steps[-1][0].text if made and story.steps[-1][0] else mission.story,
+        "said": last_beat.text if last_beat else mission.story,
         "summary": summary,
         "undo": _address(play, made[:-1]) if made else None,
         "again": _address(play, ()),
@@ -180,9 +190,7 @@ def _shown(shown: StagedPlay, level: int) -> dict[str, Any]:
         "same_on_right": _address(play, possible, right=True) if play.is_won else "",
         "against_flawed": _address(play, (), right=False),
         "refusal": refused,
-        "codes": [("Wrong", code_of(mission.flaw.wrong)), ("Right", code_of(mission.flaw.right))]
-        if play.is_won
-        else [],
+        "codes": codes,
         "following": _following(mission),
     }
 
@@ -192,20 +200,25 @@ def _payload(story: Animation, mission: Mission, rule: Sequence[Line]) -> dict[s
     tasks = (*mission.jobs, *(move.task for move in mission.moves if move.task))
     payload = payload_of(replace(story, scenario=replace(story.scenario, tasks=tasks)))
     has_leases = any(move.millis >= _SECOND or move.verb == "renews" for move in mission.moves)
-    lines = rule if is_about_tokens(mission) else ()
-    of_tokens = [line for line in lines if "token" in line.text and not line.text.startswith("def ")]
-    is_compared = any(line.change != "missing" for line in of_tokens)
+    can_succeed = any(move.verb == "succeeds" for move in mission.moves)
     payload["plan"] |= {
         "isMission": True,
-        # A rule that lacks the comparison shows it only at the win, when its missing lines are in `rule`.
-        "check": "always" if is_compared else "if wrong" if of_tokens else "",
+        "check": _token_check(rule) if is_about_tokens(mission) else "",
         "leases": has_leases,
-        "tokens": has_leases
-        or any(move.verb == "succeeds" for move in mission.moves if not mission.options.limits),
+        "tokens": has_leases or (can_succeed and not mission.options.limits),
         "shelf": payload["plan"]["shelf"] or mission.policy.base_backoff_millis,
         "receiver": "the customer" if mission.part == "receiver" else "",
     }
     return payload
+
+
+def _token_check(rule: Sequence[Line]) -> str:
+    """Return when the stage shows two tokens being compared: "always", "if wrong", or never ("")."""
+    of_tokens = [line for line in rule if "token" in line.text and not line.text.startswith("def ")]
+    if any(line.change != "missing" for line in of_tokens):
+        return "always"
+    # A rule that lacks the comparison shows it only at the win, when its missing lines are in `rule`.
+    return "if wrong" if of_tokens else ""
 
 
 @lru_cache(maxsize=1000)
@@ -218,10 +231,10 @@ def _on_right_queue(name: str, made: tuple[Move, ...]) -> tuple[tuple[Move, ...]
 def _possible(mission: Mission, made: Sequence[Move]) -> tuple[Move, ...]:
     """Return the moves up to the first one that the correct queue doesn't allow."""
     play = Play(mission, right=True)
-    for number, one in enumerate(made):
-        if one not in play.moves():
+    for number, tried in enumerate(made):
+        if tried not in play.moves():
             return tuple(made[:number])
-        play.make(one)
+        play.make(tried)
     return tuple(made)
 
 
