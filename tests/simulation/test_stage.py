@@ -9,8 +9,9 @@ import pytest
 from jobqueue import JobStatus
 from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.animation.animation import Animation, animation_of
+from jobqueue.simulation.animation.beats import Beat
 from jobqueue.simulation.animation.moves import KINDS, move_of
-from jobqueue.simulation.animation.scene import CRASHED, IDLE, READY, RUNNING, WAITING, WORKING, ZOMBIE
+from jobqueue.simulation.animation.scene import CRASHED, IDLE, READY, RUNNING, WAITING, WORKING, ZOMBIE, Scene
 from jobqueue.simulation.chronicle import Note
 from jobqueue.simulation.saved_runs.recipe import Intervention, Recipe
 from jobqueue.simulation.saved_runs.rule_settings import RuleSettings
@@ -220,3 +221,18 @@ def test_a_flawed_queue_cites_no_rule_that_it_overrides(name: str) -> None:
     )
     assert flaw.wrong.__name__ not in here
     assert "leased" in there
+
+
+def test_a_released_job_gets_its_attempt_back() -> None:
+    moves = (
+        {"kind": "submit", "job": "J1", "type": "mail", "band": "N"},
+        {"kind": "lease", "job": "J1", "worker": "A", "token": "J1:1", "attempt": 1, "until": 5000},
+        {"kind": "release", "job": "J1", "worker": "A"},
+    )
+    scene = Scene.after(["A"], [Beat(0, 0, (move,), "") for move in moves])
+    assert (scene.jobs["J1"].state, scene.jobs["J1"].attempts, scene.workers["A"].state) == (READY, 0, IDLE)
+
+
+def test_five_backoffs_bring_only_two_questions() -> None:
+    questions = animation_of(Recipe("backoff")).questions.values()
+    assert sum("be retried?" in question.text for question in questions) == 2

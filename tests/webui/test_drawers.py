@@ -17,12 +17,12 @@ from jobqueue.simulation.animation.beats import in_stage_words
 from jobqueue.simulation.drawing.bar_chart import BarChart, Row
 from jobqueue.simulation.narration import narrate
 from jobqueue.simulation.saved_runs.free_lab import FREE, FreeLab
-from jobqueue.simulation.saved_runs.recipe import Recipe
+from jobqueue.simulation.saved_runs.recipe import MOST_PAYLOAD, Recipe
 from jobqueue.simulation.units import in_seconds
 from tests.cases import one_in
 from tests.simulation.worlds import played
 from tests.webui.pages import BoardClient, Parsed, words
-from webui.board import boards
+from webui.board import boards, drawers
 from webui.board.boards import Board
 from webui.board.drawers import TITLES
 
@@ -302,3 +302,16 @@ def test_a_chart_is_described_in_words() -> None:
 def test_no_bar_is_longer_than_its_rail() -> None:
     """A value beyond the full bar is a full bar."""
     assert bars(BarChart("Share", [Row("H", 7, "7")], 1)) == bars(BarChart("Share", [Row("H", 1, "1")], 1))
+
+
+def test_a_long_history_shows_its_latest_attempts(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(drawers, "MOST_ATTEMPTS", 2)
+    board = Board.of((Recipe("backoff"),), {"position": "999"})
+    shown = drawers.job_of(board, "J1")
+    assert (shown["older"], list(shown["attempts"])) == (4, list(board.queue.history("J1")[4:]))
+
+
+def test_a_payload_of_the_greatest_length_is_submitted(app: Flask) -> None:
+    client = BoardClient(app, "zombie", 2)
+    assert "at most" in client.refused("submit", type="mail", payload="x" * (MOST_PAYLOAD + 1))
+    assert "J2" in client.do("submit", type="mail", payload="x" * MOST_PAYLOAD).scene.jobs

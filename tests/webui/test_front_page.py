@@ -614,3 +614,20 @@ def test_the_shelf_is_drawn_only_while_jobs_are_on_it(visitor):
 
 def test_freeze_is_the_first_button(visitor):
     assert visitor.moves[0] == "freeze A"
+
+
+def test_a_second_outage_brings_a_second_storm(visitor):
+    for _ in range(2):
+        visitor.press("bank off")
+        visitor.wait_for("A retry storm.")
+        visitor.press("bank on")
+        visitor.wait(20)
+        assert "A retry storm." not in visitor.caption
+
+
+def test_a_world_that_is_played_again_outlasts_an_idle_one(monkeypatch):
+    monkeypatch.setattr(visitors, "MOST_WORLDS", 2)
+    table, shared = visitors.Visitors(ManualClock()), World()
+    for name in ("busy", "idle", "busy", "new"):
+        table.keep(name, shared)
+    assert [name for name in ("busy", "idle", "new") if table.find(name)] == ["busy", "new"]
