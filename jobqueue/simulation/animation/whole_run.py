@@ -26,7 +26,7 @@ from jobqueue.simulation.units import brief
 from jobqueue.simulation.world import World
 from jobqueue.simulation.world import run as play
 
-_ALONE, _COMPARED = 210, 320
+_ALONE, _COMPARED = 210, 300
 """The least height in pixels of one stop's picture, and of all stops together. The page stretches both."""
 _MOST_NAMED_LANES = 5
 """Up to this many lanes stay thick enough for words, even if the picture then gets higher."""

@@ -32,7 +32,9 @@ function fit() {
   caption.fit();
   caption.draw(stage);
   stages.style.minHeight = `${innerHeight}px`; // or the rule beside it would set the row's height while that is measured
+  stages.style.alignSelf = "start"; // or a tall rule would stretch the stage, and no font would seem small enough
   stage.fit(roomFor(stages, find("#frame"), find(".bar").offsetHeight));
+  stages.style.alignSelf = "";
   update();
 }
 
