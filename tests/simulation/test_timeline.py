@@ -10,7 +10,7 @@ import pytest
 from jobqueue import RetryPolicy
 from jobqueue.simulation import SCENARIOS, Habits, World, run
 from jobqueue.simulation.drawing.lanes import places_of
-from jobqueue.simulation.drawing.time_axis import width_of
+from jobqueue.simulation.drawing.time_axis import Lane, Line, Row, TimeAxis, width_of
 from jobqueue.simulation.drawing.timeline_svg import TimelinePicture
 from jobqueue.simulation.timeline import Bar, Gap, Mark, Rest, Timeline, Wait, timeline_text
 from tests.simulation.worlds import mails, played, world
@@ -278,6 +278,13 @@ def test_the_longest_wait_gets_the_bracket() -> None:
     assert [element.text for element in root.iter() if "tl-on tl-mark" in element.get("class", "")] == [
         "J2 waits 20.0 s"
     ]
+
+
+def test_two_labels_do_not_share_the_gap_between_their_lines() -> None:
+    row = Row([Lane()], lines=[Line(400, ("the first label",)), Line(1000, ("the second label",))])
+    root = parsed(TimeAxis([row]).svg(row, "", 400, standalone=False))
+    assert "the first label" in root.itertext()
+    assert outside(root) == []
 
 
 def run_picture(name: str) -> str:

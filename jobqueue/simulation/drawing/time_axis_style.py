@@ -1,8 +1,6 @@
 """The style sheet of `time_axis`. Each colour class sets --tl-c for lines and text, --tl-b for fills."""
 
-import re
-
-from jobqueue.simulation.drawing.svg import PALETTE
+from jobqueue.simulation.drawing.svg import themed
 
 _RULES = """
 div.tl { container: tl / inline-size; overflow: hidden; }
@@ -63,9 +61,5 @@ div.tl .tl-plot { display: block; max-width: none; }
 .tl svg.tl-face { stroke-width: 4.5; }
 """
 
-STYLE = re.sub(
-    r"var\(--([\w-]+)\)",
-    lambda found: f"var(--{found[1]},{PALETTE[found[1]]})" if found[1] in PALETTE else found[0],
-    " ".join(_RULES.split()),
-)
+STYLE = themed(_RULES)
 """The time axis's CSS. It uses the board's theme colours, or the light palette in a notebook or a file."""
