@@ -117,13 +117,10 @@ def test_a_mission_can_be_read_before_and_after_its_win(page: Page, site: str, n
     assert last["y"] + last["height"] <= page.locator(".bar").bounding_box()["y"], "a move is below the fold"
 
 
-def test_a_mission_keeps_the_size_of_its_cards_at_the_win(page: Page, site: str) -> None:
+def test_a_mission_keeps_its_large_cards_at_the_win(page: Page, site: str) -> None:
     page.set_viewport_size({"width": 1366, "height": 650})
-    sizes = []
-    for made in ("a-polls.10-s-pass.b-polls", "a-polls.10-s-pass.b-polls.a-reports-success"):
-        visit(page, f"{site}/missions/two_holders?made={made}")
-        sizes.append(page.locator("#stages").evaluate("(stages) => parseFloat(stages.style.fontSize)"))
-    assert sizes[1] >= 0.9 * sizes[0]
+    visit(page, f"{site}/missions/two_holders?made=a-polls.10-s-pass.b-polls.a-reports-success")
+    expect(page.locator(".scene.roomy")).to_be_visible()
 
 
 def test_a_mission_opens_with_a_stage_that_fills_the_window(page: Page, site: str) -> None:

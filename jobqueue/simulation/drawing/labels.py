@@ -167,11 +167,13 @@ class Labels:
     def _outages(self) -> Iterator[str]:
         room = self._full_room()
         for outage in self._row.outages:  # its words can be wider than its tint
-            near = (self._pixel(outage.start) + self._pixel(outage.end)) / 2
+            centre = (self._pixel(outage.start) + self._pixel(outage.end)) / 2
             for words in outage.words:
-                middle = room.find(width_of(words), -self._gutter, self._plot + RIGHT_MARGIN, near)
+                width = width_of(words)
+                near = max(centre, width / 2)  # out of the gutter, if it can
+                middle = room.find(width, -self._gutter, self._plot + RIGHT_MARGIN, near)
                 if middle is not None:
-                    yield self._centred(words, "tl-halo tl-down", middle, STRIP / 2 + 2)
+                    yield self._centred(words, "tl-down", middle, STRIP / 2 + 2)
                     break
 
     # -- on a lane ---------------------------------------------------------------------------------------

@@ -39,9 +39,8 @@ div.tl .tl-plot { display: block; max-width: none; }
 .tl text.tl-on, .tl text.tl-H { fill: var(--surface); }
 .tl text.tl-halo { stroke: var(--tl-halo, var(--sunk)); stroke-width: 7; stroke-linejoin: round; paint-order:
   stroke; }
-.tl text.tl-halo:is(.tl-pair, .tl-down) { stroke-width: 4; }
+.tl text.tl-halo.tl-pair { stroke-width: 4; }
 .tl-light { --tl-halo: var(--surface); }
-.tl-down { --tl-halo: var(--dead-bg); }
 .tl .tl-queue { fill: var(--sunk); stroke: none; }
 .tl .tl-outside { fill: var(--surface); stroke: none; }
 .tl .tl-outage { fill: var(--dead-bg); stroke: none; }
