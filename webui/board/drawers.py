@@ -202,7 +202,7 @@ def _log(story: Animation) -> dict[str, Any]:
     titles = {invariant.name: invariant.title for invariant in INVARIANTS}
     for number, step in enumerate(story.steps):
         beat = next(beat for beat in step if beat is not None)
-        move = beat.moves[0] if beat.moves else {"kind": ""}
+        move: dict[str, Any] = beat.moves[0] if beat.moves else {"kind": ""}
         if move["kind"] == "lease":
             attempts[move["job"]] = move["attempt"]
 

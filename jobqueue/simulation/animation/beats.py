@@ -277,7 +277,7 @@ def _belongs(move: Move, before: Sequence[Move]) -> bool:
         return False
     kind, last = str(move["kind"]), before[-1]
     if kind in _TOGETHER:
-        return kind == last["kind"]
+        return kind == str(last["kind"])
     return kind in _FOLLOWS and last["kind"] in _ENDS and bool(last.get("job") == move.get("job"))
 
 
