@@ -669,6 +669,7 @@ def test_a_maximum_can_have_a_thousands_separator(most):
         ("1,000", ["--max-points", "1000"], "333.33"),
         ("1.000", ["--max-points", "1000"], "333,33"),
         ("1,000", ["--max-points", "1"], "0,33"),
+        ("10.000", [], "3.33"),
     ],
 )
 def test_points_out_of_a_thousand_keep_the_files_decimal_mark(tmp_path, most, options, points):

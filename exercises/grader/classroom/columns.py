@@ -33,6 +33,7 @@ SELF_FILLED = re.compile(
 # A second number behind an exercise's, as in "ex01-03" or "Exercise 3.1"; but no date, and no "- 10 points".
 MORE_NUMBERS = re.compile(r"(?i)\d ?(?:[-\u2013+&,./]|and|to) ?\d\d?(?![\d/.-]| ?p)")
 MOST_WITH_BONUS = 1.2  # a grade beyond this multiple of the possible points is on another scale
+IMPLAUSIBLE_MAXIMUM = 10_000  # no assignment has as many points, so 10.000 is ten with three decimals
 
 
 @dataclass(frozen=True, slots=True)
@@ -392,7 +393,7 @@ def _names_one_exercise(title: str) -> bool:
 def _with_separator_settled(column: Column, given: float | None, where: str) -> Column:
     """Read a maximum like 1,000 in the way that `--max-points` confirms, or else refuse to guess."""
     digits = re.sub(r"[.,]", "", column.most)
-    if given == column.maximum:
+    if given == column.maximum or (given is None and int(digits) >= IMPLAUSIBLE_MAXIMUM):
         return column
     if given == int(digits):
         # The points are written with the maximum's decimal mark, which is then the other one.
