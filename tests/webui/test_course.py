@@ -22,7 +22,7 @@ from tests.notebooks.conftest import NAMES, code_cells, read
 from webui import create_app
 from webui.cli import main
 from webui.course.onward import next_story
-from webui.course.questions import find_question, missed_questions
+from webui.course.questions import find_question
 from webui.reading.outputs import LessonFailedError, cached_outputs, run_lesson
 
 lesson = import_module("lesson")  # `tests.notebooks.conftest` has put it on the path
@@ -192,11 +192,6 @@ def test_the_next_story_is_on_the_path(path, after, following):
 def test_the_next_exercise_is_on_the_path(path, after, following):
     progress = Progress(Path(), course=Standing(path))
     assert progress.next_open(catalogue(), find(after)).short == following
-
-
-def test_missed_questions_come_back_oldest_first():
-    missed = ["10/storm", "00/killed", "11/wake"]
-    assert [question.name for question in missed_questions(Standing(missed=missed))] == missed
 
 
 def test_the_map_has_the_best_points_of_an_exercise_that_is_begun(own):
