@@ -40,6 +40,9 @@ _CHECKED = pytest.StashKey[list[Checked]]()
 class _CheckFailedError(pytest.fail.Exception, bdb.BdbQuit):  # type: ignore[name-defined, misc]
     """A failed check. After a `BdbQuit`, `--pdb` opens no post-mortem, which would show only the grader."""
 
+    def __init__(self, report_text: str) -> None:
+        pytest.fail.Exception.__init__(self, report_text, pytrace=False)
+
 
 @pytest.hookimpl(wrapper=True)
 def pytest_collect_file(
@@ -159,7 +162,7 @@ class CheckItem(pytest.Item):
         elif self.result.verdict is Verdict.FAIL and self.result.trace:
             lines.append(Line("To step through it, run pytest again with --pdb."))
         if not has_passed:
-            raise _CheckFailedError("\n".join(line.text for line in lines), pytrace=False)
+            raise _CheckFailedError("\n".join(line.text for line in lines))
 
     def _debug(self, report_lines: list[Line]) -> None:
         """Show the report, and run this check again with the answer in this process."""

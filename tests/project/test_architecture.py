@@ -278,6 +278,7 @@ PRINTERS = {
     "webui/cli/terminal.py": "the one place",
     "exercises/grader/classroom/single.py": "a pipe to its parent, which reads JSON",
     "exercises/grader/classroom/notebook.py": "the output of a cell; its lines are plain already",
+    "exercises/grader/process/stand_ins.py": "a learner's own `display`, which is like their `print`",
     "exercises/harness/jobs/search.py": "what a learner's job printed, inside the answer's process",
     "jobqueue/simulation/missions/hint.py": "a pipe to its parent, which reads JSON",
     "jobqueue/testing/search.py": "one line in a test's output: its name and counts",

@@ -15,7 +15,8 @@ from exercises.grader.progress.outlook import Outlook, outlook
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
 from exercises.grader.reports import report
-from webui.cli.exercises import explained, is_rehearsed, keep, warn
+from webui.cli.checking import is_rehearsed
+from webui.cli.exercises import explained, keep, warn
 from webui.cli.terminal import examples, say, show
 from webui.course.questions import Question, missed_questions
 
