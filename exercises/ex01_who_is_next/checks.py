@@ -14,6 +14,8 @@ from exercises.harness.scripts import checks
 
 ACTS = {"submit": 5, "best": 3, "take": 4, "give back": 2}
 STEPS = 60
+CROWD = 24
+CROWDED_ACTS = {"take": 4, "best": 2, "give back": 2, "submit": 1}
 LARGEST_MADE_UP_INSTANT = 1_000_000
 INSTANTS = (0, 500, 999, 1_000, 1_001)
 
@@ -55,10 +57,26 @@ Step = tuple[str, int, int]
 def any_story(case: Case) -> None:
     """Run random scripts of calls on the answer, and compare each result with the oracle's."""
     tell_drawn(case, (1, 2, 9), _draw, _tell)
+    tell_drawn(case, (1, 2, 3), _draw_crowd, _tell)
 
 
 def _draw(chance: random.Random) -> Iterator[Step]:
     return drawn(chance, ACTS, STEPS, lambda _: (chance.randint(-2, 2), chance.choice(INSTANTS)))
+
+
+def _draw_crowd(chance: random.Random) -> Iterator[Step]:
+    """Submit many jobs, which a broken heap can't keep in order by luck. Take them as time mostly goes on."""
+    for _ in range(CROWD):
+        yield "submit", chance.randint(-4, 4), chance.randrange(CROWD) * 100
+    for now in range(0, CROWD * 100, 100):
+        for _ in range(3):
+            (act,) = chance.choices([*CROWDED_ACTS], [*CROWDED_ACTS.values()])
+            if act == "take":
+                yield act, 0, now
+            else:
+                yield act, chance.randint(-4, 4), max(0, now + chance.randint(-8, 8) * 100)
+    for _ in range(CROWD):
+        yield "take", 0, 2 * CROWD * 100
 
 
 def _tell(case: Case, story: Sequence[Step]) -> None:

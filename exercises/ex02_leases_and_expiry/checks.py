@@ -6,6 +6,7 @@ from pathlib import Path
 from exercises.grader.judging.case import Case
 from exercises.harness.driver import AnswerClass
 from exercises.harness.oracle import Followed, Oracle
+from exercises.harness.queues.crowds import Crowd, crowded_walks
 from exercises.harness.queues.queue_driver import QueueDriver
 from exercises.harness.queues.queue_scripts import MANY, Kind, hard_walk, walk
 from exercises.harness.scripts import checks
@@ -27,20 +28,31 @@ LIMITS = {
     (5, 2_000): {8: 2, 9: 4, 10: 12},
 }
 """For each (max_attempts, rest_millis): the random scripts' seeds, and how many unfinished jobs each keeps."""
+CROWDS = (
+    Crowd(6, "complete", seeds=(1, 3, 4), policy=(1, 3_000)),
+    Crowd(6, "late submit", seeds=(1, 5), policy=(2, 3_000)),
+    Crowd(6, "renew", seeds=(2, 5, 6), policy=(1, 3_000)),
+    Crowd(6, "submit", seeds=(1, 7), policy=(2, 3_000)),
+    Crowd(14, "complete", seeds=(3, 5), policy=(1, 3_000)),
+    Crowd(14, "renew", seeds=(4,), policy=(1, 3_000)),
+    Crowd(14, "submit", seeds=(6,), policy=(2, 3_000)),
+    Crowd(20, "renew", seeds=(89, 105), policy=(1, 3_000)),
+)
 
 
 def any_story(case: Case) -> None:
     """Run random scripts with calls at and around lease expiries, and compare the results with the oracle's."""
-    for settings, widths in LIMITS.items():
-        walk(case, _kind(*settings), partial(_followed, *settings), widths, calls=40)
-    hard_walk(case, _kind(MANY, 30), partial(_followed, MANY, 30))
+    for (most, rest), widths in LIMITS.items():
+        walk(case, _kind(most, rest), partial(_followed, most=most, rest=rest), widths, calls=40)
+    hard_walk(case, _kind(MANY, 30), partial(_followed, most=MANY, rest=30))
+    crowded_walks(case, _followed, CROWDS)
 
 
 def _kind(most: int, rest: int) -> Kind:
     return Kind(partial(Oracle, most, rest, rest), ACTS, looks=0.4)
 
 
-def _followed(most: int, rest: int, case: Case) -> Followed:
+def _followed(case: Case, most: int, rest: int) -> Followed:
     return Followed(QueueDriver(QUEUE, case, most, rest), Oracle(most, rest, rest))
 
 

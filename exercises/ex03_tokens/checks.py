@@ -6,6 +6,7 @@ from pathlib import Path
 from exercises.grader.judging.case import Case
 from exercises.harness.driver import AnswerClass
 from exercises.harness.oracle import Followed, Oracle
+from exercises.harness.queues.crowds import Crowd, crowded_walks
 from exercises.harness.queues.queue_driver import QueueDriver
 from exercises.harness.queues.queue_scripts import Kind, hard_walk, walk
 from exercises.harness.scripts import checks
@@ -21,12 +22,21 @@ QUEUE = AnswerClass(
 WIDTHS = {1: 1, 2: 2, 3: 3, 4: 4, 5: 12, 6: 2, 7: 2, 8: 1}
 new_oracle = partial(Oracle, keeps_place=True)
 KIND = Kind(new_oracle, {"poll": 5, "complete": 2, "fail": 3, "view": 3}, looks=0.5)
+CROWDS = (
+    Crowd(6, "complete", seeds=(3, 4)),
+    Crowd(6, "fail", seeds=(2, 3, 5)),
+    Crowd(6, "submit", seeds=(1,)),
+    Crowd(14, "complete", seeds=(3, 6)),
+    Crowd(14, "fail", seeds=(5,)),
+    Crowd(28, "fail", seeds=(19,)),
+)
 
 
 def any_story(case: Case) -> None:
     """Run random scripts with calls at and around lease expiries, and compare the results with the oracle's."""
     walk(case, KIND, _followed, WIDTHS, calls=40)
     hard_walk(case, KIND, _followed)
+    crowded_walks(case, _followed, CROWDS)
 
 
 def _followed(case: Case) -> Followed:

@@ -8,6 +8,7 @@ from pathlib import Path
 from exercises.grader.judging.case import Case
 from exercises.harness.driver import AnswerClass, named_failures
 from exercises.harness.oracle import Followed, Oracle
+from exercises.harness.queues.crowds import Crowd, crowded_walks
 from exercises.harness.queues.queue_driver import QueueDriver
 from exercises.harness.queues.queue_scripts import MANY, Kind, hard_walk
 from exercises.harness.random_scripts import BY_PLACE, drawn, tell_drawn
@@ -24,6 +25,13 @@ queue = partial(QueueDriver, QUEUE)
 ACTS = {"submit": 3, "poll": 8, "complete": 1, "fail": 4, "fail for good": 3, "retry": 2, "many": 2, "look": 4}
 STEPS = 50
 RECENT = 3
+CROWDS = (
+    Crowd(6, "fail", seeds=(0, 1, 6), policy=(2, 3_000)),
+    Crowd(6, "redrive_many", seeds=(1, 3), policy=(1, 3_000)),
+    Crowd(6, "retry_dead", seeds=(2, 3, 4, 5, 7), policy=(1, 3_000)),
+    Crowd(6, "submit", seeds=(2, 3, 5), policy=(3, 3_000)),
+    Crowd(14, "redrive_many", seeds=(2,), policy=(1, 3_000)),
+)
 EXHAUSTED = """
 submit -> J1; poll A 10_000 -> J1; fail A "disk full"
 5_000: poll B 10_000 -> J1; fail B "no network"
@@ -65,9 +73,14 @@ def any_story(case: Case) -> None:
     """Run random scripts of calls on the answer, and compare each result with the oracle's."""
     tell_drawn(case, (4, 15), _draw, _tell, BY_PLACE)
     oracle = partial(Oracle, MANY, 30, 30, leases=False)
-    hard_walk(case, Kind(oracle, ACTS, leases=()), lambda case: Followed(queue(case, MANY, 30), oracle()))
+    hard_walk(case, Kind(oracle, ACTS, leases=()), partial(_followed, most=MANY, rest=30))
     case.retell(())
     take(partial(queue, case), steps_of(SHORT_SPREAD))
+    crowded_walks(case, _followed, CROWDS)
+
+
+def _followed(case: Case, most: int, rest: int) -> Followed:
+    return Followed(queue(case, most, rest), Oracle(most, rest, leases=False))
 
 
 def _draw(chance: random.Random) -> Iterator[Step]:
@@ -79,7 +92,7 @@ def _draw(chance: random.Random) -> Iterator[Step]:
 
 
 def _tell(case: Case, story: Sequence[Step]) -> None:
-    both = Followed(queue(case, 2, 2_000), Oracle(2, 2_000, leases=False))
+    both = _followed(case, most=2, rest=2_000)
     for act, now, number in story:
         both.at(now)
         jobs = both.oracle.jobs
@@ -92,17 +105,14 @@ def _tell(case: Case, story: Sequence[Step]) -> None:
             case "complete" | "fail" | "fail for good" if both.leases:
                 _report(both, act, number)
             case "retry" if jobs:
-                gives = ("refused", jobs[chosen].status, jobs[chosen].attempts)
-                accepted = both.oracle.retry_dead(now, chosen)
-                both.queue.retry_dead(f"J{chosen}", gives="accepted" if accepted else gives)
+                both.retry_dead(chosen)
             case "many" if jobs:
                 ids = [f"J{(number * factor) % (len(jobs) + 3) + 1}" for factor in (1, 3, 5, 7)]
-                spread = number % 3 * 1_000
-                both.queue.redrive_many(*ids, spread=spread, gives=both.oracle.redrive_many(now, ids, spread))
+                both.redrive_many(ids, spread=number % 3 * 1_000)
             case "look" if jobs:
                 both.view(chosen)
                 both.queue.history(f"J{chosen}", gives=jobs[chosen].history)
-                both.queue.dead(gives=[job.id for job in both.oracle.dead(now)])
+                both.dead()
 
 
 def _report(both: Followed, act: str, number: int) -> None:

@@ -7,6 +7,7 @@ from exercises.grader.judging.case import Case
 from exercises.grader.judging.check import check
 from exercises.grader.judging.race_checks import all_hold, none_waits, pairs_of
 from exercises.grader.races.race_test import Call
+from exercises.harness.queues.crowds import Crowd, crowded_walks
 from exercises.harness.queues.queue_scripts import hard_walk, walk
 from exercises.harness.queues.race_tests import (
     ONE_SWITCH,
@@ -25,6 +26,10 @@ from exercises.harness.queues.shared_queue import DRAWN, KIND, FollowedAlone, Sh
 from exercises.harness.scripts import checks
 
 WIDTHS = {1: 1, 2: 3, 3: 12}  # of drawn scripts: how many jobs are open at any time, by seed
+CROWDS = (
+    Crowd(6, "fail", seeds=(0, 1, 2, 3)),
+    Crowd(14, "fail", seeds=(0,)),
+)
 
 
 def two_queues(case: Case) -> None:
@@ -41,6 +46,7 @@ def any_story(case: Case) -> None:
     """Run random scripts of calls from one thread, and compare each result with the oracle's."""
     walk(case, DRAWN, FollowedAlone, WIDTHS, calls=60)
     hard_walk(case, DRAWN, FollowedAlone)
+    crowded_walks(case, FollowedAlone, CROWDS)
 
 
 CHECKS = checks(Path(__file__).parent, SharedQueue, two_queues, any_story)

@@ -14,6 +14,7 @@ from exercises.harness.scripts import checks
 BANDS = "HNL"
 PRIORITIES = {"H": 1, "N": 0, "L": -1}
 STEPS = 80
+CROWD = 30
 
 
 def band_of(priority: int) -> str:
@@ -104,12 +105,19 @@ def nobody_starves(case: Case) -> None:
 def any_story(case: Case) -> None:
     """Run random scripts of calls on the answer, and require each poll to follow the task's rules."""
     tell_drawn(case, (1, 2, 3), _draw, _tell)
+    tell_drawn(case, (1, 2, 3), _draw_crowd, _tell)
 
 
 def _draw(chance: random.Random) -> Iterator[tuple[str, Any]]:
     """Draw the cycle, then the calls, each with a priority that only a submit uses."""
     yield "cycle", "".join(chance.choices(BANDS, k=chance.randint(1, 7)))
     yield from drawn(chance, {"poll": 2, "submit": 1}, STEPS, lambda _: [chance.randint(-2, 2)])
+
+
+def _draw_crowd(chance: random.Random) -> Iterator[tuple[str, Any]]:
+    """Submit many jobs, which a broken heap can't keep in order by luck. Then poll, among a few more."""
+    for acts, steps in (({"submit": 1}, CROWD), ({"poll": 4, "submit": 1}, 2 * CROWD)):
+        yield from drawn(chance, acts, steps, lambda _: [chance.randint(-6, 6)])
 
 
 def _tell(case: Case, story: Sequence[tuple[str, Any]]) -> None:

@@ -14,6 +14,7 @@ from exercises.harness.scripts import checks
 
 ACTS = {"submit": 8, "poll": 6, "many": 1, "complete": 3}
 STEPS = 60
+CROWD = 24
 
 
 def fill(queue: Driver, band: str = "N", cost: int = 1, **jobs: int) -> None:
@@ -146,6 +147,7 @@ Step = tuple[Any, ...]
 def any_story(case: Case) -> None:
     """Run random scripts of calls on the answer, and require each poll to follow the task's rules."""
     tell_drawn(case, (1, 2, 3), _draw, _tell)
+    tell_drawn(case, (1, 2, 3), _draw_crowd, partial(_tell, tenants="ABCDEFGHIJKL", bands="N"))
 
 
 def _draw(chance: random.Random) -> Iterator[Step]:
@@ -154,16 +156,23 @@ def _draw(chance: random.Random) -> Iterator[Step]:
     yield from drawn(chance, ACTS, STEPS, lambda _: (chance.randrange(1_000), chance.randint(1, 9)))
 
 
-def _tell(case: Case, story: Sequence[Step]) -> None:
+def _draw_crowd(chance: random.Random) -> Iterator[Step]:
+    """Fill the queue first, for more tenants than a broken heap or sorted list keeps in order by luck."""
+    yield "settings", chance.choice((0, 5)), chance.choice((0, 2))
+    for acts, steps in (({"submit": 1}, CROWD), ({"poll": 6, "complete": 3, "submit": 2}, 3 * CROWD)):
+        yield from drawn(chance, acts, steps, lambda _: (chance.randrange(1_000), chance.randint(1, 9)))
+
+
+def _tell(case: Case, story: Sequence[Step], tenants: str = "ABCD", bands: str = "NH") -> None:
     settings = [step[1:] for step in story if step[0] == "settings"]
     quantum, limit = settings[0] if settings else (0, 0)
     queue, oracle = tenant_queue(case, quantum, limit), TenantOracle(quantum, limit)
     completed: list[str] = []
     for act, number, cost in story:
-        band = "NH"[number % 2]
+        band = bands[number % len(bands)]
         match act:
             case "submit":
-                tenant = "ABCD"[number // 2 % 4]
+                tenant = tenants[number // 2 % len(tenants)]
                 queue.submit(tenant, cost=cost, band=band)
                 oracle.submit(tenant, cost, band)
             case "poll":

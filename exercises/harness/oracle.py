@@ -66,7 +66,8 @@ class Oracle:
     ) -> None:
         self.most, self.base, self.cap = most, base, base if cap is None else cap
         self.jobs: dict[int, Job] = {}
-        self._leases, self._keeps_place = leases, keeps_place
+        self.leases_expire = leases
+        self._keeps_place = keeps_place
 
     def submit(
         self, now: int, priority: int = 0, run_at: int | None = None, deadline: int | None = None
@@ -95,7 +96,7 @@ class Oracle:
     def expire_due(self, now: int) -> int:
         """Fail each expired lease as of its expiry time, earliest first. Return how many expired."""
         due = [job for job in self.jobs.values() if job.status == RUNNING and job.lease_until <= now]
-        due = due if self._leases else []
+        due = due if self.leases_expire else []
         for job in sorted(due, key=lambda job: (job.lease_until, job.number)):
             self._failed(job, job.lease_until, EXPIRED)
         return len(due)
@@ -273,6 +274,24 @@ class Followed:
         if self._unclear:
             self.view(1)
         self.queue.sweep(gives=self.oracle.expire_due(self.now))
+
+    def retry_dead(self, number: int) -> None:
+        """Redrive a job in both queues, and require that both accept or both refuse."""
+        job = self.job(number)
+        refusal = ("refused", job.status, job.attempts)
+        is_accepted = self.oracle.retry_dead(self.now, number)
+        self.queue.retry_dead(job.id, gives="accepted" if is_accepted else refusal)
+
+    def redrive_many(self, job_ids: list[str] | None = None, spread: int = 1_000) -> None:
+        """Redrive these jobs in both queues, by default all dead ones, and require the same rows from each."""
+        if job_ids is None:
+            job_ids = [job.id for job in self.oracle.dead(self.now)]
+        rows = self.oracle.redrive_many(self.now, job_ids, spread)
+        self.queue.redrive_many(*job_ids, spread=spread, gives=rows)
+
+    def dead(self) -> None:
+        """Require the answer's dead letters to match the oracle's."""
+        self.queue.dead(gives=[job.id for job in self.oracle.dead(self.now)])
 
     def view(self, number: int) -> None:
         """View a job in the answer's queue, and require its fields to match the oracle's."""

@@ -15,6 +15,7 @@ from exercises.grader.judging.case import Broken, Case
 
 LOG = logging.getLogger(__name__)
 MOST_TRIES = 200  # a shortest script is worth some hundredths of a second, not the learner's patience
+SPARE_SECONDS = 0.5  # of the checks' time: running out while shrinking would lose the failure
 SHORT = 12  # so few steps are tried two by two as well
 SAME_INSTANT_SHARE = 0.4
 
@@ -106,40 +107,65 @@ def shortest(
     With `same`, it must keep failing in the same way. Return the remaining steps, their failure and their
     trace.
     """
+    shrinker = _Shrinker(case, tell, list(story), broken, case.trace)
     how = broken.how if same else None
-    kept, trace = list(story), case.trace
-    size, tries = max(len(kept) // 2, 1), 0
-    while tries < MOST_TRIES:
-        before = len(kept)
-        for start in range(len(kept) - size, -size, -size):
-            fewer = [*kept[: max(start, 0)], *kept[start + size :]]
-            again = _broken_by(case, fewer, tell, how)
-            tries += 1
-            if again is not None:
-                kept, broken, trace = fewer, again, case.trace
-        if size == 1 and len(kept) == before:
-            break
-        size = max(size // 2, 1)
-    while tries < MOST_TRIES and len(kept) <= SHORT:
-        for pair in combinations(range(len(kept)), 2):  # two steps may need each other, and the script neither
-            fewer = [step for place, step in enumerate(kept) if place not in pair]
-            again = _broken_by(case, fewer, tell, how)
-            tries += 1
-            if again is not None:
-                kept, broken, trace = fewer, again, case.trace
-                break
-        else:
-            break
+    shrinker.drop_chunks(how)
+    shrinker.drop_pairs(how)
     if timed is not None:
-        for place in range(len(kept)):
-            for sooner in _sooner(kept, place, timed):
-                again = _broken_by(case, sooner, tell, broken.how)
-                if again is not None:
-                    kept, broken, trace = sooner, again, case.trace
-                    break
+        shrinker.shorten_gaps(timed)
     case.begin_output()
-    again = _broken_by(case, kept, tell, broken.how)  # once more, for what is printed in this one alone
-    return (kept, again, case.trace) if again is not None else (kept, broken, trace)
+    shrinker.adopt(shrinker.kept, shrinker.broken.how)  # once more, for what is printed in this one alone
+    return shrinker.kept, shrinker.broken, shrinker.trace
+
+
+@dataclass(slots=True)
+class _Shrinker(Generic[Step]):
+    """The shortest failing script so far, with its failure and trace, and the ways to make it shorter."""
+
+    case: Case
+    tell: Tell[Step]
+    kept: list[Step]
+    broken: Broken
+    trace: tuple[str, ...]
+    tries: int = 0
+
+    def adopt(self, story: list[Step], how: str | None) -> bool:
+        """Run a script, and keep it if it fails; with `how`, only if it fails in that way."""
+        self.tries += 1
+        if self.case.seconds_left() < SPARE_SECONDS:
+            return False
+        broken = _broken_by(self.case, story, self.tell, how)
+        if broken is None:
+            return False
+        self.kept, self.broken, self.trace = story, broken, self.case.trace
+        return True
+
+    def drop_chunks(self, how: str | None) -> None:
+        """Try without each half, then without each quarter, and so on down to single steps."""
+        size = max(len(self.kept) // 2, 1)
+        while self.tries < MOST_TRIES:
+            length_before = len(self.kept)
+            for start in range(length_before - size, -size, -size):
+                self.adopt(self.kept[: max(start, 0)] + self.kept[start + size :], how)
+            if size == 1 and len(self.kept) == length_before:
+                return
+            size = max(size // 2, 1)
+
+    def drop_pairs(self, how: str | None) -> None:
+        """Try without any two steps: they may need each other, while the failure needs neither."""
+        while self.tries < MOST_TRIES and len(self.kept) <= SHORT:
+            for pair in combinations(range(len(self.kept)), 2):
+                if self.adopt([step for place, step in enumerate(self.kept) if place not in pair], how):
+                    break
+            else:
+                return
+
+    def shorten_gaps(self, timed: Timed[Step]) -> None:
+        """Let each step come as soon after the one before it as the failure allows."""
+        for place in range(len(self.kept)):
+            for sooner in _sooner(self.kept, place, timed):
+                if self.adopt(sooner, self.broken.how):
+                    break
 
 
 def _sooner(story: Sequence[Step], place: int, timed: Timed[Step]) -> Iterator[list[Step]]:

@@ -9,7 +9,7 @@ import pytest
 from exercises.grader.judging.catalogue import Exercise, catalogue, find
 from exercises.grader.verify import verify
 from exercises.grader.verify.grading_pool import refuted
-from exercises.grader.verify.mechanical import Mechanical, mechanical_mutants, split_blocks
+from exercises.grader.verify.mechanical import Mechanical, mechanical_mutants, order_slips, split_blocks
 from tests.exercises.graded_answers import EXERCISE, SOLUTION, need_server_for
 
 SAMPLE = """
@@ -64,7 +64,29 @@ def test_a_change_that_no_check_notices_must_be_listed(
         Mechanical("harmful", SOLUTION.replace("now >= job", "now > job")),
     ]
     monkeypatch.setattr(verify, "mechanical_mutants", lambda _: made)
+    monkeypatch.setattr(verify, "order_slips", lambda _: [])
     assert sorted(verify.unnoticed(replace(EXERCISE, equivalents=listed))) == sorted(says)
+
+
+def test_an_alternative_with_a_heap_gets_the_small_changes_and_the_slips(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """The solutions have no heap, so only there can a check be seen to miss a broken one."""
+    monkeypatch.setattr(verify, "refuted", lambda _, texts: [False] * len(texts))
+    said = "\n".join(verify.unnoticed(EXERCISE))
+    assert "two_heaps.py: TokenQueue._end_lease: heapq.heapify(self._ends) -> dropped" in said
+    assert "-> _, job_id = self._ends.pop(0)" in said
+    assert "-> self._ends.append((until, job_id))" in said
+    assert "leases_by_token.py" not in said
+
+
+def test_a_sorted_list_is_appended_to() -> None:
+    """With or without a key."""
+    slips = order_slips("insort(dead, job)\nbisect.insort(line, job, key=place)")
+    assert [slip.text.splitlines()[place] for place, slip in enumerate(slips)] == [
+        "dead.append(job)",
+        "line.append(job)",
+    ]
 
 
 def test_a_change_that_is_listed_must_exist() -> None:

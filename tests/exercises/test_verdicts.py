@@ -75,7 +75,7 @@ def test_each_report_begins_with_the_promise_and_tells_its_story_in_order(exerci
             assert (COMES_BACK if waits else promises[wrong.killed_by]).startswith(first)
         assert len(first) <= 120
         parts = ["   <-- here"]
-        if how != "hidden":
+        if "a hidden script" not in written.report:
             parts += ["  expected   ", "; got "]
             # A test that nobody wrote has no line.
             parts += ["  your line  "] if exercise.kind == "code" else []

@@ -1,4 +1,4 @@
-"""Another right answer: it keeps the leases' expiry times in a heap, and skips outdated entries."""
+"""Another right answer: a heap of waiting jobs, and one of lease ends, where it skips outdated entries."""
 
 from dataclasses import dataclass, replace
 from enum import StrEnum
@@ -52,6 +52,7 @@ class LeaseQueue:
         self._clock, self._most, self._rest = clock, max_attempts, rest_millis
         self._views: list[JobView] = []
         self._work: list[tuple[str, str]] = []
+        self._waiting: list[tuple[int, int]] = []
         self._ends: list[tuple[int, int, str]] = []
         self._leases: dict[str, int] = {}
 
@@ -59,6 +60,7 @@ class LeaseQueue:
         """Add a new job."""
         name = f"J{len(self._views) + 1}"
         self._views.append(JobView(name, Status.PENDING, 0, self._clock.now(), None, None))
+        heappush(self._waiting, (self._clock.now(), len(self._work)))
         self._work.append((type, payload))
         return name
 
@@ -66,14 +68,9 @@ class LeaseQueue:
         """Hand out the job that has been ready for longest."""
         self.sweep()
         now = self._clock.now()
-        ready = sorted(
-            (view.run_at, number)
-            for number, view in enumerate(self._views)
-            if view.status == "PENDING" and not view.run_at > now
-        )
-        if not ready:
+        if not self._waiting or self._waiting[0][0] > now:
             return None
-        number = ready[0][1]
+        _, number = heappop(self._waiting)
         view = self._change(number, status=Status.RUNNING, attempts=self._views[number].attempts + 1)
         token = f"{view.id}:{view.attempts}"
         self._lease(number, token, now + lease_millis)
@@ -104,6 +101,7 @@ class LeaseQueue:
             else:
                 run_at = end + self._rest
                 self._change(number, status=Status.PENDING, last_error="lease expired", run_at=run_at)
+                heappush(self._waiting, (run_at, number))
         return ended
 
     def renew(self, job_id: str, token: str, lease_millis: int) -> int:

@@ -11,6 +11,7 @@ learner_tests.py      checks of tests that the learner writes; queues_under_test
 misconceptions.py     the known mistakes, from mutants.toml
 diagnosis.py          matches the failures with a known mistake
 repairs.py            mistakes of any exercise, found by repairing them in a copy of the answer
+order_repairs.py      those repairs that are about heaps and sorted lists
 records.py            the result
 syntax.py             reads Python text as a tree
 """

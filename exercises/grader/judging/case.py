@@ -95,6 +95,7 @@ class Case:
         self.note = ""  # what was searched, and how far
         self.hidden = ""  # for a hidden check, the only description that a report may show
         self.shows_hidden = False  # whether the trace is free of hidden inputs, and so can be shown
+        self.hidden_how = "hidden"  # a hidden check's failure label; a check can add what gives no input away
         self._seed = seed
         self.begin_again: Callable[..., None] = _nowhere  # executes the answer's file afresh
         self.seconds_left: Callable[[], float] = lambda: math.inf  # for all checks together

@@ -49,7 +49,23 @@ def diagnose(
         return None
     conclusive = all(result.verdict in EVIDENCE for result in results)
     lucky = {result.name for result in results if result.hidden and result.verdict is Verdict.PASS}
-    return _diagnosis(failed, found, lucky, conclusive=conclusive)
+    shown_by = _check_to_show(found[0], results)
+    return _diagnosis(failed, found, lucky, shown_by, conclusive=conclusive)
+
+
+def _check_to_show(suspect: Suspect, results: Sequence[CheckResult]) -> str:
+    """Return the failed check that shows a mistake best: its `killed_by`, unless only others show a script."""
+    explained = [
+        result
+        for result in results
+        if result.verdict is Verdict.FAIL
+        and (result.name == suspect.form.killed_by or (result.name, result.how) in suspect.fails)
+    ]
+    candidates = [result for result in explained if not result.hides_its_script] or explained
+    names = [result.name for result in candidates]
+    if suspect.form.killed_by in names:
+        return suspect.form.killed_by
+    return next((result.name for result in candidates if result.how == PAID_TWICE), names[0])
 
 
 def with_task_to_write(result: Result, looks_like: Mapping[int, Sequence[str]]) -> Result:
@@ -114,14 +130,16 @@ def _one_form_each(suspects: Sequence[Suspect]) -> list[Suspect]:
 
 
 def _diagnosis(
-    failed: Sequence[tuple[str, str]], found: Sequence[Suspect], lucky: set[str], *, conclusive: bool
+    failed: Sequence[tuple[str, str]],
+    found: Sequence[Suspect],
+    lucky: set[str],
+    shown_by: str,
+    *,
+    conclusive: bool,
 ) -> Diagnosis:
     first = found[0]
     fails = {pair for pair in first.fails if pair[0] not in lucky}
     names = [name for name, _ in failed]
-    shown_by = first.form.killed_by
-    if shown_by not in names:
-        shown_by = next(name for name, how in failed if (name, how) in first.fails)
     return Diagnosis(
         misconception=first.wrong.id,
         title=first.wrong.title,

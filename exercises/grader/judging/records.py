@@ -93,6 +93,11 @@ class CheckResult:
     note: str = ""
     hidden: bool = False
 
+    @property
+    def hides_its_script(self) -> bool:
+        """Whether this is a hidden check of which a report shows only the family."""
+        return self.hidden and not self.expected
+
 
 @dataclass(frozen=True, slots=True)
 class Diagnosis:

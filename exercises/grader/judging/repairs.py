@@ -6,30 +6,32 @@ So one is named only if the failed check passes once it's repaired. Their words 
 
 import ast
 import re
+from collections import Counter
 from collections.abc import Callable, Iterator
 from functools import partial
-from typing import Any
 
-from exercises.grader.judging.syntax import FUNCTIONS, UNREADABLE, parse
+from exercises.grader.judging.order_repairs import LoopOverTheFront, insert_in_order, mend_heaps
+from exercises.grader.judging.syntax import UNREADABLE, last_name, parse
 
 CONTAINERS = {"dict", "list", "set", "deque", "defaultdict", "OrderedDict", "Counter"}
 ROUNDING = {"int", "round", "floor", "ceil", "trunc"}
-INSERTING = {"insort", "insort_left", "insort_right", "heappush"}
+NO_LOCKS = {"property", "cached_property", "setter", "staticmethod", "classmethod"}  # among decorators
 MILLIS_A_SECOND = 1_000
 SQL_DIVISION = re.compile(r"/\s*1000(?![\d.])")
 
 Repair = Callable[[ast.Module], object]  # changes the tree in place
+Repairs = tuple[tuple[str, Repair], ...]  # each with the id of its mistake
 
 
-def repaired(source: str) -> Iterator[tuple[str, str]]:
+def repaired(source: str, repairs: Repairs) -> Iterator[tuple[str, str]]:
     """Yield the id of each mistake that a text might have, and the text without that mistake.
 
-    >>> list(repaired("ok = token is job.token and job.error is not None"))
+    >>> list(repaired("ok = token is job.token and job.error is not None", REPAIRS))
     [('compared_with_is', 'ok = token == job.token and job.error is not None')]
     """
     try:
         unchanged = ast.unparse(parse(source))
-        for name, repair in REPAIRS:
+        for name, repair in repairs:
             tree = parse(source)
             repair(tree)
             if (text := ast.unparse(ast.fix_missing_locations(tree))) != unchanged:
@@ -47,7 +49,7 @@ def _compare_by_value(tree: ast.Module) -> None:
 
 
 def _is_singleton(node: ast.expr) -> bool:
-    return (isinstance(node, ast.Constant) and not isinstance(node.value, str)) or _name(node).isupper()
+    return (isinstance(node, ast.Constant) and not isinstance(node.value, str)) or last_name(node).isupper()
 
 
 def _keep_per_object(tree: ast.Module) -> None:
@@ -56,7 +58,7 @@ def _keep_per_object(tree: ast.Module) -> None:
         shared = set()
         for step in kind.body:
             if isinstance(step, ast.Assign | ast.AnnAssign) and step.value and _is_empty_container(step.value):
-                shared.add(_name(step.targets[0] if isinstance(step, ast.Assign) else step.target))
+                shared.add(last_name(step.targets[0] if isinstance(step, ast.Assign) else step.target))
                 step.value = _filled("__import__('functools').cached_property(lambda _: {})", step.value)
         owners = {kind.name, "type(self)", "self.__class__"}
         for node in ast.walk(kind):
@@ -65,7 +67,9 @@ def _keep_per_object(tree: ast.Module) -> None:
 
 
 def _is_empty_container(node: ast.expr) -> bool:
-    return ast.unparse(node) in {"{}", "[]"} or (isinstance(node, ast.Call) and _name(node.func) in CONTAINERS)
+    return ast.unparse(node) in {"{}", "[]"} or (
+        isinstance(node, ast.Call) and last_name(node.func) in CONTAINERS
+    )
 
 
 class _KeepMillis(ast.NodeTransformer):
@@ -83,7 +87,7 @@ class _KeepMillis(ast.NodeTransformer):
     def visit_Call(self, node: ast.Call) -> ast.expr:
         self.generic_visit(node)
         match node.args:
-            case [ast.BinOp() as inner] if _name(node.func) in ROUNDING and _by_thousand(inner, ast.Div):
+            case [ast.BinOp() as inner] if last_name(node.func) in ROUNDING and _by_thousand(inner, ast.Div):
                 return _filled(self._quotient, inner.left)
         return node
 
@@ -109,51 +113,60 @@ def _by_thousand(node: ast.BinOp, operator: type) -> bool:
     return isinstance(node.op, operator) and getattr(node.right, "value", None) == MILLIS_A_SECOND
 
 
-def _insert_in_order(tree: ast.Module) -> None:
-    """Repair a plain `append` to a list that another function keeps sorted, so that it keeps the order."""
-    functions = [node for node in ast.walk(tree) if isinstance(node, FUNCTIONS)]
-    ordering = {name: how for function in functions for name, how in _orderings(function)}
-    for function in functions:
-        ordered_here = dict(_orderings(function))
-        for step in [node for node in ast.walk(function) if isinstance(node, ast.Expr)]:
-            match step.value:
-                case ast.Call(ast.Attribute(target, "append"), [item]) as append:
-                    name = ast.unparse(target)
-                    if name in ordering and name not in ordered_here and isinstance(target, ast.Attribute):
-                        how = ordering[name]
-                        if _name(how.func) in INSERTING:
-                            step.value = ast.Call(how.func, [target, item], how.keywords)
-                        else:
-                            sort = ast.Call(ast.Attribute(target, "sort"), [], how.keywords)
-                            step.value = ast.Tuple([append, sort])
+def _lock_every_method(tree: ast.Module) -> None:
+    """Give each public method without a lock the `with` block or the decorator that most others have."""
+    for kind in [node for node in ast.walk(tree) if isinstance(node, ast.ClassDef)]:
+        methods = [node for node in kind.body if isinstance(node, ast.FunctionDef)]
+        public = [method for method in methods if not method.name.startswith("_")]
+        guards = Counter(guard for method in public if (guard := _guard_of(method)))
+        if not guards:
+            continue
+        ((usual, _),) = guards.most_common(1)
+        guarded = {method.name for method in methods if _guard_of(method)}
+        for method in public:
+            called = {last_name(node.func) for node in ast.walk(method) if isinstance(node, ast.Call)}
+            if method.name not in guarded and guarded.isdisjoint(called):
+                _add_guard(method, usual)
 
 
-def _orderings(function: ast.AST) -> Iterator[tuple[str, ast.Call]]:
-    """Yield each list that a function sorts or inserts into in order, with the call that does it."""
-    for node in ast.walk(function):
-        match node:
-            case ast.Call(ast.Attribute(target, "sort")):
-                yield ast.unparse(target), node
-            case ast.Call(called, [target, _]) if _name(called) in INSERTING:
-                yield ast.unparse(target), node
-            case ast.Assign([target], ast.Call(ast.Name("sorted")) as call):
-                yield ast.unparse(target), call
+def _guard_of(method: ast.FunctionDef) -> str:
+    """Return what may be a method's lock, such as "with self._lock" or "@locked"; empty if it has nothing."""
+    for decorator in method.decorator_list:
+        if last_name(decorator) not in NO_LOCKS:
+            return f"@{ast.unparse(decorator)}"
+    for node in ast.walk(method):
+        if isinstance(node, ast.With):
+            return f"with {ast.unparse(node.items[0].context_expr)}"
+    return ""
 
 
-def _name(node: Any) -> str:
-    """Return a variable's name, or the last part of a dotted one; empty for other expressions."""
-    return str(getattr(node, "id", None) or getattr(node, "attr", ""))
+def _add_guard(method: ast.FunctionDef, guard: str) -> None:
+    if guard.startswith("@"):
+        method.decorator_list.append(_expression(guard.removeprefix("@")))
+    else:
+        lock = ast.withitem(_expression(guard.removeprefix("with ")))
+        method.body = [ast.With([lock], method.body)]
 
 
 def _filled(template: str, inner: ast.expr) -> ast.expr:
-    return ast.parse(template.format(f"({ast.unparse(inner)})"), mode="eval").body
+    """Return the expression `template`, with `inner` in place of its braces."""
+    return _expression(template.format(f"({ast.unparse(inner)})"))
 
 
-REPAIRS: tuple[tuple[str, Repair], ...] = (
+def _expression(text: str) -> ast.expr:
+    return ast.parse(text, mode="eval").body
+
+
+REPAIRS: Repairs = (
     ("compared_with_is", _compare_by_value),
     ("shared_by_the_class", _keep_per_object),
     # A fraction compares exactly, but timedelta and the databases only take a float.
     ("cut_to_seconds", partial(_keep_millis, "__import__('fractions').Fraction({}) / 1000")),
     ("cut_to_seconds", partial(_keep_millis, "{} / 1000")),
-    ("appended_out_of_order", _insert_in_order),
+    ("broken_heap", mend_heaps),
+    ("appended_out_of_order", insert_in_order),
+    ("one_due_lease", LoopOverTheFront(of_leases=True).visit),
+    ("one_entry_of_the_front", LoopOverTheFront(of_leases=False).visit),
 )
+LOCK_REPAIRS: Repairs = (("method_without_lock", _lock_every_method),)
+"""For a race that matches no known mistake exactly. A known mistake has more specific words."""

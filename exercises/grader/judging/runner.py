@@ -22,7 +22,7 @@ from exercises.grader.judging.check import Check
 from exercises.grader.judging.diagnosis import cause_of, diagnose, with_task_to_write
 from exercises.grader.judging.provenance import objection
 from exercises.grader.judging.records import WITHOUT_END, CheckResult, Diagnosis, Result, SourceLine, Verdict
-from exercises.grader.judging.repairs import repaired
+from exercises.grader.judging.repairs import LOCK_REPAIRS, REPAIRS, Repairs, repaired
 from exercises.grader.judging.syntax import lines_of
 from exercises.grader.process.answer_process import AnswerProcess, NoAnswer, Serve, Starved, Stopped
 from exercises.grader.process.stopwatch import NET
@@ -79,8 +79,7 @@ def run(
             first = _Run(exercise, source, path, place, seed=drawn, helpers=helpers)
             results = first.all(tell)
             if exercise.misconceptions:
-                code = "\n".join([source, *helpers.values()])
-                diagnosis = _found_by_repair(first, results) or diagnose(results, exercise.misconceptions, code)
+                diagnosis = _diagnose(first, results)
     found = Result(exercise.id, str(path), tuple(results), diagnosis)
     return (
         with_task_to_write(found, {task.number: task.looks_like for task in exercise.tasks})
@@ -89,17 +88,31 @@ def run(
     )
 
 
-def _found_by_repair(first: "_Run", results: list[CheckResult]) -> Diagnosis | None:
-    """Return the diagnosis of a mistake whose automatic repair makes the first failed check pass, or None."""
+def _diagnose(first: "_Run", results: list[CheckResult]) -> Diagnosis | None:
+    """Name the mistake behind the first failure. A repair that helps is better evidence than a likeness."""
     failed = next((result for result in results if result.verdict is Verdict.FAIL), None)
-    if failed is None or first.exercise.kind != "code":
+    if failed is None:
+        return None
+    if by_repair := _found_by_repair(first, failed, REPAIRS):
+        return by_repair
+
+    code = "\n".join([first.source, *first.helpers.values()])
+    by_likeness = diagnose(results, first.exercise.misconceptions, code)
+    is_race = bool(failed.schedule)
+    if is_race and not (by_likeness and by_likeness.exact):
+        return _found_by_repair(first, failed, LOCK_REPAIRS) or by_likeness
+    return by_likeness
+
+
+def _found_by_repair(first: "_Run", failed: CheckResult, repairs: Repairs) -> Diagnosis | None:
+    """Return the diagnosis of a mistake whose automatic repair makes the failed check pass, or None."""
+    if first.exercise.kind != "code":
         return None
     check = next(replace(check, needs=()) for check in first.exercise.checks if check.name == failed.name)
     alone = replace(first.exercise, checks=(check,))
-    for name, text in repaired(first.source):
-        (again,) = _Run(alone, text, first.path, first.at, seed=first.seed, helpers=first.helpers).all(
-            lambda _: None
-        )
+    for name, text in repaired(first.source, repairs):
+        rerun = _Run(alone, text, first.path, first.at, seed=first.seed, helpers=first.helpers)
+        (again,) = rerun.all(lambda _: None)
         if again.verdict is Verdict.PASS and (wrong := first.exercise.mistake(name)):
             return Diagnosis(wrong.id, wrong.title, wrong.sentence, failed.name, wrong.hints, exact=True)
     return None
@@ -208,11 +221,9 @@ class _Run:
             return self._out_of_time(check, before, case.trace)
         if case.stray_threads:
             self.at.end()  # a thread that goes on could disturb the next check
-        return (
-            _veiled(result, case.hidden, whole=case.shows_hidden)
-            if case.hidden
-            else replace(result, schedule=case.schedule, note=case.note)
-        )
+        if case.hidden:
+            return _veiled(result, case)
+        return replace(result, schedule=case.schedule, note=case.note)
 
     def _out_of_time(self, check: Check, before: list[CheckResult], trace: tuple[str, ...] = ()) -> CheckResult:
         run = sum(result.verdict not in {Verdict.SKIPPED, Verdict.INCONCLUSIVE} for result in before)
@@ -349,18 +360,15 @@ def _result(check: Check, verdict: Verdict, reason: str = "", **details: Any) ->
     )
 
 
-def _veiled(result: CheckResult, family_only: str, *, whole: bool) -> CheckResult:
-    """Return a hidden check's result with its inputs removed, so that it shows only verdict and family.
-
-    With `whole`, the trace has no hidden input and is kept.
-    """
+def _veiled(result: CheckResult, case: Case) -> CheckResult:
+    """Return a hidden check's result with its inputs removed, so that it shows only verdict and family."""
     if result.verdict in {Verdict.PASS, Verdict.NOT_ATTEMPTED}:
         return replace(result, hidden=True)
-    how = "hidden" if result.verdict is Verdict.FAIL else result.how
-    if whole:
+    how = case.hidden_how if result.verdict is Verdict.FAIL else result.how
+    if case.shows_hidden:
         return replace(result, hidden=True, how=how)
     return replace(
-        result, hidden=True, how=how, line=None, trace=(family_only,), expected="", got="", printed="", cause=""
+        result, hidden=True, how=how, line=None, trace=(case.hidden,), expected="", got="", printed="", cause=""
     )
 
 

@@ -92,6 +92,11 @@ def spans(one: ast.stmt, number: int) -> bool:
     return one.lineno <= number <= (one.end_lineno or one.lineno)
 
 
+def last_name(node: ast.AST) -> str:
+    """Return a variable's name, or the last part of a dotted one; empty for other expressions."""
+    return str(getattr(node, "id", None) or getattr(node, "attr", ""))
+
+
 def statement_text(lines: Sequence[str], number: int) -> str:
     """The text of a line; if a simple statement goes on over further lines, all of it, cut to a length.
 

@@ -30,8 +30,10 @@ from exercises.grader.races.self_test import blind_spots
 
 CONSTANT = (
     int, str, bytes, float, type(None), frozenset, Lock, FunctionType, BuiltinFunctionType, ModuleType,
-    property, staticmethod, classmethod, MemberDescriptorType, type,
+    property, staticmethod, classmethod, MemberDescriptorType, type, Enum,
 )  # fmt: skip
+# Their objects hold no state of a queue: type hints, `from __future__ import`, loggers and compiled patterns.
+STATELESS_MODULES = frozenset({"typing", "__future__", "logging", "re"})
 
 
 MOST_PLACES = 10  # in an id: more switches than that are never planned
@@ -150,8 +152,14 @@ def _keeps_state(names: Mapping[str, Any]) -> bool:
     """Return whether a module or its classes hold mutable state, so that each run needs a fresh copy."""
     own = [value for value in names.values() if isinstance(value, type) and value.__module__ == "answer"]
     spaces = [names, *(vars(kind) for kind in own if not issubclass(kind, Enum))]
-    return any(
-        not (name.startswith("__") or isinstance(value, CONSTANT))
-        for space in spaces
-        for name, value in space.items()
-    )
+    for space in spaces:
+        for name, value in space.items():
+            if not name.startswith("__") and not _is_constant(value):
+                return True
+    return False
+
+
+def _is_constant(value: object) -> bool:
+    if type(value) is tuple:
+        return all(map(_is_constant, value))
+    return isinstance(value, CONSTANT) or type(value).__module__ in STATELESS_MODULES

@@ -193,10 +193,10 @@ def _headline(check: CheckResult) -> Iterator[Line]:
 def _earlier(result: Result, check: CheckResult) -> Iterator[Line]:
     """Yield a note that an earlier task fails too, if the report shows a check of a later task."""
     first = min((one.task for one in result.checks if one.verdict is Verdict.FAIL), default=check.task)
-    if result.diagnosis and first < check.task:
-        yield Line(
-            f"(Task {first} fails too. This check of task {check.task} shows the mistake best.)", "quiet"
-        )
+    if not result.diagnosis or first >= check.task:
+        return
+    why = "" if check.hides_its_script else f" This check of task {check.task} shows the mistake best."
+    yield Line(f"(Task {first} fails too.{why})", "quiet")
 
 
 def _diagnosis(result: Result, check: CheckResult) -> Iterator[Line]:

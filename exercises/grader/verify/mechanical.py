@@ -19,6 +19,9 @@ NEIGHBOURS: dict[type[ast.cmpop], type[ast.cmpop]] = {
 }
 
 Change = Callable[[], None]
+Parents = dict[ast.AST, ast.AST]
+Rules = Callable[[ast.AST, Parents], Iterator[Change]]
+INSERTING = {"heappush", "insort", "insort_left", "insort_right"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,18 +38,35 @@ def mechanical_mutants(source: str) -> list[Mechanical]:
     >>> [one.change for one in mechanical_mutants("def late(now, end):\n    return now >= end")]
     ['late: return now >= end -> return now > end', 'late: return now >= end -> return end >= now']
     """
+    return _mutants(source, _changes)
+
+
+def order_slips(source: str) -> list[Mechanical]:
+    r"""Return one mutant for each slip that the source allows in a heap or a sorted list, in source order.
+
+    A missing `heapify` is a dropped call, which `mechanical_mutants` makes.
+
+    >>> [slip.change for slip in order_slips("heappush(ready, job)\nbest = heappop(ready)")]
+    ['module: heappush(ready, job) -> ready.append(job)',
+     'module: best = heappop(ready) -> best = ready.pop(0)']
+    """
+    return _mutants(source, _slips)
+
+
+def _mutants(source: str, rules: Rules) -> list[Mechanical]:
+    """Return one mutant for each change that the rules allow at any node of the source."""
     tree = parse(source)
     above = _parents(tree)
     found = []
     for place, node in enumerate(ast.walk(tree)):
-        for number in range(len(list(_changes(node, above)))):
-            changed = copy.deepcopy(tree)
+        for number in range(len(list(rules(node, above)))):
+            changed = parse(source)
             parents = _parents(changed)
             target = _node(changed, place)
             statement, where = _statement(target, parents), _where(target, parents)
             before = _first_line(statement)
             breaks = _breaks(statement)
-            list(_changes(target, parents))[number]()
+            list(rules(target, parents))[number]()
             after = "break" if _breaks(statement) > breaks else _first_line(statement)
             if after == before:
                 after = "dropped"
@@ -99,6 +119,15 @@ def _changes(node: ast.AST, parents: dict[ast.AST, ast.AST]) -> Iterator[Change]
             yield lambda: _swap(node)
         case ast.For() | ast.While():
             yield lambda: node.body.append(ast.Break())
+        case ast.Constant(value=int(number)) if not isinstance(number, bool):
+            yield lambda: setattr(node, "value", number + 1)
+        case _:
+            yield from _condition_changes(node, parents)
+
+
+def _condition_changes(node: ast.AST, parents: Parents) -> Iterator[Change]:
+    """Yield the mutations of a node with conditions: each one negated, and a `break` in a loop's `if`."""
+    match node:
         case ast.BoolOp():
             yield from (_negation(node.values, place) for place in range(len(node.values)))
         case ast.comprehension():
@@ -109,8 +138,24 @@ def _changes(node: ast.AST, parents: dict[ast.AST, ast.AST]) -> Iterator[Change]
             yield lambda: setattr(node, "test", _not(node.test))
             if any(isinstance(one, ast.For | ast.While) for one in _above(node, parents)):
                 yield lambda: node.body.append(ast.Break())
-        case ast.Constant(value=int(number)) if not isinstance(number, bool):
-            yield lambda: setattr(node, "value", number + 1)
+
+
+def _slips(node: ast.AST, _: Parents) -> Iterator[Change]:
+    """Yield a function for each way in which this node can lose the order of a heap or a sorted list."""
+    match node:
+        case ast.Call(func=ast.Name(id=name) | ast.Attribute(attr=name), args=[items, item]) if (
+            name in INSERTING
+        ):
+            yield lambda: _call_method(node, items, "append", item)
+        case ast.Call(func=ast.Name(id="heappop") | ast.Attribute(attr="heappop"), args=[items]):
+            yield lambda: _call_method(node, items, "pop", ast.Constant(0))
+
+
+def _call_method(call: ast.Call, owner: ast.expr, method: str, argument: ast.expr) -> None:
+    """Turn a call into `owner.method(argument)`."""
+    call.func = ast.Attribute(owner, method)
+    call.args = [argument]
+    call.keywords = []
 
 
 def _drop(step: ast.stmt, parent: ast.AST) -> None:

@@ -26,7 +26,7 @@ from exercises.grader.judging.syntax import parse
 from exercises.grader.reports import report
 from exercises.grader.verify import verify_flaws
 from exercises.grader.verify.grading_pool import Text, graded, refuted
-from exercises.grader.verify.mechanical import mechanical_mutants
+from exercises.grader.verify.mechanical import Mechanical, mechanical_mutants, order_slips
 from jobqueue.simulation import SCENARIOS
 
 FILES = {"task.md", "starter.py", "checks.py", "solution.py", "exercise.toml", "mutants.toml", "alternatives"}
@@ -236,23 +236,38 @@ def _written(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
 
 def _equivalents(exercise: Exercise) -> Iterator[str]:
     """Yield a message for each mutant that is listed as equivalent but is no longer generated."""
-    flawed = exercise.kind == "tests"  # there the queue is changed, and the solution has to notice
-    source = subjects(exercise.folder).text if flawed else exercise.text("solution.py")
-    names = {mutant.change for mutant in mechanical_mutants(source)} if exercise.equivalents else set()
+    if not exercise.equivalents:
+        return
+    if exercise.kind == "tests":  # there the queue is changed, and the solution has to notice
+        mutants = mechanical_mutants(subjects(exercise.folder).text)
+    else:
+        mutants = _mechanical(exercise)
+    names = {mutant.change for mutant in mutants}
     yield from (
         f"equivalent {name!r} is no change that is made" for name in exercise.equivalents if name not in names
     )
 
 
+def _mechanical(exercise: Exercise) -> list[Mechanical]:
+    """Return the mutants of the solution, and those of each alternative with a heap or a sorted list."""
+    mutants = mechanical_mutants(exercise.text("solution.py"))
+    for path in exercise.alternatives():
+        source = path.read_text(encoding="utf-8")
+        if slips := order_slips(source):
+            for mutant in [*mechanical_mutants(source), *slips]:
+                mutants.append(Mechanical(f"{path.name}: {mutant.change}", mutant.text))
+    return mutants
+
+
 def unnoticed(exercise: Exercise) -> Iterator[str]:
-    """Yield a message for each mutant of the solution that no check fails, unless listed as equivalent.
+    """Yield a message for each mechanical mutant that no check fails, unless it's listed as equivalent.
 
     This is no part of `verify`: `make check-long` looks at it.
     """
     if exercise.kind == "tests":
         yield from verify_flaws.unnoticed(exercise)
         return
-    mutants = mechanical_mutants(exercise.text("solution.py"))
+    mutants = _mechanical(exercise)
     killed = refuted(exercise, [mutant.text for mutant in mutants])
     for mutant, is_killed in zip(mutants, killed, strict=True):
         listed = mutant.change in exercise.equivalents

@@ -3,6 +3,7 @@
 queue_driver.py   `QueueDriver`: workers, a clock, and the calls of a queue with leases
 queue_words.py    leases, histories and tokens in the words of a report
 queue_scripts.py  random scripts that aim at a queue's edge cases
+crowds.py         scripts with many jobs and leases, for answers with heaps or sorted lists
 shared_queue.py   a thread-safe queue, from one thread (ex06)
 race_tests.py     the same from several threads (ex06)
 whole_queue.py    the whole queue beside the oracle (ex07, ex17)

@@ -32,6 +32,7 @@ MADE_UP = "a made-up token"
 SETTINGS = {"max_attempts": 3, "base_backoff": 1_000, "max_backoff": 60_000}
 QUEUE = AnswerClass("JobQueue", clock=True, settings=SETTINGS, error=STALE)
 RENEWED_SHARE = 0.3
+ALPHABETICAL = "in alphabetical order"
 ACTS = {"submit": 3, "poll": 12, "report": 8, "renew": 4, "cancel": 1, "retry_dead": 3, "view": 3, "dead": 3}
 
 
@@ -40,6 +41,7 @@ class WholeQueue:
 
     declared = QUEUE
     has_defaults = True  # whether `submit` can be called with a type alone
+    views_changes = True  # whether a job is viewed after each call that should or shouldn't change it
 
     def __init__(
         self, case: Case, most: int = 3, base: int = 1_000, cap: int = 60_000, *, tokens: bool = False
@@ -48,11 +50,13 @@ class WholeQueue:
         self.oracle = Oracle(most, base, cap)
         self.queue = QueueDriver(self.declared, case, most, base, cap)
         self.queue.leases["somebody"] = made_up(1)
-        self.queue.wrong_choice = lambda wanted, got: _wrong_choice(self.oracle, wanted, got, self.now)
+        self.queue.wrong_choice = self._label_choice
         self.lease, self.view_stays = self.queue.lease, self.queue.view_stays
         self.handed_out: list[HeldLease] = []
         self._about_tokens = tokens
         self._returned = False  # whether a dead job was redriven
+        self._has_preferred = False  # whether a poll has rightly passed over a lower priority
+        self._polled_at: list[int] = []  # for each lease in `handed_out`
 
     @property
     def now(self) -> int:
@@ -93,6 +97,9 @@ class WholeQueue:
             if self._about_tokens:
                 self._is_fresh(held)
             self.handed_out.append(held)
+            self._polled_at.append(self.now)
+            if any(priority < job.priority for priority in _ready_priorities(self.oracle, self.now)):
+                self._has_preferred = True
             fields = {"attempt": job.attempts, "lease_until": job.lease_until, "worker_id": worker_id}
             self.queue.has(held.record, fields)
         return held
@@ -119,7 +126,7 @@ class WholeQueue:
         gives: Any = "accepted" if accepted else ("refused", job.status)
         with nullcontext() if accepted else self._behind_acceptance(method, job):
             getattr(self.queue, method)(held, *reason if accepted else (), job=job.id, gives=gives)
-        self.view(on)
+        self._view_change(on)
 
     def renew(self, held: str | HeldLease, lease_millis: int) -> None:
         """Renew a lease, and require the same outcome as in the oracle. Skipped if the queue has no `renew`."""
@@ -139,7 +146,11 @@ class WholeQueue:
         with broken_as("added to the end" if until == before + lease_millis else "other"):
             self.queue.case.same("lease_until", job.lease_until, until, value_words)
         self.queue.case.same("token", held.token, self.queue.case.field(got, "token"))
-        self.view(job.number)
+        self._view_change(job.number)
+
+    def _view_change(self, number: int) -> None:
+        if self.views_changes:
+            self.view(number)
 
     def _some(self, number: int) -> int:
         """Map a job number to a job that exists, since shrinking a script can drop its last submits."""
@@ -211,16 +222,30 @@ class WholeQueue:
                 self.queue.call(words, method, f"J{number}", **ACCEPTED)
             else:
                 self._refused(words, method, f"J{number}", error=ILLEGAL)
-        self.view(number)
+        self._view_change(number)
 
     def _refused(self, words: str, method: str, *args: Any, error: str) -> None:
         self.queue.refuses(words, method, *args, error=error, effect=lambda: How.ACCEPTED)
 
     def _is_fresh(self, held: HeldLease) -> None:
-        theirs = {other.job_id for other in self.handed_out if other.token == held.token}
-        strange = bool(theirs) and held.job_id not in theirs
-        with broken_as("of another job" if strange else ""):
-            self.queue.differ(*self.handed_out, held)
+        """Require a new token. Label a repeated one with the job and the time of its earlier hand-out."""
+        for earlier, polled_at in zip(self.handed_out, self._polled_at, strict=True):
+            if earlier.token != held.token:
+                continue
+            circumstance = ""
+            if earlier.job_id != held.job_id:
+                circumstance = "of another job"
+            elif polled_at == self.now:
+                circumstance = "in one millisecond"
+            with broken_as(circumstance):
+                self.queue.differ(earlier, held)
+
+    def _label_choice(self, wanted: str, got: Any) -> str:
+        """Label a poll's wrong job. After a right choice, a wrong one doesn't show a reversed comparison."""
+        label = _wrong_choice(self.oracle, wanted, got, self.now)
+        if label == "lowest priority" and self._has_preferred:
+            return "a lower priority this time"
+        return label
 
     @contextmanager
     def _behind_nothing(self, gives: str | None) -> Iterator[None]:
@@ -261,9 +286,12 @@ def _wrong_choice(oracle: Oracle, wanted: str, got: Any, now: int) -> str:
     if other.run_at > now:
         return "not yet ready"
     if other.priority != best.priority:
-        ready = [job.priority for job in jobs.values() if job.status == PENDING and job.run_at <= now]
-        return "lowest priority" if other.priority == min(ready) else "lower priority"
+        return "lowest priority" if other.priority == min(_ready_priorities(oracle, now)) else "lower priority"
     return "later run_at" if other.run_at != best.run_at else "later in order"
+
+
+def _ready_priorities(oracle: Oracle, now: int) -> list[int]:
+    return [job.priority for job in oracle.jobs.values() if job.status == PENDING and job.run_at <= now]
 
 
 def _wrong_date(oracle: Oracle, job: Job, got: Any, now: int) -> str:
@@ -292,6 +320,8 @@ def _wrong_letters(wanted: list[str], got: Any) -> str:
     """Say what is wrong with a list of dead letters."""
     if not isinstance(got, list):
         return "no list"
+    if got == sorted(wanted):
+        return ALPHABETICAL
     if sorted(map(str, got)) == sorted(wanted):
         return "in another order"
     if not got:

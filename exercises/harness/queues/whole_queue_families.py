@@ -6,9 +6,11 @@ from functools import partial
 from typing import Any
 
 from exercises.grader.judging.case import Broken, Case
-from exercises.harness.queues.whole_queue import Noted, WholeQueue, made_up, walk
+from exercises.harness.queues.crowds import Crowd, crowded_walks
+from exercises.harness.queues.whole_queue import ALPHABETICAL, Noted, WholeQueue, made_up, walk
 from exercises.harness.scripts import TIMED, retell
 from exercises.harness.shared_checks import SharedChecks
+from jobqueue.wording import plural
 
 FAMILIES = SharedChecks()
 
@@ -54,7 +56,12 @@ def run_hidden(
     """Run a hidden family's script `TIMES` times, each time on a new queue with new random values."""
     chance = case.hide(family)
     for _ in range(TIMES):
-        story(kind(case, **limits, tokens=family in ABOUT_TOKENS), chance)
+        try:
+            story(kind(case, **limits, tokens=family in ABOUT_TOKENS), chance)
+        except Broken as broken:
+            if ALPHABETICAL in broken.how:  # only this shows that ids are compared as text
+                case.hidden_how += f", {ALPHABETICAL}"
+            raise
 
 
 @FAMILIES.check(
@@ -270,6 +277,31 @@ def cancelling(case: Case, kind: type[WholeQueue]) -> None:
     run_hidden(case, kind, "cancelling", story, most=2)
 
 
+YEAR_MILLIS = 365 * 24 * 3_600_000
+CROWDS = (
+    Crowd(6, "cancel", seeds=(0, 3), later=0),
+    Crowd(6, "cancel", seeds=(6,), later=1),
+    Crowd(6, "complete", seeds=(1, 3), policy=(1,), later=0),
+    Crowd(6, "expire", seeds=(2,), policy=(3,), later=1),
+    Crowd(6, "fail", seeds=(2,), policy=(1,), later=0),
+    Crowd(6, "fail", seeds=(1, 3), policy=(3,), later=1),
+    Crowd(6, "renew", seeds=(5, 6), policy=(1,), later=0),
+    Crowd(6, "retry_dead", seeds=(1, 4), policy=(1,), later=1),
+    Crowd(14, "cancel", seeds=(0, 2), later=0),
+    Crowd(14, "cancel", seeds=(1, 4, 5), later=1),
+    Crowd(14, "complete", seeds=(3,), policy=(1,), later=0),
+    Crowd(14, "expire", seeds=(1,), policy=(3,), later=1),
+    Crowd(14, "fail", seeds=(5,), policy=(3,), later=1),
+    Crowd(14, "renew", seeds=(4, 6), policy=(1,), later=0),
+    Crowd(14, "retry_dead", seeds=(0,), policy=(1,), later=1),
+    Crowd(20, "renew", seeds=(89,), policy=(1,), later=0),
+    Crowd(28, "cancel", seeds=(17,), later=1),
+    Crowd(28, "cancel", seeds=(25,), later=0),
+    Crowd(28, "complete", seeds=(3,), policy=(1,), later=0),
+    Crowd(28, "fail", seeds=(8,), policy=(3,), later=1),
+)
+
+
 @FAMILIES.check(
     task=2,
     points=2,
@@ -309,3 +341,29 @@ def anything(case: Case, kind: type[WholeQueue]) -> None:
         except Broken as broken:
             case.shows_hidden = True
             retell(case, partial(kind, tokens=True), noted.steps, broken, TIMED)
+
+    case.shows_hidden = True  # the remaining scripts are the same for everybody
+    crowds = [crowd for crowd in CROWDS if crowd.disturbance not in kind.declared.lacks]
+    crowded_walks(case, kind, crowds)
+    _double_up_to_a_year(case, kind)
+
+
+def _double_up_to_a_year(case: Case, kind: type[WholeQueue]) -> None:
+    """Require each backoff from 1 ms up to a cap of a year, which takes 35 doublings."""
+    case.retell(())
+    queue = kind(case, most=40, base=1, cap=YEAR_MILLIS)
+    queue.views_changes = False
+    queue.submit()
+    beginning = case.trace
+    for failures in range(YEAR_MILLIS.bit_length() + 1):
+        queue.at(queue.oracle.jobs[1].run_at)
+        if failures:
+            case.retell(
+                (*beginning, f"J1 is handed out as soon as it's due, and fails, {plural(failures, 'time')}")
+            )
+        queue.fail(queue.poll("A"), "disk full")
+        try:
+            queue.view_run_at(1)
+        except Broken:
+            case.hidden_how += ", after many doublings"
+            raise

@@ -1,0 +1,115 @@
+"""Repairs for answers that keep jobs or leases in a heap or a sorted list. `repairs` says how they're used."""
+
+import ast
+import re
+from collections.abc import Iterator
+
+from exercises.grader.judging.syntax import FUNCTIONS, last_name, parse
+
+INSERTING = {"insort", "insort_left", "insort_right", "heappush"}
+HEAP_FUNCTIONS = {"heappush", "heappop", "heapify", "heapreplace", "heappushpop"}
+TAKING = {"heappop", "pop", "popleft"}
+ABOUT_LEASES = re.compile(r"lease|expir", re.IGNORECASE)
+# It leaves a sound heap alone: heapify could reorder equal entries, and so hide another mistake.
+MEND_HEAP = """
+def _mended_heap(heap):
+    if isinstance(heap, list) and any(heap[n] < heap[(n - 1) // 2] for n in range(1, len(heap))):
+        __import__("heapq").heapify(heap)
+    return heap
+"""
+
+
+def mend_heaps(tree: ast.Module) -> None:
+    """Restore the order of each heap wherever the answer reads its top or takes an entry from it."""
+    heaps = {
+        _without_keys(node.args[0])
+        for node in ast.walk(tree)
+        if isinstance(node, ast.Call) and last_name(node.func) in HEAP_FUNCTIONS and node.args
+    }
+    if not heaps:
+        return
+    for node in list(ast.walk(tree)):
+        match node:
+            case ast.Call(called, [heap, *_]) if last_name(called) in HEAP_FUNCTIONS:
+                node.args[0] = _mended(heap)
+            case ast.Call(ast.Attribute(heap, "pop") as method, [ast.Constant(0)]):
+                if _without_keys(heap) in heaps:
+                    method.value = _mended(heap)
+            case ast.Subscript(heap, ast.Constant(0)) if _without_keys(heap) in heaps:
+                node.value = _mended(heap)
+    tree.body += parse(MEND_HEAP).body
+
+
+def _mended(heap: ast.expr) -> ast.expr:
+    return ast.Call(ast.Name("_mended_heap"), [heap], [])
+
+
+def _without_keys(node: ast.expr) -> str:
+    """Return an expression's text with empty brackets, so that all heaps in one dict have one name."""
+    if isinstance(node, ast.Subscript):
+        return f"{_without_keys(node.value)}[]"
+    return ast.unparse(node)
+
+
+class LoopOverTheFront(ast.NodeTransformer):
+    """Turns each `if` that looks at a list's first entry, and takes it out, into a `while`.
+
+    With `of_leases`, it changes those that mention leases or expiry; without, the others.
+    """
+
+    def __init__(self, *, of_leases: bool) -> None:
+        self._of_leases = of_leases
+
+    def visit_If(self, node: ast.If) -> ast.stmt:
+        """Return a `while` in place of this `if`, or the `if` itself."""
+        self.generic_visit(node)
+        is_about_leases = ABOUT_LEASES.search(ast.unparse(node)) is not None
+        if node.orelse or is_about_leases != self._of_leases or not _takes_the_front(node):
+            return node
+        return ast.While(node.test, node.body, [])
+
+
+def _takes_the_front(branch: ast.If) -> bool:
+    if "[0]" not in ast.unparse(branch.test) or isinstance(branch.body[-1], ast.Return | ast.Raise):
+        return False
+    for node in ast.walk(branch):
+        if isinstance(node, ast.Delete) or (isinstance(node, ast.Call) and last_name(node.func) in TAKING):
+            return True
+    return False
+
+
+def insert_in_order(tree: ast.Module) -> None:
+    """Repair a plain `append` to a list that another function keeps sorted, so that it keeps the order."""
+    functions = [node for node in ast.walk(tree) if isinstance(node, FUNCTIONS)]
+    orderings: dict[str, ast.Call] = {}
+    for function in functions:
+        orderings.update(_orderings(function))
+
+    for function in functions:
+        ordered_here = dict(_orderings(function))
+        for step in [node for node in ast.walk(function) if isinstance(node, ast.Expr)]:
+            match step.value:
+                case ast.Call(ast.Attribute(ast.Attribute() as target, "append"), [_]) as append:
+                    name = ast.unparse(target)
+                    if name in orderings and name not in ordered_here:
+                        step.value = _in_order(append, target, orderings[name])
+
+
+def _in_order(append: ast.Call, target: ast.expr, ordering: ast.Call) -> ast.expr:
+    """Return what takes the place of `append`: the same kind of call as `ordering`, with the same key."""
+    if last_name(ordering.func) in INSERTING:
+        return ast.Call(ordering.func, [target, *append.args], ordering.keywords)
+    sort = ast.Call(ast.Attribute(target, "sort"), [], ordering.keywords)
+    return ast.Tuple([append, sort])
+
+
+def _orderings(function: ast.AST) -> Iterator[tuple[str, ast.Call]]:
+    """Yield each list that a function sorts or inserts into in order, with the call that does it."""
+    for node in ast.walk(function):
+        match node:
+            case ast.Call(ast.Attribute(target, "sort")):
+                yield ast.unparse(target), node
+            case ast.Call(called, [target, _]) if last_name(called) in INSERTING:
+                yield ast.unparse(target), node
+            case ast.Assign([target], ast.Call(ast.Name("sorted")) as call):
+                yield ast.unparse(target), call

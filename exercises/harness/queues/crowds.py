@@ -1,0 +1,280 @@
+"""Generates crowded scripts, which show whether an answer keeps its jobs and leases in order.
+
+With three jobs, a broken heap or sorted list is still right by luck. A crowded script submits many jobs in
+shuffled order, hands them all out, and then lets their leases end instant by instant. Meanwhile it disturbs the
+order with one kind of call, such as `cancel`. It uses only one kind, since a method that rebuilds a heap would
+hide another method's damage.
+
+Few scripts show a given slip, so the exercises list seeds that do. After a change here, run the long tests in
+tests/exercises/test_mechanical.py, which build such slips into each alternative with a heap.
+"""
+
+import random
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import Any
+
+from exercises.grader.judging.case import Broken, Case
+from exercises.harness.oracle import DEAD, PENDING, RUNNING, Followed, Job
+from exercises.harness.queues.whole_queue import WholeQueue
+from exercises.harness.random_scripts import shortest
+
+TICK = 500  # nearly all times are multiples of it, so that some are equal
+HOUR = 3_600_000
+DISTURBED_SHARE = 0.3  # of the steps: a disturbance follows them
+LEAP_SHARE = 0.15  # of the times that the clock moves: past several instants, so that several things are due
+REDRIVES = {"retry_dead", "redrive_many"}
+FEWEST_REDRIVEN = 4  # by one redrive_many
+
+
+@dataclass(frozen=True, slots=True)
+class Crowd:
+    """The settings of some crowded scripts.
+
+    Args:
+        size: How many jobs a script submits at the start.
+        disturbance: The call that disturbs the order: "submit", "cancel", "complete", "fail", "renew",
+            "retry_dead" or "redrive_many". With "expire", some leases end while other jobs still wait.
+            With "late submit", a submit is the first call after some leases have ended.
+        seeds: One for each script. They're fixed, so that the same answer always gets the same verdict.
+        policy: The arguments of the queue and its oracle, such as the maximum number of attempts.
+        later: The share of the jobs that are submitted for later, if `submit` takes a time.
+    """
+
+    size: int
+    disturbance: str
+    seeds: tuple[int, ...]
+    policy: tuple[int, ...] = ()
+    later: float = 0.5
+
+
+@dataclass(frozen=True, slots=True)
+class Step:
+    """One call of a crowded script. `job` is the job that it's about; for a poll, the job that it gets."""
+
+    at: int
+    act: str
+    job: int | None = None
+    priority: int = 0
+    run_at: int | None = None
+    lease_millis: int = 0
+
+
+Queue = Followed | WholeQueue
+NewQueue = Callable[..., Queue]
+
+
+def crowded_walks(case: Case, new_queue: NewQueue, crowds: Sequence[Crowd]) -> None:
+    """Run the scripts of each crowd. Shrink the first that fails, and fail the check with it.
+
+    Args:
+        case: The running check.
+        new_queue: Called with `case` and a crowd's policy, creates the answer's queue beside an oracle.
+        crowds: The small ones should come first, since their failures are the easiest to read.
+    """
+    for crowd in crowds:
+        for seed in crowd.seeds:
+            case.retell(())
+            player = _Player(new_queue(case, *crowd.policy))
+            try:
+                _Director(crowd, seed, player).run()
+            except Broken as broken:
+                raise _shrunk(case, player.steps, partial(_replay, new_queue, crowd), broken) from None
+
+
+def _replay(new_queue: NewQueue, crowd: Crowd, case: Case, steps: Sequence[Step]) -> None:
+    player = _Player(new_queue(case, *crowd.policy))
+    for step in steps:
+        player.play(step)
+
+
+def _shrunk(
+    case: Case, steps: list[Step], replay: Callable[[Case, Sequence[Step]], None], broken: Broken
+) -> Broken:
+    """Return the failure of the shortest script that still fails, and make that script the case's trace."""
+
+    def steps_about(jobs: Sequence[int]) -> list[Step]:
+        return [step for step in steps[:-1] if step.job is None or step.job in jobs] + steps[-1:]
+
+    # Whole jobs go first. Without a job's submit, its polls would get other jobs and change the whole script.
+    for _ in range(2):
+        submitted = [step.job for step in steps if step.act == "submit" and step.job is not None]
+        jobs, broken, trace = shortest(case, submitted, lambda _, jobs: replay(case, steps_about(jobs)), broken)
+        case.retell(trace)
+        steps, broken, trace = shortest(case, steps_about(jobs), replay, broken)
+        case.retell(trace)
+    return broken
+
+
+class _Player:
+    """Makes the calls of a script on a queue, and records them in `steps`.
+
+    In a shrunken script, the jobs get other numbers, and a step is skipped if its job or its lease is missing.
+    """
+
+    def __init__(self, queue: Queue) -> None:
+        self.queue = queue
+        self.steps: list[Step] = []
+        self._numbers: dict[int | None, int] = {}  # of the jobs in this queue, by their number in the script
+        self._leases: dict[int, Any] = {}  # each job's latest
+        if isinstance(queue, WholeQueue):
+            queue.views_changes = False  # a view can expire a lease that the call before it has missed
+
+    def play(self, step: Step) -> None:
+        """Move the clock to the step's time, and make its call."""
+        self.steps.append(step)
+        if step.at > self.queue.now:
+            self.queue.at(step.at)
+        if step.act == "submit":
+            self._submit(step)
+        elif step.act == "poll":
+            self._poll(step)
+        elif step.job is None:
+            getattr(self.queue, step.act)()
+        elif step.job in self._numbers:
+            self._call_on_job(step, self._numbers[step.job])
+
+    def _submit(self, step: Step) -> None:
+        if isinstance(self.queue, WholeQueue):
+            self.queue.submit(priority=step.priority, run_at=step.run_at)
+        else:
+            self.queue.submit()
+        self._numbers[step.job] = len(self.queue.oracle.jobs)
+
+    def _poll(self, step: Step) -> None:
+        lease = self.queue.poll("A", step.lease_millis)
+        if lease is not None and lease.job_id:
+            number = int(lease.job_id[1:])
+            self._leases[number] = lease
+            self.steps[-1] = replace(step, job=number)
+
+    def _call_on_job(self, step: Step, number: int) -> None:
+        arguments = {"complete": (), "fail": ("disk full",), "renew": (step.lease_millis,)}
+        if step.act not in arguments:
+            getattr(self.queue, step.act)(number)
+        elif number not in self._leases:
+            return
+        elif isinstance(self.queue, WholeQueue):
+            getattr(self.queue, step.act)(self._leases[number], *arguments[step.act])
+        else:
+            self.queue.report(step.act, self._leases[number], *arguments[step.act])
+
+
+class _Director:
+    """Chooses the steps of a crowded script one by one, by the state of the queue's oracle."""
+
+    def __init__(self, crowd: Crowd, seed: int, player: _Player) -> None:
+        self._crowd = crowd
+        self._player = player
+        self._oracle = player.queue.oracle
+        self._chance = random.Random(f"{crowd.disturbance} {crowd.size} {seed}")  # noqa: S311  no secret
+        self._now = 0 if crowd.later == 1 else crowd.size * TICK  # so that a run_at can be in the past
+
+    def run(self) -> None:
+        """Fill the queue, hand out all jobs, and let their leases end. Then hand out the retries."""
+        for _ in range(self._crowd.size):
+            self._submit()
+        self._hand_out_all(is_disturbed=self._crowd.disturbance not in {"complete", "renew"})
+        if self._crowd.disturbance != "cancel":
+            self._end_all_leases()
+            self._hand_out_all(is_disturbed=False)
+        self._poll()
+        if self._crowd.disturbance in REDRIVES:
+            self._play("dead")
+
+    def _hand_out_all(self, *, is_disturbed: bool) -> None:
+        for _ in range(2 * self._crowd.size):  # a limit, since a disturbance can add pending jobs
+            pending = self._with_status(PENDING)
+            if not pending:
+                return
+            if self._oracle.best(self._now) is None:
+                self._advance([job.run_at for job in pending])
+            is_short = is_disturbed and self._crowd.disturbance == "expire" and self._chance.random() < 1 / 2
+            self._poll(TICK if is_short else 0)
+            if is_disturbed:
+                self._maybe_disturb()
+
+    def _end_all_leases(self) -> None:
+        for _ in range(self._crowd.size):
+            self._maybe_disturb()
+            running = self._with_status(RUNNING)
+            if not running:
+                return
+            if not self._oracle.leases_expire:
+                self._now += self._chance.choice((0, TICK))
+                self._play("fail", self._chance.choice(running))
+                continue
+            self._advance([job.lease_until for job in running])
+            # The last of the due leases is the one that an answer is most likely to miss.
+            due = [job for job in running if job.lease_until <= self._now]
+            self._play("view", max(due, key=lambda job: (job.lease_until, job.number)))
+
+    def _maybe_disturb(self) -> None:
+        """Now and then, make the crowd's disturbing call on a few jobs: all near the front, or anywhere."""
+        if self._chance.random() >= DISTURBED_SHARE:
+            return
+        reach = self._chance.choice((1, 3, self._crowd.size, self._crowd.size))
+        for _ in range(self._chance.randint(1, 3)):
+            self._disturb(self._chance.randrange(reach))
+
+    def _disturb(self, place: int) -> None:
+        """Make the crowd's disturbing call on the job at this place from the front, if any job allows it."""
+        running = sorted(self._with_status(RUNNING), key=lambda job: job.lease_until)
+        dead = self._with_status(DEAD)
+        match self._crowd.disturbance:
+            case "submit":
+                self._submit()
+            case "late submit":
+                self._now += 2 * self._ticks()
+                self._submit()
+            case "cancel" if pending := self._with_status(PENDING):
+                pending.sort(key=self._place_in_line)
+                self._play("cancel", pending[place % len(pending)])
+            case "renew" if running:
+                job = running[place % len(running)]
+                longer = self._chance.choice((TICK // 5, TICK, self._ticks()))
+                self._play("renew", job, job.lease_until + longer - self._now)
+            case "complete" | "fail" if running:
+                self._play(self._crowd.disturbance, running[place % len(running)])
+            case "retry_dead" if dead:
+                self._play("retry_dead", dead[place % len(dead)])
+            case "redrive_many" if len(dead) >= FEWEST_REDRIVEN:
+                self._play("redrive_many")
+            case "retry_dead" | "redrive_many" if running:  # first, some jobs have to die
+                self._play("fail", running[place % len(running)])
+
+    def _place_in_line(self, job: Job) -> tuple[int, int, int]:
+        """Sort the ready jobs as a poll does, and after them the delayed jobs by their time."""
+        if job.run_at <= self._now:
+            return 0, -job.priority, job.run_at
+        return 1, job.run_at, 0
+
+    def _submit(self) -> None:
+        is_for_later = self._chance.random() < self._crowd.later
+        run_at = self._now + self._ticks() if is_for_later else self._now - self._ticks()
+        priority = self._chance.randint(0, self._crowd.size // 3)
+        self._player.play(Step(self._now, "submit", len(self._oracle.jobs) + 1, priority, run_at))
+
+    def _poll(self, lease_millis: int = 0) -> None:
+        if not self._oracle.leases_expire:
+            lease_millis = HOUR if self._player.queue.queue.declared.clock else 0
+        elif not lease_millis:  # it lasts until all jobs are handed out, so that the leases pile up
+            lease_millis = self._crowd.size * TICK + self._ticks()
+        self._player.play(Step(self._now, "poll", lease_millis=lease_millis))
+
+    def _advance(self, instants: list[int]) -> None:
+        """Go to the first of these instants, or now and then to a later one."""
+        ahead = sorted(instants)
+        place = self._chance.randint(1, 4) if self._chance.random() < LEAP_SHARE else 0
+        self._now = max(self._now, ahead[min(place, len(ahead) - 1)])
+
+    def _ticks(self) -> int:
+        return self._chance.randint(1, self._crowd.size) * TICK
+
+    def _with_status(self, status: str) -> list[Job]:
+        return [job for job in self._oracle.jobs.values() if job.status == status]
+
+    def _play(self, act: str, job: Job | None = None, lease_millis: int = 0) -> None:
+        number = None if job is None else job.number
+        self._player.play(Step(self._now, act, number, lease_millis=lease_millis))

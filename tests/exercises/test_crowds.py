@@ -1,0 +1,134 @@
+"""A broken heap or sorted list fails, with a short script and a diagnosis that the evidence supports."""
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from exercises.grader.judging import runner
+from exercises.grader.judging.case import Broken, Case
+from exercises.grader.judging.catalogue import find
+from exercises.grader.judging.misconceptions import edited
+from exercises.grader.judging.records import Verdict
+from exercises.grader.reports import report
+from exercises.harness.random_scripts import SPARE_SECONDS, shortest
+from tests.exercises.graded_answers import built, patient, up_to
+
+HEAPS = {
+    "ex02": "alternatives/heap_of_ends.py",
+    "ex03": "alternatives/two_heaps.py",
+    "ex05": "alternatives/heap_and_sorted_list.py",
+    "ex07": "alternatives/with_three_heaps.py",
+    "ex17": "alternatives/three_heaps.py",
+}
+WALKS = {"any_story", "anything"}
+
+
+def graded(exercise, text):
+    return runner.run(exercise, text.encode(), Path("answer.py"), copies=False, seed=1)
+
+
+def changed(short, file, *edits):
+    return edited(find(short).text(file), edits, file)
+
+
+def without_heapify(heap):
+    return f"{heap}[:] = [entry for entry in {heap} if entry[-1] != _number(job_id)]"
+
+
+@pytest.mark.parametrize(
+    ("short", "old", "new"),
+    [
+        ("ex02", "heappop(self._ends)", "self._ends.pop(0)"),
+        ("ex03", "heapq.heapify(self._ends)", "pass"),
+        ("ex05", "heapq.heappush(self._waiting, (now, number))", "self._waiting.append((now, number))"),
+        ("ex07", "_remove(self._delayed, _number(job_id))", without_heapify("self._delayed")),
+        ("ex07", "_remove(self._ready, _number(job_id))", without_heapify("self._ready")),
+        ("ex07", "_remove(self._ends, _number(job_id))", without_heapify("self._ends")),
+        ("ex17", "heapq.heappop(self._leases)", "self._leases.pop(0)"),
+    ],
+)
+def test_a_broken_heap_fails_and_is_named_with_a_script_that_fits_the_report(short, old, new):
+    exercise = patient(find(short))
+    walks = tuple(replace(check, needs=()) for check in exercise.checks if check.name in WALKS)
+    result = graded(replace(exercise, checks=walks), changed(short, HEAPS[short], (old, new)))
+    assert result.diagnosis.misconception == "broken_heap"
+    said = report.plain(result, exercise)
+    assert "<-- here" in said
+    assert "more step" not in said
+
+
+def named_in_ex17(last_check, *edits, file=HEAPS["ex17"]):
+    result = graded(up_to(patient(find("ex17")), last_check), changed("ex17", file, *edits))
+    assert not result.passed
+    return result.diagnosis and result.diagnosis.misconception
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "mistake"),
+    [
+        ("heapq.heappop(self._ready)", "self._ready.pop(0)", "broken_heap"),
+        ("while self._leases and", "if self._leases and", "one_due_lease"),
+        ("while self._delayed and", "if self._delayed and", "one_entry_of_the_front"),
+        ("(-job.priority, job.run_at", "(job.priority, job.run_at", "lowest_priority_first"),
+        ("uuid.uuid4().hex", "f'{job_id} {worker_id} {now}'", "token_from_the_clock"),
+    ],
+)
+def test_a_slip_among_heaps_is_named_for_what_it_is(old, new, mistake):
+    assert named_in_ex17("anything", (old, new)) == mistake
+
+
+def test_dead_letters_are_called_alphabetical_only_if_they_are():
+    in_order = "for job in self._jobs.values() if job.status is JobStatus.DEAD]"
+    by_key = "for job in sorted(self._jobs.values(), key=lambda job: {}) if job.status is JobStatus.DEAD]"
+    assert named_in_ex17("dead_letters", (in_order, by_key.format("str(job.number)"))) == "dead_by_text"
+    assert named_in_ex17("dead_letters", (in_order, by_key.format("job.number % 11"))) != "dead_by_text"
+
+
+def test_one_method_without_the_decorator_that_locks_is_named():
+    solution = find("ex17").text("solution.py").replace("with self._lock:", "if True:")
+    for method in ("submit", "poll", "complete", "fail", "cancel", "dead_letters"):
+        solution = solution.replace(f"    def {method}(", f"    @locked\n    def {method}(")
+    solution = solution.replace("    def view(self, job_id", "    @locked\n    def view(self, job_id")
+    decorator = (
+        "def locked(method):\n"
+        "    def call(self, *args):\n"
+        "        with self._lock:\n"
+        "            return method(self, *args)\n"
+        "    return call\n\n\n"
+    )
+    exercise = patient(find("ex17"))
+    races = {"one_report", "back_once"}
+    checks = tuple(replace(check, needs=()) for check in exercise.checks if check.name in races)
+    result = graded(replace(exercise, checks=checks), decorator + solution)
+    assert result.diagnosis.misconception == "method_without_lock"
+
+
+def test_a_backoff_must_double_more_than_thirty_times():
+    edit = ("2 ** (job.attempts - 1)", "2 ** min(job.attempts - 1, 32)")
+    assert named_in_ex17("anything", edit, file="solution.py") == "doublings_limited"
+
+
+def test_a_report_shows_a_script_that_fails_rather_than_a_hidden_one():
+    exercise = up_to(patient(find("ex17")), "order")
+    wrong = exercise.mistake("order_by_id_text")
+    shown_by_hidden = replace(wrong, forms=(replace(wrong.forms[0], killed_by="order"),))
+    result = graded(replace(exercise, misconceptions=(shown_by_hidden,)), built(exercise, wrong.id))
+    assert "order" in result.named(Verdict.FAIL)
+    said = report.plain(result, exercise)
+    assert "J10 before J2" in said
+    assert "job id 'J10'" in said
+    assert "hidden script" not in said
+
+
+@pytest.mark.parametrize(("seconds_left", "kept"), [(SPARE_SECONDS, [3]), (SPARE_SECONDS - 0.01, [1, 2, 3])])
+def test_shrinking_stops_before_the_time_for_the_checks_runs_out(seconds_left, kept):
+    case = Case(lambda _: {}, "")
+    case.seconds_left = lambda: seconds_left
+    broken = Broken("no 3", "3", None, "wrong")
+
+    def tell(_, script):
+        if 3 in script:
+            raise broken
+
+    assert shortest(case, [1, 2, 3], tell, broken)[0] == kept
