@@ -131,7 +131,7 @@ def _is_learners(answers: Path) -> bool:
 
 def around_answers(here: Path) -> Path:
     """Return the parent of the `answers/` folder that `here` is in, or `here` if it isn't in one."""
-    around = next((one for one in (here, *here.parents) if one.name == FOLDER), None)
+    around = next((folder for folder in (here, *here.parents) if folder.name == FOLDER), None)
     return here if around is None else around.parent
 
 
@@ -164,15 +164,23 @@ def imported_modules(source: str, paths: Iterable[str], read: Callable[[str], st
     ['a.py', 'b/c.py']
     """
     found: dict[str, str] = {}
-    waiting, left = [source], {path: path.split("/")[0].removesuffix(".py") for path in paths}
-    while waiting and left:
-        lines = IMPORT.findall(waiting.pop())
-        names = {name for one, many in lines for name in re.findall(r"(?:^|,) *(\w+)", one or many)}
-        for path in [path for path, name in left.items() if name in names]:
-            del left[path]
+    waiting = [source]
+    unread = {path: path.split("/")[0].removesuffix(".py") for path in paths}  # each with its top-level name
+    while waiting and unread:
+        imported = _imported_names(waiting.pop())
+        for path in [path for path, name in unread.items() if name in imported]:
+            del unread[path]
             found[path] = read(path)
             waiting.append(found[path])
     return found
+
+
+def _imported_names(source: str) -> set[str]:
+    """Return the top-level names of the modules that a text imports, even if Python can't parse it."""
+    names: set[str] = set()
+    for after_from, after_import in IMPORT.findall(source):
+        names.update(re.findall(r"(?:^|,) *(\w+)", after_from or after_import))
+    return names
 
 
 def _with_newlines(text: str) -> str:

@@ -37,7 +37,10 @@ class Broken(Exception):  # noqa: N818  a verdict, not a fault
         self, expected: str, got: str, line: SourceLine | None, how: str, *, gave_none: bool = False
     ) -> None:
         super().__init__(f"expected {expected}, got {got}")
-        self.expected, self.got, self.line, self.how = expected, got, line, how
+        self.expected = expected
+        self.got = got
+        self.line = line
+        self.how = how
         self.gave_none = gave_none
 
 
@@ -46,7 +49,8 @@ class Hole(Exception):  # noqa: N818  a verdict, not a fault
 
     def __init__(self, reason: str, line: SourceLine | None = None) -> None:
         super().__init__(reason)
-        self.reason, self.line = reason, line
+        self.reason = reason
+        self.line = line
 
 
 class Stop(Exception):  # noqa: N818  a verdict, not a fault
@@ -54,7 +58,8 @@ class Stop(Exception):  # noqa: N818  a verdict, not a fault
 
     def __init__(self, reason: str, line: SourceLine | None) -> None:
         super().__init__(reason)
-        self.reason, self.line = reason, line
+        self.reason = reason
+        self.line = line
 
 
 class Undecided(Exception):  # noqa: N818  a verdict, not a fault
@@ -62,7 +67,8 @@ class Undecided(Exception):  # noqa: N818  a verdict, not a fault
 
     def __init__(self, reason: str, line: SourceLine | None = None) -> None:
         super().__init__(reason)
-        self.reason, self.line = reason, line
+        self.reason = reason
+        self.line = line
 
 
 class Asks(Protocol):
@@ -268,7 +274,8 @@ class Case:
 
     def retell(self, trace: tuple[str, ...]) -> None:
         """Replace the whole trace. A check that runs several scripts uses this to show only one of them."""
-        self._trace, self.here = list(trace), None
+        self._trace = list(trace)
+        self.here = None
 
     def replace_last(self, words: str) -> None:
         """Rewrite the last step of the trace: some steps are known in full only afterwards."""

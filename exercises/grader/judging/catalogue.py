@@ -7,7 +7,7 @@ import re
 import tomllib
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
-from itertools import pairwise
+from itertools import chain, pairwise
 from pathlib import Path
 from typing import Any
 
@@ -74,9 +74,7 @@ class Exercise:
     tasks: tuple[Task, ...]
     checks: tuple[Check, ...] = field(repr=False)
     misconceptions: tuple[Misconception, ...] = field(repr=False)
-    equivalents: Mapping[str, str] = field(
-        repr=False
-    )  # mechanical changes that break no promise, each with why
+    equivalents: Mapping[str, str] = field(repr=False)  # mechanical changes that break no promise, and why
     repairable: tuple[Misconception, ...] = field(default=(), repr=False)  # of any exercise; see `repairs`
     interview: Interview | None = field(default=None, repr=False)
 
@@ -102,7 +100,7 @@ class Exercise:
 
     def mistake(self, name: str | None) -> Misconception | None:
         """Return the exercise's known mistake with this id, or None."""
-        return next((one for one in (*self.misconceptions, *self.repairable) if one.id == name), None)
+        return next((wrong for wrong in (*self.misconceptions, *self.repairable) if wrong.id == name), None)
 
     def text(self, name: str) -> str:
         """Read one of the folder's files."""
@@ -126,7 +124,9 @@ def folders(root: Path | None = None) -> list[Path]:
         BadExerciseError: The teacher's folder has no exercise, or uses a number twice.
     """
     if root is not None:
-        return sorted(one for one in root.iterdir() if one.is_dir() and FOLDER_NAME.fullmatch(one.name))
+        return sorted(
+            folder for folder in root.iterdir() if folder.is_dir() and FOLDER_NAME.fullmatch(folder.name)
+        )
     own = own_folder()
     if own is None or own == EXERCISES:
         return folders(EXERCISES)
@@ -135,10 +135,10 @@ def folders(root: Path | None = None) -> list[Path]:
             f"{own} (from --exercises or {OWN_EXERCISES}) holds no folder like ex51_rate_limit. "
             "`jobkit new-exercise` starts one."
         )
-    found = sorted([*folders(EXERCISES), *folders(own)], key=lambda one: one.name)
-    for one, other in pairwise(found):
-        if one.name[:4] == other.name[:4]:
-            raise BadExerciseError(f"{one} and {other} have the same number. Give yours one from 51 on.")
+    found = sorted([*folders(EXERCISES), *folders(own)], key=lambda folder: folder.name)
+    for first, second in pairwise(found):
+        if first.name[:4] == second.name[:4]:
+            raise BadExerciseError(f"{first} and {second} have the same number. Give yours one from 51 on.")
     return found
 
 
@@ -177,7 +177,8 @@ _known: dict[Path, tuple[list[bytes], Exercise]] = {}  # with the texts that eac
 
 def patient(exercise: Exercise, times: int, each_call: int = 1) -> Exercise:
     """Return a copy of the exercise with more time: the total limit x `times`, each call's x `each_call`."""
-    total, call = exercise.limits.total_seconds * times, exercise.limits.call_seconds * each_call
+    total = exercise.limits.total_seconds * times
+    call = exercise.limits.call_seconds * each_call
     return replace(exercise, limits=replace(exercise.limits, total_seconds=total, call_seconds=call))
 
 
@@ -210,18 +211,20 @@ def stories(folder: Path) -> dict[int, dict[str, Any]]:
     return found
 
 
-def _mistakes(settings: Mapping[str, Any], wrong: Mapping[str, Any]) -> list[Mapping[str, Any]]:
+def _mistakes(settings: Mapping[str, Any], mutants: Mapping[str, Any]) -> list[Mapping[str, Any]]:
     """Return the entries of an exercise's mutants.toml, after those that it inherits through `builds_on`."""
-    own = list(wrong.get("mutant", []))
-    if "inherited" not in wrong:
+    own = list(mutants.get("mutant", []))
+    if "inherited" not in mutants:
         return own
     theirs = _toml(EXERCISES / settings["builds_on"] / "mutants.toml")["mutant"]
-    return inherited(theirs, own, **wrong["inherited"])
+    return inherited(theirs, own, **mutants["inherited"])
 
 
 def _read(folder: Path) -> Exercise:
-    settings, wrong = _toml(folder / SETTINGS), _toml(folder / "mutants.toml")
-    verdicts, shared = read_verdicts(folder), _toml(EXERCISES / SHARED)
+    settings = _toml(folder / SETTINGS)
+    mutants = _toml(folder / "mutants.toml")
+    verdicts = read_verdicts(folder)
+    shared = _toml(EXERCISES / SHARED)
     exercise = Exercise(
         folder=folder,
         title=settings["title"],
@@ -238,11 +241,11 @@ def _read(folder: Path) -> Exercise:
         minutes=settings.get("minutes", 0),
         threads=settings.get("threads", False),
         tasks=tuple(Task(**task) for task in settings["tasks"]),
-        checks=tuple(check for path in check_files(folder) for check in _checks(path)),
+        checks=tuple(chain.from_iterable(map(_checks, check_files(folder)))),
         misconceptions=tuple(
-            read_misconception(entry, verdicts, shared) for entry in _mistakes(settings, wrong)
+            read_misconception(entry, verdicts, shared) for entry in _mistakes(settings, mutants)
         ),
-        equivalents={entry["change"]: entry["reason"] for entry in wrong.get("equivalent", [])},
+        equivalents={entry["change"]: entry["reason"] for entry in mutants.get("equivalent", [])},
         repairable=tuple(read_repairable(name, words) for name, words in shared["repairable"].items()),
         interview=_interview(**settings["interview"]) if "interview" in settings else None,
     )
@@ -270,12 +273,12 @@ def _checks(path: Path) -> tuple[Check, ...]:
         raise ValueError(f"{path.name} cannot be imported")
     module = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(module)
-    return tuple(one for value in vars(module).values() for one in _single(value) if isinstance(one, Check))
 
-
-def _single(value: object) -> tuple[object, ...]:
-    """Return a tuple as it is, and wrap any other value in one. A module can define checks in either form."""
-    return value if isinstance(value, tuple) else (value,)
+    checks: list[Check] = []
+    for value in vars(module).values():
+        candidates = value if isinstance(value, tuple) else (value,)  # a module has checks singly or in tuples
+        checks += [candidate for candidate in candidates if isinstance(candidate, Check)]
+    return tuple(checks)
 
 
 def _contradictions(exercise: Exercise) -> list[str]:
@@ -293,6 +296,8 @@ def _contradictions(exercise: Exercise) -> list[str]:
     found += [f"{check.name} belongs to no task" for check in exercise.checks if check.task not in tasks]
     for place, check in enumerate(exercise.checks):
         found += [
-            f"{check.name} needs {one}, no earlier check" for one in check.needs if one not in names[:place]
+            f"{check.name} needs {needed}, no earlier check"
+            for needed in check.needs
+            if needed not in names[:place]
         ]
     return found + contradictions(exercise.misconceptions, names)

@@ -40,13 +40,18 @@ def diagnose(
     failed = [(result.name, result.how) for result in results if result.verdict is Verdict.FAIL]
     if not failed:
         return None
-    failed.sort(key=lambda pair: pair[1] != PAID_TWICE)
-    seen = {result.name for result in results if result.verdict in {Verdict.PASS, Verdict.FAIL}}
-    found = choose(failed, [_suspect(wrong, form, seen) for wrong in known for form in wrong.forms])
+    failed.sort(key=lambda pair: pair[1] != PAID_TWICE)  # the failure that does harm is explained first
+
+    decided = {result.name for result in results if result.verdict in {Verdict.PASS, Verdict.FAIL}}
+    suspects: list[Suspect] = []
+    for wrong in known:
+        suspects += [_suspect(wrong, form, decided) for form in wrong.forms]
+    found = choose(failed, suspects)
     if source is not None:
-        found = [one for one in found if one.wrong.fits(bare_code(source))]
+        found = [suspect for suspect in found if suspect.wrong.fits(bare_code(source))]
     if not found:
         return None
+
     conclusive = all(result.verdict in EVIDENCE for result in results)
     lucky = {result.name for result in results if result.hidden and result.verdict is Verdict.PASS}
     shown_by = _check_to_show(found[0], results)
@@ -104,29 +109,45 @@ def choose(failed: Sequence[tuple[str, str]], suspects: Sequence[Suspect]) -> li
     it is similar enough and contradicts no observed failure.
     """
     observed = frozenset(failed)
-    fitting = [one for one in suspects if failed[0] in one.fails <= observed]
-    if fitting:
-        most = max(len(one.fails) for one in fitting)
-        best = _one_form_each([one for one in fitting if len(one.fails) == most])
-        return best if len({one.fails for one in best}) == 1 else []
-    near = [(likeness(observed, one.fails), one) for one in suspects if _is_shown(one, observed)]
-    near = [(score, one) for score, one in near if score >= LIKE_ENOUGH]
-    best = _one_form_each([one for score, one in near if score == max(score for score, _ in near)])
+    fitting = [suspect for suspect in suspects if failed[0] in suspect.fails and suspect.fails <= observed]
+    if not fitting:
+        return _most_alike(observed, suspects)
+    most = max(len(suspect.fails) for suspect in fitting)
+    best = _first_forms([suspect for suspect in fitting if len(suspect.fails) == most])
+    predictions = {suspect.fails for suspect in best}
+    return best if len(predictions) == 1 else []
+
+
+def _most_alike(observed: Pattern, suspects: Sequence[Suspect]) -> list[Suspect]:
+    """Return the candidate whose failures are most like the observed ones; empty if that's unclear."""
+    scored = [
+        (likeness(observed, suspect.fails), suspect) for suspect in suspects if _is_shown(suspect, observed)
+    ]
+    highest = max((score for score, _ in scored), default=0.0)
+    if highest < LIKE_ENOUGH:
+        return []
+    best = _first_forms([suspect for score, suspect in scored if score == highest])
     return best if len(best) == 1 else []
 
 
-def _suspect(wrong: Misconception, form: Form, seen: set[str]) -> Suspect:
-    return Suspect(wrong, form, frozenset(pair for pair in form.fails.items() if pair[0] in seen))
+def _suspect(wrong: Misconception, form: Form, decided: set[str]) -> Suspect:
+    return Suspect(wrong, form, frozenset((name, how) for name, how in form.fails.items() if name in decided))
 
 
-def _is_shown(one: Suspect, observed: Pattern) -> bool:
+def _is_shown(suspect: Suspect, observed: Pattern) -> bool:
     """Return whether a candidate's key check failed as predicted, and no failure contradicts it."""
-    shown = (one.form.killed_by, one.form.fails.get(one.form.killed_by, "")) in observed
-    return shown and not any(one.form.fails.get(name, how) != how for name, how in observed)
+    predicted = suspect.form.fails
+    key_check = suspect.form.killed_by
+    is_contradicted = any(name in predicted and predicted[name] != how for name, how in observed)
+    return (key_check, predicted.get(key_check, "")) in observed and not is_contradicted
 
 
-def _one_form_each(suspects: Sequence[Suspect]) -> list[Suspect]:
-    return list({one.wrong.id: one for one in reversed(suspects)}.values())[::-1]
+def _first_forms(suspects: Sequence[Suspect]) -> list[Suspect]:
+    """Keep only the first candidate of each misconception."""
+    by_mistake: dict[str, Suspect] = {}
+    for suspect in suspects:
+        by_mistake.setdefault(suspect.wrong.id, suspect)
+    return list(by_mistake.values())
 
 
 def _diagnosis(
@@ -148,18 +169,18 @@ def _diagnosis(
         hints=first.wrong.hints,
         exact=conclusive and len(found) == 1 and fails == set(failed),
         against=tuple(sorted(name for name, _ in fails if name not in names)),
-        rivals=tuple(f"{one.wrong.title}. {one.wrong.sentence}" for one in found[1:]),
+        rivals=tuple(f"{rival.wrong.title}. {rival.wrong.sentence}" for rival in found[1:]),
         scenario=first.wrong.scenario if len(found) == 1 else "",
     )
 
 
-def likeness(one: Pattern, other: Pattern) -> float:
+def likeness(first: Pattern, second: Pattern) -> float:
     """Return the Jaccard similarity of two sets of failures: 0.0 if they share none, 1.0 if they are equal.
 
     >>> likeness(frozenset({("a", "accepted")}), frozenset({("a", "accepted"), ("b", "accepted")}))
     0.5
     """
-    return len(one & other) / len(one | other) if one | other else 1.0
+    return len(first & second) / len(first | second) if first | second else 1.0
 
 
 def cause_of(broken: Broken, lines: Sequence[str], solution: Sequence[str]) -> str:
@@ -183,16 +204,20 @@ def cause_of(broken: Broken, lines: Sequence[str], solution: Sequence[str]) -> s
             f"{name} changes a frozen record. A view or a lease is a copy for the caller, and can't change. "
             "Keep each job in a class of your own, and make the view from that."
         )
-    called = _used(lines, line.number) if "NoneType" in broken.got else ()
-    without = next((name for name in called if never_returns(lines, name)), None)
-    if without:
-        return f"{without} never returns a value, so {name} gets None from it."
+    called = _calls_with_used_results(lines, line.number) if "NoneType" in broken.got else ()
+    for callee in called:
+        if never_returns(lines, callee):
+            return f"{callee} never returns a value, so {name} gets None from it."
     return f"{name} stops with an error. {broken.got}"
 
 
-def _used(lines: Sequence[str], number: int) -> Iterator[str]:
+def _calls_with_used_results(lines: Sequence[str], number: int) -> Iterator[str]:
     """Yield the names of the calls whose results are used in the function that contains this line."""
-    around = [one for one in statements(tuple(lines)) if isinstance(one, FUNCTIONS) and spans(one, number)]
+    around = [
+        statement
+        for statement in statements(tuple(lines))
+        if isinstance(statement, FUNCTIONS) and spans(statement, number)
+    ]
     for node in ast.walk(around[-1]) if around else ():
         match node:
             case (
@@ -211,8 +236,11 @@ def never_returns(lines: Sequence[str], name: str) -> bool:
     >>> never_returns(["def f():", "    return g()"], "f"), never_returns([], "f")
     (False, False)
     """
-    found = [one for one in statements(tuple(lines)) if isinstance(one, FUNCTIONS) and one.name == name]
-    return bool(found) and not any(_gives_a_value(node) for one in found for node in ast.walk(one))
+    functions = [step for step in statements(tuple(lines)) if isinstance(step, FUNCTIONS) and step.name == name]
+    for function in functions:
+        if any(map(_gives_a_value, ast.walk(function))):
+            return False
+    return bool(functions)
 
 
 def _gives_a_value(node: ast.AST) -> bool:

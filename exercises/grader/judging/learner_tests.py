@@ -68,38 +68,40 @@ class Trials:
     """Runs a learner's tests on the exercise's correct and flawed queues, and fails the check where needed."""
 
     def __init__(self, case: Case, subjects: Subjects) -> None:
-        self._case, self._subjects = case, subjects
+        self._case = case
+        self._subjects = subjects
         self._names = _tests_in(case.source)
         self._first = next(iter(subjects.rights))
         self._survey: Survey = case.memory.setdefault("survey", Survey(case.seconds_left() / 2))
 
     def demands_a_sound_test(self) -> None:
         """Require at least one test that calls the queue and passes on every correct queue."""
-        if self._asking():
+        if self._any_test_calls():
             return
         self._demand_written(None)
         self.demands_passing(*self._subjects.rights)
 
-    def _asking(self) -> bool:
+    def _any_test_calls(self) -> bool:
         """Return whether any test that passes on the correct queues makes a call to the queue."""
-        return any(self._survey.outcomes[name][self._first].asked for name in self._sound())
+        return any(self._survey.outcomes[name][self._first].asked for name in self._sound_tests())
 
     def demands_passing(self, *rights: str) -> None:
         """Require that every test that the learner has written passes on the named correct queues."""
-        found = [
-            (name, outcome)
-            for name, on in self._all().items()
-            for right, outcome in on.items()
-            if right in rights and outcome.end in {End.FAILED, End.STOPPED}
-        ]
+        found: list[tuple[str, Outcome]] = []
+        for name, outcomes in self._outcomes().items():
+            for right, outcome in outcomes.items():
+                if right in rights and outcome.end in {End.FAILED, End.STOPPED}:
+                    found.append((name, outcome))
         if not found:
             self._demand_written(None, unless_any=True)
-            if not self._asking():
-                got = f"{', '.join(self._sound())}: no call"
+            if not self._any_test_calls():
+                got = f"{', '.join(self._sound_tests())}: no call"
                 self._case.broken("a test that calls a method of the queue", got, "asks nothing")
             self.demand_tried()
             return
-        name, worst = min(found, key=lambda one: one[1].end is End.STOPPED)
+
+        failed = [(name, outcome) for name, outcome in found if outcome.end is End.FAILED]
+        name, worst = (failed or found)[0]
         others = sorted({other for other, _ in found} - {name})
         also = f"; so does {', '.join(others)}" if others else ""
         self._tell(name, worst)
@@ -113,10 +115,10 @@ class Trials:
             return
         make = self._subjects.flawed(flaw)
         self._demand_written(task)
-        meeting = [name for name in self._sound() if self._met(name, make)]
+        meeting = [name for name in self._sound_tests() if self._first_difference(name, make)]
         self.demand_tried()
-        for name, on in self._all().items():  # it might have caught this flaw
-            if stopped := next((one for one in on.values() if one.end is End.STOPPED), None):
+        for name, outcomes in self._outcomes().items():  # it might have caught this flaw
+            if stopped := next((outcome for outcome in outcomes.values() if outcome.end is End.STOPPED), None):
                 raise Stop(f"{name}, on the correct queue: {stopped.words}", stopped.line)
         if meeting:
             self._not_noticed(meeting[0], flaw)
@@ -135,15 +137,15 @@ class Trials:
 
         A test isn't run if this queue answers all its calls as the correct queue did.
         """
-        for name in self._sound():
-            if self._met(name, make) and self._run(name, make).end is not End.PASSED:
+        for name in self._sound_tests():
+            if self._first_difference(name, make) and self._run(name, make).end is not End.PASSED:
                 yield name
 
     def end(self, name: str, make: Maker) -> End:
         """Run the named test on the queue from `make`, and return how it ended."""
         return self._run(name, make).end
 
-    def _met(self, name: str, make: Maker) -> tuple[Asked, ...] | None:
+    def _first_difference(self, name: str, make: Maker) -> tuple[Asked, ...] | None:
         """Return a test's calls up to the first that this queue answers wrongly; None if there is none."""
         if self._case.seconds_left() <= 0:
             raise Undecided(f"The time was used up before {name} could be tried on this queue.")
@@ -154,8 +156,8 @@ class Trials:
         """Fail the check because the named test triggers the flaw but passes anyway."""
         got = f"another answer than from the correct queue, but {name} passes anyway"
         self._case.line = self._line(name)
-        met = self._met(name, self._subjects.flawed(flaw)) or ()
-        self._retell([f"{name}:", *_last([_call_words(one) for one in met])])
+        met = self._first_difference(name, self._subjects.flawed(flaw)) or ()
+        self._retell([f"{name}:", *_last_calls(met)])
         self._case.broken("a test that fails on this queue", got, NOT_NOTICED)
 
     def _is_proven(self, name: str, make: Maker) -> bool:
@@ -175,37 +177,40 @@ class Trials:
         return False
 
     def _summary(self) -> Iterator[str]:
-        sound = self._sound()
-        for name, on in self._all().items():
+        sound = self._sound_tests()
+        for name, outcomes in self._outcomes().items():
             if name in sound:
                 continue
             if name in self._survey.unsteady:
                 yield f"{name} -> passes once and fails the next time, so it doesn't count"
-            elif any(outcome.end is not End.HOLE for outcome in on.values()):
+            elif any(outcome.end is not End.HOLE for outcome in outcomes.values()):
                 yield f"{name} -> fails on a correct queue, so it doesn't count"
-        yield (
-            "1 test that counts -> passes" if len(sound) == 1 else f"{len(sound)} tests that count -> all pass"
-        )
+        if len(sound) == 1:
+            yield "1 test that counts -> passes"
+        else:
+            yield f"{len(sound)} tests that count -> all pass"
 
-    def _sound(self) -> list[str]:
-        return [
-            name
-            for name, on in self._all().items()
-            if name not in self._survey.unsteady and all(one.end is End.PASSED for one in on.values())
-        ]
+    def _sound_tests(self) -> list[str]:
+        """Return the names of the tests that count: they pass on every correct queue, each time."""
+        sound = []
+        for name, outcomes in self._outcomes().items():
+            passes = all(outcome.end is End.PASSED for outcome in outcomes.values())
+            if passes and name not in self._survey.unsteady:
+                sound.append(name)
+        return sound
 
-    def _all(self) -> dict[str, dict[str, Outcome]]:
+    def _outcomes(self) -> dict[str, dict[str, Outcome]]:
         """Return each test's outcome on each correct queue, running the tests not yet run while time allows."""
         known = self._survey.outcomes
         for name in [name for name in self._names if name not in known]:
             if self._case.seconds_left() < self._survey.kept_seconds:
                 break
-            on: dict[str, Outcome] = {}
+            outcomes: dict[str, Outcome] = {}
             for right, make in self._subjects.rights.items():
-                on[right] = self._run(name, make)
-                if on[right].end in {End.STOPPED, End.HOLE}:
+                outcomes[right] = self._run(name, make)
+                if outcomes[right].end in {End.STOPPED, End.HOLE}:
                     break
-            known[name] = on  # only now: the check may have been broken off on the way
+            known[name] = outcomes  # only now: the check may have been broken off on the way
         return known
 
     def _run(self, name: str, make: Maker) -> Outcome:
@@ -238,24 +243,27 @@ class Trials:
 
     def _demand_written(self, task: int | None, *, unless_any: bool = False) -> None:
         """End the check as not attempted if a test of this task is still a stub, or there is no test."""
-        holes = [one for on in self._all().values() for one in on.values() if one.end is End.HOLE]
-        if unless_any and len(holes) < len(self._all()):
+        holes: list[Outcome] = []
+        for outcomes in self._outcomes().values():
+            holes += [outcome for outcome in outcomes.values() if outcome.end is End.HOLE]
+        if unless_any and len(holes) < len(self._outcomes()):
             return
         mine = [hole for hole in holes if task is None or f"task {task}:" in hole.words]
         if mine:
             raise Hole(mine[0].words, mine[0].line)
-        if not self._all():
+        if not self._outcomes():
             raise Hole("There's no test in the file yet. A test is a function whose name starts with test_.")
 
     def demand_tried(self) -> None:
         """End the check as undecided if the time did not suffice for every test."""
-        tried, tests = len(self._all()), len(self._names)
+        tried = len(self._outcomes())
+        tests = len(self._names)
         if tried < tests:
             raise Undecided(f"Only {tried} of your {tests} tests were tried: they used up half of the time.")
 
     def _tell(self, name: str, outcome: Outcome) -> None:
         self._case.line = outcome.line
-        self._retell([f"{name}:", *_last([_call_words(one) for one in outcome.asked])])
+        self._retell([f"{name}:", *_last_calls(outcome.asked)])
 
     def _retell(self, steps: Iterable[str]) -> None:
         self._case.retell(tuple(steps))
@@ -270,7 +278,9 @@ def _tests_in(source: tuple[str, ...]) -> dict[str, int]:
     return dict(list(names.items())[:MOST_TESTS])
 
 
-def _last(calls: list[str]) -> list[str]:
+def _last_calls(asked: Iterable[Asked]) -> list[str]:
+    """Return the trace lines of a test's last calls, after a line that counts the earlier ones."""
+    calls = [_call_words(call) for call in asked]
     left_out = [f"({len(calls) - SHOWN_CALLS} earlier calls)"] if len(calls) > SHOWN_CALLS else []
     return [*left_out, *calls[-SHOWN_CALLS:]]
 
@@ -281,14 +291,14 @@ def _call_words(asked: Asked) -> str:
     >>> _call_words(Asked(1_500, "submit", ("mail",), "J1"))
     "      1.5 s  submit('mail') -> 'J1'"
     """
-    given = ", ".join(repr(one)[:40] for one in asked.args)
+    given = ", ".join(repr(argument)[:40] for argument in asked.args)
     outcome = f"raises {asked.error}" if asked.error else _value_words(asked.value)
     return f"{asked.at / 1_000:>9,} s  {asked.method}({given}) -> {outcome}"
 
 
 def _value_words(value: Any) -> str:
     if isinstance(value, Record):
-        return ", ".join(f"{name} {_value_words(one)}" for name, one in value.fields.items())
+        return ", ".join(f"{name} {_value_words(part)}" for name, part in value.fields.items())
     if isinstance(value, list):
         return f"[{'; '.join(map(_value_words, value))}]"
     return repr(value)

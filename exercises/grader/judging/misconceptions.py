@@ -38,8 +38,10 @@ def read_verdicts(folder: Path) -> dict[str, list[Written]]:
 
 
 def _as_read(fails: Mapping[str, Sequence[str]] | None = None, report: str = "") -> Written:
-    by_how = fails or {}
-    return Written({check: how for how, checks in by_how.items() for check in checks}, report)
+    how_by_check: dict[str, str] = {}
+    for how, checks in (fails or {}).items():
+        how_by_check |= dict.fromkeys(checks, how)
+    return Written(how_by_check, report)
 
 
 HINTS = 3
@@ -104,10 +106,10 @@ class Misconception:
 
     def fits(self, code: str) -> bool:
         """Return whether code, stripped of comments and docstrings, matches `code_has` and not `code_lacks`."""
-        has, lacks = (
-            re.search(one, code, re.IGNORECASE | re.DOTALL) for one in (self.code_has, self.code_lacks)
-        )
-        return bool(has) and not (self.code_lacks and lacks)
+        flags = re.IGNORECASE | re.DOTALL
+        if self.code_lacks and re.search(self.code_lacks, code, flags):
+            return False
+        return re.search(self.code_has, code, flags) is not None
 
     @property
     def killed_by(self) -> str:
@@ -175,8 +177,9 @@ def inherited(
     found: dict[str, Mapping[str, Any]] = {}
     for entry in theirs:
         if entry["id"] not in without:
-            edits = {key: [rename(text) for text in _texts(entry[key])] for key in ("old", "new")}
-            found[entry["id"]] = {**entry, **edits, "form": []}
+            old = [rename(text) for text in _texts(entry["old"])]
+            new = [rename(text) for text in _texts(entry["new"])]
+            found[entry["id"]] = {**entry, "old": old, "new": new, "form": []}
     for entry in own:
         found[entry["id"]] = {**found.get(entry["id"], {}), **entry}
     return list(found.values())
@@ -193,12 +196,10 @@ def _texts(value: str | list[str]) -> list[str]:
 
 def contradictions(known: Sequence[Misconception], checks: Sequence[str]) -> list[str]:
     """Return a message for each known mistake with an unknown check, a wrong number of hints or a reused id."""
-    found = [
-        f"{wrong.id}: killed_by names {form.killed_by!r}, which is no check"
-        for wrong in known
-        for form in wrong.forms
-        if form.killed_by not in checks
-    ]
+    found: list[str] = []
+    for wrong in known:
+        unknown = [form.killed_by for form in wrong.forms if form.killed_by not in checks]
+        found += [f"{wrong.id}: killed_by names {name!r}, which is no check" for name in unknown]
     found += [
         f"{wrong.id}: needs {HINTS} hints, has {len(wrong.hints)}"
         for wrong in known

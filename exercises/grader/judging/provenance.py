@@ -11,13 +11,12 @@ from functools import lru_cache
 
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import SourceLine
-from exercises.grader.judging.syntax import lines_of, parse
+from exercises.grader.judging.syntax import UNREADABLE, lines_of, parse
 
 LIBRARY = "jobqueue"
 KIT = "exercises"
 CLOCKS = frozenset({"ManualClock", "SystemClock", "TimeSource"})  # they do none of any task's work
 LOADERS = {"__import__", "import_module", "find_spec", "run_module"}
-UNREADABLE = (SyntaxError, ValueError, RecursionError, MemoryError)
 
 
 def objection(exercise: Exercise, source: str, *, copies: bool = True) -> tuple[str, SourceLine | None] | None:
@@ -33,7 +32,7 @@ def objection(exercise: Exercise, source: str, *, copies: bool = True) -> tuple[
         return None
     allowed = _from_library(exercise.text("starter.py")) | CLOCKS
     for line, module, name in _imports(tree):
-        words = _words(module, name, allowed)
+        words = _import_objection(module, name, allowed)
         if words:
             text = lines_of(source)[line - 1].strip() if line <= len(lines_of(source)) else ""
             return words, SourceLine(line, "", text)
@@ -42,7 +41,8 @@ def objection(exercise: Exercise, source: str, *, copies: bool = True) -> tuple[
     return None
 
 
-def _words(module: str, name: str, allowed: set[str]) -> str:
+def _import_objection(module: str, name: str, allowed: set[str]) -> str:
+    """Return what's wrong with importing this name from this module; empty if nothing is."""
     top = module.partition(".")[0]
     if top == KIT:
         return "The answer opens the exercise's own files. Write your own; the hints help."
@@ -103,13 +103,18 @@ def _from_library(starter: str) -> set[str]:
 
 
 def _is_the_kits_own(exercise: Exercise, tree: ast.Module) -> bool:
-    paths, size = [exercise.folder / "solution.py", *exercise.alternatives()], _statements(tree)
+    paths = [exercise.folder / "solution.py", *exercise.alternatives()]
+    own_trees = [parse(path.read_text(encoding="utf-8")) for path in paths]
     # Counting is much quicker than normalising, and rules out nearly all.
-    alike = [own for path in paths if _statements(own := parse(path.read_text(encoding="utf-8"))) == size]
-    return bool(alike) and (shape := normalised(tree)) is not None and shape in map(normalised, alike)
+    size = _count_statements(tree)
+    alike = [own for own in own_trees if _count_statements(own) == size]
+    if not alike:
+        return False
+    shape = normalised(tree)
+    return shape is not None and shape in map(normalised, alike)
 
 
-def _statements(tree: ast.Module) -> int:
+def _count_statements(tree: ast.Module) -> int:
     """Count a module's statements, nested ones too, without docstrings and `else` or `except` parts."""
     found = [step for step in tree.body if not _is_text(step)]
     for step in found:  # the list grows, so nested blocks are counted too
@@ -133,10 +138,10 @@ def shape_of(source: str) -> str | None:
 def normalised(tree: ast.Module) -> str | None:
     r"""Dump a syntax tree without docstrings and type hints, and with numbered names, to detect copied code.
 
-    >>> one = normalised(parse("def f(x: int) -> int:\n    return x + 1"))
-    >>> one == normalised(parse("def g(n):  # better\n    'Add one.'\n    return n + 1"))
+    >>> shape = normalised(parse("def f(x: int) -> int:\n    return x + 1"))
+    >>> shape == normalised(parse("def g(n):  # better\n    'Add one.'\n    return n + 1"))
     True
-    >>> one == normalised(parse("def g(n):\n    return n + 2"))
+    >>> shape == normalised(parse("def g(n):\n    return n + 2"))
     False
     """
     try:

@@ -87,7 +87,7 @@ def subjects(folder: Path) -> Subjects:
     table = tomllib.loads((folder / FLAWS).read_text(encoding="utf-8"))
     flaws = tuple(_flaw(entry) for entry in table["flaw"])
     made = next(iter(rights.values()))()
-    methods = {place: _public(one) for place, one in enumerate(made)}
+    methods = {place: _public(part) for place, part in enumerate(made)}
     return Subjects(text, rights, flaws, table["families"], methods)
 
 
@@ -101,9 +101,11 @@ def maker(text: str, name: str) -> Maker:
 
 
 def _flaw(entry: dict[str, Any]) -> Flaw:
-    old, new = entry["old"], entry["new"]
+    old = entry["old"]
+    new = entry["new"]
     edits = [(old, new)] if isinstance(old, str) else zip(old, new, strict=True)
-    description, variant_of = entry.get("description", ""), entry.get("variant_of", "")
+    description = entry.get("description", "")
+    variant_of = entry.get("variant_of", "")
     return Flaw(entry["id"], entry["family"], description, not description, tuple(edits), variant_of)
 
 

@@ -3,6 +3,7 @@
 The answer's process runs the schedules. Their results are judged here, in the grader's process.
 """
 
+import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict, replace
 from functools import partial
@@ -114,7 +115,7 @@ def _search_all(searches: Sequence["_Search"], undecided: list[Undecided], bound
 
 def _replay_one_of(searches: Sequence["_Search"], name: str) -> None:
     wanted, _, way = name.rpartition("/")
-    search = next((one for one in searches if one.name == wanted), None)
+    search = next((candidate for candidate in searches if candidate.name == wanted), None)
     if search is None:
         raise Undecided(f"The schedule {name[:60]} names no two calls of this check.")
     try:
@@ -140,8 +141,8 @@ def pairs_of(
     ['empty:poll+poll', 'empty:poll+counts', 'empty:counts+counts']
     """
     return {
-        f"{when}:{one}+{other}": RaceTest(kind, {"A": (mine[one],), "B": (theirs[other],)}, **more)
-        for one, other in combinations_with_replacement(mine, 2)
+        f"{when}:{of_a}+{of_b}": RaceTest(kind, {"A": (mine[of_a],), "B": (theirs[of_b],)}, **more)
+        for of_a, of_b in combinations_with_replacement(mine, 2)
     }
 
 
@@ -153,9 +154,13 @@ class _Search:
     """
 
     def __init__(self, case: Case, story: RaceTest, judge: Judge, name: str = "") -> None:
-        self._case, self._story, self._judge, self.name = case, story, judge, name
+        self._case = case
+        self._story = story
+        self._judge = judge
+        self.name = name
         self._undecided: str | None = None
-        self.tried, self.nested = Tried(), False
+        self.tried = Tried()
+        self.nested = False
 
     @property
     def meets_itself(self) -> bool:
@@ -212,7 +217,8 @@ class _Search:
 
     def _judged(self, reply: Mapping[str, Any]) -> None:
         """Record a run's trace in the case, and fail the check if the run's result is wrong."""
-        case, seen = self._case, Seen.read(reply["outcome"])
+        case = self._case
+        seen = Seen.read(reply["outcome"])
         case.schedule = f"{self.name}/{reply['id']}" if self.name else str(reply["id"])
         rows = two_column_trace(self._story, seen, reply["events"], case.source)
         case.retell(tuple(row.text for row in rows))
@@ -226,8 +232,9 @@ class _Search:
             raise Undecided(f"It cannot be decided: {self._undecided}.")
 
     def _wrong(self, seen: Seen) -> Wrong | None:
-        for got in (got for calls in seen.calls.values() for got in calls):
-            self._raise_for(got)
+        for calls in seen.calls.values():
+            for got in calls:
+                self._raise_for(got)
         if seen.end is not None and seen.end["kind"] == "undecided":
             self._undecided = self._undecided or str(seen.end["why"])
             return None
@@ -252,16 +259,23 @@ class _Search:
         If the interrupted thread held a lock, as it should, blame the first line that another thread then ran.
         """
         waits = (seen.end or {}).get("waits", [])
-        number = int(waits[0]["line"]) if waits else 0
-        raised = [got.line for name in self._story.threads for got in seen.of(name) if got.line]
-        if not waits and seen.switches:
-            place = self._case.schedule.rpartition("/")[2].split("-")[1]
-            number = int("".join(c if c.isdigit() else " " for c in place).split()[0])
-        elif not waits and raised:
-            number = raised[0][0]
-        came_in = [] if waits else comes_in(events)
-        number = next((int(detail) for what, _, detail in came_in if what == "line"), number)
+        number = int(waits[0]["line"]) if waits else self._line_of_a_race(seen, events)
         return source_line((number, ""), self._case.source)
+
+    def _line_of_a_race(self, seen: Seen, events: Sequence[Event]) -> int:
+        """Return the number of the line to blame in a run without a deadlock; 0 if there is none."""
+        for what, _, detail in comes_in(events):
+            if what == "line":
+                return int(detail)
+        if seen.switches:
+            # An id such as "AB-A93x2.1" has the threads' order, and then each switch with its line.
+            first_switch = self._case.schedule.rpartition("/")[2].split("-")[1]
+            return int(re.findall(r"\d+", first_switch)[0])
+        for name in self._story.threads:
+            for got in seen.of(name):
+                if got.line:
+                    return int(got.line[0])
+        return 0
 
 
 def comes_in(events: Sequence[Event]) -> list[Event]:
@@ -299,17 +313,17 @@ def with_locks(how: str, events: Sequence[Event], by: str = "") -> str:
     mine = [what for what, who, _ in events if who == name]
     place = mine.index("interrupted")
     begin = max(number for number, what in enumerate(mine[:place]) if what == "calls")
-    before, after = mine[begin:place], mine[place:]
-    after = after[: after.index("returns") + 1] if "returns" in after else after
+    before = mine[begin:place]
+    after = mine[place:]
+    if "returns" in after:
+        after = after[: after.index("returns") + 1]
+
     if before.count("takes") > before.count("frees"):
         took = any(what == "takes" for what, _, _ in comes_in(events))
         return f"{how}, lock held, {'another' if took else 'none'} in the other"
-    words = {
-        (True, True): "between two locks",
-        (True, False): "lock given back",
-        (False, True): "lock taken later",
-    }
-    return f"{how}, {words.get(('takes' in before, 'takes' in after), 'no lock')}"
+    if "takes" in before:
+        return f"{how}, {'between two locks' if 'takes' in after else 'lock given back'}"
+    return f"{how}, {'lock taken later' if 'takes' in after else 'no lock'}"
 
 
 def waits_for_ever(waits: list[dict[str, Any]]) -> Wrong:
@@ -321,8 +335,10 @@ def waits_for_ever(waits: list[dict[str, Any]]) -> Wrong:
         how = How.NEVER_WOKEN
     elif first["holder"] == first["thread"]:
         how = How.OWN_LOCK
+    elif first["holder"] in names:
+        how = How.DEADLOCK
     else:
-        how = How.DEADLOCK if first["holder"] in names else How.LEFT_HELD
+        how = How.LEFT_HELD
     return Wrong("every call comes back", found, how)
 
 
@@ -341,7 +357,9 @@ def searched(tried: Tried) -> str:
         rest = f"of {tried.one + tried.alike + tried.left}"
     else:
         rest = "all others give the same result" if tried.alike else "that's all of them"
-    two = f"{tried.two} with two" + (f" (of {tried.two_in_all})" if tried.two < tried.two_in_all else "")
+    two = f"{tried.two} with two"
+    if tried.two < tried.two_in_all:
+        two += f" (of {tried.two_in_all})"
     return (
         f"tried {tried.all} interleavings: {tried.none} without an interruption, "
         f"{tried.one} with one ({rest}), {two}, and {tried.drawn} random ones with more"

@@ -154,11 +154,11 @@ class Result:
             return next(check for check in self.checks if check.name == self.diagnosis.check)
         return min(
             (check for check in self.checks if check.verdict in REPORTED_FIRST),
-            key=lambda c: (
-                c.how != PAID_TWICE,
-                REPORTED_FIRST[c.verdict],
-                c.task,
-                c.verdict is Verdict.STOPPED,
+            key=lambda failed: (
+                failed.how != PAID_TWICE,
+                REPORTED_FIRST[failed.verdict],
+                failed.task,
+                failed.verdict is Verdict.STOPPED,
             ),
             default=None,
         )

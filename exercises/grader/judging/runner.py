@@ -39,7 +39,9 @@ class Unloadable(Exception):  # noqa: N818  a verdict, not a fault
 
     def __init__(self, verdict: Verdict, reason: str, line: SourceLine | None = None) -> None:
         super().__init__(reason)
-        self.verdict, self.reason, self.line = verdict, reason, line
+        self.verdict = verdict
+        self.reason = reason
+        self.line = line
 
 
 def run(
@@ -66,7 +68,8 @@ def run(
         seed: The seed for hidden inputs and for the answer's own random values; by default a new one.
         helpers: The source of the learner's own modules that the answer imports, by path, like `helpers.py`.
     """
-    helpers, diagnosis = helpers or {}, None
+    helpers = helpers or {}
+    diagnosis = None
     try:
         source = _decode(answer)
         _demand_own_work(exercise, source, helpers, copies=copies)
@@ -81,11 +84,9 @@ def run(
             if exercise.misconceptions:
                 diagnosis = _diagnose(first, results)
     found = Result(exercise.id, str(path), tuple(results), diagnosis)
-    return (
-        with_task_to_write(found, {task.number: task.looks_like for task in exercise.tasks})
-        if copies
-        else found
-    )
+    if not copies:
+        return found
+    return with_task_to_write(found, {task.number: task.looks_like for task in exercise.tasks})
 
 
 def _diagnose(first: "_Run", results: list[CheckResult]) -> Diagnosis | None:
@@ -195,7 +196,7 @@ class _Run:
         try:
             for check in self.exercise.checks:
                 tell(check.name)
-                results.append(self._one(check, results))
+                results.append(self._run_check(check, results))
                 if results[-1].verdict in enough:
                     break
         except Unloadable as problem:
@@ -203,16 +204,19 @@ class _Run:
             results += [_unloaded(check, problem) for check in self.exercise.checks[len(results) :]]
         return results
 
-    def _one(self, check: Check, before: list[CheckResult]) -> CheckResult:
+    def _run_check(self, check: Check, before: list[CheckResult]) -> CheckResult:
         passed = {result.name for result in before if result.verdict is Verdict.PASS}
         if missing := [need for need in check.needs if need not in passed]:
             return _result(check, Verdict.SKIPPED, f"It waits for {', '.join(missing)}.")
         if self._seconds_left() <= 0:
             return self._out_of_time(check, before)
-        self.check_name, self.loads = check.name, 0
+        self.check_name = check.name
+        self.loads = 0
         case = Case(self._ask, self.source, self.replay, self.seed)
-        case.begin_again, case.memory = partial(self._begin_again, case), self.memory
-        case.seconds_left, case.begin_output = self._seconds_left, self._begin_output
+        case.begin_again = partial(self._begin_again, case)
+        case.memory = self.memory
+        case.seconds_left = self._seconds_left
+        case.begin_output = self._begin_output
         try:
             self._load()
             result = self._verdict(check, case)
@@ -237,30 +241,15 @@ class _Run:
         try:
             check.run(case)
         except Broken as broken:
-            if self.exercise.threads and broken.how.startswith(WITHOUT_END):
-                check = replace(check, promise=COMES_BACK)
-            details: dict[str, Any] = {"expected": broken.expected, "got": broken.got, "line": broken.line}
-            details |= {
-                "how": str(broken.how),
-                "cause": cause_of(
-                    broken, lines_of(self.source), self.exercise.text("solution.py").splitlines()
-                ),
-                "trace": case.trace,
-                "here": case.here,
-                "printed": self._printed(),
-            }
-            return _result(check, Verdict.FAIL, **details)
-        except (Undecided, Hole) as end:
-            verdict = Verdict.NOT_ATTEMPTED if isinstance(end, Hole) else Verdict.INCONCLUSIVE
-            trace = () if isinstance(end, Hole) else case.trace
-            return _result(check, verdict, end.reason, trace=trace, line=end.line)
-        except Stop as stop:
+            return self._failure(check, case, broken)
+        except Hole as hole:
+            return _result(check, Verdict.NOT_ATTEMPTED, hole.reason, line=hole.line)
+        except Undecided as undecided:
+            return _result(check, Verdict.INCONCLUSIVE, undecided.reason, trace=case.trace, line=undecided.line)
+        except (Stop, Stopped) as stop:
             self.at.end()  # it may still hold all the memory that it asked for
-            return _result(check, Verdict.STOPPED, stop.reason, trace=case.trace, line=stop.line)
-        except Stopped as stopped:
-            self.at.end()
-            line = self._line_of(stopped)
-            return _result(check, Verdict.STOPPED, stopped.reason, trace=case.trace, line=line)
+            line = stop.line if isinstance(stop, Stop) else self._line_of(stop)
+            return _result(check, Verdict.STOPPED, stop.reason, trace=case.trace, line=line)
         except (_OutOfTime, Unloadable):
             raise
         except Exception as fault:  # a broken check is our fault and must never look like the learner's
@@ -268,6 +257,23 @@ class _Run:
             self.at.end()
             return _result(check, Verdict.GRADER_FAULT, reason, trace=case.trace)
         return _result(check, Verdict.PASS, trace=case.trace if self.replay else ())
+
+    def _failure(self, check: Check, case: Case, broken: Broken) -> CheckResult:
+        if self.exercise.threads and broken.how.startswith(WITHOUT_END):
+            check = replace(check, promise=COMES_BACK)
+        solution = self.exercise.text("solution.py").splitlines()
+        return _result(
+            check,
+            Verdict.FAIL,
+            expected=broken.expected,
+            got=broken.got,
+            line=broken.line,
+            how=str(broken.how),
+            cause=cause_of(broken, lines_of(self.source), solution),
+            trace=case.trace,
+            here=case.here,
+            printed=self._printed(),
+        )
 
     def _begin_again(self, case: Case, *, new_process: bool = False) -> None:
         """Reload the answer during a check; in a new process if asked to, or if it has left threads running."""

@@ -62,34 +62,38 @@ def shown_line(lines: Sequence[str], number: int, before: Sequence[int] = ()) ->
     [4, 3, 4]
     """
     found = statements(tuple(lines))
-    leaving = [one for one in found if _is_left_at(one, number)]
-    last = next((line for line in before if not any(_is_left_at(one, line) for one in found)), 0)
-    if not any(spans(one, last) for one in leaving):
+
+    def left_at(line: int) -> list[ast.stmt]:
+        return [statement for statement in found if _is_left_at(statement, line)]
+
+    leaving = left_at(number)
+    last = next((line for line in before if not left_at(line)), 0)  # that is no cleanup
+    if not any(spans(statement, last) for statement in leaving):
         return _below_the_head(found, number)
-    returns = [one for one in found if isinstance(one, ast.Return) and spans(one, last)]
+    returns = [statement for statement in found if isinstance(statement, ast.Return) and spans(statement, last)]
     return returns[0].lineno if returns else last
 
 
 def _below_the_head(found: Sequence[ast.stmt], number: int) -> int:
     """If a line is in a function's signature or decorators, return its last statement's line; else the line."""
-    for one in found:
-        if isinstance(one, FUNCTIONS):
-            first = min(part.lineno for part in (one, *one.decorator_list))
-            if first <= number < one.body[0].lineno:
-                return one.body[-1].lineno
+    for statement in found:
+        if isinstance(statement, FUNCTIONS):
+            first = min(part.lineno for part in (statement, *statement.decorator_list))
+            if first <= number < statement.body[0].lineno:
+                return statement.body[-1].lineno
     return number
 
 
-def _is_left_at(one: ast.stmt, number: int) -> bool:
+def _is_left_at(statement: ast.stmt, number: int) -> bool:
     """Return whether a line is a statement's cleanup: its `with` line, or a line of its `finally` block."""
-    if isinstance(one, ast.With | ast.AsyncWith):
-        return one.lineno == number
-    return isinstance(one, ast.Try) and any(spans(last, number) for last in one.finalbody)
+    if isinstance(statement, ast.With | ast.AsyncWith):
+        return statement.lineno == number
+    return isinstance(statement, ast.Try) and any(spans(last, number) for last in statement.finalbody)
 
 
-def spans(one: ast.stmt, number: int) -> bool:
+def spans(statement: ast.stmt, number: int) -> bool:
     """Return whether a statement's lines include this line number."""
-    return one.lineno <= number <= (one.end_lineno or one.lineno)
+    return statement.lineno <= number <= (statement.end_lineno or statement.lineno)
 
 
 def last_name(node: ast.AST) -> str:
@@ -106,7 +110,11 @@ def statement_text(lines: Sequence[str], number: int) -> str:
     'if x:'
     """
     text = lines[number - 1].strip()
-    parts = [one for one in statements(tuple(lines)) if not hasattr(one, "body") and spans(one, number)]
+    parts = [
+        statement
+        for statement in statements(tuple(lines))
+        if not hasattr(statement, "body") and spans(statement, number)
+    ]
     if not parts or parts[-1].lineno == parts[-1].end_lineno:
         return text
     whole = _joined([line.strip() for line in lines[parts[-1].lineno - 1 : parts[-1].end_lineno]])
@@ -149,11 +157,11 @@ def statements(lines: tuple[str, ...]) -> list[ast.stmt]:
 
 
 def _walk(body: Sequence[ast.stmt]) -> Iterator[ast.stmt]:
-    for one in body:
-        yield one
+    for statement in body:
+        yield statement
         for name in ("body", "orelse", "finalbody"):
-            yield from _walk(getattr(one, name, []))
-        for handler in getattr(one, "handlers", []):
+            yield from _walk(getattr(statement, name, []))
+        for handler in getattr(statement, "handlers", []):
             yield from _walk(handler.body)
-        for case in getattr(one, "cases", []):
+        for case in getattr(statement, "cases", []):
             yield from _walk(case.body)

@@ -60,10 +60,10 @@ def _findings(state: ExerciseProgress) -> Iterator[Line]:
 
 def _without_hints(exercise: Exercise, state: ExerciseProgress) -> Iterator[Line]:
     """Yield the advice for an undiagnosed answer: the task's first step, or what the check found."""
-    task = next((one.task for one in exercise.checks if one.name == state.check), None)
-    if state.verdict == Verdict.NOT_ATTEMPTED and task is not None:
-        first_step = next(one.first_step for one in exercise.tasks if one.number == task)
-        yield from wrapped(f"Task {task}. {first_step}")
+    number = next((check.task for check in exercise.checks if check.name == state.check), None)
+    if state.verdict == Verdict.NOT_ATTEMPTED and number is not None:
+        first_step = next(task.first_step for task in exercise.tasks if task.number == number)
+        yield from wrapped(f"Task {number}. {first_step}")
     else:
         yield Line("There are no hints for this one. What the last check found:", "strong")
         yield from _findings(state)

@@ -14,7 +14,9 @@ from exercises.grader.lines import Line, wrapped
 WORKLOAD = "exercises.harness.queues.workloads.Workload"
 SIZES = (100, 1_000, 10_000)
 SECONDS = 15.0  # a submit that looks at every job needs some of them to fill the largest queue
-HARDLY, WITH_THE_JOBS = 3, 20  # times the steps, for 100 times the jobs
+# Two thresholds for how many times the steps grow, with 100 times the jobs.
+HARDLY = 3
+WITH_THE_JOBS = 20
 METHOD = (
     "A step is a line of Python, or a comparison of priorities or times. "
     "Each number is the mean of up to 20 polls, with half of the jobs scheduled for later, "
@@ -78,7 +80,9 @@ def steps_per_poll(
     (ended,) = runner.run(counting, answer, path, copies=False, helpers=helpers).checks
     if ended.verdict is Verdict.INCONCLUSIVE:
         return steps, f"Filling the queue and polling took over {SECONDS:g} s. How much work is one submit?"
-    return steps, ended.reason or (ended.got and f"Your code raised {ended.got}")
+    if ended.got and not ended.reason:
+        return steps, f"Your code raised {ended.got}"
+    return steps, ended.reason
 
 
 def _growth(steps: Mapping[int, int], problem: str) -> Iterator[Line]:

@@ -58,27 +58,28 @@ def lines(
         hints: follow the trace with the diagnosis, or with a first step for a task that isn't begun.
         commands: end with what to type next. A notebook has a button and a link instead.
     """
-    ends = [*_tasks(result, exercise, every=every), *wrapped(watch or "")]
-    ends += _next(result, exercise, every=every) if commands else ()
+    footer = [*_tasks(result, exercise, every=every), *wrapped(watch or "")]
+    if commands:
+        footer += _next(result, exercise, every=every)
     if result.passed:
-        return [_summary(result, exercise), Line(), *_passed(exercise), Line(), *ends]
-    room = None if every else MOST_LINES - len(ends) - 3
+        return [_summary(result, exercise), Line(), *_passed(exercise), Line(), *footer]
+    room = None if every else MOST_LINES - len(footer) - 3  # less the summary and two blank lines
     return [
         _summary(result, exercise),
         Line(),
         *_not_passed(result, exercise, room, hints=hints),
         Line(),
-        *ends,
+        *footer,
     ]
 
 
 def replayed(result: Result) -> list[Line]:
     """Return the report lines for one replayed thread schedule: its verdict and its trace."""
     check = result.checks[0]
-    kept = Line("In this run the promise is kept.", "good")
-    head = {Verdict.PASS: kept, Verdict.FAIL: Line(check.promise, "bad")}
-    where = "" if check.verdict is Verdict.PASS else HERE
-    return [head.get(check.verdict, Line(check.reason, "bad")), *story(check, result, where)]
+    if check.verdict is Verdict.PASS:
+        return [Line("In this run the promise is kept.", "good"), *story(check, result, where="")]
+    headline = check.promise if check.verdict is Verdict.FAIL else check.reason
+    return [Line(headline, "bad"), *story(check, result)]
 
 
 def plain(result: Result, exercise: Exercise, watch: str | None = None, *, every: bool = False) -> str:
@@ -106,17 +107,27 @@ def table(exercises: list[Exercise], progress: Progress, rehearsed: Collection[s
     for exercise in exercises:
         begun = progress.exercises.get(exercise.id)
         reached = begun or ExerciseProgress()
-        state = "done" if reached.has_passed else "begun" if begun else "-"
-        if reached.has_passed and reached.best < exercise.points:
-            state += f"; new checks: jobkit check {exercise.short}"
+        state = _state_words(exercise, begun)
         name = names[exercise.id]
         rows.append(Line(f"{name:<{width}}{reached.points:>5}{reached.best:>6}{exercise.points:>5}  {state}"))
-        total, possible = total + reached.best, possible + exercise.points
+        total += reached.best
+        possible += exercise.points
     sums = [Line(f"{total} of {possible} points.", "strong"), wins_line(progress.missions)]
-    return [*rows, *sums, *_met([one for one in exercises if one.id not in rehearsed], progress)]
+    unrehearsed = [exercise for exercise in exercises if exercise.id not in rehearsed]
+    return [*rows, *sums, *_mistakes_so_far(unrehearsed, progress)]
 
 
-def _met(exercises: list[Exercise], progress: Progress) -> Iterator[Line]:
+def _state_words(exercise: Exercise, begun: ExerciseProgress | None) -> str:
+    if begun is None:
+        return "-"
+    if not begun.has_passed:
+        return "begun"
+    if begun.best < exercise.points:
+        return f"done; new checks: jobkit check {exercise.short}"
+    return "done"
+
+
+def _mistakes_so_far(exercises: list[Exercise], progress: Progress) -> Iterator[Line]:
     """Yield lines with the number of checks that the learner has failed so far, and the diagnosed mistakes."""
     broken = 0
     mistakes = []
@@ -157,23 +168,24 @@ def _not_passed(result: Result, exercise: Exercise, room: int | None, *, hints: 
     if check.verdict is Verdict.NOT_ATTEMPTED and not check.trace:
         return list(_not_attempted(check, result, exercise, hints=hints))
     if check.verdict is Verdict.NOT_ATTEMPTED:  # a task without a hole of its own
-        begins, behind = _next_task(check, exercise), _first_step(check, exercise)
+        above = _next_task(check, exercise)
+        below = _first_step(check, exercise)
     else:
-        begins = [*_headline(check), *_earlier(result, check)]
-        behind = list(_diagnosis(result, check)) if _breaks_its_promise(check) else []
+        above = [*_headline(check), *_earlier(result, check)]
+        below = list(_diagnosis(result, check)) if _breaks_its_promise(check) else []
     if not hints:
-        behind = []
-    whole = [*begins, *story(check, result), *behind]
+        below = []
+    whole = [*above, *story(check, result), *below]
     if check.schedule and room is not None and len(whole) > room:
         check = folded(check)
     for most in range(len(check.trace), FEWEST_STEPS - 1, -1):
         if room is None or len(whole) <= room:
             break
-        whole = [*begins, *story(check, result, most=most, printed=2), *behind]
-    return whole if room is None else [_cut(line) for line in whole[:room]]
+        whole = [*above, *story(check, result, most=most, printed=2), *below]
+    return whole if room is None else [_truncate(line) for line in whole[:room]]
 
 
-def _cut(line: Line) -> Line:
+def _truncate(line: Line) -> Line:
     """Truncate a report line to the screen's width, keeping its "<-- here" marker."""
     if len(line.text) <= WIDTH:
         return line
@@ -187,12 +199,14 @@ def _breaks_its_promise(check: CheckResult) -> bool:
 
 
 def _headline(check: CheckResult) -> Iterator[Line]:
-    return wrapped(check.cause or (check.promise if _breaks_its_promise(check) else check.reason), "bad")
+    if check.cause:
+        return wrapped(check.cause, "bad")
+    return wrapped(check.promise if _breaks_its_promise(check) else check.reason, "bad")
 
 
 def _earlier(result: Result, check: CheckResult) -> Iterator[Line]:
     """Yield a note that an earlier task fails too, if the report shows a check of a later task."""
-    first = min((one.task for one in result.checks if one.verdict is Verdict.FAIL), default=check.task)
+    first = min((other.task for other in result.checks if other.verdict is Verdict.FAIL), default=check.task)
     if not result.diagnosis or first >= check.task:
         return
     why = "" if check.hides_its_script else f" This check of task {check.task} shows the mistake best."
@@ -254,27 +268,29 @@ def _tasks(result: Result, exercise: Exercise, *, every: bool) -> Iterator[Line]
     if every:
         yield from _overview(result, exercise)
         return
-    stand = []
+    scores = []
     for task in exercise.tasks:
-        passed = [one for one in result.checks if one.task == task.number and one.verdict is Verdict.PASS]
-        stand.append(f"Task {task.number}: {sum(check.points for check in passed)} of {task.points}")
-    yield from wrapped(f"Points   {'   '.join(stand)}")
+        passed = [
+            check for check in result.checks if check.task == task.number and check.verdict is Verdict.PASS
+        ]
+        scores.append(f"Task {task.number}: {sum(check.points for check in passed)} of {task.points}")
+    yield from wrapped(f"Points   {'   '.join(scores)}")
 
 
 def _overview(result: Result, exercise: Exercise) -> Iterator[Line]:
     tones = {Verdict.PASS: "good", Verdict.FAIL: "bad", Verdict.STOPPED: "bad", Verdict.GRADER_FAULT: "bad"}
     is_unread = len({check.reason for check in result.checks}) == 1 and bool(result.checks[0].reason)
     for task in exercise.tasks:
-        mine = [check for check in result.checks if check.task == task.number]
-        earned = sum(check.points for check in mine if check.verdict is Verdict.PASS)
+        checks = [check for check in result.checks if check.task == task.number]
+        earned = sum(check.points for check in checks if check.verdict is Verdict.PASS)
         yield Line(f"Task {task.number}, {task.title}: {earned} of {task.points} points", "strong")
         if is_unread:
             yield Line(
-                f"  {mine[0].verdict.value:<13}  all of its {len(mine)} checks",
-                tones.get(mine[0].verdict, "quiet"),
+                f"  {checks[0].verdict.value:<13}  all of its {len(checks)} checks",
+                tones.get(checks[0].verdict, "quiet"),
             )
             continue
-        for check in mine:
+        for check in checks:
             words = check.name.replace("_", " ")
             yield Line(f"  {check.verdict.value:<13}  {words}", tones.get(check.verdict, "quiet"))
             if result.passed or check.verdict is not Verdict.PASS:

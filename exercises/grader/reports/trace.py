@@ -38,26 +38,7 @@ def story(
     """
     if check.trace:
         yield Line()
-        last = len(check.trace) - 1
-        broken = last if check.here is None else min(check.here, last)
-        # That time passes is said by the instant of the next step.
-        steps = [
-            (step, place == broken)
-            for place, step in enumerate(check.trace)
-            if place == broken or not step.endswith(TIME_PASSES)
-        ]
-        steps = steps if check.schedule else list(_alike_in_one(steps))
-        here = [is_broken for _, is_broken in steps].index(True)
-        # In a race test the setup steps matter least, so none is kept at the start.
-        faults = [place for place, (step, _) in enumerate(steps[:here]) if FAULT.search(step)]
-        for place in _shown_steps(len(steps), here, most, 0 if check.schedule else 2, faults[-MOST_FAULTS:]):
-            if isinstance(place, str):
-                yield Line(f"  {place}", "quiet")
-            else:
-                step, is_broken = steps[place]
-                yield Line(
-                    f"  {step}{where if is_broken else ''}", "strong" if is_broken and where else "plain"
-                )
+        yield from _step_lines(check, where, most)
     if check.expected:
         yield Line()
         yield Line(f"  expected   {check.expected}")
@@ -71,7 +52,34 @@ def story(
         yield from (Line(f"    {text}", "quiet") for text in check.printed.strip().splitlines()[:printed])
 
 
-def _alike_in_one(steps: list[tuple[str, bool]]) -> Iterator[tuple[str, bool]]:
+def _step_lines(check: CheckResult, where: str, most: int | None) -> Iterator[Line]:
+    """Yield a line for each step of a trace, or for at most `most` of them."""
+    last = len(check.trace) - 1
+    broken = last if check.here is None else min(check.here, last)
+    # That time passes is said by the instant of the next step.
+    steps = [
+        (step, place == broken)
+        for place, step in enumerate(check.trace)
+        if place == broken or not step.endswith(TIME_PASSES)
+    ]
+    if not check.schedule:
+        steps = list(_alike_in_one(steps))
+
+    here = [is_broken for _, is_broken in steps].index(True)
+    faults = [place for place, (step, _) in enumerate(steps[:here]) if FAULT.search(step)]
+    opening_steps = 0 if check.schedule else 2  # in a race test, the setup steps matter least
+    for place in _shown_steps(len(steps), here, most, opening_steps, faults[-MOST_FAULTS:]):
+        if isinstance(place, str):
+            yield Line(f"  {place}", "quiet")
+            continue
+        step, is_broken = steps[place]
+        if is_broken and where:
+            yield Line(f"  {step}{where}", "strong")
+        else:
+            yield Line(f"  {step}")
+
+
+def _alike_in_one(steps: list[Row]) -> Iterator[Row]:
     """Collapse each run of `MANY` or more steps that differ only in their result into one line.
 
     >>> list(_alike_in_one([("poll -> J1", False), ("poll -> J2", False), ("poll -> J3", False)]))
@@ -139,11 +147,20 @@ def folded(check: CheckResult) -> CheckResult:
 
 
 def _folded(rows: list[Row]) -> Iterator[Row]:
-    groups = [(is_own, list(same)) for is_own, same in groupby(rows, lambda row: bool(OWN_LINE.match(row[0])))]
-    for place, (is_own, same) in enumerate(groups):
-        if not is_own or place == len(groups) - 1:
-            yield from same
-        elif groups[place + 1][1][0][0].startswith(RULE):
-            yield same[-1]
-        elif place and groups[place - 1][1][-1][0].strip().startswith(("->", RULE)):
-            yield same[0]
+    """Yield the rows, keeping of each run of source lines only the one next to a thread switch or a result."""
+    runs = [list(run) for _, run in groupby(rows, _is_source_line)]
+    for place, run in enumerate(runs):
+        if not _is_source_line(run[0]) or place == len(runs) - 1:
+            yield from run
+            continue
+        text_after, _ = runs[place + 1][0]
+        text_before, _ = runs[place - 1][-1] if place else ("", False)
+        if text_after.startswith(RULE):
+            yield run[-1]
+        elif text_before.strip().startswith(("->", RULE)):
+            yield run[0]
+
+
+def _is_source_line(row: Row) -> bool:
+    text, _ = row
+    return OWN_LINE.match(text) is not None

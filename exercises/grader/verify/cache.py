@@ -70,9 +70,9 @@ class GradingCache:
     def _drop_old(self) -> None:
         assert self._folder is not None  # noqa: S101  for the type checker
         oldest = time.time() - DAYS_KEPT * 24 * 3600
-        for one in self._folder.parent.iterdir():
-            if one.stat().st_mtime < oldest:
-                shutil.rmtree(one, ignore_errors=True)
+        for cached in self._folder.parent.iterdir():
+            if cached.stat().st_mtime < oldest:
+                shutil.rmtree(cached, ignore_errors=True)
 
 
 def version(exercise: Exercise) -> str:
@@ -115,10 +115,14 @@ def _imported(text: str) -> tuple[str, ...]:
 def _files_of(module: str) -> tuple[Path, ...]:
     """Return the file of a module, and those of the packages that it is in; none for a name inside a module."""
     parts = module.split(".")
+    files: list[Path] = []
     if module in MOVED and not KIT.joinpath(*parts).with_suffix(".py").exists():  # a teacher's older exercise
-        return tuple(file for place in MOVED[module].split() for file in _files_of(place.partition(":")[0]))
-    paths = [KIT.joinpath(*parts[:number]) for number in range(1, len(parts) + 1)]
-    files = [file for path in paths for file in (path / "__init__.py", path.with_suffix(".py"))]
+        for place in MOVED[module].split():
+            files += _files_of(place.partition(":")[0])
+        return tuple(files)
+    for number in range(1, len(parts) + 1):
+        path = KIT.joinpath(*parts[:number])
+        files += [path / "__init__.py", path.with_suffix(".py")]
     return tuple(filter(Path.is_file, files))
 
 

@@ -87,7 +87,7 @@ def refuted(exercise: Exercise, texts: Sequence[str]) -> list[bool]:
 def _checks(cached: Any) -> tuple[CheckResult, ...] | None:
     """Rebuild check results from a cache entry. Return None if the entry is missing or malformed."""
     try:
-        return tuple(_check(**one) for one in cached)
+        return tuple(_check(**fields) for fields in cached)
     except (TypeError, ValueError):
         return None
 
@@ -120,30 +120,32 @@ class GradingPool:
         self._with_patience = patient(self._exercise, MORE_PATIENCE, each_call=MORE_PATIENCE)
         self._path = shown_path(exercise)
         self._hosts: SimpleQueue[Host] = SimpleQueue()
-        for one in hosts:
-            self._hosts.put(one)
+        for free_host in hosts:
+            self._hosts.put(free_host)
         self._threads = ThreadPoolExecutor(len(hosts))
 
     def grade(self, texts: Iterable[Text]) -> Iterator[tuple[CheckResult, ...]]:
         """Grade the answers in parallel, and yield each answer's check results in input order."""
 
-        def one(text: Text, at: Host) -> tuple[CheckResult, ...]:
+        def grade_on(text: Text, at: Host) -> tuple[CheckResult, ...]:
             def run(exercise: Exercise) -> tuple[CheckResult, ...]:
                 source = text.source.encode()
                 return runner.run(exercise, source, self._path, copies=False, at=at, seed=SEED).checks
 
             return self._patiently(partial(_run_only, text.only, run) if text.only else run)
 
-        return self._each(one, texts)
+        return self._on_free_hosts(grade_on, texts)
 
     def refuted(self, texts: Iterable[str]) -> Iterator[bool | None]:
         """Yield, for each answer, whether any check fails or stops it; None if that is inconclusive."""
 
-        def one(text: str, at: Host) -> bool | None:
+        def refute_on(text: str, at: Host) -> bool | None:
             checks = self._patiently(lambda exercise: runner.up_to_a_failure(exercise, text, self._path, at))
-            return True if _has(checks, runner.REFUTING) else None if _has(checks, OPEN) else False
+            if _has(checks, runner.REFUTING):
+                return True
+            return None if _has(checks, OPEN) else False
 
-        return self._each(one, texts)
+        return self._on_free_hosts(refute_on, texts)
 
     def _patiently(self, run: Run) -> tuple[CheckResult, ...]:
         """Run the checks, and rerun them with higher time limits if any was stopped or inconclusive."""
@@ -153,7 +155,7 @@ class GradingPool:
                 checks = run(self._with_patience)
         return checks
 
-    def _each(self, check: Callable[[Asked, Host], Found], texts: Iterable[Asked]) -> Iterator[Found]:
+    def _on_free_hosts(self, check: Callable[[Asked, Host], Found], texts: Iterable[Asked]) -> Iterator[Found]:
         def on_a_host(text: Asked) -> Found:
             at = self._hosts.get()
             try:

@@ -35,7 +35,7 @@ class Mechanical:
 def mechanical_mutants(source: str) -> list[Mechanical]:
     r"""Return one mutant of the source for each possible small change, in source order.
 
-    >>> [one.change for one in mechanical_mutants("def late(now, end):\n    return now >= end")]
+    >>> [mutant.change for mutant in mechanical_mutants("def late(now, end):\n    return now >= end")]
     ['late: return now >= end -> return now > end', 'late: return now >= end -> return end >= now']
     """
     return _mutants(source, _changes)
@@ -57,28 +57,33 @@ def _mutants(source: str, rules: Rules) -> list[Mechanical]:
     """Return one mutant for each change that the rules allow at any node of the source."""
     tree = parse(source)
     above = _parents(tree)
-    found = []
+    by_line: dict[int, list[Mechanical]] = {}
     for place, node in enumerate(ast.walk(tree)):
         for number in range(len(list(rules(node, above)))):
-            changed = parse(source)
+            changed = parse(source)  # each change is made in a tree of its own, at the node in the same place
             parents = _parents(changed)
             target = _node(changed, place)
-            statement, where = _statement(target, parents), _where(target, parents)
+            statement = _statement(target, parents)
+            where = _where(target, parents)
             before = _first_line(statement)
             breaks = _breaks(statement)
             list(rules(target, parents))[number]()
             after = "break" if _breaks(statement) > breaks else _first_line(statement)
             if after == before:
                 after = "dropped"
-            found.append((getattr(statement, "lineno", 0), f"{where}: {before} -> {after}", changed))
-    found.sort(key=lambda one: one[0])
-    return [Mechanical(change, ast.unparse(changed) + "\n") for _, change, changed in found]
+            mutant = Mechanical(f"{where}: {before} -> {after}", ast.unparse(changed) + "\n")
+            by_line.setdefault(statement.lineno, []).append(mutant)
+
+    mutants: list[Mechanical] = []
+    for line in sorted(by_line):
+        mutants += by_line[line]
+    return mutants
 
 
 def split_blocks(source: str) -> list[Mechanical]:
     r"""Return mutants that split a `with` block in two, so that its lock is released between two statements.
 
-    >>> [one.text for one in split_blocks("with lock:\n    a()\n    b()")]
+    >>> [mutant.text for mutant in split_blocks("with lock:\n    a()\n    b()")]
     ['with lock:\n    a()\nwith lock:\n    b()\n']
     """
     tree = parse(source)
@@ -103,7 +108,7 @@ def _put_behind(step: ast.stmt, other: ast.stmt, parent: ast.AST) -> None:
             steps.insert(steps.index(step) + 1, other)
 
 
-def _changes(node: ast.AST, parents: dict[ast.AST, ast.AST]) -> Iterator[Change]:
+def _changes(node: ast.AST, parents: Parents) -> Iterator[Change]:
     """Yield a function for each possible mutation of this node. Calling one changes the tree in place."""
     match node:
         case (
@@ -136,7 +141,7 @@ def _condition_changes(node: ast.AST, parents: Parents) -> Iterator[Change]:
             yield lambda: setattr(node, "test", _not(node.test))
         case ast.If():
             yield lambda: setattr(node, "test", _not(node.test))
-            if any(isinstance(one, ast.For | ast.While) for one in _above(node, parents)):
+            if any(isinstance(outer, ast.For | ast.While) for outer in _above(node, parents)):
                 yield lambda: node.body.append(ast.Break())
 
 
@@ -187,11 +192,11 @@ def _not(condition: ast.expr) -> ast.expr:
     return ast.UnaryOp(ast.Not(), condition)
 
 
-def _parents(tree: ast.AST) -> dict[ast.AST, ast.AST]:
+def _parents(tree: ast.AST) -> Parents:
     return {child: node for node in ast.walk(tree) for child in ast.iter_child_nodes(node)}
 
 
-def _above(node: ast.AST, parents: dict[ast.AST, ast.AST]) -> Iterator[ast.AST]:
+def _above(node: ast.AST, parents: Parents) -> Iterator[ast.AST]:
     """Yield the nodes that enclose this node, innermost first, up to but excluding its function."""
     while (node := parents[node]) in parents and not isinstance(node, ast.FunctionDef):
         yield node
@@ -201,13 +206,13 @@ def _node(tree: ast.AST, place: int) -> ast.AST:
     return list(ast.walk(tree))[place]
 
 
-def _statement(node: ast.AST, parents: dict[ast.AST, ast.AST]) -> ast.AST:
+def _statement(node: ast.AST, parents: Parents) -> ast.stmt:
     while not isinstance(node, ast.stmt):
         node = parents[node]
     return node
 
 
-def _where(node: ast.AST, parents: dict[ast.AST, ast.AST]) -> str:
+def _where(node: ast.AST, parents: Parents) -> str:
     names = []
     while node in parents:
         if isinstance(node, ast.FunctionDef | ast.ClassDef):
@@ -221,4 +226,4 @@ def _first_line(statement: ast.AST) -> str:
 
 
 def _breaks(statement: ast.AST) -> int:
-    return sum(isinstance(one, ast.Break) for one in ast.walk(statement))
+    return sum(isinstance(node, ast.Break) for node in ast.walk(statement))

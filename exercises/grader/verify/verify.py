@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from itertools import islice
+from pathlib import Path
 
 from exercises import postgres_server
 from exercises.grader import BadExerciseError
@@ -56,7 +57,8 @@ def verify(
     if exercise.server and (problem := postgres_server.missing()):
         return [f"{exercise.id}: {problem}"]
     found: list[str] = []
-    for name, part in (QUICK_PARTS if quick and not write else PARTS).items():
+    parts = QUICK_PARTS if quick and not write else PARTS
+    for name, part in parts.items():
         if write and part is _written:
             continue
         tell(name)
@@ -75,10 +77,12 @@ def skipped(exercise: Exercise) -> str:
 
 def _files(exercise: Exercise) -> Iterator[str]:
     present = {path.name for path in exercise.folder.iterdir()} - IGNORED
-    wanted = FILES | (verify_flaws.FILES if exercise.kind == "tests" else set())
+    wanted = FILES | verify_flaws.FILES if exercise.kind == "tests" else FILES
     # The kit holds its own exercises to more than a teacher has to do.
     is_lenient = exercise.folder.parent == own_folder()
-    missing = wanted - present - ({"alternatives"} if is_lenient else set())
+    missing = wanted - present
+    if is_lenient:
+        missing.discard("alternatives")
     yield from (f"{name} is missing" for name in sorted(missing))
     if not is_lenient:
         checks = {path.name for path in check_files(exercise.folder)}
@@ -87,34 +91,41 @@ def _files(exercise: Exercise) -> Iterator[str]:
             yield f"there are fewer than {FEWEST_ALTERNATIVES} right answers that are built otherwise"
         if len(exercise.misconceptions) < FEWEST_MISCONCEPTIONS:
             yield f"there are fewer than {FEWEST_MISCONCEPTIONS} misconceptions"
-    shown = {"exercise.toml": exercise.scenario, **exercise.scenarios}
-    shown |= {one.id: one.scenario for one in exercise.misconceptions}
-    yield from (
-        f"{where}: no scenario is named {s!r}" for where, s in shown.items() if s and s not in SCENARIOS
-    )
-    there = {
-        folder.name.partition("_")[0] for folder in folders(None if is_lenient else exercise.folder.parent)
-    }
+    yield from _references(exercise, root=None if is_lenient else exercise.folder.parent)
+
+
+def _references(exercise: Exercise, root: Path | None) -> Iterator[str]:
+    """Yield a message for each scenario or exercise that is named and doesn't exist."""
+    scenarios = {"exercise.toml": exercise.scenario, **exercise.scenarios}
+    scenarios |= {wrong.id: wrong.scenario for wrong in exercise.misconceptions}
+    for where, scenario in scenarios.items():
+        if scenario and scenario not in SCENARIOS:
+            yield f"{where}: no scenario is named {scenario!r}"
+
+    there = {folder.name.partition("_")[0] for folder in folders(root)}
     for name in exercise.prerequisites:
         if name not in there or name >= exercise.short:
             yield f"prerequisite {name!r} is no earlier exercise"
-    for path in sorted(one for one in exercise.folder.iterdir() if one.suffix in {".py", ".md", ".toml"}):
+    for path in sorted(file for file in exercise.folder.iterdir() if file.suffix in {".py", ".md", ".toml"}):
         named = set(re.findall(r"\bex\d\d", path.read_text(encoding="utf-8")))
         yield from (f"{path.name} names {name}, which does not exist" for name in sorted(named - there))
 
 
 def _texts(exercise: Exercise) -> Iterator[str]:
     """Yield a message for each mismatch in names, titles or signatures among task, starter and solutions."""
-    task, starter = exercise.text("task.md"), exercise.text("starter.py")
+    task = exercise.text("task.md")
+    starter = exercise.text("starter.py")
     wanted = public_methods(starter)
     names = {name for dotted in wanted for name in dotted.split(".")} - {"__init__"}
     yield from (f"task.md does not mention {name}" for name in sorted(names) if name not in task)
-    titles = [f"Task {one.number}: {one.title}" for one in exercise.tasks]
+    titles = [f"Task {part.number}: {part.title}" for part in exercise.tasks]
     yield from (f"task.md does not say '{title}'" for title in titles if title not in task)
     yield from _holes(exercise, starter)
     for path in [exercise.folder / "solution.py", *exercise.alternatives()]:
         other = public_methods(path.read_text(encoding="utf-8"))
-        yield from (f"{path.name}: {n} differs from the starter's" for n in wanted if other.get(n) != wanted[n])
+        for method, parameters in wanted.items():
+            if other.get(method) != parameters:
+                yield f"{path.name}: {method} differs from the starter's"
 
 
 def _holes(exercise: Exercise, starter: str) -> Iterator[str]:
@@ -151,9 +162,8 @@ def _misconceptions(exercise: Exercise, *, quick: bool = False) -> Iterator[str]
             form.applied_to(solution)
         except BadExerciseError as problem:
             yield f"{wrong.id}: {problem}"
-            exercise = replace(
-                exercise, misconceptions=tuple(one for one in exercise.misconceptions if one is not wrong)
-            )
+            others = tuple(other for other in exercise.misconceptions if other is not wrong)
+            exercise = replace(exercise, misconceptions=others)
     forms = list(_forms(exercise))
     results = _graded_forms(exercise, quick=quick)
     seen = [_failed(result) for result in results]
@@ -174,12 +184,15 @@ def _misconceptions(exercise: Exercise, *, quick: bool = False) -> Iterator[str]
 
 
 def _forms(exercise: Exercise) -> Iterator[tuple[Misconception, Form]]:
-    return ((wrong, form) for wrong in exercise.misconceptions for form in wrong.forms)
+    for wrong in exercise.misconceptions:
+        for form in wrong.forms:
+            yield wrong, form
 
 
 def _graded_forms(exercise: Exercise, *, quick: bool) -> list[Result]:
     """Grade each variant of each known mistake. With `quick`, most skip the checks they are known to pass."""
-    solution, texts = exercise.text("solution.py"), []
+    solution = exercise.text("solution.py")
+    texts = []
     for number, (_, form) in enumerate(_forms(exercise)):
         is_whole = not quick or not form.fails or number % WHOLE_ONE_IN == 0
         only = () if is_whole else (exercise.happy_path, form.killed_by, *form.fails)
@@ -193,11 +206,12 @@ def _failed(result: Result) -> dict[str, str]:
 
 def _as_seen(exercise: Exercise, seen: Sequence[dict[str, str]]) -> list[Misconception]:
     """Return the known mistakes with their recorded failures replaced by those just observed."""
-    left = iter(seen)
-    return [
-        replace(wrong, forms=tuple(replace(form, written=Written(next(left))) for form in wrong.forms))
-        for wrong in exercise.misconceptions
-    ]
+    failures = iter(seen)  # in the order of `_forms`
+    mistakes = []
+    for wrong in exercise.misconceptions:
+        forms = tuple(replace(form, written=Written(next(failures))) for form in wrong.forms)
+        mistakes.append(replace(wrong, forms=forms))
+    return mistakes
 
 
 def found_verdicts(exercise: Exercise, *, quick: bool = False) -> str:

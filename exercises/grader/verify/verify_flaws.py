@@ -6,6 +6,7 @@ A flaw is a deliberate bug in the queue under test.
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from itertools import pairwise
+from operator import itemgetter
 
 from exercises.grader import BadExerciseError
 from exercises.grader.judging import runner
@@ -18,7 +19,6 @@ from exercises.grader.judging.queues_under_test import (
     OTHERS,
     RIGHT,
     Flaw,
-    Maker,
     Subjects,
     maker,
     subjects,
@@ -69,15 +69,20 @@ def _draws(exercise: Exercise, known: Subjects, whole: list[Flaw]) -> Iterator[s
         caught, problems = _caught(exercise, path.read_text(encoding="utf-8"), whole)
         yield from problems
         yield from (f"{path.name} does not catch {flaw.id}" for flaw in whole if flaw.id not in caught)
-    drawn = [flaw for variants in known.hidden() for flaw in variants if flaw in whole and len(variants) > 1]
+
+    drawn: list[Flaw] = []  # the flaws of which a learner gets one variant or another
+    for variants in known.hidden():
+        if len(variants) > 1:
+            drawn += [flaw for flaw in variants if flaw in whole]
     solution = exercise.text("solution.py")
-    for wrong, form in [(one, form) for one in exercise.misconceptions for form in one.forms]:
-        caught, problems = _caught(exercise, form.applied_to(solution), drawn)
-        yield from problems
-        for flaw in drawn:
-            first = flaw.variant_of or flaw.id
-            if (flaw.id in caught) != (first in caught):
-                yield f"{wrong.id} shows at only one of {first} and {flaw.id}"
+    for wrong in exercise.misconceptions:
+        for form in wrong.forms:
+            caught, problems = _caught(exercise, form.applied_to(solution), drawn)
+            yield from problems
+            for flaw in drawn:
+                first = flaw.variant_of or flaw.id
+                if (flaw.id in caught) != (first in caught):
+                    yield f"{wrong.id} shows at only one of {first} and {flaw.id}"
 
 
 def _caught(exercise: Exercise, tests: str, flaws: Sequence[Flaw]) -> tuple[set[str], list[str]]:
@@ -102,7 +107,9 @@ def unnoticed(exercise: Exercise) -> Iterator[str]:
     what = "\n".join(["noticed of", *(mutant.change for mutant in mutants)])
     noticed, problems = _seen(exercise, what, exercise.text("solution.py"), look)
     yield from problems
-    for change in [] if problems else [mutant.change for mutant in mutants]:
+    if problems:
+        return
+    for change in [mutant.change for mutant in mutants]:
         listed = change in exercise.equivalents
         if change in noticed and listed:
             yield f"{change!r} is listed as equivalent, but a test of the solution fails on it"
@@ -112,15 +119,11 @@ def unnoticed(exercise: Exercise) -> Iterator[str]:
 
 def _is_noticed(trials: Trials, mutant: Mechanical) -> bool:
     try:
-        made = _tried(maker(mutant.text, "mechanical"))
-    except Exception:  # it does not even come to life
+        made = maker(mutant.text, "mechanical")
+        made()
+    except Exception:  # the queue can't even be created
         return True
     return next(iter(trials.catching(made)), None) is not None
-
-
-def _tried(made: Maker) -> Maker:
-    made()
-    return made
 
 
 def _texts(exercise: Exercise, known: Subjects) -> Iterator[str]:
@@ -133,8 +136,8 @@ def _texts(exercise: Exercise, known: Subjects) -> Iterator[str]:
             yield f"{flaw.id} is a variant of no hidden flaw of its family"
         if flaw.family not in known.families:
             yield f"{flaw.id} is of no family that {FLAWS} knows"
-        named = [text for text in (check.name for check in exercise.checks) if text == flaw.id]
-        if flaw.hidden and (named or flaw.id in task):
+        names_a_check = any(check.name == flaw.id for check in exercise.checks)
+        if flaw.hidden and (names_a_check or flaw.id in task):
             yield f"{flaw.id} is hidden, and yet its name is shown"
 
 
@@ -146,7 +149,7 @@ def _unfit(known: Subjects) -> Iterator[tuple[str, str]]:
             made.append((flaw.applied_to(known.text), flaw))
         except BadExerciseError as problem:
             yield flaw.id, str(problem)
-    made.sort(key=lambda one: one[0])
+    made.sort(key=itemgetter(0))  # by text, so that equal ones are neighbours
     for (text, flaw), (other_text, other) in pairwise(made):
         if text == other_text:
             yield other.id, f"{other.id} is the same queue as {flaw.id}"
@@ -171,7 +174,7 @@ def _seen(
     patient = replace(exercise.limits, total_seconds=PATIENCE_SECONDS)
     alone = replace(exercise, checks=(check,), misconceptions=(), limits=patient)
     result = runner.run(alone, tests.encode(), shown_path(exercise), copies=False)
-    problems = [one.reason for one in result.checks if one.verdict is not Verdict.PASS]
+    problems = [outcome.reason for outcome in result.checks if outcome.verdict is not Verdict.PASS]
     if not problems:
         cache.put(what, tests, found)
     return found, problems

@@ -76,17 +76,17 @@ class CodingRound(WholeQueue):
 
     def cancel(self, number: int) -> None:
         """Cancel a job."""
-        self._allow_late_refusal("cancel", self._some(number), PENDING, super().cancel)
+        self._allow_late_refusal("cancel", self._existing(number), PENDING, super().cancel)
 
     def retry_dead(self, number: int) -> None:
         """Redrive a dead job."""
-        self._allow_late_refusal("retry_dead", self._some(number), DEAD, super().retry_dead)
+        self._allow_late_refusal("retry_dead", self._existing(number), DEAD, super().retry_dead)
 
     def fail_without_error(self, held: str) -> None:
         """Let a worker fail its job with None as the error."""
         lease = self.queue.find(held)
         number = int(lease.job_id[1:])
-        accepted = self.oracle.fail(self.now, number, self._shown(lease), "failed")
+        accepted = self.oracle.fail(self.now, number, self._hand_out_of(lease), "failed")
         if not accepted:  # only in a script that was cut short
             raise KeyError(held)
         words = f"{lease.worker_id} fails {lease.job_id}, error None"
@@ -105,23 +105,26 @@ class CodingRound(WholeQueue):
             self._refused(words, "poll", worker_id, lease_millis, error="ValueError")
 
     def _allow_late_view(self, number: int) -> None:
-        number = self._some(number)
+        number = self._existing(number)
         if number in self._overdue and self.queue.glance("view", f"J{number}").get("status") == RUNNING:
             self._expire(number, f"view J{number}")
 
     def _allow_late_refusal(self, method: str, number: int, needs: str, act: Callable[[int], None]) -> None:
         """Call `act` on a job. If the answer refuses because it hasn't expired a due lease yet, retry once."""
-        job, trace = self.oracle.jobs[number], self.queue.case.trace
+        job = self.oracle.jobs[number]
+        trace = self.queue.case.trace
         if number not in self._overdue or job.status != needs:
             act(number)
             return
-        before, lease = replace(job), self._overdue.pop(number)
+        before = replace(job)
+        lease = self._overdue.pop(number)
         try:
             act(number)
         except Broken as broken:
             if broken.how != f"{How.RAISED}, {method}":
                 raise
-            self.oracle.jobs[number], self._overdue[number] = before, lease
+            self.oracle.jobs[number] = before
+            self._overdue[number] = lease
             self.queue.case.retell(trace)
             self._expire(number, f"{method} J{number}")
             act(number)

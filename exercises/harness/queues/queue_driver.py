@@ -71,7 +71,9 @@ class QueueDriver(Driver):
     def submit(self, type: str = "mail", payload: str = "", *, gives: Any, **more: Any) -> None:
         """Submit one job for each id in `gives`, and require the queue to return those ids."""
         until = more.get("deadline")
-        words = f"submit {type}" + (f", deadline {seconds(until)} s" if until is not None else "")
+        words = f"submit {type}"
+        if until is not None:
+            words += f", deadline {seconds(until)} s"
         for name in several(gives):
             wanted = f"the job is called {name}"
             args = (type, payload, *more.values()) if payload or more else (type,)  # then the default has to do
@@ -118,7 +120,7 @@ class QueueDriver(Driver):
 
     def differ(self, *leases: str | HeldLease) -> None:
         """Require that no token appears twice."""
-        found = [self.find(one) for one in leases]
+        found = [self.find(lease) for lease in leases]
         for place, held in enumerate(found):
             same = [other for other in found[:place] if other.token == held.token]
             if same:
@@ -151,9 +153,9 @@ class QueueDriver(Driver):
     def refuses(self, words: str, method: str, *args: Any, error: str | tuple[str, ...], effect: Any) -> None:
         """Call a method that must raise the named error. If an argument is None, any exception will do."""
         names = (error,) if isinstance(error, str) else error
-        super().refuses(
-            words, method, *args, error=(*names, "Exception") if None in args else error, effect=effect
-        )
+        if None in args:
+            names = (*names, "Exception")
+        super().refuses(words, method, *args, error=names, effect=effect)
 
     def fail(
         self,
@@ -167,7 +169,9 @@ class QueueDriver(Driver):
         """Fail the lease's job, or `job`, with the lease's token. Require `gives`: accepted or refused."""
         held, job_id, words = self._report("fails", held, job)
         if gives == "accepted":
-            words += f", error {error!r}" + (", permanent" if more.get("permanent") else "")
+            words += f", error {error!r}"
+            if more.get("permanent"):
+                words += ", permanent"
             self.call(words, "fail", job_id, held.token, error, **ACCEPTED, **more)
             return
         look = self._effect(job_id, gives[1], "PENDING")
@@ -187,14 +191,9 @@ class QueueDriver(Driver):
         args = ("renew", job_id, held.token, lease_millis)
         if isinstance(gives, int):
             got = self.call(words, *args, expected=f"leased until {seconds(gives)} s", tell=until_in_words)
-            old, self._ends[held.token] = (
-                self._ends.get(held.token, self.case.field(held.record, "lease_until")),
-                gives,
-            )
-            way = (
-                "the old one" if got == old else "too early" if type(got) is int and got < gives else "too late"
-            )
-            with broken_as(way):
+            old = self._ends.get(held.token, self.case.field(held.record, "lease_until"))
+            self._ends[held.token] = gives
+            with broken_as(_wrong_end(got, wanted=gives, old=old)):
                 self.case.same("new end", gives, got, value_words)
         elif gives == "whatever":
             self.call(words, *args, expected="accepted", tell=until_in_words)
@@ -231,19 +230,20 @@ class QueueDriver(Driver):
 
     def view_stays(self) -> None:
         """Require that a view of the PENDING job J1 is a snapshot, which a later poll doesn't change."""
-        polls, tell = partial(self.poll_whatever, "A", self.lease_millis), field_words("status")
+        polls = partial(self.poll_whatever, "A", self.lease_millis)
+        tell = field_words("status")
         self.has(self.kept("view", "J1", meanwhile=polls, tell=tell), {"status": "PENDING"})
 
     def history(self, job_id: str, *, gives: Any) -> None:
         """Require a job's history to match `gives`, each attempt as "attempt/generation/outcome/error"."""
-        attempts = [attempt_of(one) if isinstance(one, str) else one for one in several(gives)]
+        attempts = [attempt_of(given) if isinstance(given, str) else given for given in several(gives)]
         expected = f"history of {len(attempts)} attempts"
         got = self.call(f"history {job_id}", "history", job_id, expected=expected, tell=attempts_in_words)
         self.case.same("number of attempts", len(attempts), len(got) if isinstance(got, list) else got)
-        for number, (wanted, one) in enumerate(zip(attempts, got, strict=True), start=1):
+        for number, (wanted, attempt) in enumerate(zip(attempts, got, strict=True), start=1):
             for name, value in zip(ATTEMPT, wanted, strict=True):
                 which = "the last attempt" if number == len(attempts) else "an old attempt"
-                self.case.same(f"{name} of {which}", value, self.case.field(one, name))
+                self.case.same(f"{name} of {which}", value, self.case.field(attempt, name))
 
     def dead(self, *, gives: Any) -> None:
         """Require the queue's dead letters to be the ids in `gives`, in that order."""
@@ -281,9 +281,11 @@ class QueueDriver(Driver):
 
     def redrive_many(self, *job_ids: str, spread: int = 0, note: str = NOTE, gives: Any) -> None:
         """Redrive several jobs, and require the result rows in `gives`, each written as "id:outcome"."""
-        wanted = [one.split(":") if isinstance(one, str) else list(one) for one in several(gives)]
+        wanted = [row.split(":") if isinstance(row, str) else list(row) for row in several(gives)]
         words = f"redrive_many {', '.join(job_ids)}, spread {seconds(spread)} s"
-        args = ([*job_ids], note, *([spread] if spread else []))
+        args: list[Any] = [list(job_ids), note]
+        if spread:  # otherwise the answer's default has to do
+            args.append(spread)
         got = self.call(words, "redrive_many", *args, expected=f"rows {in_words(wanted)}", tell=in_words)
         self._same_in_order("rows", wanted, got)
 
@@ -326,11 +328,11 @@ class QueueDriver(Driver):
     def _same_in_order(self, what: str, wanted: list[Any], got: Any) -> None:
         """Require two lists to be equal, with a failure label for a wrong order or for extra items."""
         if isinstance(got, list) and got != wanted:
-            left = [one for one in got if one in wanted]
+            expected_items = [item for item in got if item in wanted]
             difference = f"{what} {in_words(wanted)}", f"{what} {in_words(got)}"
             if sorted(map(repr, got)) == sorted(map(repr, wanted)):
                 self.case.broken(*difference, f"{what} in another order")
-            if len(got) > len(wanted) and left[: len(wanted)] == wanted:
+            if len(got) > len(wanted) and expected_items[: len(wanted)] == wanted:
                 self.case.broken(*difference, f"too many {what}")
         self.same_list(what, wanted, got, in_words)
 
@@ -340,3 +342,12 @@ class QueueDriver(Driver):
             found = str(got) if isinstance(got, Record) else f"{what} {tell(got)}"
             how = How.MISSING if got is None else How.WRONG
             self.case.broken(f"{what} {tell(wanted)}", found, f"{how} {what}")
+
+
+def _wrong_end(got: Any, wanted: int, old: Any) -> str:
+    """Return the label for a renewal that returns `got` as the lease's new end."""
+    if got == old:
+        return "the old one"
+    if type(got) is int and got < wanted:
+        return "too early"
+    return "too late"

@@ -185,7 +185,8 @@ class _Drawing:
 
     def details(self, act: str) -> tuple[int, dict[str, Any]]:
         """Pick a random job for an action. Return its number, and the step's other random fields."""
-        job, details = self._job(), dict[str, Any]()
+        job = self._job()
+        details = dict[str, Any]()
         if act in {"poll", "renew"} and self.kind.leases:
             details["lease_millis"] = self.chance.choice(self.kind.leases)
         if act == "poll":

@@ -15,8 +15,8 @@ def like(token: str) -> tuple[str, ...]:
     >>> like("J1:1")
     ('', 'J1:', 'J1:11', 'j1:1', ' J1:1', 'J1:1 ')
     """
-    made = ("", token[:-1], token + token[-1:], token.swapcase(), f" {token}", f"{token} ")
-    return tuple(one for one in dict.fromkeys(made) if one != token)
+    misses = ("", token[:-1], token + token[-1:], token.swapcase(), f" {token}", f"{token} ")
+    return tuple(miss for miss in dict.fromkeys(misses) if miss != token)
 
 
 def in_sight(token: str | None) -> str:
@@ -43,9 +43,10 @@ def in_words(got: Any) -> str:
     """
     if not isinstance(got, list):
         return repr(got)
-    rows = [one if isinstance(one, list) and len(one) > 1 else [one] for one in got]
-    if not all(isinstance(name, str) and _NAME.fullmatch(name) for row in rows for name in row):
-        return repr(got)
+    rows = [item if isinstance(item, list) and len(item) > 1 else [item] for item in got]
+    for row in rows:
+        if not all(isinstance(name, str) and _NAME.fullmatch(name) for name in row):
+            return repr(got)
     return ", ".join(map(" ".join, rows)) or "none"
 
 
@@ -64,10 +65,10 @@ def attempts_in_words(history: Any) -> str:
     return "; ".join(map(_attempt, history)) or "no attempts"
 
 
-def _attempt(one: Any) -> str:
-    fields = getattr(one, "fields", {})
+def _attempt(attempt: Any) -> str:
+    fields = getattr(attempt, "fields", {})
     if not {"attempt", "generation", "outcome", "error"} <= {*fields}:
-        return str(one)
+        return str(attempt)
     ended = "not ended" if fields["outcome"] is None else str(fields["outcome"])
     error = "" if fields["error"] is None else f", error {fields['error']!r}"
     return f"attempt {fields['attempt']}, generation {fields['generation']}, {ended}{error}"
@@ -75,7 +76,9 @@ def _attempt(one: Any) -> str:
 
 def quoted(notes: Any) -> str:
     """Format a list of notes as quoted, comma-separated text, or "none" if it is empty."""
-    return ", ".join(map(repr, notes)) or "none" if isinstance(notes, list) else repr(notes)
+    if not isinstance(notes, list):
+        return repr(notes)
+    return ", ".join(map(repr, notes)) or "none"
 
 
 def attempt_of(text: str) -> tuple[Any, ...]:

@@ -99,11 +99,11 @@ def tell(got: Got) -> str:
 
 def judge(story: RaceTest, seen: Seen, *, tokens: bool = True) -> Wrong | None:
     """Return what is wrong with a run's results, or None if some serial order of the calls gives them."""
-    calls = [
-        ((name, number), call, got)
-        for name, made in story.all.items()
-        for number, (call, got) in enumerate(zip(made, seen.of(name), strict=True))
-    ]
+    calls: Made = []
+    for name, made in story.all.items():
+        for number, (call, got) in enumerate(zip(made, seen.of(name), strict=True)):
+            calls.append(((name, number), call, got))
+
     for look in (_raised, _two_workers, _one_id, _both_accepted, _no_sum, _half_a_change):
         wrong = look(calls)
         if wrong is not None and (tokens or wrong.how != TOKEN_AGAIN):
@@ -135,7 +135,8 @@ def _two_workers(calls: Made) -> Wrong | None:
         job_id = got.field("job_id")
         if call.method != "poll" or job_id is None:
             continue
-        worker, token = str(call.args[0]), got.field("token")
+        worker = str(call.args[0])
+        token = got.field("token")
         if job_id in held and not failed:
             first, other = held[job_id]
             found = f"{job_id} goes to {other} and to {worker}"
@@ -206,13 +207,14 @@ def _no_order(story: RaceTest, seen: Seen, calls: Made) -> Wrong:
     wanted = "what the calls give one after the other, in some order"
     names = [name for name in seen.calls if name != "before" and seen.of(name)]
     found = "; ".join(f"{name}: {', '.join(tell(got) for got in seen.of(name))}" for name in names)
-    if nothing and _would_agree_if_fed(story, seen):
-        waiting, name = "a worker gets a job while one is ready", nothing[0][0]
+    if nothing and _agrees_but_for_empty_polls(story, seen):
+        waiting = "a worker gets a job while one is ready"
+        name = nothing[0][0]
         return Wrong(waiting, f"{name} gets nothing", GETS_NOTHING, by=name, calls=(nothing[0],))
     return Wrong(wanted, found, NO_ORDER)
 
 
-def _would_agree_if_fed(story: RaceTest, seen: Seen) -> bool:
+def _agrees_but_for_empty_polls(story: RaceTest, seen: Seen) -> bool:
     """Return whether the results are linearizable if the threads' empty polls are ignored."""
     return any(_agrees(story, seen, order, forgiving=True) for order in _orders(story))
 
@@ -240,48 +242,46 @@ class _Model:
     """Replays a race test's calls one at a time on the oracle, and compares the results with the answer's."""
 
     def __init__(self, *, forgiving: bool) -> None:
-        self._model = new_oracle()
-        self._hand_outs: dict[
-            tuple[str, int], tuple[int, int]
-        ] = {}  # by call: the job and the hand-out's number
+        self._oracle = new_oracle()
+        self._hand_outs: dict[CallId, tuple[int, int]] = {}  # by poll: the job's and the hand-out's number
         self._forgiving = forgiving
 
-    def gives(self, place: tuple[str, int], call: Call, got: Got) -> bool:
+    def gives(self, place: CallId, call: Call, got: Got) -> bool:
         """Make the call on the oracle, and return whether its result matches the answer's, `got`."""
         match call.method:
             case "submit":
-                return bool(got.value == self._model.submit(0).id)
+                return bool(got.value == self._oracle.submit(0).id)
             case "poll":
                 return self._poll(place, call, got)
             case "complete" | "fail":
                 return self._report(call, got)
             case "view":
-                job = self._model.jobs[int(call.args[0][1:])]
+                job = self._oracle.jobs[int(call.args[0][1:])]
                 return _has(got, {"status": job.status, "attempts": job.attempts, "last_error": job.last_error})
-        return _has(got, dict(zip(("pending", "running", "succeeded"), counted(self._model), strict=True)))
+        return _has(got, dict(zip(("pending", "running", "succeeded"), counted(self._oracle), strict=True)))
 
-    def _poll(self, place: tuple[str, int], call: Call, got: Got) -> bool:
+    def _poll(self, place: CallId, call: Call, got: Got) -> bool:
         if self._forgiving and got.value is None and place[0] not in {"before", "after"}:
             return True
         hand_out = len(self._hand_outs) + 1
-        job = self._model.poll(0, hand_out=hand_out)
+        job = self._oracle.poll(0, hand_out=hand_out)
         if job is None:
             return got.kind == "value" and got.value is None
         self._hand_outs[place] = (job.number, hand_out)
         return _has(got, {"job_id": job.id, "attempt": job.attempts, "worker_id": call.args[0]})
 
     def _report(self, call: Call, got: Got) -> bool:
-        shown, number = None, 1
+        shown = None
+        number = 1
         if isinstance(call.args[0], Take):
             took = call.args[0]
             if (took.thread, took.number) not in self._hand_outs:
                 return got.kind == "passed over"
             number, shown = self._hand_outs[took.thread, took.number]
-        accepted = (
-            self._model.complete(0, number, shown)
-            if call.method == "complete"
-            else self._model.fail(0, number, shown, "disk full")
-        )
+        if call.method == "complete":
+            accepted = self._oracle.complete(0, number, shown)
+        else:
+            accepted = self._oracle.fail(0, number, shown, "disk full")
         return got.kind == ("value" if accepted else "raised")
 
 

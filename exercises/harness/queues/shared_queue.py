@@ -14,7 +14,8 @@ from exercises.harness.queues.queue_words import lease_words
 
 KIND = "SharedQueue"
 ERROR = "StaleTokenError"
-VIEW, LEASE = ("status", "attempts", "last_error"), ("attempt", "type", "payload", "worker_id")
+VIEW = ("status", "attempts", "last_error")
+LEASE = ("attempt", "type", "payload", "worker_id")
 QUEUE = AnswerClass(KIND, error=ERROR, view=VIEW, lease=LEASE)
 new_oracle = partial(Oracle, leases=False, keeps_place=True)
 DRAWN = Kind(new_oracle, {"poll": 6, "complete": 2, "fail": 4, "view": 2, "counts": 2, "submit": 1}, leases=())
@@ -39,31 +40,34 @@ class SharedQueue(QueueDriver):
 
     def complete(self, held: str | HeldLease, job: str = "", by: str = "", *, gives: Any = "accepted") -> None:
         """Complete a job with a lease's token, and require the result `gives`: accepted or refused."""
-        with self._while("complete", held, gives):
+        with self._labelled("complete", held, gives):
             super().complete(held, job, by, gives=gives)
 
     def fail(self, held: str | HeldLease, *args: str, gives: Any = "accepted", **more: Any) -> None:
         """Fail a job with a lease's token, and require the result `gives`: accepted or refused."""
-        with self._while("fail", held, gives):
+        with self._labelled("fail", held, gives):
             super().fail(held, *args, gives=gives, **more)
 
-    def _while(self, method: str, held: str | HeldLease, gives: Any) -> AbstractContextManager[None]:
+    def _labelled(self, method: str, held: str | HeldLease, gives: Any) -> AbstractContextManager[None]:
         if gives == "accepted":
             return nullcontext()
         token = self.find(held).token
-        given = {one.token for one in self.leases.values()} - {MADE_UP}
-        whose = "a made-up token" if token == MADE_UP else "a token of a hand-out"
-        whose = whose if token in given | {MADE_UP} else "a token like one of a hand-out"
-        return broken_as(f"{method} with {whose} while {gives[1]}")
+        if token == MADE_UP:
+            whose = "a made-up token"
+        elif any(lease.token == token for lease in self.leases.values()):
+            whose = "a token of a hand-out"
+        else:
+            whose = "a token like one of a hand-out"
+        status = gives[1]
+        return broken_as(f"{method} with {whose} while {status}")
 
     def differ(self, *leases: str | HeldLease) -> None:
         """Require that no token appears twice."""
         *others, last = map(self.find, leases)
-        before = next((one for one in others if one.token == last.token), last)
-        same_job, same_worker = before.job_id == last.job_id, before.worker_id == last.worker_id
-        with broken_as(
-            f"{'same' if same_job else 'another'} job, {'same' if same_worker else 'another'} worker"
-        ):
+        before = next((other for other in others if other.token == last.token), last)
+        job = "same job" if before.job_id == last.job_id else "another job"
+        worker = "same worker" if before.worker_id == last.worker_id else "another worker"
+        with broken_as(f"{job}, {worker}"):
             super().differ(*leases)
 
 

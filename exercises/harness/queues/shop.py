@@ -44,7 +44,9 @@ class Shop:
     ) -> None:
         """Submit a job with a request key. `gives` is the required id, with a + for a replay, or "refused"."""
         words = f"{tenant} submits {key}: {type} {payload}".rstrip()
-        request = ("submit_once", key, type, payload, *((tenant,) if tenant != "default" else ()))
+        request = ["submit_once", key, type, payload]
+        if tenant != "default":  # otherwise the answer's default has to do
+            request.append(tenant)
         if gives == "refused":
             before = self.case.glance(self._queue.object, "waiting")
 

@@ -6,7 +6,7 @@ failure with the known mistake that would give that result.
 
 import random
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, nullcontext
+from contextlib import contextmanager
 from itertools import chain
 from typing import Any
 
@@ -27,7 +27,9 @@ from exercises.harness.queues.queue_words import in_words
 from exercises.harness.random_scripts import around, drawn
 from exercises.harness.scripts import Step
 
-STALE, ILLEGAL, UNKNOWN = "StaleTokenError", "IllegalStateError", "UnknownJobError"
+STALE = "StaleTokenError"
+ILLEGAL = "IllegalStateError"
+UNKNOWN = "UnknownJobError"
 MADE_UP = "a made-up token"
 SETTINGS = {"max_attempts": 3, "base_backoff": 1_000, "max_backoff": 60_000}
 QUEUE = AnswerClass("JobQueue", clock=True, settings=SETTINGS, error=STALE)
@@ -51,10 +53,11 @@ class WholeQueue:
         self.queue = QueueDriver(self.declared, case, most, base, cap)
         self.queue.leases["somebody"] = made_up(1)
         self.queue.wrong_choice = self._label_choice
-        self.lease, self.view_stays = self.queue.lease, self.queue.view_stays
+        self.lease = self.queue.lease
+        self.view_stays = self.queue.view_stays
         self.handed_out: list[HeldLease] = []
         self._about_tokens = tokens
-        self._returned = False  # whether a dead job was redriven
+        self._has_redriven = False  # whether a dead job was redriven
         self._has_preferred = False  # whether a poll has rightly passed over a lower priority
         self._polled_at: list[int] = []  # for each lease in `handed_out`
 
@@ -79,10 +82,8 @@ class WholeQueue:
         number = self.oracle.submit(self.now, priority, run_at).number
         when = "" if run_at is None else f", run_at {seconds(run_at)} s"
         words = f"submit {type}, priority {priority}{when}"
-        usual = (
-            self.has_defaults and not payload and priority == 0 and run_at is None
-        )  # then the defaults have to do
-        args = (type,) if usual else (type, payload, priority, run_at)
+        needs_only_defaults = not payload and priority == 0 and run_at is None
+        args = (type,) if self.has_defaults and needs_only_defaults else (type, payload, priority, run_at)
         got = self.queue.call(words, "submit", *args, expected=f"the job is called J{number}")
         self.queue.case.same("job id", f"J{number}", got)
         return number
@@ -91,11 +92,11 @@ class WholeQueue:
         """Let a worker poll; it must get the best ready job, or nothing."""
         job = self.oracle.poll(self.now, lease_millis, len(self.handed_out))
         gives = None if job is None else job.id
-        with self._behind_nothing(gives):
+        with self._labelling_missed_job(gives):
             held = self.queue.poll(worker_id, lease_millis, gives=gives, called=called)
         if job is not None:
             if self._about_tokens:
-                self._is_fresh(held)
+                self._require_new_token(held)
             self.handed_out.append(held)
             self._polled_at.append(self.now)
             if any(priority < job.priority for priority in _ready_priorities(self.oracle, self.now)):
@@ -119,14 +120,17 @@ class WholeQueue:
     def report(self, held: str | HeldLease, error: str | None = None, number: int | None = None) -> None:
         """Complete a job, or fail it if `error` is given, and require the same outcome as in the oracle."""
         held = self.queue.find(held)
-        on, method = number or int(held.job_id[1:]), "complete" if error is None else "fail"
+        job = self.oracle.jobs[number or int(held.job_id[1:])]
+        method = "complete" if error is None else "fail"
         reason = () if error is None else (error,)
-        accepted = getattr(self.oracle, method)(self.now, on, self._shown(held), *reason)
-        job = self.oracle.jobs[on]
-        gives: Any = "accepted" if accepted else ("refused", job.status)
-        with nullcontext() if accepted else self._behind_acceptance(method, job):
-            getattr(self.queue, method)(held, *reason if accepted else (), job=job.id, gives=gives)
-        self._view_change(on)
+        in_oracle = getattr(self.oracle, method)
+        in_answer = getattr(self.queue, method)
+        if in_oracle(self.now, job.number, self._hand_out_of(held), *reason):
+            in_answer(held, *reason, job=job.id, gives="accepted")
+        else:
+            with self._labelling_acceptance(method, job):
+                in_answer(held, job=job.id, gives=("refused", job.status))
+        self._view_change(job.number)
 
     def renew(self, held: str | HeldLease, lease_millis: int) -> None:
         """Renew a lease, and require the same outcome as in the oracle. Skipped if the queue has no `renew`."""
@@ -137,8 +141,8 @@ class WholeQueue:
         words = f"{held.worker_id} renews {job.id} for {lease_millis / 1_000:g} s"
         args = ("renew", job.id, held.token, lease_millis)
         before = job.lease_until
-        if not self.oracle.renew(self.now, job.number, self._shown(held), lease_millis):
-            with self._behind_acceptance("renew", job):
+        if not self.oracle.renew(self.now, job.number, self._hand_out_of(held), lease_millis):
+            with self._labelling_acceptance("renew", job):
                 self._refused(words, *args, error=STALE)
             return
         got = self.queue.call(words, *args, **ACCEPTED)
@@ -152,7 +156,7 @@ class WholeQueue:
         if self.views_changes:
             self.view(number)
 
-    def _some(self, number: int) -> int:
+    def _existing(self, number: int) -> int:
         """Map a job number to a job that exists, since shrinking a script can drop its last submits."""
         if not self.oracle.jobs:
             raise KeyError(number)
@@ -160,31 +164,33 @@ class WholeQueue:
 
     def cancel(self, number: int) -> None:
         """Cancel a job."""
-        number = self._some(number)
-        self._changes("cancel", number, accepted=self.oracle.cancel(self.now, number))
+        number = self._existing(number)
+        self._change_state("cancel", number, accepted=self.oracle.cancel(self.now, number))
 
     def retry_dead(self, number: int) -> None:
         """Redrive a job, and require the queue to accept or refuse that as the oracle does."""
-        number = self._some(number)
+        number = self._existing(number)
         accepted = self.oracle.retry_dead(self.now, number)
-        self._returned = self._returned or accepted
-        self._changes("retry_dead", number, accepted=accepted)
+        self._has_redriven = self._has_redriven or accepted
+        self._change_state("retry_dead", number, accepted=accepted)
 
     def view(self, *numbers: int) -> None:
         """View jobs, and require their status, attempts and last error to match the oracle's."""
         self.oracle.expire_due(self.now)
         for number in numbers:
-            job = self.oracle.jobs[self._some(number)]
+            job = self.oracle.jobs[self._existing(number)]
             seen: dict[str, object] = {"status": job.status, "attempts": job.attempts}
-            seen |= {"priority": job.priority} if job.priority else {}
+            if job.priority:
+                seen["priority"] = job.priority
             with broken_as(f"when {job.status}"):
                 self.queue.view(job.id, **seen, last_error=job.last_error)
 
     def view_run_at(self, number: int) -> None:
         """View a job, and require its `next_run_at` to match the oracle's."""
         self.oracle.expire_due(self.now)
-        job = self.oracle.jobs[self._some(number)]
-        wanted, tell = value_words("next_run_at", job.run_at), field_words("next_run_at")
+        job = self.oracle.jobs[self._existing(number)]
+        wanted = value_words("next_run_at", job.run_at)
+        tell = field_words("next_run_at")
         view = self.queue.call(f"view {job.id}", "view", job.id, expected=wanted, tell=tell)
         got = self.queue.case.field(view, "next_run_at")
         with broken_as(_wrong_date(self.oracle, job, got, self.now)):
@@ -197,7 +203,10 @@ class WholeQueue:
         listed = f"dead letters {in_words(wanted)}"
         got = self.queue.call("dead letters", "dead_letters", expected=listed, tell=_listed)
         ids = [self.queue.case.field(view, "id") for view in got] if isinstance(got, list) else got
-        with broken_as(_wrong_letters(wanted, ids) + (" after a return" if self._returned else "")):
+        label = _wrong_letters(wanted, ids)
+        if self._has_redriven:
+            label += " after a return"
+        with broken_as(label):
             self.queue.same_list("dead letters", wanted, ids, in_words)
         for job, view in zip(dead, got, strict=True):
             self.queue.has(view, {name: getattr(job, name) for name in ("status", "attempts", "last_error")})
@@ -215,8 +224,9 @@ class WholeQueue:
         with broken_as("unknown id"):
             self._refused(f"{method} {job or 'with an empty id'}", method, job, *args, error=UNKNOWN)
 
-    def _changes(self, method: str, number: int, *, accepted: bool) -> None:
-        words, before = f"{method} J{number}", self.oracle.jobs[number].status
+    def _change_state(self, method: str, number: int, *, accepted: bool) -> None:
+        words = f"{method} J{number}"
+        before = self.oracle.jobs[number].status
         with broken_as(method if accepted else f"{method} of {before}"):
             if accepted:
                 self.queue.call(words, method, f"J{number}", **ACCEPTED)
@@ -227,7 +237,7 @@ class WholeQueue:
     def _refused(self, words: str, method: str, *args: Any, error: str) -> None:
         self.queue.refuses(words, method, *args, error=error, effect=lambda: How.ACCEPTED)
 
-    def _is_fresh(self, held: HeldLease) -> None:
+    def _require_new_token(self, held: HeldLease) -> None:
         """Require a new token. Label a repeated one with the job and the time of its earlier hand-out."""
         for earlier, polled_at in zip(self.handed_out, self._polled_at, strict=True):
             if earlier.token != held.token:
@@ -248,7 +258,7 @@ class WholeQueue:
         return label
 
     @contextmanager
-    def _behind_nothing(self, gives: str | None) -> Iterator[None]:
+    def _labelling_missed_job(self, gives: str | None) -> Iterator[None]:
         """If a poll in the `with` block misses a ready job, add that job's status to the failure label."""
         try:
             yield
@@ -258,7 +268,7 @@ class WholeQueue:
             raise
 
     @contextmanager
-    def _behind_acceptance(self, method: str, job: Job) -> Iterator[None]:
+    def _labelling_acceptance(self, method: str, job: Job) -> Iterator[None]:
         """Label a wrongly accepted report in the `with` block with whether the answer had expired the lease."""
         try:
             with broken_as(f"{method} of {job.status}"):
@@ -268,7 +278,8 @@ class WholeQueue:
                 broken.how = f"{broken.how} after its end"
             raise
 
-    def _shown(self, held: HeldLease) -> int | None:
+    def _hand_out_of(self, held: HeldLease) -> int | None:
+        """Return the oracle's name for a lease, its place in `handed_out`; None for a made-up one."""
         return self.handed_out.index(held) if held in self.handed_out else None
 
 
@@ -278,7 +289,8 @@ class WholeQueue:
 def _wrong_choice(oracle: Oracle, wanted: str, got: Any, now: int) -> str:
     """Say what is wrong with handing out the job `got` instead of `wanted`. The oracle has polled already."""
     jobs = {job.id: job for job in oracle.jobs.values()}
-    best, other = jobs[wanted], jobs.get(got) if isinstance(got, str) else None
+    best = jobs[wanted]
+    other = jobs.get(got) if isinstance(got, str) else None
     if other is None:
         return "no such job"
     if other.status != PENDING:
@@ -300,7 +312,8 @@ def _wrong_date(oracle: Oracle, job: Job, got: Any, now: int) -> str:
         return "no whole number"
     if job.attempts == 0 and job.last_error is None and got == now > job.run_at:
         return "now instead of 0" if job.run_at == 0 else "now instead of the past"
-    base, doubled = oracle.base, oracle.base * 2 ** max(job.attempts - 1, 0)
+    base = oracle.base
+    doubled = oracle.base * 2 ** max(job.attempts - 1, 0)
     names = {
         job.run_at_before: "as before",
         now + min(oracle.cap, doubled): "counted from now",
@@ -359,7 +372,8 @@ class Noted:
 
 def walk(noted: Noted, chance: random.Random, calls: int) -> None:
     """Make `calls` random calls on the queue, at and around the times at which leases and backoffs end."""
-    queue, leases = noted.queue, list[str]()
+    queue = noted.queue
+    leases = list[str]()
 
     def details(act: str) -> tuple[Any, ...]:
         match act:

@@ -39,7 +39,7 @@ def list_stays(case: Case, kind: type[WholeQueue]) -> None:
 
 def _letters(views: Any) -> str:
     fields = [getattr(view, "fields", {}) for view in views] if isinstance(views, list) else []
-    return ", ".join(f"{one.get('id')} {one.get('status')}" for one in fields) or "none"
+    return ", ".join(f"{letter.get('id')} {letter.get('status')}" for letter in fields) or "none"
 
 
 TIMES = 3
@@ -75,7 +75,8 @@ def order(case: Case, kind: type[WholeQueue]) -> None:
     """Workers poll more than ten jobs with mixed priorities and run_ats, some equal and some in the future."""
 
     def story(queue: WholeQueue, chance: random.Random) -> None:
-        early, late = chance.choice((0, chance.randint(10, 900))), chance.randint(1_100, 5_000)
+        early = chance.choice((0, chance.randint(10, 900)))
+        late = chance.randint(1_100, 5_000)
         queue.at(1_000)
         for run_at in (None, early, early, late, None, early, None, None, early, late, None, None):
             queue.submit(priority=chance.choice((-1, 0, 0, 1)), run_at=run_at)
@@ -167,17 +168,18 @@ def tokens(case: Case, kind: type[WholeQueue]) -> None:
     def story(queue: WholeQueue, chance: random.Random) -> None:
         queue.submit()
         queue.submit()
-        one, two = queue.poll("A", 1_000), queue.poll("A", 90_000)
-        queue.report(two, chance.choice((None, "no")), number=1)
+        first = queue.poll("A", 1_000)
+        second = queue.poll("A", 90_000)
+        queue.report(second, chance.choice((None, "no")), number=1)
         queue.report(made_up(1), "no")
         queue.passes(chance.randint(2_000, 3_000))
         again = queue.poll("A", 90_000)
-        queue.report(one, chance.choice((None, "late")))
-        queue.renew(one, 5_000)
+        queue.report(first, chance.choice((None, "late")))
+        queue.renew(first, 5_000)
         queue.report(again, "disk full")
         queue.retry_dead(1)
         third = queue.poll("A", 90_000)
-        for old in (one, again, two):
+        for old in (first, again, second):
             queue.report(old, chance.choice((None, "late")), number=1)
         queue.report(third)
         queue.report(third)

@@ -13,7 +13,8 @@ from exercises.harness.driver import GETS_NOTHING, AnswerClass, seconds
 from exercises.harness.shared_checks import SharedChecks
 
 RACES = SharedChecks()
-STILL, RUNS = Library("ManualClock"), Library("exercises.harness.interleaving.RunningClock")
+STILL = Library("ManualClock")
+RUNS = Library("exercises.harness.interleaving.RunningClock")
 LEASE_MILLIS = 10_000
 SUBMIT = Call("submit mail", "submit", ("mail", "", 0, None))
 TAKEN = (Take("before", 1, "job_id"), Take("before", 1, "token"))
@@ -51,10 +52,12 @@ def tell(got: Got, agreed: tuple[str, ...] = AGREED) -> str:
         return f"{got.field('job_id')}, attempt {got.field('attempt')}"
     if isinstance(got.value, Record):
         error = got.field("last_error")
-        return f"{got.field('status')}, attempts {got.field('attempts')}" + (f", {error}" if error else "")
+        state = f"{got.field('status')}, attempts {got.field('attempts')}"
+        return f"{state}, {error}" if error else state
     if isinstance(got.value, list):
         alive = any(getattr(view, "fields", {}).get("status") != "DEAD" for view in got.value)
-        return f"a list of {len(got.value)}" + (", not all DEAD" if alive else "")
+        length = f"a list of {len(got.value)}"
+        return f"{length}, not all DEAD" if alive else length
     return str(got.value)
 
 
@@ -65,9 +68,10 @@ def _tell_for(queue: AnswerClass) -> partial[str]:
 
 def _arguments(queue: AnswerClass, make: Make) -> tuple[Any, ...]:
     """Return the constructor arguments of the answer's queue for this clock and retry policy."""
-    return (
-        (make[0], Library(queue.settings_class, make[1:], answers_first=True)) if queue.settings_class else make
-    )
+    if not queue.settings_class:
+        return make
+    clock, *policy = make
+    return clock, Library(queue.settings_class, tuple(policy), answers_first=True)
 
 
 def crash(seen: Seen, how: str) -> Wrong | None:
@@ -107,8 +111,8 @@ def meet(
         found = f"A: {ends[0]}, B: {ends[1]}"
         last = [(name, len(calls) - 1) for name, calls in zip("AB", threads, strict=True)]
         for place, name in enumerate("AB"):
-            fed = "None" not in {pair[place] for pair in allowed}
-            if threads[place][-1].method == "poll" and fed and ends[place] == "None":
+            must_get_a_job = "None" not in {pair[place] for pair in allowed}
+            if threads[place][-1].method == "poll" and must_get_a_job and ends[place] == "None":
                 return Wrong(wanted, found, GETS_NOTHING, by=name, calls=(last[place],))
         return crash(seen, how) or Wrong(wanted, found, how + _circumstance(seen), calls=tuple(last))
 
@@ -154,15 +158,18 @@ def no_deadlock(case: Case, queue: AnswerClass) -> None:
     """
     busy = (SUBMIT, SUBMIT, SUBMIT, poll("W"), poll("V"))
     dead = (SUBMIT, poll("W"), FAIL)
-    each, pairs = partial(_each, queue), partial(pairs_of, queue.name, tell=_tell_for(queue))
-    stories = pairs(each("J1", 3), each("J2", 4), "busy", before=busy, make=_arguments(queue, (STILL, 3, 0, 0)))
+    calls_on = partial(_call_of_each_method, queue)
+    pairs = partial(pairs_of, queue.name, tell=_tell_for(queue))
+    stories = pairs(
+        calls_on("J1", 3), calls_on("J2", 4), "busy", before=busy, make=_arguments(queue, (STILL, 3, 0, 0))
+    )
     stories |= pairs(
-        each("J1", 1), each("J1", 1), "dead", before=dead, make=_arguments(queue, (STILL, 1, 0, 0))
+        calls_on("J1", 1), calls_on("J1", 1), "dead", before=dead, make=_arguments(queue, (STILL, 1, 0, 0))
     )
     none_waits(case, stories)
 
 
-def _each(queue: AnswerClass, job_id: str, lease: int) -> dict[str, Call]:
+def _call_of_each_method(queue: AnswerClass, job_id: str, lease: int) -> dict[str, Call]:
     """Return one call of each queue method for a job. Reports use the lease from setup call number `lease`."""
     taken = (Take("before", lease, "job_id"), Take("before", lease, "token"))
     more = {"complete": (), "fail": ("disk full",), "renew": (20_000,)}
@@ -289,7 +296,8 @@ def cancel_or_poll(case: Case, queue: AnswerClass) -> None:
 def back_once(case: Case, queue: AnswerClass) -> None:
     """One thread redrives a dead job while another redrives it too, polls, or lists the dead letters."""
     ends = ("None", ILLEGAL)
-    back, dead = (on("retry_dead"),), (SUBMIT, poll("W"), FAIL)
+    back = (on("retry_dead"),)
+    dead = (SUBMIT, poll("W"), FAIL)
     meet(case, queue, "both accepted", dead, (back, back), ends, ends[::-1], most=1)
     again = (("None", "J1, attempt 1"), ("None", "None"))
     meet(case, queue, "seen half done", dead, (back, (poll("B"),)), *again, most=1)
@@ -319,7 +327,8 @@ def own_hand_out(case: Case, queue: AnswerClass) -> None:
     """Time passes, leases last 1 ms, and J1 is handed out again while A's poll has not returned yet."""
 
     def judge(seen: Seen) -> Wrong | None:
-        mine, others = seen.of("A")[-1], seen.of("B")[-1]
+        mine = seen.of("A")[-1]
+        others = seen.of("B")[-1]
         if mine.field("token") is None or mine.field("token") != others.field("token"):
             return crash(seen, "another's lease")
         last = (("A", 0), ("B", 0))
@@ -337,10 +346,8 @@ def own_hand_out(case: Case, queue: AnswerClass) -> None:
 )
 def time_while_waiting(case: Case, queue: AnswerClass) -> None:
     """Two threads call the queue while each clock reading adds a second. Neither can use an outdated time."""
-    urgent, old = (
-        Call("submit mail, priority 1", "submit", ("mail", "", 1, None)),
-        Call("submit mail, run_at 0", "submit", ("mail", "", 0, 0)),
-    )
+    urgent = Call("submit mail, priority 1", "submit", ("mail", "", 1, None))
+    old = Call("submit mail, run_at 0", "submit", ("mail", "", 0, 0))
     ends = (("None", "J2"), ("J1, attempt 1", "J2"))
     meet(case, queue, "a poll with an old time", (), ((poll("A"),), (urgent, old)), *ends, clock=RUNS)
 
@@ -354,16 +361,19 @@ def time_while_waiting(case: Case, queue: AnswerClass) -> None:
 
     def ready_last(seen: Seen) -> Wrong | None:
         """Return a failure if J1 was redriven after J2's submit, but the next poll doesn't get J2."""
-        back, first = seen.of("A")[0], seen.of(AFTER)[0]
+        back = seen.of("A")[0]
+        first = seen.of(AFTER)[0]
         late = back.kind == "value" and first.field("job_id") != "J2"
         return Wrong("C gets J2", f"C gets {tell(first)}", "a redrive with an old time") if late else None
 
-    back, lease = (on("retry_dead"),), (SUBMIT, poll("W"))
+    back = (on("retry_dead"),)
+    lease = (SUBMIT, poll("W"))
     follow(case, queue, ready_last, back, (SUBMIT, FAIL), before=lease, after=(poll("C"),))
 
     def ready_before(seen: Seen) -> Wrong | None:
         """Return a failure if J1 was handed out before its `next_run_at`."""
-        until, run_at = seen.of("B")[0].field("lease_until"), seen.of(AFTER)[0].field("next_run_at")
+        until = seen.of("B")[0].field("lease_until")
+        run_at = seen.of(AFTER)[0].field("next_run_at")
         if until is None or run_at is None or run_at <= until - LEASE_MILLIS:
             return None
         found = f"handed out at {seconds(until - LEASE_MILLIS)} s, ready at {seconds(run_at)} s"

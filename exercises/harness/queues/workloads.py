@@ -62,7 +62,8 @@ class Workload:
         """
         sys.setprofile(None)  # the grader's search for the last line would make the filling much slower
         if self._queue is None:
-            self._number, self._queue = _Number, self._create(3, 1_000, 60_000)
+            self._number = _Number
+            self._queue = self._create(3, 1_000, 60_000)
         while self._submitted < jobs:
             self._submitted += 1
             self._submit(self._submitted, later=self._submitted % 2 == 0)
