@@ -222,3 +222,20 @@ def test_the_shares_hold_for_many_workers_together(postgres, clock, order, batch
     assert shares == {
         (band, tenant): jobs for band, jobs in {"H": 108, "N": 72, "L": 36}.items() for tenant in "abc"
     }
+
+
+def test_a_dropped_jobs_attempts_are_added_to_the_totals_once(place, clock):
+    queue = place.open(clock, AT_ONCE, keep_finished=0)
+    queue.submit_many(["mail"] * 3)
+    for lease in queue.poll_many("w", 1000, 3):
+        queue.complete(lease.job_id, lease.token)
+    assert queue.stats().attempts_succeeded == 3
+
+
+def test_a_fair_poll_that_leaves_the_fast_path_takes_one_turn(place, clock):
+    """J4 falls due, which the fast path notices only after its pick."""
+    queue = place.open(clock, AT_ONCE, **FAIR)
+    queue.submit_many({"type": "mail", "tenant": tenant} for tenant in "abc")
+    queue.submit("mail", run_at_millis=5, tenant="c")
+    clock.advance(5)
+    assert [polled(queue).tenant for _ in range(3)] == ["a", "b", "c"]

@@ -45,6 +45,7 @@ def test_a_queue_that_loses_a_job_gets_no_figures() -> None:
         "not installed: jobkit-no-such-package",
     ]
     assert rows[0]["work_ratio"] == 1
+    assert len(results[0].work) == 2, "the warm-up round doesn't count"
     assert "1 lost" in table("In memory", rows).splitlines()[3]
 
 

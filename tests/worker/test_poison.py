@@ -5,6 +5,7 @@ import threading
 import pytest
 
 from jobqueue import JobQueue, RetryPolicy
+from jobqueue.poison import Care, PoisonGuard
 from tests.http.api_calls import served
 
 
@@ -66,3 +67,14 @@ def test_a_suspect_waits_for_running_jobs_and_then_has_the_worker_to_itself(cloc
     worker = make_worker(handlers, queue, threads=3, wait=is_done)
     worker.run()
     assert beside == [1]
+
+
+def test_a_job_runs_alone_from_its_second_expiry_in_a_row(clock):
+    queue = JobQueue(clock, RetryPolicy(9, 0, 0))
+    queue.submit("mail")
+    guard = PoisonGuard(queue)
+    cares = []
+    for _ in range(3):
+        cares.append(guard.care_for(queue.poll("w", 1000)))
+        clock.advance(1000)
+    assert cares == [Care(), Care(no_batch=True), Care(no_batch=True, is_alone=True)]
