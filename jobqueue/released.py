@@ -154,11 +154,13 @@ MOVED = {
     "jobqueue.table": "",
     "jobqueue.testing.celery_task": "jobqueue.testing.story",
     "jobqueue.testing.attempt": "jobqueue.testing.workers.attempt jobqueue.testing.workers.call_sites",
+    "jobqueue.testing.statements": "jobqueue.testing.databases.statements jobqueue.testing.databases.database",
+    "jobqueue.testing.tables": "jobqueue.testing.databases.tables jobqueue.testing.databases.sqlite_tables jobqueue.testing.databases.postgres_tables",
     "jobqueue.testing.keys": "jobqueue.testing.outside.keys jobqueue.testing.guesses",
     **{
         f"jobqueue.testing.{module}": f"jobqueue.testing.{folder}.{module}"
         for folder, modules in {
-            "databases": "connections locks sql statements tables",
+            "databases": "connections locks sql",
             "outside": "chance effects files guards hooks pools probe process sockets story_time unwatched_fakes world",
             "verdict": "advice comparison cures doubts fakes judge shared_tokens",
             "workers": "context delivery error_handling garbage watching",

@@ -74,7 +74,7 @@ _MESSAGE_FIELDS = {"text", "message", "msg"}
 
 
 def looks_like_action(path_and_query: str, field_names: Collection[str]) -> bool:
-    """Return whether a request seems to do something anew each time, as /sendsms.php or {"delta": 1} does."""
+    """Return whether a request seems to act again each time, as /sendsms.php or {"delta": 1} does."""
     if _ACTION_URL.search(path_and_query) or any(_RELATIVE_FIELD.search(name) for name in field_names):
         return True
     return not _RECIPIENT_FIELDS.isdisjoint(field_names) and not _MESSAGE_FIELDS.isdisjoint(field_names)

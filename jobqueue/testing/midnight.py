@@ -23,14 +23,16 @@ def check(player: Player, plain: Story) -> None:
     """
     findings = player.findings
     where = ", ".join(findings.reads_clock_at)
-    for zone in (datetime.UTC, None) if time.timezone or time.daylight else (datetime.UTC,):
-        for midnight in _midnights(zone):
-            story, usual = player.play_at(midnight - _JUST_BEFORE, ())
-            if usual is not None and story.points == plain.points:
-                break
-        else:
+    zones: list[datetime.tzinfo | None] = [datetime.UTC]
+    if time.timezone or time.daylight:
+        zones.append(None)  # local time
+
+    for zone in zones:
+        found = _usable_midnight(player, plain, zone)
+        if found is None:
             findings.notes[f"The job reads the clock ({where}), but no retry after midnight was tried."] = None
             continue
+        midnight, usual = found
         for plan in _crashes(plain):
             if extra := _extra(player, midnight, plan, usual):
                 findings.warnings["midnight"] = (
@@ -41,14 +43,24 @@ def check(player: Player, plain: Story) -> None:
                 return
 
 
+def _usable_midnight(
+    player: Player, plain: Story, zone: datetime.tzinfo | None
+) -> tuple[float, Counter[str]] | None:
+    """Return a midnight just before which the job makes its usual steps, and how many effects it has then."""
+    for midnight in _midnights(zone):
+        story, effects = player.play_at(midnight - _JUST_BEFORE, ())
+        if effects is not None and story.points == plain.points:
+            return midnight, effects
+    return None
+
+
 def _midnights(zone: datetime.tzinfo | None) -> Iterator[float]:
     """Yield midnights to try, in seconds since 1970. The later ones are for a test whose data has fixed dates.
 
     All are past: in the future, the fixtures' tokens and keys would have expired.
     """
-    today = datetime.datetime.fromtimestamp(time.time(), zone).replace(
-        hour=0, minute=0, second=0, microsecond=0
-    )
+    now = datetime.datetime.fromtimestamp(time.time(), zone)
+    today = now.replace(hour=0, minute=0, second=0, microsecond=0)
     yield today.replace(2024, 1, 1).timestamp()  # a Monday, so the week, the month and the year all change
     yield today.replace(day=1).timestamp()
     yield today.timestamp()
@@ -57,9 +69,9 @@ def _midnights(zone: datetime.tzinfo | None) -> Iterator[float]:
 def _crashes(plain: Story) -> Iterator[Plan]:
     """Yield a plan for the crash after each step that changes something."""
     changing = {"COMMIT"} | {line.name for line in plain.steps if line.changed or line.key}
-    for at, ((step, _), (_, moves)) in enumerate(pairwise(plain.points), 1):
-        if step in changing and CRASH in moves:
-            yield ((at, CRASH),)
+    for index, (previous, point) in enumerate(pairwise(plain.points), 1):
+        if previous.name in changing and CRASH in point.moves:
+            yield ((index, CRASH),)
 
 
 def _extra(player: Player, midnight: float, plan: Plan, usual: Counter[str]) -> list[str]:

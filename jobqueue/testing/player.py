@@ -3,7 +3,7 @@
 import time
 from collections import Counter
 from collections.abc import Callable
-from contextlib import ExitStack, nullcontext, suppress
+from contextlib import ExitStack, nullcontext
 from dataclasses import replace
 
 from jobqueue.testing.outside import chance, files, guards, process
@@ -51,15 +51,20 @@ class Player:
     def __init__(
         self, name: str, body: Callable[[Trial], None], hang_millis: int, hooks: Hooks, *, asserts: bool
     ) -> None:
-        self.name, self.findings = name, hooks.findings
+        self.name = name
+        self.findings = hooks.findings
         self.usual: Counter[str] | None = None
         self.steps_unwatched = False
         self.outcome = Outcome()
         self.first_steps: set[int] = set()
-        self._body, self._hang_millis, self._hooks, self._asserts = body, hang_millis, hooks, asserts
+        self._body = body
+        self._hang_millis = hang_millis
+        self._hooks = hooks
+        self._asserts = asserts
         self._judge: Judge | None = None
         self._fakes = Fakes(asserts=asserts)
         self._time = StoryTime(hooks) if hooks.auto else None
+
         self.findings.cleanup.enter_context(garbage.collector_off(is_struck))
         guards.install(hooks)
         files.install(hooks)
@@ -74,12 +79,17 @@ class Player:
         """
         garbage.start_run()
         delivery = Delivery(Story(plan), self.usual, self._hang_millis, explains=explains or self.findings.auto)
-        delivery.profile = probe if probes or (self.findings.unfit and self.findings.auto) else None
+        # Only the probe can tell whether the job uses a library that lacks a hook.
+        if probes or (self.findings.unfit and self.findings.auto):
+            delivery.profile = probe
         world = World(delivery, self.findings, steps_unwatched=self.steps_unwatched)
         with chance.noticed(self.findings) if probes else nullcontext():
             self._play(world)
-        story, outcome = delivery.story, self.outcome
-        if self._judge is not None and not isinstance(story.failure, NeverCompletesError) and world.has_outcome:
+
+        story = delivery.story
+        outcome = self.outcome
+        jobs_finished = world.has_outcome and not isinstance(story.failure, NeverCompletesError)
+        if self._judge is not None and jobs_finished:
             self._judge.judge(story, outcome, world.producers)
         if plan and story.harm and story.failure is None and not self.steps_unwatched:
             story.failure = AssertionError(story.harm)
@@ -87,7 +97,9 @@ class Player:
         if story.failure is None:
             self._fakes.check(world)
             doubts.check(world)
-        self.outcome, self.first_steps = outcome, delivery.first_steps
+
+        self.outcome = outcome  # the judge can have played other runs meanwhile
+        self.first_steps = delivery.first_steps
         return story
 
     def play_at(self, start_seconds: float, plan: Plan) -> tuple[Story, Counter[str] | None]:
@@ -107,59 +119,74 @@ class Player:
             if not world.is_restored:
                 raise
             return delivery.story, None
-        subjects = Counter(effect.subject for effect in self.outcome.effects)
-        return delivery.story, subjects if world.has_outcome else None
+        if not world.has_outcome:
+            return delivery.story, None
+        return delivery.story, Counter(effect.subject for effect in self.outcome.effects)
 
-    def learn(self, first: tuple[Story, Outcome], plain: Story) -> None:
+    def learn(self, first: Story, first_outcome: Outcome, plain: Story) -> None:
         """With `auto`: build the `Judge`, which compares all later runs with the runs without a fault.
 
         Args:
-            first: the first run, and its effects.
+            first: the first run.
+            first_outcome: its effects.
             plain: the second run, which has just been played.
         """
-        runs = [self.outcome, first[1], self._without_fault(frozenset(), SHIFT_SECONDS)]
+        plain_outcome = self.outcome
+        shifted_outcome = self._without_fault(frozenset(), SHIFT_SECONDS)
         try:
-            try:
-                self._judge = Judge(runs, self._without_fault, self.findings)
-            except CrashTestError:
-                if not (judge := self._without_first_run(runs, first[0], plain)):
-                    raise
-                self._judge = judge
-            if not self._judge.subjects and not self._asserts:
-                raise CrashTestError(  # noqa: TRY301 - it gets the test's name below
-                    "without a fault the job changes nothing that is compared, so no story could fail. "
-                    "Give it work to do, give it a fake that keeps its calls, or add an assertion."
-                    + " Check that ignore=[...] doesn't name all its effects."
-                    * bool(self.findings.ignore)
-                )
+            self._judge = self._new_judge(first, plain, [plain_outcome, first_outcome, shifted_outcome])
         except CrashTestError as error:
-            causes = [chance.cause(self.findings)]
+            sentences = [f"{self.name}: {error}"]
             if isinstance(error, UnsteadyError) and not self.findings.has_random_data:
-                causes.insert(0, _OUTLIVES)
-            words = " ".join(filter(None, [f"{self.name}: {error}", *causes]))
-            raise CrashTestError(f"{words}\n\n{story_text(plain)}") from None
+                sentences.append(_OUTLIVES)
+            if cause := chance.cause(self.findings):
+                sentences.append(cause)
+            raise CrashTestError(f"{' '.join(sentences)}\n\n{story_text(plain)}") from None
+
+    def _new_judge(self, first: Story, plain: Story, runs: list[Outcome]) -> Judge:
+        """Return a `Judge`; raise `CrashTestError` if the runs differ, or have nothing to compare."""
+        judge: Judge | None
+        try:
+            judge = Judge(runs, self._without_fault, self.findings)
+        except CrashTestError:
+            judge = self._without_first_run(runs, first, plain)
+            if judge is None:
+                raise
+
+        if not judge.subjects and not self._asserts:
+            problem = (
+                "without a fault the job changes nothing that is compared, so no story could fail. "
+                "Give it work to do, give it a fake that keeps its calls, or add an assertion."
+            )
+            if self.findings.ignore:
+                problem += " Check that ignore=[...] doesn't name all its effects."
+            raise CrashTestError(problem)
+        return judge
 
     def _without_first_run(self, runs: list[Outcome], first: Story, plain: Story) -> Judge | None:
         """Return a `Judge` that ignores the first run, if that run only did extra work; otherwise None.
 
         For example, a job can fetch an access token in the first run and keep it for the later ones.
         """
+        plain_outcome, _, shifted_outcome = runs
         only_first = _only_in(first, plain)
-        if not only_first or _only_in(plain, first) or not runs[0].effects:
+        if not only_first or _only_in(plain, first) or not plain_outcome.effects:
             return None
-        with suppress(CrashTestError):
-            runs = [runs[0], self._without_fault(frozenset(), 0), runs[2]]
-            judge = Judge(runs, self._without_fault, self.findings)
-            for line in only_first:
-                words = f"Only the first run made {line.name} ({line.where}), so no fault struck there."
-                # A line that ran again has left the decision to a library.
-                if line.where in self.findings.lines_run:
-                    self.findings.notes[words] = None
-                else:
-                    cure = "If a variable remembers that step, reset it in the test's body."
-                    self.findings.warnings[line.where] = f"{words} {cure}"
-            return judge
-        return None
+        try:
+            another_outcome = self._without_fault(frozenset(), 0)
+            judge = Judge([plain_outcome, another_outcome, shifted_outcome], self._without_fault, self.findings)
+        except CrashTestError:
+            return None
+
+        for line in only_first:
+            note = f"Only the first run made {line.name} ({line.where}), so no fault struck there."
+            # A line that ran again has left the decision to a library.
+            if line.where in self.findings.lines_run:
+                self.findings.notes[note] = None
+            else:
+                cure = "If a variable remembers that step, reset it in the test's body."
+                self.findings.warnings[line.where] = f"{note} {cure}"
+        return judge
 
     def _check_pid(self, world: World) -> None:
         """Warn if the job read its process id back, as from a lock file; raise instead if the run failed.
@@ -167,10 +194,10 @@ class Player:
         The simulated workers are threads with one process id, so the result of such a run can't be trusted.
         """
         story = world.delivery.story
-        steps = story.steps if self.findings.asks_for_pid else []
-        where = world.reads_pid_at or next(
-            (one.where or one.name for one in steps if process.has_pid(one.outcome)), ""
-        )
+        where = world.reads_pid_at
+        if not where and self.findings.asks_for_pid:
+            reads = (step for step in story.steps if process.has_pid(step.outcome))
+            where = next((step.where or step.name for step in reads), "")
         if not where or not story.plan:
             return
         words = (
@@ -188,13 +215,16 @@ class Player:
     def _without_fault(
         self, left_out: frozenset[int], shift_seconds: int, *, skips_ids: bool = False
     ) -> Outcome:
+        """Play a run without a fault for the judge, and return its effects."""
         garbage.start_run()
         delivery = Delivery(Story(()), self.usual, self._hang_millis, explains=True)
         self._play(World(delivery, self.findings, left_out=left_out, skips_ids=skips_ids), shift_seconds)
         return self.outcome
 
     def _play(self, world: World, shift_seconds: int = 0) -> None:
-        story, started = world.delivery.story, time.time()
+        """Call the test in `world`. Keep its error in the story, and with `auto` its effects in `outcome`."""
+        story = world.delivery.story
+        started = time.time()
         if self._time is not None:
             self._time.shift_seconds = shift_seconds
             self._time.reach_modules()
@@ -224,6 +254,9 @@ class Player:
 
 def _only_in(story: Story, other: Story) -> list[Line]:
     """Return the steps with an effect that one run has made more often than another."""
-    more = Counter((one.name, one.where) for one in story.steps if one.changed)
-    more -= Counter((one.name, one.where) for one in other.steps if one.changed)
-    return [line for line in story.steps if (line.name, line.where) in more]
+    more = _count_effects(story) - _count_effects(other)
+    return [step for step in story.steps if (step.name, step.where) in more]
+
+
+def _count_effects(story: Story) -> Counter[tuple[str, str]]:
+    return Counter((step.name, step.where) for step in story.steps if step.changed)

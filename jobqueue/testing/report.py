@@ -6,7 +6,7 @@ import textwrap
 import traceback
 from collections.abc import Container
 from dataclasses import dataclass
-from itertools import groupby
+from itertools import chain, groupby
 
 from jobqueue.arguments import error_text
 from jobqueue.testing.story import (
@@ -27,15 +27,30 @@ from jobqueue.testing.verdict.cures import cures
 from jobqueue.testing.workers.delivery import NeverCompletesError
 from jobqueue.wording import plural
 
-_WHEN = {
+_FAULT_DESCRIPTIONS = {
     CRASH: "a worker crashes",
     ERROR: "a call fails",
     LOST_REPLY: "a reply is lost",
     ZOMBIE: "a worker freezes",
     OVERLAP: "two jobs overlap",
 }
-_AGAIN = "<-- again"
-_WIDEST_LANE, _LONGEST_CALL, _MOST_LINES, _MOST_UNWATCHED = 48, 200, 60, 5
+_REPEAT_MARKER = "<-- again"
+_CONTROL_CHARACTERS = re.compile(r"[\x00-\x09\x0b-\x1f\x7f-\x9f]")  # all but the newline
+
+_TEXT_WIDTH = 110
+_MAX_COLUMN_WIDTH = 48
+_COLUMN_GAP = 2
+_MAX_CALL_LENGTH = 200
+_MAX_UNWATCHED_CALLS = 5
+
+# A run with more than _MAX_LINES lines is shown as excerpts.
+_MAX_LINES = 60
+_MAX_HIGHLIGHTS = 6
+_CONTEXT_LINES = 4
+
+# Translucent, so that they fit both a light and a dark page.
+_REPEAT_TINT = "#e5484d40"
+_FAULT_TINT = "#f5a62340"
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,112 +96,207 @@ class Report:
 
     def __repr__(self) -> str:
         if self.story is None:
-            lines = [f"{self._headline()} {self._coverage()}", *self._limits()]
-            return _printable("\n".join(map(_filled, lines))) if lines[1:] else lines[0]
-        lanes = story_text(self.story, repeats(self.story, self.plain))
-        notes = map(_filled, self._notes(self.story))
-        return _printable(
-            "\n\n".join([self._headline(), lanes, _failure(self.story), "\n".join(notes)]).strip()
-        )
+            return self._success_text()
+        return self._failure_text(self.story)
 
     def _repr_html_(self) -> str:
-        from jobqueue.simulation.drawing.svg import tag  # noqa: PLC0415 - a terminal needs no simulator
+        # Imported here, so that a test in a terminal doesn't load the simulator.
+        from jobqueue.simulation.drawing.svg import tag  # noqa: PLC0415
 
         parts = [tag("b", self._headline())]
+        if self.story is None:
+            notes = [self._coverage(), *self._caveats()]
+        else:
+            repeated = repeats(self.story, self.plain)
+            message = _failure_message(self.story)
+            parts.append(_story_html(self.story, repeated))
+            parts.append(tag("pre", message, style="white-space:pre-wrap;margin:8px 0"))
+            notes = self._notes(self.story)
+
+        parts.extend(tag("div", note, style="margin:4px 0") for note in notes)
+
         if self.story is not None:
-            parts.append(_story_html(self.story, repeats(self.story, self.plain)))
-            parts.append(tag("pre", _failure(self.story), style="white-space:pre-wrap;margin:8px 0"))
-        notes = [self._coverage(), *self._limits()] if self.story is None else self._notes(self.story)
-        parts += [tag("div", note, style="margin:4px 0") for note in notes]
-        edge = "#c2412d" if self.story else "#a15c00" if self.stopped_at or self.warnings else "#1a7f4b"
-        frame = f"border:1px solid #a9a597;border-left:6px solid {edge};border-radius:8px;padding:8px 14px"
+            colour = "#c2412d"  # red
+        elif self.stopped_at or self.warnings:
+            colour = "#a15c00"  # amber
+        else:
+            colour = "#1a7f4b"  # green
+        style = (
+            f"border:1px solid #a9a597;border-left:6px solid {colour};"
+            "border-radius:8px;padding:8px 14px;margin:6px 0;"
+            "max-width:800px;overflow-wrap:anywhere"
+        )
         # The classes keep a notebook from reading a job's dollar signs as formulas.
-        style = f"{frame};margin:6px 0;max-width:800px;overflow-wrap:anywhere"
-        return tag("div", raw="".join(parts), cls="tex2jax_ignore mathjax_ignore", style=style)
+        classes = "tex2jax_ignore mathjax_ignore"
+        return tag("div", raw="".join(parts), cls=classes, style=style)
 
     @property
     def warning(self) -> str:
         """A warning that lists the I/O at which no fault could be injected; "" if there is none."""
         if not self.unwatched:
             return ""
-        named = [*self.unwatched[:_MOST_UNWATCHED], *["and more"] * (len(self.unwatched) > _MOST_UNWATCHED)]
+
+        calls = "; ".join(self.unwatched[:_MAX_UNWATCHED_CALLS])
+        if len(self.unwatched) > _MAX_UNWATCHED_CALLS:
+            calls += "; and more"
         return (
-            f"Not watched, so this is no proof of safety: {'; '.join(named)}. "
+            f"Not watched, so this is no proof of safety: {calls}. "
             "Use @crash_test(auto=True), or watch each with trial.patch."
         )
 
     @property
     def warnings(self) -> list[str]:
         """Every warning to show with a passing result."""
-        return list(filter(None, [self.warning, *self.doubts]))
+        return _non_empty(self.warning, *self.doubts)
 
-    def _limits(self) -> list[str]:
-        return list(filter(None, [self.warning, *(f"Warning: {doubt}" for doubt in self.doubts), *self.notes]))
+    def _success_text(self) -> str:
+        summary = f"{self._headline()} {self._coverage()}"
+        caveats = self._caveats()
+        if not caveats:
+            return summary
 
-    def _tried(self) -> list[str]:
-        """Return the kinds of fault that were tried, leaving out "overlap" if no two jobs could overlap."""
-        overlaps = any(OVERLAP in moves for _, moves in self.plain.points)
-        return [fault for fault in self.bounds.faults if fault != OVERLAP or overlaps]
+        paragraphs = [_wrap(text) for text in [summary, *caveats]]
+        return _escape_control_characters("\n".join(paragraphs))
+
+    def _failure_text(self, story: Story) -> str:
+        repeated = repeats(story, self.plain)
+        notes = [_wrap(note) for note in self._notes(story)]
+        sections = [
+            self._headline(),
+            story_text(story, repeated),
+            _failure_message(story),
+            "\n".join(notes),
+        ]
+        return _escape_control_characters("\n\n".join(sections).strip())
 
     def _headline(self) -> str:
         if self.story is None:
-            return f"{self.name}: no failure in {plural(self.stories, 'story', 'stories')}."
-        when = " and then ".join(_WHEN[fault] for fault in faults_of(self.story.plan))
-        return f"{self.name}: unsafe when {when}." if when else f"{self.name}: unsafe even without a fault."
+            stories = plural(self.stories, "story", "stories")
+            return f"{self.name}: no failure in {stories}."
+
+        faults = faults_of(self.story.plan)
+        if not faults:
+            return f"{self.name}: unsafe even without a fault."
+
+        cause = " and then ".join(_FAULT_DESCRIPTIONS[fault] for fault in faults)
+        return f"{self.name}: unsafe when {cause}."
+
+    def _caveats(self) -> list[str]:
+        """Return the warnings and assumptions that qualify a passing result."""
+        doubts = [f"Warning: {doubt}" for doubt in self.doubts]
+        return _non_empty(self.warning, *doubts, *self.notes)
+
+    def _faults_tried(self) -> list[str]:
+        """Return the kinds of fault that were tried, leaving out "overlap" if no two jobs could overlap."""
+        can_overlap = any(OVERLAP in moves for _, moves in self.plain.points)
+        if can_overlap:
+            return list(self.bounds.faults)
+        return [fault for fault in self.bounds.faults if fault != OVERLAP]
 
     def _coverage(self) -> str:
+        """Describe what the search tried, and what it left out."""
         if self.replayed:
             return f"Only {plan_text(self.replayed)} was replayed."
-        bounds = self.bounds
-        words = (
-            f"Tried {', '.join(self._tried())} on {plural(len(self.plain.steps), 'step', 'steps')}, "
-            f"with up to {plural(bounds.max_faults, 'fault', 'faults')}"
-        )
-        words += " in each story."
-        if ZOMBIE in bounds.faults and bounds.max_switches:
-            words += f" Two workers could interrupt each other up to {plural(bounds.max_switches, 'time')}."
-        if len(self._tried()) < len(bounds.faults) and (subject := self._read_and_written()):
-            words += f" The job reads {subject} and then writes it: to try an overlap, run two jobs."
-        return f"{words} {self._stop()}".strip()
 
-    def _read_and_written(self) -> str:
-        """Return a table or fake that the job reads without a lock and then changes; "" if there is none."""
-        read = set()
+        tried = self._faults_tried()
+        steps = plural(len(self.plain.steps), "step")
+        max_faults = plural(self.bounds.max_faults, "fault")
+        text = f"Tried {', '.join(tried)} on {steps}, with up to {max_faults} in each story."
+
+        if ZOMBIE in self.bounds.faults and self.bounds.max_switches:
+            times = plural(self.bounds.max_switches, "time")
+            text += f" Two workers could interrupt each other up to {times}."
+
+        # An unlocked read and then a write can lose an update, which only an overlap would show.
+        skipped_overlap = len(tried) < len(self.bounds.faults)
+        subject = self._find_read_then_write()
+        if skipped_overlap and subject:
+            text += f" The job reads {subject} and then writes it: to try an overlap, run two jobs."
+
+        if self.stopped_at is not None:
+            text += f" {self._stop_notice(self.stopped_at)}"
+        return text
+
+    def _find_read_then_write(self) -> str | None:
+        """Return the first table or fake that the job reads without a lock and then changes."""
+        read_without_lock = set()
         for step in self.plain.steps:
-            if step.changed and (step.subject or step.fake) in read:
-                return step.subject or step.fake
-            if not step.changed and step.subject != "file" and "locks" not in step.tags:
-                read.add(step.subject or step.fake or None)
-        return ""
+            subject = step.subject or step.fake
+            if not subject:
+                continue
 
-    def _stop(self) -> str:
-        if self.stopped_at is None:
-            return ""
-        covered = plural(self.stopped_at - 1, "fault or switch", "faults and switches")
+            if step.changed:
+                if subject in read_without_lock:
+                    return subject
+            # All files share the subject "file", so a match needn't be the same file.
+            elif step.subject != "file" and "locks" not in step.tags:
+                read_without_lock.add(subject)
+        return None
+
+    def _stop_notice(self, stopped_at: int) -> str:
+        covered = plural(stopped_at - 1, "fault or switch", "faults and switches")
         return (
-            f"Stopped at max_stories={self.bounds.max_stories}: it covered every story with up to {covered}, "
-            f"but not all with {self.stopped_at}."
+            f"Stopped at max_stories={self.bounds.max_stories}: "
+            f"it covered every story with up to {covered}, but not all with {stopped_at}."
         )
 
     def _notes(self, story: Story) -> list[str]:
-        """Return the advice, the verdict on the other faults, and how to replay the run."""
+        """Return the advice, the verdict on the other faults, and how to replay the run.
+
+        Lesson 08b overrides this method, to show a run without its cure.
+        """
         if not story.plan:
             return []
-        has_libraries = any(step.subject for step in self.plain.steps)
-        notes = (cures(story, self.plain) or given_up(story)) if has_libraries else advice(story, self.plain)
-        notes += [story.harm] * (story.harm not in str(story.failure))
+
+        notes = self._advice(story)
+        if story.harm and story.harm not in str(story.failure):
+            notes.append(story.harm)
+        # A replay runs a single story, so it knows nothing about the other faults.
         if not self.replayed:
-            also = ", ".join(" + ".join(faults) for faults in self.unsafe_with[1:])
-            guilty = {fault for faults in self.unsafe_with for fault in faults}
-            others = ", ".join(fault for fault in self._tried() if fault not in guilty)
-            is_unsure = self.unwatched or self.bounds.auto
-            safe = "No failure so far" if self.stopped_at else "No failure" if is_unsure else "Safe"
-            verdict = f" {safe} with: {others}." if others else ""
-            unsafe = f"Also unsafe with: {also}." if also else ""
-            notes += filter(None, [f"{unsafe}{verdict} {self._stop()}".strip()])
-        text = f"{UNWATCHED} " * self.counts_unwatched + plan_text(story.plan)
-        replay = f'@crash_test({"auto=True, " * self.bounds.auto}story="{text}")'
-        return [*notes, *filter(None, [self.warning]), f"Replay: {replay}"]
+            notes.append(self._verdict_on_other_faults())
+        notes.append(self.warning)
+        notes.append(f"Replay: {self._replay_decorator(story)}")
+        return _non_empty(*notes)
+
+    def _advice(self, story: Story) -> list[str]:
+        uses_libraries = any(step.subject for step in self.plain.steps)
+        if uses_libraries:
+            return cures(story, self.plain) or given_up(story)
+        return advice(story, self.plain)
+
+    def _verdict_on_other_faults(self) -> str:
+        sentences = []
+
+        # The first entry belongs to the story that the report shows.
+        also_unsafe = ", ".join(" + ".join(faults) for faults in self.unsafe_with[1:])
+        if also_unsafe:
+            sentences.append(f"Also unsafe with: {also_unsafe}.")
+
+        failed = set(chain.from_iterable(self.unsafe_with))
+        passed = [fault for fault in self._faults_tried() if fault not in failed]
+        if passed:
+            sentences.append(f"{self._pass_label()} with: {', '.join(passed)}.")
+
+        if self.stopped_at is not None:
+            sentences.append(self._stop_notice(self.stopped_at))
+        return " ".join(sentences)
+
+    def _pass_label(self) -> str:
+        """Return the strongest claim that the search supports for a fault that caused no failure."""
+        if self.stopped_at:
+            return "No failure so far"
+        if self.unwatched or self.bounds.auto:
+            return "No failure"
+        return "Safe"
+
+    def _replay_decorator(self, story: Story) -> str:
+        plan = plan_text(story.plan)
+        if self.counts_unwatched:
+            plan = f"{UNWATCHED} {plan}"
+
+        if self.bounds.auto:
+            return f'@crash_test(auto=True, story="{plan}")'
+        return f'@crash_test(story="{plan}")'
 
 
 class UnsafeJobError(AssertionError):
@@ -200,14 +310,19 @@ class UnsafeJobError(AssertionError):
 
     def __init__(self, report: Report) -> None:
         super().__init__(repr(report))
-        self.report, self.story, self.faults = report, report.story, report.unsafe_with[0]
+        self.report = report
+        self.story = report.story
+        self.faults = report.unsafe_with[0]
 
     def _render_traceback_(self) -> list[str]:
         """Return the lines that IPython shows for this error.
 
         A notebook gets only the first line, because the full report is displayed right above it.
         """
-        return [f"UnsafeJobError: {str(self).splitlines()[0]}"] if in_notebook() else str(self).splitlines()
+        lines = str(self).splitlines()
+        if in_notebook():
+            return [f"UnsafeJobError: {lines[0]}"]
+        return lines
 
 
 def in_notebook() -> bool:
@@ -218,70 +333,112 @@ def in_notebook() -> bool:
 
 def story_text(story: Story, again: Container[Line] = ()) -> str:
     """Format a run as text, with a column for each worker; the lines in `again` are marked as repeats."""
-    rows, workers = _rows(story, again), story.workers
-    width = min(_WIDEST_LANE, max((len(words) for _, words in rows), default=0)) + 2
-    text = ["".join(f"worker {worker}".ljust(width) for worker in workers)]
-    for line, words in rows:
-        indent = " " * width * workers.index(line.worker)
-        first, *more = textwrap.wrap(words, width - 2, subsequent_indent="    ", break_on_hyphens=False)
-        text += [(indent + first).ljust(width * len(workers)) + line.where, *(indent + part for part in more)]
-    return _printable("\n".join(f"    {row}".rstrip() for row in text))
+    rows = _rows(story, again)
+    workers = story.workers
+
+    longest = max((len(text) for _, text in rows), default=0)
+    text_width = min(longest, _MAX_COLUMN_WIDTH)
+    column_width = text_width + _COLUMN_GAP
+    table_width = column_width * len(workers)
+
+    header = "".join(f"worker {worker}".ljust(column_width) for worker in workers)
+    output = [header]
+    for line, text in rows:
+        indent = " " * column_width * workers.index(line.worker)
+        first, *rest = textwrap.wrap(text, text_width, subsequent_indent="    ", break_on_hyphens=False)
+        output.append((indent + first).ljust(table_width) + line.where)
+        output.extend(indent + continuation for continuation in rest)
+
+    table = "\n".join(f"    {row}".rstrip() for row in output)
+    return _escape_control_characters(table)
 
 
-def _story_html(story: Story, again: Container[Line]) -> str:
-    """Return a run as a table. Its colours are translucent, so they fit a light and a dark page."""
-    from jobqueue.simulation.drawing.columns import Step, worker_columns  # noqa: PLC0415 - as in `Report`
+def _story_html(story: Story, repeated: Container[Line]) -> str:
+    """Format a run as an HTML table, with a column for each worker."""
+    # Imported here, so that a test in a terminal doesn't load the simulator.
+    from jobqueue.simulation.drawing.columns import Step, worker_columns  # noqa: PLC0415
     from jobqueue.simulation.drawing.svg import tag  # noqa: PLC0415
 
     steps = []
-    for line, words in _rows(story, again):
-        tint = "#e5484d40" if line in again else "#f5a62340" if line.fault else "none"
-        said = tag("span", words, style="font-family:monospace" if line.name else "font-style:italic")
-        where = tag("small", line.where, style="opacity:.75;display:inline-block")
-        steps.append(Step(line.worker, f"{said} {where}", tint))
+    for line, text in _rows(story, repeated):
+        if line in repeated:
+            tint = _REPEAT_TINT
+        elif line.fault:
+            tint = _FAULT_TINT
+        else:
+            tint = "none"
+
+        is_call = bool(line.name)
+        font = "font-family:monospace" if is_call else "font-style:italic"
+        description = tag("span", text, style=font)
+        location = tag("small", line.where, style="opacity:.75;display:inline-block")
+        steps.append(Step(line.worker, f"{description} {location}", tint))
     return worker_columns(story.workers, steps)
 
 
-def _rows(story: Story, again: Container[Line]) -> list[tuple[Line, str]]:
-    """Return a run's lines, each with the text to show for it.
-
-    A long run is cut down to the lines near its start, its end, a fault or a repeated effect.
-    """
-    lines = story.lines
-    marked = [at for at, line in enumerate(lines) if line.fault or line in again][:6]
-    near = {at + offset for at in (0, *marked, len(lines) - 1) for offset in range(-4, 5)}
+def _rows(story: Story, repeated: Container[Line]) -> list[tuple[Line, str]]:
+    """Return a run's lines, each with its text. One row stands in for each stretch of hidden lines."""
+    visible = _visible_indexes(story.lines, repeated)
     rows: list[tuple[Line, str]] = []
-    for is_kept, group in groupby(enumerate(lines), lambda item: len(lines) <= _MOST_LINES or item[0] in near):
-        part = [line for _, line in group]
-        if is_kept:
-            for line in part:
-                words = [_cut(line.words), _cut(line.outcome), _AGAIN * (line in again)]
-                rows.append((line, " ".join(filter(None, words))))
+    for is_visible, indexes in groupby(range(len(story.lines)), key=lambda index: index in visible):
+        lines = [story.lines[index] for index in indexes]
+        if is_visible:
+            rows.extend((line, _line_text(line, repeated)) for line in lines)
         else:
-            rows.append((Line("", worker=part[0].worker), f"... {plural(len(part), 'line', 'lines')} ..."))
+            placeholder = Line("", worker=lines[0].worker)
+            rows.append((placeholder, f"... {plural(len(lines), 'line')} ..."))
     return rows
 
 
-def _failure(story: Story) -> str:
-    """Return what went wrong. Without pytest a bare `assert` has no message, so its source stands in."""
+def _visible_indexes(lines: list[Line], repeated: Container[Line]) -> set[int]:
+    """Choose the lines to show: in a long run, those near its start, its end, a fault or a repeated effect."""
+    if len(lines) <= _MAX_LINES:
+        return set(range(len(lines)))
+
+    highlights = [index for index, line in enumerate(lines) if line.fault or line in repeated]
+    visible: set[int] = set()
+    for index in [0, *highlights[:_MAX_HIGHLIGHTS], len(lines) - 1]:
+        visible.update(range(index - _CONTEXT_LINES, index + _CONTEXT_LINES + 1))
+    return visible
+
+
+def _line_text(line: Line, repeated: Container[Line]) -> str:
+    parts = _non_empty(_truncate(line.words), _truncate(line.outcome))
+    if line in repeated:
+        parts.append(_REPEAT_MARKER)
+    return " ".join(parts)
+
+
+def _failure_message(story: Story) -> str:
     failure = story.failure
     if isinstance(failure, NeverCompletesError):
         return f"The job never completes: {failure}"
     if story.harm and str(failure) == story.harm:
-        return _filled(story.harm)
-    if isinstance(failure, AssertionError):
-        return str(failure) or traceback.extract_tb(failure.__traceback__)[-1].line or "An assertion failed."
-    return error_text(failure)
+        return _wrap(story.harm)
+    if not isinstance(failure, AssertionError):
+        return error_text(failure)
+    if str(failure):
+        return str(failure)
+
+    # Without pytest a bare `assert` has no message, so its source stands in.
+    last_frame = traceback.extract_tb(failure.__traceback__)[-1]
+    return last_frame.line or "An assertion failed."
 
 
-def _filled(note: str) -> str:
-    return textwrap.fill(note, 110, break_on_hyphens=False, break_long_words=False)
+def _non_empty(*texts: str) -> list[str]:
+    return [text for text in texts if text]
 
 
-def _cut(words: str) -> str:
-    return words if len(words) <= _LONGEST_CALL else words[: _LONGEST_CALL - 3] + "..."
+def _wrap(text: str) -> str:
+    return textwrap.fill(text, _TEXT_WIDTH, break_on_hyphens=False, break_long_words=False)
 
 
-def _printable(text: str) -> str:
-    """Escape the control characters in a text, so that a terminal doesn't act on a job's data."""
-    return re.sub(r"[\x00-\x09\x0b-\x1f\x7f-\x9f]", lambda match: repr(match[0])[1:-1], text)
+def _truncate(text: str) -> str:
+    if len(text) <= _MAX_CALL_LENGTH:
+        return text
+    return text[: _MAX_CALL_LENGTH - len("...")] + "..."
+
+
+def _escape_control_characters(text: str) -> str:
+    """Keep a terminal from acting on a job's data, by showing such characters as Python would write them."""
+    return _CONTROL_CHARACTERS.sub(lambda match: repr(match[0]).strip("'"), text)

@@ -46,9 +46,13 @@ __tracebackhide__ = True  # pytest shows the story, not the search
 _REPLAYS_AGAINST_CHANCE = 8
 """With random data, a run must fail this often, and the run without faults must pass as often."""
 
-_FRESH = (
+_HOW_TO_BE_DETERMINISTIC = (
     "Build the fakes and the database inside the test, and keep chance and the clock out of the job's path."
 )
+
+
+_Candidate = tuple[Plan, list[Point]]
+"""A plan to try, and the points that its run must repeat up to its last move if the test is deterministic."""
 
 
 def crash_test(
@@ -87,74 +91,90 @@ def crash_test(
     ignored = (ignore,) if isinstance(ignore, str) else tuple(ignore)
     if ignored and not (auto and all(isinstance(name, str) and name for name in ignored)):
         raise ValueError(f"ignore: expected names of tables, columns or calls, and auto=True; got {ignore!r}")
-    if faults is None:
-        faults = ALL_FAULTS if auto else FAULTS
     if max_switches is None:
         max_switches = 0 if auto else 2
-    chosen = {faults} if isinstance(faults, str) else set(faults)
-    if not chosen or not chosen <= set(ALL_FAULTS):
-        raise ValueError(f"faults: expected some of {', '.join(ALL_FAULTS)}; got {sorted(chosen, key=str)}")
     bounds = Bounds(
-        tuple(fault for fault in ALL_FAULTS if fault in chosen),
+        _chosen_faults(faults, auto=auto),
         check_integer("max_faults", max_faults, low=1),
         check_integer("max_switches", max_switches, low=0),
         check_integer("max_stories", max_stories, low=2),
         auto,
     )
     check_integer("hang_millis", hang_millis, low=1)
-    only = None if story is None else read_plan(story)
+    plan_to_replay = None if story is None else read_plan(story)
+
+    def search(player: Player) -> Report:
+        if plan_to_replay is not None:
+            player.steps_unwatched = str(story).startswith(UNWATCHED)
+            return Search(player, bounds).replay(plan_to_replay)
+        report = Search(player, bounds).run()
+        if report.story is not None:
+            return report
+        return _search_unwatched_calls(player, bounds) or report
 
     def decorate(test: Callable[..., object]) -> Any:
-        name, signature = getattr(test, "__name__", "test"), inspect.signature(test)
-        trial_name = _trial_parameter(name, signature)
-        others = signature.replace(
-            parameters=[p for p in signature.parameters.values() if p.name != trial_name]
-        )
+        function = _TestFunction(test)
 
         def report(*args: object, **kwargs: object) -> Report:
-            # A decorator below, such as `mock.patch`, adds the arguments that are missing here.
-            given = (others.bind_partial if hasattr(test, "__wrapped__") else others.bind)(
-                *args, **kwargs
-            ).arguments
-
-            def body(trial: Trial) -> None:
-                call = signature.bind_partial()
-                call.arguments.update(given, **{trial_name: trial})
-                call.apply_defaults()
-                finished(test(*call.args, **call.kwargs))
-
+            body = function.bind(args, kwargs)
             hooks = Hooks(Findings(auto, ignored))
             with hooks.installed(LIBRARIES):
-                player = Player(name, body, hang_millis, hooks, asserts=_has_assertion(test))
-                if only is not None:
-                    player.steps_unwatched = str(story).startswith(UNWATCHED)
-                    return Search(player, bounds).replay(only)
-                found = Search(player, bounds).run()
-                return found if found.story else _among_unwatched(player, bounds) or found
+                return search(Player(function.name, body, hang_millis, hooks, asserts=_has_assertion(test)))
 
         @functools.wraps(test)
         def run(*args: object, **kwargs: object) -> None:
-            try:
-                found = report(*args, **kwargs)
-            except CrashTestError as error:
-                keep_users_frames(error)
-                raise
-            _show(found)
-            if found.story is not None:
-                failure = found.story.failure
-                if failure is None or failure.__traceback__ is None:
-                    raise UnsafeJobError(found) from None
-                keep_users_frames(failure)
-                raise UnsafeJobError(found) from failure
-            for warning in found.warnings:  # pytest hides what a passing test prints
-                warnings.warn(f"{name}: {warning}", stacklevel=2)
-            if auto and found.stopped_at:
-                warnings.warn(f"{name}: the search stopped at max_stories={max_stories}.", stacklevel=2)
+            _give_verdict(functools.partial(report, *args, **kwargs))
 
-        vars(run).update(__signature__=others, report=report)  # pytest reads the fixtures from the signature
+        # pytest reads the fixtures from the signature.
+        vars(run).update(__signature__=function.without_trial, report=report)
         return run
 
     return decorate if test is None else decorate(test)
+
+
+def _chosen_faults(faults: Iterable[str] | None, *, auto: bool) -> tuple[str, ...]:
+    """Check the option `faults`, and return its faults in the order in which they are tried."""
+    if faults is None:
+        return ALL_FAULTS if auto else FAULTS
+    chosen = {faults} if isinstance(faults, str) else set(faults)
+    if not chosen or not chosen <= set(ALL_FAULTS):
+        raise ValueError(f"faults: expected some of {', '.join(ALL_FAULTS)}; got {sorted(chosen, key=str)}")
+    return tuple(fault for fault in ALL_FAULTS if fault in chosen)
+
+
+class _TestFunction:
+    """The user's test. One parameter gets the trial, and the test runner fills the others.
+
+    Attributes:
+        without_trial: the signature that the test runner sees.
+    """
+
+    def __init__(self, test: Callable[..., object]) -> None:
+        self.name = getattr(test, "__name__", "test")
+        self._test = test
+        self._signature = inspect.signature(test)
+        self._trial_name = _trial_parameter(self.name, self._signature)
+        others = [
+            parameter for name, parameter in self._signature.parameters.items() if name != self._trial_name
+        ]
+        self.without_trial = self._signature.replace(parameters=others)
+
+    def bind(self, args: tuple[object, ...], kwargs: dict[str, object]) -> Callable[[Trial], None]:
+        """Return a function that calls the test with a trial and with these other arguments."""
+        if hasattr(self._test, "__wrapped__"):
+            # A decorator below ours, such as `mock.patch`, adds the arguments that are missing here.
+            given = self.without_trial.bind_partial(*args, **kwargs)
+        else:
+            given = self.without_trial.bind(*args, **kwargs)
+
+        def body(trial: Trial) -> None:
+            call = self._signature.bind_partial()
+            call.arguments.update(given.arguments)
+            call.arguments[self._trial_name] = trial
+            call.apply_defaults()
+            finished(self._test(*call.args, **call.kwargs))
+
+        return body
 
 
 def _trial_parameter(name: str, signature: inspect.Signature) -> str:
@@ -173,7 +193,7 @@ def _has_assertion(test: Callable[..., object]) -> bool:
         return False
 
 
-def _among_unwatched(player: Player, bounds: Bounds) -> Report | None:
+def _search_unwatched_calls(player: Player, bounds: Bounds) -> Report | None:
     """Search again, with crashes and zombies at the library calls that the test doesn't watch.
 
     Returns:
@@ -182,7 +202,8 @@ def _among_unwatched(player: Player, bounds: Bounds) -> Report | None:
     faults = tuple(fault for fault in bounds.faults if fault in {CRASH, ZOMBIE})
     if not player.findings.has_library_calls or not faults:
         return None
-    player.steps_unwatched, player.usual = True, None
+    player.steps_unwatched = True
+    player.usual = None
     try:
         report = Search(player, replace(bounds, faults=faults, max_switches=0)).run()
     except Exception:  # nothing resets what those calls write, so this search can be impossible
@@ -190,19 +211,40 @@ def _among_unwatched(player: Player, bounds: Bounds) -> Report | None:
     return report if report.story else None
 
 
-def _show(report: Report) -> None:
-    """Show a report as a picture in a notebook. Elsewhere print a pass; a failure is in the exception."""
+def _give_verdict(search: Callable[[], Report]) -> None:
+    """Run a search for a test runner or a notebook: raise if the job is unsafe, or else print and warn."""
+    try:
+        report = search()
+    except CrashTestError as error:
+        keep_users_frames(error)
+        raise
+
     if in_notebook():
         sys.modules["IPython.display"].display(report)
-    elif report.story is None:
+    elif report.story is None:  # a failure's report is in the exception
         print(report)
+
+    if report.story is not None:
+        failure = report.story.failure
+        if failure is None or failure.__traceback__ is None:
+            raise UnsafeJobError(report) from None
+        keep_users_frames(failure)
+        raise UnsafeJobError(report) from failure
+
+    for warning in report.warnings:  # pytest hides what a passing test prints
+        warnings.warn(f"{report.name}: {warning}", stacklevel=3)
+    if report.bounds.auto and report.stopped_at:
+        limit = report.bounds.max_stories
+        warnings.warn(f"{report.name}: the search stopped at max_stories={limit}.", stacklevel=3)
 
 
 class Search:
     """A breadth-first search over plans: each plan is extended by one more fault or switch after its last."""
 
     def __init__(self, player: Player, bounds: Bounds) -> None:
-        self.player, self.bounds, self.name = player, bounds, player.name
+        self.player = player
+        self.bounds = bounds
+        self.name = player.name
 
     def run(self) -> Report:
         """Try every plan within the bounds, and return the report.
@@ -213,26 +255,26 @@ class Search:
         if plain.harm:
             plain.failure = AssertionError(plain.harm)
             return Report(self.name, self.bounds, 1, plain, plain, ((),))
-        branches = deque([self._children(plain.plan, plain.points, 0)])
-        failed: dict[frozenset[str], Story] = {}
+
+        failed: dict[frozenset[str], Story] = {}  # the first failing run with each set of faults
         tried = 1
-        while branches:
-            for plan, expected in branches.popleft():
-                kinds = frozenset(faults_of(plan))
-                if any(known <= kinds for known in failed):
-                    continue
-                if tried == self.bounds.max_stories:
-                    return self._report(plain, list(failed.values()), tried, stopped_at=len(plan))
-                story, tried = self.player.play(plan), tried + 1
-                if story.points[: len(expected)] != expected:
-                    raise self._not_deterministic("it took other steps when a story was repeated")
-                # A job that is slow before its first step only lets the next job start first. Interrupting
-                # that one is the mirror image of an overlap, so the switch is free.
-                free = sum(move == OVERLAP and at in self.player.first_steps for at, move in plan)
-                if story.failure is not None:
-                    failed[kinds] = story
-                elif self._moves_left(plan, free):
-                    branches.append(self._children(plan, story.points, free))
+        branches = deque([self._extensions(plain)])
+        for plan, expected_points in _drain(branches):
+            kinds = frozenset(faults_of(plan))
+            if any(known <= kinds for known in failed):
+                continue
+            if tried == self.bounds.max_stories:
+                return self._report(plain, list(failed.values()), tried, stopped_at=len(plan))
+
+            story = self.player.play(plan)
+            tried += 1
+            if story.points[: len(expected_points)] != expected_points:
+                raise self._not_deterministic("it took other steps when a story was repeated")
+            if story.failure is None:
+                branches.append(self._extensions(story))
+            else:
+                failed[kinds] = story
+
         if tried == 1 and (self.bounds.auto or self.bounds.faults == (OVERLAP,)):
             raise CrashTestError(
                 f"{self.name}: {' or '.join(self.bounds.faults)} can strike nowhere, so the test can't fail. "
@@ -244,69 +286,76 @@ class Search:
 
     def replay(self, plan: Plan) -> Report:
         """Run one given plan instead of searching, and return its report."""
-        plain, story = self._start(), self.player.play(plan)
-        if any(at >= len(story.points) or move not in story.points[at][1] for at, move in plan):
-            raise CrashTestError(f"{self.name}: the story doesn't fit the job's steps. Run it without story=.")
+        plain = self._start()
+        story = self.player.play(plan)
+        for index, move in plan:
+            if index >= len(story.points) or move not in story.points[index].moves:
+                raise CrashTestError(
+                    f"{self.name}: the story doesn't fit the job's steps. Run it without story=."
+                )
         return replace(self._report(plain, [story] if story.failure else [], 1), replayed=plan)
 
     def _start(self) -> Story:
         """Run the test without faults and return that run; raise if it fails, has no steps or can't repeat."""
         player = self.player
         plain = self._without_fault()
-        first = plain, player.outcome
+        first_story = plain
+        first_outcome = player.outcome
         if self.bounds.auto:  # the first run has filled the program's caches, so it can have more steps
             plain = self._without_fault(probes=True)
         if not plain.steps:
-            cure = "Give trial.run a job that calls something from trial.watch, trial.patch or trial.connect."
-            if self.bounds.auto:
-                cure = f"It used none of the libraries that auto=True watches. {cure}"
-            elif unwatched := player.unwatched():
-                cure = f"Not watched: {'; '.join(unwatched)}. Use @crash_test(auto=True), or trial.patch."
-            words = f"made no step, so no fault can strike and the test can't fail. {cure}"
-            if where := player.findings.pool_at:
-                raise UnwatchedError(f"{self.name}: the job uses a thread pool at {where}, but {words}")
-            raise self._no_verdict(" ".join([f"the job {words}", *player.findings.unfit.values()]))
+            raise self._no_steps()
         if self.bounds.auto:
-            player.learn(first, plain)
+            player.learn(first_story, first_outcome, plain)
         self._confirm(plain, probes=not self.bounds.auto)
         player.usual = Counter(step.name for step in plain.steps)
         return plain
 
     def _without_fault(self, *, probes: bool = False) -> Story:
         plain = self.player.play((), explains=True, probes=probes)
+        if plain.failure is None:
+            return plain
         if isinstance(plain.failure, NeverCompletesError):
-            words = f"the job never completes, even without a fault: {plain.failure}"
-            raise self._no_verdict(words) from plain.failure.__cause__
-        if plain.failure is not None:
-            for refusal in self.player.findings.failing.values():
-                raise self._no_verdict(str(refusal)) from refusal.__cause__
-            for cause in filter(
-                None, [chance.cause(self.player.findings), *self.player.findings.warnings.values()]
-            ):
-                plain.failure.add_note(cause)
-            plain.failure.add_note(f"{self.name} fails without any fault. Fix that first.")
-            raise plain.failure
-        return plain
+            why = f"the job never completes, even without a fault: {plain.failure}"
+            raise self._no_verdict(why) from plain.failure.__cause__
 
-    def _moves_left(self, plan: Plan, free_switches: int) -> tuple[str, ...]:
-        """Return the faults and worker switches that can be added to a plan without exceeding the bounds."""
+        findings = self.player.findings
+        if findings.failing:  # the test's assertion fails only because a task does
+            refusal = next(iter(findings.failing.values()))
+            raise self._no_verdict(str(refusal)) from refusal.__cause__
+
+        if cause := chance.cause(findings):
+            plain.failure.add_note(cause)
+        for warning in findings.warnings.values():
+            plain.failure.add_note(warning)
+        plain.failure.add_note(f"{self.name} fails without any fault. Fix that first.")
+        raise plain.failure
+
+    def _moves_left(self, plan: Plan) -> list[str]:
+        """Return the faults and switches that the plan of the latest run can get within the bounds."""
         faults = faults_of(plan)
+        moves: list[str] = []
+        if len(faults) < self.bounds.max_faults:
+            moves += self.bounds.faults
+            # The 503 comes last: a job that other faults break too is shown with one of those.
+            if ERROR in self.bounds.faults:
+                moves.append(UNAVAILABLE)
+
+        # A job that is slow before its first step only lets the next job start first. Interrupting
+        # that one is the mirror image of an overlap, so the switch is free.
+        free_switches = sum(1 for index, move in plan if move == OVERLAP and index in self.player.first_steps)
+        switches = len(plan) - len(faults)
         has_two_workers = ZOMBIE in faults or OVERLAP in faults
-        can_switch = has_two_workers and len(plan) - len(faults) < self.bounds.max_switches + free_switches
-        # The 503 comes last: a job that other faults break too is shown with one of those.
-        moves = self.bounds.faults + (UNAVAILABLE,) * (ERROR in self.bounds.faults)
-        return moves * (len(faults) < self.bounds.max_faults) + (SWITCH,) * can_switch
+        if has_two_workers and switches < self.bounds.max_switches + free_switches:
+            moves.append(SWITCH)
+        return moves
 
-    def _children(self, plan: Plan, points: list[Point], free: int) -> Iterator[tuple[Plan, list[Point]]]:
-        """Yield each plan that extends this one by a fault or a worker switch.
-
-        Each comes with the steps that its run must repeat up to there, to check that the test is deterministic.
-        """
-        start = plan[-1][0] + 1 if plan else 0
-        for move in self._moves_left(plan, free):
-            for at, (_, possible) in enumerate(points[start:], start):
-                if move in possible:
-                    yield (*plan, (at, move)), points[: at + 1]
+    def _extensions(self, latest: Story) -> Iterator[_Candidate]:
+        """Return the plans that extend the latest run's by one move. Each is made when its turn comes."""
+        moves = self._moves_left(latest.plan)
+        if not moves:
+            return iter(())  # this keeps none of the run's points in memory
+        return _extended(latest.plan, latest.points, moves)
 
     def _confirm(self, story: Story, *, probes: bool = False) -> Story:
         """Replay a run and return the replay; raise `CrashTestError` if its steps or its result differ."""
@@ -321,19 +370,20 @@ class Search:
         return again
 
     def _report(self, plain: Story, failed: list[Story], tried: int, stopped_at: int | None = None) -> Report:
-        story, player = None, self.player
+        """Return the search's report, after making sure that its first failure can be repeated."""
+        player = self.player
+        story = None
         if failed:
             for _ in range(_REPLAYS_AGAINST_CHANCE if player.findings.chance else 1):
                 self._confirm(plain)  # state that piles up from story to story must not be blamed on a fault
                 story = self._confirm(failed[0])
-        unsafe = tuple(faults_of(each.plan) for each in failed)
         return Report(
             self.name,
             self.bounds,
             tried,
             plain,
             story,
-            unsafe,
+            tuple(faults_of(run.plan) for run in failed),
             stopped_at,
             unwatched=player.unwatched(),
             notes=tuple(player.findings.notes) if player.findings.auto else (),
@@ -341,10 +391,40 @@ class Search:
             doubts=tuple(player.findings.warnings.values()),
         )
 
+    def _no_steps(self) -> CrashTestError:
+        findings = self.player.findings
+        cure = "Give trial.run a job that calls something from trial.watch, trial.patch or trial.connect."
+        if self.bounds.auto:
+            cure = f"It used none of the libraries that auto=True watches. {cure}"
+        elif unwatched := self.player.unwatched():
+            cure = f"Not watched: {'; '.join(unwatched)}. Use @crash_test(auto=True), or trial.patch."
+
+        problem = f"made no step, so no fault can strike and the test can't fail. {cure}"
+        if findings.pool_at:
+            return UnwatchedError(
+                f"{self.name}: the job uses a thread pool at {findings.pool_at}, but {problem}"
+            )
+        return self._no_verdict(" ".join([f"the job {problem}", *findings.unfit.values()]))
+
     def _not_deterministic(self, sign: str) -> CrashTestError:
-        cause = f"{chance.cause(self.player.findings)} {_FRESH}".strip()
+        cause = f"{chance.cause(self.player.findings)} {_HOW_TO_BE_DETERMINISTIC}".strip()
         return CrashTestError(f"{self.name} isn't deterministic: {sign}. {cause}")
 
     def _no_verdict(self, why: str) -> CrashTestError:
         """Return a `CrashTestError` that gives the reason and the warnings so far, which may explain it."""
         return CrashTestError("\n".join([f"{self.name}: {why}", *self.player.findings.warnings.values()]))
+
+
+def _extended(plan: Plan, points: list[Point], moves: list[str]) -> Iterator[_Candidate]:
+    """Yield the plan with each of the moves added, at each later point where that move is possible."""
+    start = max((index + 1 for index, _ in plan), default=0)
+    for move in moves:
+        for index in range(start, len(points)):
+            if move in points[index].moves:
+                yield (*plan, (index, move)), points[: index + 1]
+
+
+def _drain(branches: deque[Iterator[_Candidate]]) -> Iterator[_Candidate]:
+    """Yield the candidates of each branch in turn, also of the branches that are added meanwhile."""
+    while branches:
+        yield from branches.popleft()

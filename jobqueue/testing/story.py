@@ -2,7 +2,7 @@
 
 import re
 from dataclasses import astuple, dataclass, field
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from jobqueue import Event, EventLog
 
@@ -32,11 +32,26 @@ REPORT = "report"
 CHECKPOINT = "context.checkpoint"
 """The name of the step that stores a checkpoint."""
 
+SUB_TASK = "sub-task"
+"""The subject and the tag of a step that submits another job."""
+
+COMPLETES = "completes"
+"""The words of the line on which the queue accepts that an attempt has succeeded."""
+
 Plan = tuple[tuple[int, str], ...]
 """The faults and switches to inject in one run, as (index of the point, move) pairs in order."""
 
-Point = tuple[str, tuple[str, ...]]
-"""A place for a fault: the next step's name, or "report", and the faults and switches possible there."""
+
+class Point(NamedTuple):
+    """A place for a fault.
+
+    Attributes:
+        name: the next step's name, or `REPORT`.
+        moves: the faults and switches that are possible there.
+    """
+
+    name: str
+    moves: tuple[str, ...]
 
 
 class CrashTestError(ValueError):
@@ -78,6 +93,10 @@ class Line:
     fake: str = ""
     key: str = ""
     doubtful_key_name: str = ""
+
+    def is_same_attempt(self, other: "Line") -> bool:
+        """Return whether both lines belong to one attempt at one job."""
+        return (self.job, self.attempt) == (other.job, other.attempt)
 
 
 @dataclass(frozen=True, slots=True)
@@ -163,11 +182,14 @@ def plan_text(plan: Plan) -> str:
 
 def read_plan(text: str) -> Plan:
     """Parse a text such as "zombie@2 switch@4" into a plan; the inverse of `plan_text`."""
+    any_move = "|".join([*ALL_FAULTS, UNAVAILABLE, SWITCH])
     words = text.removeprefix(UNWATCHED).split()
-    found = [
-        re.fullmatch(rf"({'|'.join((*ALL_FAULTS, UNAVAILABLE, SWITCH))})@([1-9]\d*)", word) for word in words
-    ]
-    plan = tuple((int(match[2]) - 1, match[1]) for match in found if match)
-    if not plan or len(dict(plan)) != len(found):
+    moves = {}
+    for word in words:
+        if match := re.fullmatch(rf"(?P<move>{any_move})@(?P<point>[1-9]\d*)", word):
+            moves[int(match["point"]) - 1] = match["move"]
+
+    # Each word must be a move, and each must have a point of its own.
+    if not moves or len(moves) != len(words):
         raise ValueError(f"story: {text!r} isn't a story. Copy one from a report, such as 'zombie@2 switch@4'.")
-    return tuple(sorted(plan))
+    return tuple(sorted(moves.items()))

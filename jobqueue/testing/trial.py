@@ -3,7 +3,7 @@
 import inspect
 import tempfile
 import traceback
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack, suppress
 from dataclasses import replace
 from functools import cached_property, partial
@@ -18,12 +18,12 @@ from jobqueue.arguments import error_text, json_text
 from jobqueue.handlers import by_type, handlers_in
 from jobqueue.heartbeat import Heartbeat, HeldLease
 from jobqueue.testing.databases.connections import Connection, Session, database_of, engine_of
-from jobqueue.testing.databases.statements import restore_later
+from jobqueue.testing.databases.database import restore_later
 from jobqueue.testing.outside import pools
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.world import ORM, Findings, World, muted
 from jobqueue.testing.story import CHECKPOINT, CrashTestError, Story
-from jobqueue.testing.verdict import fakes
+from jobqueue.testing.verdict import reach
 from jobqueue.testing.workers.attempt import current, owner
 from jobqueue.testing.workers.delivery import Delivery, Job
 from jobqueue.testing.workers.watching import TIMED, Proxy, Raises, Watcher, watched
@@ -39,7 +39,8 @@ class Trial:
     """
 
     def __init__(self, delivery: Delivery, cleanup: ExitStack) -> None:
-        self._delivery, self._cleanup = delivery, cleanup
+        self._delivery = delivery
+        self._cleanup = cleanup
         self._world = World(delivery, Findings())
         self._hooks = Hooks(self._world.findings)
         self._connects: list[object] = []
@@ -50,7 +51,9 @@ class Trial:
 
         `folders` deletes the temporary folders after the other clean-up, since Windows can't delete open files.
         """
-        self._world, self._hooks, self._folders = world, hooks, folders
+        self._world = world
+        self._hooks = hooks
+        self._folders = folders
 
     def watch(self, thing: T, name: str | None = None, *, raises: Raises = None) -> T:
         """Return a stand-in for an object or function. Each call that a job makes through it is a step.
@@ -62,7 +65,7 @@ class Trial:
                 `ConnectionError`, and a lost reply `TimeoutError`; requests, httpx, redis and boto3 raise
                 their own.
         """
-        if any(thing is connect for connect in self._connects):
+        if any(thing is connect for connect in self._connects):  # its connections make their own steps
             return thing
         name = name or str(getattr(thing, "__name__", type(thing).__name__.lower()))
         watcher = self._watcher(raises, thing)
@@ -89,8 +92,9 @@ class Trial:
         watcher = self._watcher(raises, None)
 
         def connect(*args: object, **kwargs: object) -> T:
+            attempt = current.get()
             with muted():
-                attempt, engine = current.get(), engine_of(factory(*args, **kwargs))
+                engine = engine_of(factory(*args, **kwargs))
             if self._world.auto:
                 with muted():
                     database = database_of(engine, partial(factory, *args, **kwargs))
@@ -98,8 +102,11 @@ class Trial:
                 tables.changes_unseen = True
                 if self._world.skips_ids and attempt:
                     engine.rewrite = tables.skipping_ids
-            (attempt.cleanup if attempt else self._cleanup).callback(engine.close)
-            if attempt:
+
+            if attempt is None:
+                self._cleanup.callback(engine.close)
+            else:
+                attempt.cleanup.callback(engine.close)
                 engine.prepare()
             return cast("T", Connection(engine.connection, Session(engine, name, watcher)))
 
@@ -115,26 +122,29 @@ class Trial:
 
         With `retry=False` each runs only once, like a web request or a cron command. That tests a producer.
         """
-        left, ready = list(jobs), list[Job]()
-        while left:
-            job = left.pop(0)
-            if _types_of(job):  # a marked handler needs no parentheses around it and its payload
-                job = job, left.pop(0) if left and _is_payload(left[0]) else ""
-            made = self._jobs(job, len(ready) + 1 + self._delivery.submitted * self._world.auto)
-            ready += [replace(one, call=one.call or _call_of(job)) for one in made]
-        world, hooks = self._world, self._hooks
+        world = self._world
+        ready: list[Job] = []
+        submitted_before = self._delivery.submitted if world.auto else 0
+        for given in _with_payloads(jobs):
+            number = submitted_before + len(ready) + 1
+            ready += [replace(job, call=job.call or _call_of(given)) for job in self._jobs(given, number)]
         if not retry:
-            ready = [world.producer(replace(job, retries=False), at) for at, job in enumerate(ready)]
+            ready = [world.producer(replace(job, retries=False), index) for index, job in enumerate(ready)]
+
         with muted():
-            for prepare in hooks.before_run:
+            for prepare in self._hooks.before_run:
                 prepare(world)
-        with hooks.on_top(), world.running():
+        with self._hooks.on_top(), world.running():
             self._delivery.run(ready)
+
         pools.check(world)
-        if not world.auto and not self.story.plan and world.fakes:
-            world.unread = fakes.unread(world.fakes, _tests_frames())
-        if world.auto and not self.story.plan and (failures := self._delivery.failures):
-            raise CrashTestError(f"the job fails without any fault: {error_text(failures[0])}") from failures[0]
+        if self.story.plan:
+            return
+        if not world.auto and world.fakes:
+            world.unread = reach.unread_fakes(world.fakes, _tests_frames())
+        if world.auto and self._delivery.failures:
+            failure = self._delivery.failures[0]
+            raise CrashTestError(f"the job fails without any fault: {error_text(failure)}") from failure
 
     def now(self) -> int:
         """Return the run's simulated time in milliseconds, for a fake whose locks or keys expire."""
@@ -154,6 +164,7 @@ class Trial:
             return Path(self._folders.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True)))
 
     def _watcher(self, raises: Raises, root: object) -> Watcher:
+        """Return the watcher for a thing: an ORM's object, a library's real client, or else a fake."""
         kind = raises if isinstance(raises, type) else type(raises)
         if raises is not None and not issubclass(kind, BaseException):
             raise TypeError(f"raises: expected an exception or its class, got {raises!r}")
@@ -161,23 +172,24 @@ class Trial:
         if library in {"django", "sqlalchemy"}:
             return Watcher(self._delivery, raises, tags=frozenset({ORM}))
         if library in self._hooks.errors:  # a real client: its own data says nothing about its effects
-            error, lost = self._hooks.errors[library] if raises is None else (raises, None)
+            if raises is not None:
+                return Watcher(self._delivery, raises)
+            error, lost = self._hooks.errors[library]
             return Watcher(self._delivery, error, lost=lost)
         return Watcher(self._delivery, raises, root, ignore=self._world.findings.ignore)
 
     def _jobs(self, job: Any, number: int) -> list[Job]:
+        """Turn an argument of `run` into jobs. It's one job, but a Celery group can be several."""
         match job:
             case tuple((handler, payload)) if callable(handler):
-                by_type({"job": handler})  # refuses what a worker refuses
-                text = payload if isinstance(payload, str) else json_text("payload", payload)
-                context = partial(_Context, Watcher(self._delivery))
-                return [Job([*_types_of(handler), "job"][0], text, lambda *held: handler(context(*held)))]
+                return [self._handler_job(handler, payload)]
             case _ if not _needs_arguments(job):
                 for adapter in self._hooks.adapters:
                     if (jobs := adapter(self._world, job, number)) is not None:
                         return jobs
                 if callable(job):
                     return [Job("job", "", lambda *_: job())]
+
         if inspect.iscoroutine(job):
             job.close()  # or Python warns that it was never awaited
         advice = "Pass the job without calling it: trial.run(lambda: charge(17))."
@@ -186,6 +198,16 @@ class Trial:
         raise TypeError(
             f"run: expected a callable without arguments or (handler, payload), got {job!r}. {advice}"
         )
+
+    def _handler_job(self, handler: Callable[..., Any], payload: object) -> Job:
+        by_type({"job": handler})  # refuses what a worker refuses
+        text = payload if isinstance(payload, str) else json_text("payload", payload)
+        types = _types_of(handler)
+
+        def work(held: HeldLease, heart: Heartbeat) -> object:
+            return handler(_Context(Watcher(self._delivery), held, heart))
+
+        return Job(types[0] if types else "job", text, work)
 
 
 class _Context(Context):
@@ -209,11 +231,25 @@ class _Context(Context):
 def _tests_frames() -> list[FrameType]:
     """Return the current stack's frames from the test function down to its call into the crash test."""
     frames = [frame for frame, _ in traceback.walk_stack(inspect.currentframe())]
-    return list(takewhile(_is_outside, dropwhile(lambda frame: not _is_outside(frame), frames)))
+    from_the_test = dropwhile(_is_ours, frames)
+    return list(takewhile(lambda frame: not _is_ours(frame), from_the_test))
 
 
-def _is_outside(frame: FrameType) -> bool:
-    return not str(frame.f_globals.get("__name__")).startswith("jobqueue.testing.")
+def _is_ours(frame: FrameType) -> bool:
+    return str(frame.f_globals.get("__name__")).startswith("jobqueue.testing.")
+
+
+def _with_payloads(arguments: tuple[object, ...]) -> Iterator[object]:
+    """Yield the jobs among `run`'s arguments. A marked handler needs no tuple for its payload."""
+    left = list(arguments)
+    while left:
+        job = left.pop(0)
+        if not _types_of(job):
+            yield job
+        elif left and not callable(left[0]) and not isinstance(left[0], tuple):
+            yield job, left.pop(0)
+        else:
+            yield job, ""
 
 
 def _types_of(job: object) -> list[str]:
@@ -223,11 +259,13 @@ def _types_of(job: object) -> list[str]:
 
 def _library_of(thing: object) -> str:
     """Return the top-level package of a module, a function or an object; "django" for a model class."""
-    is_function = type(thing) in {FunctionType, MethodType}
-    name = (
-        thing.__name__ if isinstance(thing, ModuleType) else (thing if is_function else type(thing)).__module__
-    )
-    return str(name).partition(".")[0]
+    if isinstance(thing, ModuleType):
+        module = thing.__name__
+    elif type(thing) in {FunctionType, MethodType}:
+        module = thing.__module__
+    else:
+        module = type(thing).__module__
+    return str(module).partition(".")[0]
 
 
 def _call_of(job: object) -> object:
@@ -236,16 +274,12 @@ def _call_of(job: object) -> object:
         return job.func, _call_of((*job.args, *job.keywords.values()))
     if type(job) is FunctionType:
         code = job.__code__
-        cells = tuple(job.__closure__ or ())
-        return code.co_code, code.co_consts, code.co_names, _call_of(job.__defaults__), list(map(id, cells))
+        variables = [id(cell) for cell in job.__closure__ or ()]
+        return code.co_code, code.co_consts, code.co_names, _call_of(job.__defaults__), variables
     if type(job) is tuple:
         return list(map(_call_of, job))
     # Another object's `==` or `repr` could query a database.
     return job if type(job) in {str, bytes, int, float, dict, list, MethodType} else id(job)
-
-
-def _is_payload(value: object) -> bool:
-    return not callable(value) and not isinstance(value, tuple)
 
 
 def _needs_arguments(job: Callable[..., object]) -> bool:

@@ -10,13 +10,14 @@ from functools import partial
 from typing import Any, Self
 from weakref import WeakSet
 
+from jobqueue.testing.databases.database import Database, scratch_problem
 from jobqueue.testing.databases.locks import NO_WAIT, POSTGRES, SQLITE, in_savepoint, is_lock_error, patiently
-from jobqueue.testing.databases.statements import Database, scratch_problem
 from jobqueue.testing.databases.tables import Tables
 from jobqueue.testing.story import CrashTestError, Line
 from jobqueue.testing.workers.attempt import Attempt, current
 from jobqueue.testing.workers.watching import Proxy, Watcher
 from jobqueue.testing.workers.wording import call_words
+from jobqueue.wording import plural
 
 _STATEMENTS = {"execute", "executemany", "executescript"}
 
@@ -25,6 +26,7 @@ class Engine:
     """Wraps one open connection of any DB-API driver. This base class can't prevent waits for locks.
 
     Attributes:
+        uncommitted: the steps that have written since the last commit.
         rewrite: if set, it's given each statement's text, and returns the text to run.
     """
 
@@ -113,18 +115,25 @@ class Postgres(Engine):
 def engine_of(connection: object) -> Engine:
     """Return the engine for a connection, by its driver's name."""
     drivers = {kind.__module__.partition(".")[0] for kind in type(connection).__mro__}
-    return (Sqlite if "sqlite3" in drivers else Postgres if "psycopg" in drivers else Engine)(connection)
+    if "sqlite3" in drivers:
+        return Sqlite(connection)
+    if "psycopg" in drivers:
+        return Postgres(connection)
+    return Engine(connection)
 
 
 def database_of(engine: Engine, connect: Callable[[], Any]) -> Database:
     """Return the database behind a connection, so that `auto` can compare and restore it."""
     connection = engine.connection
     if isinstance(engine, Sqlite):
-        vendor, name = SQLITE, connection.execute("PRAGMA database_list").fetchone()[2]
+        vendor = SQLITE
+        name = connection.execute("PRAGMA database_list").fetchone()[2]  # the main database's file
     elif isinstance(engine, Postgres):
-        vendor, name = POSTGRES, connection.info.dbname
+        vendor = POSTGRES
+        name = connection.info.dbname
     else:
-        vendor, name = type(connection).__module__, ""
+        vendor = type(connection).__module__
+        name = ""
 
     def open_tables(kind: type[Tables]) -> tuple[Tables, Callable[[], object]]:
         tables = kind(connect)
@@ -137,7 +146,9 @@ class Session:
     """Runs the statements of one connection as steps of the attempt that opened it."""
 
     def __init__(self, engine: Engine, name: str, watcher: Watcher) -> None:
-        self.engine, self.name, self.watcher = engine, name, watcher
+        self.engine = engine
+        self.name = name
+        self.watcher = watcher
         self._owner = current.get()
 
     def statement(self, target: Any, method: str, /, *args: Any, **kwargs: Any) -> Any:
@@ -149,7 +160,9 @@ class Session:
         run = partial(getattr(target, method), *args, **kwargs)
         if (attempt := self._attempt()) is None:
             return self.watched_cursor(run())
-        name, sql = f"{self.name}.{method}", str(args[0]) if args else ""
+
+        name = f"{self.name}.{method}"
+        sql = str(args[0]) if args else ""
         words = call_words(name, (" ".join(sql.split()), *args[1:]), kwargs)
         with self.watcher.step(attempt, name, words) as line:
             cursor = patiently(self.watcher.delivery, attempt, partial(self.engine.without_waiting, sql, run))
@@ -157,8 +170,9 @@ class Session:
             if _verb(sql) == "ROLLBACK":
                 self.engine.uncommitted.clear()
             elif _verb(sql) != "SELECT" and (rows := getattr(cursor or target, "rowcount", -1)) >= 0:
-                line.outcome = f"-> {rows} row{'s' * (rows != 1)}"
-                self.engine.uncommitted += [line] * bool(rows)
+                line.outcome = f"-> {plural(rows, 'row')}"
+                if rows:
+                    self.engine.uncommitted.append(line)
             if not self.engine.in_transaction():
                 self._committed()
         return watched
@@ -178,7 +192,8 @@ class Session:
     @contextmanager
     def transaction(self, *args: object, **kwargs: object) -> Iterator[object]:
         """Run psycopg's `transaction()` block; its end is a step."""
-        attempt, before = self._attempt(), len(self.engine.uncommitted)
+        attempt = self._attempt()
+        earlier_writes = len(self.engine.uncommitted)
         with ExitStack() as block:
             transaction = block.enter_context(self.engine.connection.transaction(*args, **kwargs))
             try:
@@ -189,7 +204,7 @@ class Session:
                         if not self.engine.in_transaction():
                             self._committed()
             except BaseException:
-                del self.engine.uncommitted[before:]
+                del self.engine.uncommitted[earlier_writes:]
                 raise
 
     def watched_cursor(self, cursor: object) -> Any:
@@ -224,9 +239,9 @@ class _OfSession(Proxy):
 
     def __getattr__(self, name: str) -> Any:
         value = super().__getattr__(name)
-        return (
-            partial(self._proxy_session.statement, self._proxy_target, name) if name in _STATEMENTS else value
-        )
+        if name in _STATEMENTS:
+            return partial(self._proxy_session.statement, self._proxy_target, name)
+        return value
 
     def __enter__(self) -> Self:
         self._proxy_target.__enter__()

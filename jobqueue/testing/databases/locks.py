@@ -10,7 +10,9 @@ from typing import Any
 from jobqueue.testing.workers.attempt import Attempt
 from jobqueue.testing.workers.delivery import Delivery
 
-SQLITE, POSTGRES = "sqlite", "postgresql"
+SQLITE = "sqlite"
+POSTGRES = "postgresql"
+_LOCK_NOT_AVAILABLE = "55P03"  # PostgreSQL's error code
 NO_WAIT = {SQLITE: "PRAGMA busy_timeout = 0", POSTGRES: "SET lock_timeout = '5ms'"}
 """The statement that makes a connection fail instead of waiting. On PostgreSQL, 0 would mean no limit."""
 
@@ -54,9 +56,15 @@ def is_lock_error(error: BaseException | None) -> bool:
     while error is not None:  # an ORM wraps the driver's error
         if getattr(error, "sqlite_errorname", "").startswith(("SQLITE_BUSY", "SQLITE_LOCKED")):
             return True
-        has_code |= "55P03" in {getattr(error, "sqlstate", None), getattr(error, "pgcode", None)}
-        psycopgs = getattr(getattr(error, "diag", None), "source_function", None)
-        if source := psycopgs or getattr(error, "server_source_function", None):
-            return has_code and source == "ProcessInterrupts"  # the server's function that handles timeouts
+        if _LOCK_NOT_AVAILABLE in {getattr(error, "sqlstate", None), getattr(error, "pgcode", None)}:
+            has_code = True
+        if function := _server_function(error):
+            return has_code and function == "ProcessInterrupts"  # the one that handles timeouts
         error = error.__cause__
     return has_code
+
+
+def _server_function(error: BaseException) -> str | None:
+    """Return the name of the function in PostgreSQL that raised an error, if psycopg or asyncpg tells it."""
+    diagnostics = getattr(error, "diag", None)
+    return getattr(diagnostics, "source_function", None) or getattr(error, "server_source_function", None)

@@ -3,44 +3,81 @@
 import re
 from collections.abc import Iterator, Mapping
 from functools import lru_cache
-from typing import Any
+from typing import Any, NamedTuple
 
 from jobqueue.testing.workers.wording import shown
 
-_TABLE = r'\s+(?:"?\w+"?\.)?"?(\w+)'
+_COMMENT = re.compile(r"(?s)/\*.*?\*/|(?m:^\s*--.*?$)")
+_TABLE = r'\s+(?:"?\w+"?\.)?"?(?P<table>\w+)'  # with or without quotes and a schema
+_READ_TABLE = re.compile(rf"(?i)\bFROM{_TABLE}")
+# FOR UPDATE and FOR NO KEY UPDATE only lock.
+_WRITTEN_TABLE = re.compile(rf"(?i)\b(?:INTO|(?<!FOR )(?<!KEY )UPDATE|DELETE FROM){_TABLE}")
+_PARAMETER = re.compile(
+    r"""
+      %\( (?P<percent_name>\w+) \)s
+    | (?<![:\w]) : (?P<colon_name>\w+)   # but not a cast, as in ::text
+    | %s | \? | \$\d+                    # by position
+    """,
+    re.VERBOSE,
+)
+# It stops at a parameter: without that one, the later ones would get the wrong values.
+_SELECTED_COLUMNS = re.compile(r"^SELECT (?:(?!%s|\?|\$\d|%\().)*? FROM ")
+_CLUTTER = re.compile(
+    "|".join(
+        [
+            r"\b[a-z_]\w*\.(?=[a-z_])",  # the table before a column
+            r"::[A-Z]+( WITH(OUT)? TIME ZONE)?",  # a cast
+            r" RETURNING .*",
+            r" LIMIT 21",  # Django's `get` adds that
+        ]
+    )
+)
 _LONGEST_WORDS = 120
 
 
+class Statement(NamedTuple):
+    """What a statement does: its first word, its first table or "", and whether it writes."""
+
+    verb: str
+    table: str
+    writes: bool
+
+
 @lru_cache(maxsize=1000)
-def parsed(sql: str) -> tuple[str, str, bool]:
-    """Return a statement's first word, its first table, and whether it writes."""
-    sql = re.sub(r"(?s)/\*.*?\*/|(?m:^\s*--.*?$)", "", sql)
-    verb = match[0].upper() if (match := re.search(r"[A-Za-z]+", sql)) else ""
-    write = re.search(rf"(?i)\b(?:INTO|(?<!FOR )(?<!KEY )UPDATE|DELETE FROM){_TABLE}", sql)
-    writes = verb not in {"SELECT", "VALUES", "LOCK"} and (verb != "WITH" or write is not None)
-    match = write if writes else re.search(rf"(?i)\bFROM{_TABLE}", sql)
-    return verb, match[1] if match else "", writes
+def parsed(sql: str) -> Statement:
+    """Return what a statement does."""
+    sql = _COMMENT.sub("", sql)
+    first_word = re.search(r"[A-Za-z]+", sql)
+    verb = first_word[0].upper() if first_word else ""
+
+    written = _WRITTEN_TABLE.search(sql)
+    only_reads = verb in {"SELECT", "VALUES", "LOCK"} or (verb == "WITH" and written is None)
+    target = _READ_TABLE.search(sql) if only_reads else written
+    return Statement(verb, target["table"] if target else "", writes=not only_reads)
 
 
 def update_tags(sql: str) -> Iterator[str]:
     """Yield tags for an UPDATE: "many columns" if it sets several, "relative" if it computes a value."""
-    if sets := re.match(r"(?is)\s*UPDATE\b.*?\bSET\b(.*?)(?:\bWHERE\b|$)", sql):
-        if sets[1].count("=") > 1:
-            yield "many columns"
-        if re.search(r"[-+*|]", sets[1]):
-            yield "relative"
+    update = re.match(r"(?is)\s*UPDATE\b.*?\bSET\b(?P<assignments>.*?)(?:\bWHERE\b|$)", sql)
+    if update is None:
+        return
+    if update["assignments"].count("=") > 1:
+        yield "many columns"
+    if re.search(r"[-+*|]", update["assignments"]):
+        yield "relative"
 
 
 def words(sql: str, parameters: Any) -> str:
     """Format a statement for a report: fill in its parameters, and drop clutter such as quotes and casts."""
-    values = iter(parameters if isinstance(parameters, list | tuple) else ())
+    by_position = list(parameters) if isinstance(parameters, list | tuple) else []
 
-    def fill_in(match: re.Match[str]) -> str:
-        name = match[1] or match[2]
-        value = parameters.get(name, ...) if name and isinstance(parameters, Mapping) else next(values, ...)
-        return match[0] if value is ... else _shown(value)
+    def fill_in(placeholder: re.Match[str]) -> str:
+        name = placeholder["percent_name"] or placeholder["colon_name"]
+        if isinstance(parameters, Mapping) and name in parameters:
+            return _shown(parameters[name])
+        return _shown(by_position.pop(0)) if by_position else placeholder[0]
 
-    text = re.sub(r"%\((\w+)\)s|(?<![:\w]):(\w+)|%s|\?|\$\d+", fill_in, _shortened(sql))
+    text = _PARAMETER.sub(fill_in, _shortened(sql))
     return text if len(text) <= _LONGEST_WORDS else f"{text[:_LONGEST_WORDS]}..."
 
 
@@ -48,6 +85,7 @@ def _shown(value: Any) -> str:
     if re.match(r"\d{4}-\d\d-\d\d \d\d:", str(value)):
         return "<time>"
     if type(value).__module__.startswith(("psycopg", "decimal", "uuid")):
+        # psycopg wraps an integer in a subclass, and JSON in an object.
         return str(int(value) if isinstance(value, int) else getattr(value, "obj", value))
     return shown(value)
 
@@ -55,5 +93,5 @@ def _shown(value: Any) -> str:
 @lru_cache(maxsize=1000)
 def _shortened(sql: str) -> str:
     sql = " ".join(sql.replace('"', "").split())
-    sql = re.sub(r"^SELECT (?:(?!%s|\?|\$\d|%\().)*? FROM ", "SELECT FROM ", sql, count=1)
-    return re.sub(r"\b[a-z_]\w*\.(?=[a-z_])|::[A-Z]+( WITH(OUT)? TIME ZONE)?| RETURNING .*| LIMIT 21", "", sql)
+    sql = _SELECTED_COLUMNS.sub("SELECT FROM ", sql, count=1)
+    return _CLUTTER.sub("", sql)

@@ -5,25 +5,23 @@ PostgreSQL: a transaction starts with its first write or locking read, so earlie
 """
 
 import re
-import tempfile
 from collections.abc import Callable
-from contextlib import closing, suppress
+from contextlib import AbstractContextManager, closing, suppress
 from dataclasses import dataclass, field
 from functools import partial
-from pathlib import Path
 from typing import Any
 
-from jobqueue.testing import guesses
+from jobqueue.testing.databases.database import Database, restore_later
 from jobqueue.testing.databases.locks import NO_WAIT, POSTGRES, SQLITE, in_savepoint, is_lock_error, patiently
 from jobqueue.testing.databases.sql import parsed, update_tags, words
-from jobqueue.testing.databases.tables import PostgresTables, Rows, SqliteTables, Tables
 from jobqueue.testing.outside.world import World, muted
-from jobqueue.testing.story import CRASH, ERROR, FAULTS, ZOMBIE, CrashTestError, Line
+from jobqueue.testing.story import CRASH, ERROR, FAULTS, ZOMBIE, Line
 from jobqueue.testing.workers.attempt import Attempt, Killed, owner
 from jobqueue.testing.workers.watching import Raises
 from jobqueue.wording import plural
 
 CONTROL = {"BEGIN", "SAVEPOINT", "RELEASE", "ROLLBACK", "PRAGMA", "SET", "SHOW", "RESET"}
+# The statements that change nothing but rows.
 _DATA = {
     "SELECT",
     "INSERT",
@@ -44,68 +42,6 @@ _ON_SQLITE = (
     "race that PostgreSQL has."
 )
 _LOCKED_ON_SQLITE = "It assumes that SELECT FOR UPDATE locks, as on PostgreSQL. SQLite itself ignores it."
-
-
-@dataclass(frozen=True, slots=True)
-class Database:
-    """A database that an ORM uses.
-
-    Attributes:
-        address: tells two databases apart.
-        problem: why the crash test can't use it, if it can't.
-        open_tables: opens the connection that reads and restores it.
-    """
-
-    vendor: str
-    address: object
-    problem: str
-    open_tables: Callable[[type[Tables]], tuple[Tables, Callable[[], object]]]
-
-
-def scratch_problem(vendor: str, name: str) -> str:
-    """Return a message if runs must not write to this database; "" if it's a test's or a temporary file."""
-    if vendor == SQLITE and not name:
-        return 'each worker needs its own connection to one database. Use a file: tmp_path / "test.db".'
-    temporary = Path(tempfile.gettempdir()).resolve()
-    if guesses.is_named_test(name) or (vendor == SQLITE and Path(name).resolve().is_relative_to(temporary)):
-        return ""
-    return (
-        f"the database {name!r} isn't a test's, and each story would write to it. Use a scratch database "
-        'whose name starts with "test_", or a SQLite file in tmp_path.'
-    )
-
-
-def restore_later(world: World, database: Database) -> Tables:
-    """Snapshot a database once per run, to compare and restore its rows later; return its `Tables`."""
-
-    def start() -> Tables:
-        if database.vendor not in {SQLITE, POSTGRES}:
-            world.unsupported(
-                f"the test uses {database.vendor}", "auto=True restores only PostgreSQL and SQLite."
-            )
-        if database.problem:
-            world.refuse(CrashTestError(database.problem))
-        if database.vendor == SQLITE:  # the test can make a new file for each story
-            tables, close = database.open_tables(SqliteTables)
-            world.remember(("close", database.address), lambda: close)
-        else:
-            tables = world.shared(database.address, open_postgres)
-        try:
-            original = tables.read()
-        except CrashTestError as error:
-            world.refuse(error)
-        before: list[Rows] = [original]
-        world.remember(database.address, lambda: partial(tables.restore, original))
-        world.before_run.append(lambda: None if world.has_run else before.append(tables.read()))
-        world.readers.append(lambda outcome: tables.effects(original, before[-1], outcome))
-        return tables
-
-    def open_postgres() -> Tables:
-        tables, close = database.open_tables(PostgresTables)
-        world.findings.cleanup.callback(close)
-        return tables
-
-    return world.once(("tables", database.address), start)
 
 
 @dataclass(eq=False)
@@ -141,37 +77,56 @@ class Link:
 
     def statement(self, sql: str, parameters: Any, run: Callable[[], Any], cursor: Any, *, locks: bool) -> Any:
         """Run a statement, as a step if a job runs it. `locks` says that the ORM was asked for FOR UPDATE."""
-        world, (verb, table, writes) = self.world, parsed(sql)
-        if world.auto:
-            tables = restore_later(world, self.database)
-            tables.is_stale |= verb not in _DATA and verb not in CONTROL
+        verb, table, writes = parsed(sql)
+        if self.world.auto:
+            tables = restore_later(self.world, self.database)
+            if verb not in _DATA and verb not in CONTROL:  # such as CREATE TABLE
+                tables.is_stale = True
         if verb in CONTROL:
             return self._control(verb, sql, run)
-        beyond_rows = "pg_notify" if "pg_notify" in sql else "" if verb in _DATA else verb
-        if self.attempt and beyond_rows:
-            world.unsupported(f"the job runs {beyond_rows}, which can't be compared or undone,")
+        self._refuse_beyond_rows(verb, sql)
+
         locks = locks or " FOR UPDATE" in sql
         is_open = bool(self.postponed) or self.in_transaction()
-        # In a transaction a lost reply is an error: the connection is gone, and nothing is committed.
-        faults = (CRASH, ERROR, ZOMBIE) if is_open or (table and not writes) else FAULTS
-        tags = {self.library, verb if writes else "read", *["locks"] * locks, *update_tags(sql)}
-        text = words(sql, parameters) + " FOR UPDATE" * (locks and " FOR " not in sql) if self.attempt else ""
-        name, errors = f"{verb} {table}".strip(), (self.error, self.error)
         try:
-            with world.step(name, text, errors, subject=table, tags=tags, faults=faults) as line:
-                if self._is_emulated and is_open and (writes or locks):
+            with self._step(sql, parameters, locks=locks, is_open=is_open) as line:
+                is_emulated_transaction = self._is_emulated and is_open
+                if is_emulated_transaction and (writes or locks):
                     self._start_writing(table, locks=locks)
                 result = self._patiently(run, table)
                 if verb in {"COMMIT", "END"}:
                     self._ended(is_committed=True)
                 elif writes:
-                    self._wrote(line, cursor.rowcount if "RETURNING" not in sql else -1, is_open=is_open)
-                    if self._is_emulated and is_open and verb == "INSERT":
+                    # With RETURNING, SQLite knows the count only when the rows have been fetched.
+                    self._wrote(line, -1 if "RETURNING" in sql else cursor.rowcount, is_open=is_open)
+                    if is_emulated_transaction and verb == "INSERT":
                         self.new_ids.add(str(cursor.lastrowid))
                 return result
         except Killed:
             self._abandon()
             raise
+
+    def _refuse_beyond_rows(self, verb: str, sql: str) -> None:
+        """Refuse a job's statement that changes more than rows."""
+        notifies = "pg_notify" in sql
+        if self.attempt and (notifies or (verb and verb not in _DATA)):
+            what = "pg_notify" if notifies else verb
+            self.world.unsupported(f"the job runs {what}, which can't be compared or undone,")
+
+    def _step(self, sql: str, parameters: Any, *, locks: bool, is_open: bool) -> AbstractContextManager[Line]:
+        verb, table, writes = parsed(sql)
+        tags = {self.library, verb if writes else "read", *update_tags(sql)}
+        text = words(sql, parameters) if self.attempt else ""
+        if locks:
+            tags.add("locks")
+            if text and " FOR " not in sql:
+                text += " FOR UPDATE"
+
+        # A lost reply is the same as an error for a read, and in a transaction: there, nothing is committed.
+        only_reads = bool(table) and not writes
+        faults = (CRASH, ERROR, ZOMBIE) if is_open or only_reads else FAULTS
+        name = f"{verb} {table}".strip()
+        return self.world.step(name, text, (self.error, self.error), subject=table, tags=tags, faults=faults)
 
     def commit(self, run: Callable[[], Any]) -> None:
         """Commit, as a step if a job does it."""
@@ -200,6 +155,7 @@ class Link:
 
     @property
     def _is_emulated(self) -> bool:
+        """Whether this is a job's SQLite connection that is made to behave like PostgreSQL."""
         return self.world.auto and self.attempt is not None and self.database.vendor == SQLITE
 
     def _control(self, verb: str, sql: str, run: Callable[[], Any]) -> Any:
@@ -222,15 +178,18 @@ class Link:
             return self._patiently(run) if verb == "BEGIN" else run()
 
     def _start_writing(self, table: str, *, locks: bool) -> None:
+        """Take SQLite's write lock, and run the savepoints that have waited for that."""
         if locks:
             self.world.note(_LOCKED_ON_SQLITE)
         if not self.driver.in_transaction:
             self._patiently(partial(self._execute, "BEGIN IMMEDIATE"), table)
-            savepoints, self.postponed = self.postponed[1:], []
+            savepoints = self.postponed[1:]  # the first is the BEGIN
+            self.postponed = []
             for savepoint in savepoints:
                 self._execute(savepoint)
 
     def _wrote(self, line: Line, rows: int, *, is_open: bool) -> None:
+        """Record a write of this many rows; -1 if that is unknown. In a transaction it isn't final yet."""
         if rows >= 0:
             line.outcome = f"-> {plural(rows, 'row')}"
         if rows and is_open:
@@ -241,7 +200,9 @@ class Link:
     def _ended(self, *, is_committed: bool) -> None:
         for line in self.uncommitted:
             line.changed = is_committed
-        self.uncommitted, self.postponed, self.new_ids = [], [], set()
+        self.uncommitted = []
+        self.postponed = []
+        self.new_ids = set()
 
     def _abandon(self) -> None:
         with muted(), suppress(Exception):
@@ -255,7 +216,8 @@ class Link:
 
     def _patiently(self, run: Callable[[], Any], table: str = "") -> Any:
         """Run a statement. While the other worker holds a lock that it needs, let that worker run and retry."""
-        attempt, vendor = self.attempt, self.database.vendor
+        attempt = self.attempt
+        vendor = self.database.vendor
         if attempt is None or vendor not in NO_WAIT:
             return run()
         try:
@@ -266,26 +228,28 @@ class Link:
                 partial(self._waits, attempt, table),
             )
         except Exception as error:
-            attempt.met_error |= vendor == SQLITE and is_lock_error(
-                error
-            )  # row locks might not have deadlocked
+            # It counts as our fault: with locks on rows, there might have been no deadlock.
+            if vendor == SQLITE and is_lock_error(error):
+                attempt.met_error = True
             raise
 
     def _without_waiting(self, run: Callable[[], Any]) -> Any:
+        """Run a statement so that it fails instead of waiting for the other worker's lock."""
         if not self.world.delivery.is_contested:
             return run()
         if self.database.vendor == SQLITE:
-            (usual,) = self._execute("PRAGMA busy_timeout")
-            end = f"PRAGMA busy_timeout = {usual}"
+            (usual_timeout,) = self._execute("PRAGMA busy_timeout")
+            reset = f"PRAGMA busy_timeout = {usual_timeout}"
         elif self.in_transaction():
             return in_savepoint(self._execute, run)
         else:
-            end = "RESET lock_timeout"
+            reset = "RESET lock_timeout"
+
         self._execute(NO_WAIT[self.database.vendor])
         try:
             return run()
         finally:
-            self._execute(end)
+            self._execute(reset)
 
     def _waits(self, attempt: Attempt, table: str) -> None:
         """Handle a wait for SQLite's write lock: note it in the report, and check for an early sub-task.
@@ -296,7 +260,9 @@ class Link:
         if self._is_emulated:
             self.world.note(_ON_SQLITE)
         parent = early_sub_tasks(self.world).get(attempt.job)
-        for link in links(self.world) if parent and self.database.vendor == SQLITE else ():
+        if parent is None or self.database.vendor != SQLITE:
+            return
+        for link in links(self.world):
             if link.attempt is parent and any(line.subject == table for line in link.uncommitted):
                 why = (
                     f"A sub-task uses {table} before the job that submitted it has committed its rows there. "
@@ -316,8 +282,8 @@ def links(world: World) -> list[Link]:
 
 def check_key(world: World, key: str, where: str) -> None:
     """Warn of an idempotency key that holds the id of a row that isn't committed, on SQLite."""
-    new_ids = {one for link in links(world) if link.attempt is owner.get() for one in link.new_ids}
-    if new_ids & set(re.findall(r"(?<![^\W_])\d+(?![^\W_])", key)):
+    numbers = set(re.findall(r"(?<![^\W_])\d+(?![^\W_])", key))  # with no letter or digit next to them
+    if any(link.attempt is owner.get() and link.new_ids & numbers for link in links(world)):
         world.warn(
             f"The idempotency key at {where} seems to hold the id of a row that isn't committed. After a "
             "rollback, SQLite gives the retry's row the same id, but PostgreSQL gives it a new one. Derive the "

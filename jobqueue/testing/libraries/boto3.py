@@ -25,15 +25,12 @@ from jobqueue.testing.workers.wording import call_words
 
 _ERRORS = EndpointConnectionError(endpoint_url="AWS"), ReadTimeoutError(endpoint_url="AWS")
 _READS = ("Get", "Head", "List", "Describe", "Query", "Scan", "Select", "BatchGet", "TransactGet", "AssumeRole")
-_PARTS = {
-    "CreateMultipartUpload",
-    "UploadPart",
-    "UploadPartCopy",
-    "AbortMultipartUpload",
-}  # unseen until completed
+# Nobody sees the parts of an upload until it's completed.
+_PARTS = {"CreateMultipartUpload", "UploadPart", "UploadPartCopy", "AbortMultipartUpload"}
 _OBJECT_WRITES = {"PutObject", "CopyObject", "CompleteMultipartUpload", "DeleteObject"}
 _REPEATABLE = {"CreateBucket", "PutObjectTagging", "PutObjectAcl", "CreateQueue", "CreateTopic"}
 _TOKENS = ("MessageDeduplicationId", "ClientToken", "ClientRequestToken", "IdempotencyToken")
+_LONGEST_WORDS = 150
 _OBJECT_DETAILS = ("ContentType", "ContentEncoding", "ContentDisposition", "CacheControl", "Metadata")
 
 
@@ -44,52 +41,67 @@ def install(hooks: Hooks) -> None:
 
 
 def _call(world: World, real: Callable[..., Any], client: Any, operation: str, given: dict[str, Any]) -> Any:
+    """Stand in for `_make_api_call`. `given` has the operation's parameters."""
     service = client.meta.service_model.service_name
     name = f"{service}.{operation}"
     if world.auto and not _is_safe(client):
         world.unsupported(f"{name} would go to {client.meta.endpoint_url}", "Use moto, or a local endpoint.")
     if owner.get() and service == "sqs" and operation.startswith(("Receive", "DeleteMessage", "Purge")):
-        world.unsupported(
-            f"the job calls {name}, which can't be undone,", "Test the function that gets the message."
-        )
-    is_mail = service in {"ses", "sesv2"} and operation.startswith("Send")
-    subject = MAIL if is_mail else service if service in {"s3", "dynamodb"} else name
+        cure = "Test the function that gets the message."
+        world.unsupported(f"the job calls {name}, which can't be undone,", cure)
+
+    subject = _subject(service, operation)
     token = next((given[key] for key in _TOKENS if key in given), None)
-    target = "/".join(str(given[key]) for key in ("Bucket", "TableName", "Key") if key in given)
-    tags = ["read"] if operation.startswith(_READS) else ["aws", "keyed"] if token else ["aws"]
-    with world.step(
-        name, f"{name} {target}".strip(), _ERRORS, subject=subject, tags=tags, host=_host(client)
-    ) as line:
+    reads = operation.startswith(_READS)
+    tags = {"read"} if reads else {"aws"}
+    if token and not reads:
+        tags.add("keyed")
+
+    words = f"{name} {_target(given)}".strip()
+    with world.step(name, words, _ERRORS, subject=subject, tags=tags, host=_host(client)) as line:
         # Before the call: botocore adds to the parameters.
-        entries, fields = (
-            list(_entries(client, operation, given)) if world.auto else [],
-            _fields(given, is_mail=is_mail),
-        )
+        entries = list(_entries(client, operation, given)) if world.auto else []
+        fields = _mail_fields(given) if subject == MAIL else _fields(given)
         with world.changing(line, entries):
             reply = real(client, operation, given)
-        if entries or operation.startswith(_READS) or operation in _PARTS:
-            return reply
-        if operation in _REPEATABLE:
-            world.record(
-                line,
-                Effect(name, target, fields),
-                (name, target, given.get("QueueName"), given.get("Name")),
-                replaces=True,
-            )
-        elif operation == "SendMessageBatch":
-            for message in given["Entries"]:
-                key = message.get("MessageDeduplicationId")
-                _check(world, line, given["QueueUrl"], key, _fields({**message, "Id": ""}))
-                world.record(
-                    line, Effect(name, "", _fields({**message, "Id": ""})), key and (given["QueueUrl"], key)
-                )
-        else:
-            _check(world, line, (name, given.get("QueueUrl"), given.get("TopicArn")), token, fields)
-            world.record(line, Effect(subject, "", fields), token and (name, given.get("QueueUrl"), token))
-        if token:
-            line.key = f"{token} {given.get('QueueUrl') or given.get('TopicArn')}"
-            world.note(f"It assumes that {name} drops a duplicate with the same token, however late it comes.")
+        if not (entries or reads or operation in _PARTS):
+            _record(world, line, given, fields, token)
     return reply
+
+
+def _subject(service: str, operation: str) -> str:
+    if service in {"ses", "sesv2"} and operation.startswith("Send"):
+        return MAIL
+    return service if service in {"s3", "dynamodb"} else f"{service}.{operation}"
+
+
+def _target(given: dict[str, Any]) -> str:
+    """Return the bucket or the table that a call names, with its key."""
+    return "/".join(str(given[key]) for key in ("Bucket", "TableName", "Key") if key in given)
+
+
+def _record(world: World, line: Line, given: dict[str, Any], fields: Fields, token: str | None) -> None:
+    """Record a write that changes no object or item, such as a message."""
+    name = line.name
+    operation = name.rpartition(".")[2]
+    queue = given.get("QueueUrl")
+    if operation in _REPEATABLE:
+        target = _target(given)
+        resource = (name, target, given.get("QueueName"), given.get("Name"))
+        world.record(line, Effect(name, target, fields), resource, replaces=True)
+    elif operation == "SendMessageBatch":
+        for message in given["Entries"]:
+            key = message.get("MessageDeduplicationId")
+            message_fields = _fields({**message, "Id": ""})  # that id only numbers the batch's messages
+            _check(world, line, queue, key, message_fields)
+            world.record(line, Effect(name, "", message_fields), key and (queue, key))
+    else:
+        _check(world, line, (name, queue, given.get("TopicArn")), token, fields)
+        world.record(line, Effect(line.subject, "", fields), token and (name, queue, token))
+
+    if token:
+        line.key = f"{token} {queue or given.get('TopicArn')}"
+        world.note(f"It assumes that {name} drops a duplicate with the same token, however late it comes.")
 
 
 def _is_safe(client: Any) -> bool:
@@ -109,19 +121,24 @@ def _host(client: Any) -> str:
 def _check(world: World, line: Line, receiver: object, token: str | None, fields: Fields) -> None:
     """Mark the run as unsafe if one attempt sends two different messages with the same token."""
     if token and world.auto and (attempt := owner.get()) is not None:
-        words = f"{call_words(line.name, (), fields)[:150]} at {line.where}"
+        words = f"{call_words(line.name, (), fields)[:_LONGEST_WORDS]} at {line.where}"
         world.condemn(world.once("keys", FirstUses).conflict((receiver, attempt), token, fields, words))
 
 
-def _fields(given: dict[str, Any], *, is_mail: bool = False) -> Fields:
-    fields = flat(
-        {key: parsed(one) if isinstance(one, str) else one for key, one in given.items() if key not in _TOKENS}
+def _fields(given: dict[str, Any]) -> Fields:
+    """Return a call's parameters without its token, as an effect's fields. JSON in a text is taken apart."""
+    parameters = {name: value for name, value in given.items() if name not in _TOKENS}
+    return flat(
+        {name: parsed(value) if isinstance(value, str) else value for name, value in parameters.items()}
     )
-    if is_mail:
-        to = [str(value) for key, value in fields.items() if key.startswith("Destination")]
-        subjects = [value for key, value in fields.items() if "Subject" in key or "Template" in key]
-        return {"to": ", ".join(to), "subject": next(iter(subjects), ""), **fields}
-    return fields
+
+
+def _mail_fields(given: dict[str, Any]) -> Fields:
+    """Like `_fields`, with the "to" and the "subject" by which the comparison knows a mail's duplicate."""
+    fields = _fields(given)
+    recipients = [str(value) for name, value in fields.items() if name.startswith("Destination")]
+    subjects = [value for name, value in fields.items() if "Subject" in name or "Template" in name]
+    return {"to": ", ".join(recipients), "subject": subjects[0] if subjects else "", **fields}
 
 
 def _entries(client: Any, operation: str, given: dict[str, Any]) -> Iterator[Entry]:
@@ -129,16 +146,23 @@ def _entries(client: Any, operation: str, given: dict[str, Any]) -> Iterator[Ent
     if operation in _OBJECT_WRITES and "Bucket" in given:
         yield _object(client, given["Bucket"], given["Key"])
     elif operation == "DeleteObjects":
-        yield from (_object(client, given["Bucket"], one["Key"]) for one in given["Delete"]["Objects"])
+        for deleted in given["Delete"]["Objects"]:
+            yield _object(client, given["Bucket"], deleted["Key"])
     elif operation in {"PutItem", "UpdateItem", "DeleteItem"}:
         yield _item(client, given["TableName"], given)
     elif operation == "TransactWriteItems":
-        yield from (
-            _item(client, one["TableName"], one) for item in given["TransactItems"] for one in item.values()
-        )
+        for request in _requests(given["TransactItems"]):
+            yield _item(client, request["TableName"], request)
     elif operation == "BatchWriteItem":
-        for table, requests in given["RequestItems"].items():
-            yield from (_item(client, table, one) for request in requests for one in request.values())
+        for table, wrapped in given["RequestItems"].items():
+            for request in _requests(wrapped):
+                yield _item(client, table, request)
+
+
+def _requests(wrapped: list[dict[str, Any]]) -> Iterator[dict[str, Any]]:
+    """Yield the requests of a DynamoDB batch, where each is wrapped as in {"Put": request}."""
+    for wrapper in wrapped:
+        yield from wrapper.values()
 
 
 def _object(client: Any, bucket: str, key: str) -> Entry:
@@ -147,21 +171,20 @@ def _object(client: Any, bucket: str, key: str) -> Entry:
     def get() -> dict[str, Any] | None:
         with suppress(ClientError):
             found = client.get_object(**address)
-            return {
-                "Body": found["Body"].read(),
-                **{name: found[name] for name in _OBJECT_DETAILS if name in found},
-            }
+            details = {name: found[name] for name in _OBJECT_DETAILS if name in found}
+            return {"Body": found["Body"].read(), **details}
         return None
 
-    def save() -> Callable[[], None]:
-        return _undo(
-            client,
-            partial(client.put_object, **address, **old)
-            if (old := get())
-            else partial(client.delete_object, **address),
-        )
+    def read() -> list[Fields]:
+        stored = get()
+        return content(stored["Body"]) if stored else []
 
-    return Entry("s3", f"{bucket}/{key}", "s3", lambda: content(now["Body"]) if (now := get()) else [], save)
+    def save() -> Callable[[], None]:
+        if stored := get():
+            return _undo(client, partial(client.put_object, **address, **stored))
+        return _undo(client, partial(client.delete_object, **address))
+
+    return Entry("s3", f"{bucket}/{key}", "s3", read, save)
 
 
 def _item(client: Any, table: str, request: dict[str, Any]) -> Entry:
@@ -173,16 +196,20 @@ def _item(client: Any, table: str, request: dict[str, Any]) -> Entry:
         return client.get_item(TableName=table, Key=key, ConsistentRead=True).get("Item")
 
     def read() -> list[Fields]:
-        fields = flat(item) if (item := get()) else {}
+        if not (item := get()):
+            return []
+        # DynamoDB gives a number as text, as in {"N": "17"}.
         return [
-            {name: parsed(str(one)) if name.endswith(".N") else one for name, one in fields.items()}
-        ] * bool(fields)
+            {name: parsed(str(value)) if name.endswith(".N") else value for name, value in flat(item).items()}
+        ]
 
     def save() -> Callable[[], None]:
-        put, delete = partial(client.put_item, TableName=table), partial(client.delete_item, TableName=table)
-        return _undo(client, partial(put, Item=old) if (old := get()) else partial(delete, Key=key))
+        if item := get():
+            return _undo(client, partial(client.put_item, TableName=table, Item=item))
+        return _undo(client, partial(client.delete_item, TableName=table, Key=key))
 
-    return Entry("dynamodb", "/".join([table, *map(str, flat(key).values())]), "dynamodb", read, save)
+    label = "/".join([table, *map(str, flat(key).values())])
+    return Entry("dynamodb", label, "dynamodb", read, save)
 
 
 def _undo(client: Any, restore: Callable[[], object]) -> Callable[[], None]:

@@ -33,11 +33,15 @@ from jobqueue.testing.workers.error_handling import line_of
 
 _ERRORS = OperationalError, OperationalError
 _REQUEUE_SECONDS = 1  # at once, no lock would ever expire
+_HOOK_FAILED = "hook failed"  # a state of our own: a worker only logs the error of a hook, such as `on_success`
 _ON_ERROR = ("on_retry", "on_failure")
 _TASK_HOOKS = ("before_start", "on_success", *_ON_ERROR, "after_return")
 
 _delivering: ContextVar["_Message | None"] = ContextVar("delivering", default=None)
+"""The message whose task is running."""
+
 _collected: ContextVar[list[Job] | None] = ContextVar("collected", default=None)
+"""While `trial.run` starts a chain or a group: the jobs that Celery sends for it."""
 
 
 def install(hooks: Hooks) -> None:
@@ -57,7 +61,13 @@ def install(hooks: Hooks) -> None:
 
 @dataclass
 class _Message:
-    """A task with its arguments and options, through all its deliveries."""
+    """A task with its arguments and options, through all its deliveries.
+
+    Attributes:
+        retry: the message that the task has sent in this delivery to retry itself.
+        wants_retry: whether it has called `retry` in this delivery. Without `retry`, its retries are used up.
+        deliveries: the attempts that have got this message.
+    """
 
     world: World
     task: Any
@@ -84,41 +94,51 @@ class _Message:
 
     def _deliver(self) -> object:
         """Run the task once, as a Celery worker would. It's delivered again only after a retry or a requeue."""
-        task, world, this = self.task, self.world, replace(self, retry=None)
         self.deliveries.append(owner.get())
-        lacking = [name for name in ("acks_late", "reject_on_worker_lost") if not getattr(task, name)]
-        if lacking and CRASH in faults_of(world.delivery.story.plan):
-            world.note(
-                f"It assumes that {task.name} is delivered again after a crash, but the task doesn't set "
+        self._note_settings()
+        this_delivery = replace(self, retry=None)  # a copy: a zombie's delivery can be running too
+        _delivering.set(this_delivery)
+        state, value = self._trace()
+
+        if (retry := this_delivery.retry) is not None and state != _HOOK_FAILED:
+            if self.deliveries[-1] is owner.get():  # a zombie's retry is refused
+                self.args = retry.args
+                self.kwargs = retry.kwargs
+                self.options = retry.options
+            reason = None if state == states.SUCCESS else getattr(value, "exc", None)
+            raise sub_tasks.Retry(retry._delay_seconds(), reason)  # noqa: SLF001
+        if state == states.REJECTED and value.requeue:
+            raise sub_tasks.Retry(_REQUEUE_SECONDS, value)
+        if state in {states.FAILURE, states.REJECTED, states.RETRY}:
+            used_up = this_delivery.options.get("retries", 0) if this_delivery.wants_retry else 0
+            sub_tasks.give_up(self.world, "Celery", self.task.name, value, retries=used_up)
+        return value if state == states.SUCCESS else None
+
+    def _note_settings(self) -> None:
+        """In a run with a crash, note if the task's settings would lose it instead of delivering it again."""
+        lacking = [name for name in ("acks_late", "reject_on_worker_lost") if not getattr(self.task, name)]
+        if lacking and CRASH in faults_of(self.world.delivery.story.plan):
+            self.world.note(
+                f"It assumes that {self.task.name} is delivered again after a crash, but the task doesn't set "
                 f'{" or ".join(lacking)}. See "My job vanished" in the manual\'s other-queues.md.'
             )
-        _delivering.set(this)
+
+    def _trace(self) -> tuple[str, Any]:
+        """Run the task through Celery's tracer. Return its state, with its result or else its error."""
         args, kwargs = self._arguments()
         # "Eager" only keeps the tracer from storing results. The task's own request says that it isn't.
-        trace = tracing.build_tracer(task.name, task, app=task.app, eager=True)
-        error: Any
+        trace = tracing.build_tracer(self.task.name, self.task, app=self.task.app, eager=True)
         try:
             result, info, *_ = trace(self.options["task_id"], args, kwargs, self._request())
-            state, error = (info.state, info.retval) if info else (states.SUCCESS, None)
         except Reject as reject:
-            result, state, error = None, states.REJECTED, reject
-        except Exception as failure:
-            is_next_task = isinstance(failure, OperationalError) and any(
-                map(self.options.get, ("chain", "link"))
-            )
-            if world.delivery.story.plan and not is_next_task:
-                return None  # a worker only logs the error of a hook, such as `on_success`
-            result, state, error = None, states.FAILURE, failure
-        if this.retry is not None:
-            if self.deliveries[-1] is owner.get():  # a zombie's retry is refused
-                self.args, self.kwargs, self.options = this.retry.args, this.retry.kwargs, this.retry.options
-            raise sub_tasks.Retry(this.retry._delay_seconds(), getattr(error, "exc", None))  # noqa: SLF001
-        if state == states.REJECTED and error.requeue:
-            raise sub_tasks.Retry(_REQUEUE_SECONDS, error)
-        if state in {states.FAILURE, states.REJECTED, states.RETRY}:
-            used_up = this.options.get("retries", 0) * this.wants_retry
-            sub_tasks.give_up(world, "Celery", task.name, error, retries=used_up)
-        return result if state == states.SUCCESS else None
+            return states.REJECTED, reject
+        except Exception as error:
+            has_next_task = self.options.get("chain") or self.options.get("link")
+            next_task_not_sent = has_next_task and isinstance(error, OperationalError)
+            if self.world.delivery.story.plan and not next_task_not_sent:
+                return _HOOK_FAILED, error
+            return states.FAILURE, error
+        return (info.state, info.retval) if info else (states.SUCCESS, result)
 
     def _arguments(self) -> tuple[Any, Any]:
         """Return the arguments. With `auto` they are a fresh copy, as a broker would deliver."""
@@ -130,12 +150,13 @@ class _Message:
         return args, kwargs
 
     def _request(self) -> dict[str, Any]:
+        """Return what the task sees as `self.request`."""
         options = self.options
-        links = {name: options.get(key) for name, key in (("callbacks", "link"), ("errbacks", "link_error"))}
         return {
             **{key: options.get(key) for key in ("root_id", "parent_id", "headers", "group_index")},
             "chain": list(options.get("chain") or ()),  # a copy: some versions take the next task out of it
-            **{name: [one] if isinstance(one, dict) else one for name, one in links.items()},
+            "callbacks": _as_list(options.get("link")),
+            "errbacks": _as_list(options.get("link_error")),
             "id": options["task_id"],
             "task": self.task.name,
             "group": options.get("group_id"),
@@ -147,11 +168,18 @@ class _Message:
     def _delay_seconds(self) -> float:
         if countdown := self.options.get("countdown"):
             return float(countdown)
-        if not hasattr(eta := self.options.get("eta"), "timestamp"):
+        eta: Any = self.options.get("eta")
+        if not hasattr(eta, "timestamp"):
             return 0
-        # With `auto`, the job has read the story's clock, and Celery reads the real one.
-        ahead = self.world.auto * self.world.delivery.now() / 1000
-        return float(max(0, round(eta.timestamp() - self.task.app.now().timestamp() - ahead)))  # type: ignore[union-attr]
+        seconds = eta.timestamp() - self.task.app.now().timestamp()
+        if self.world.auto:  # the job has read the story's clock, and Celery reads the real one
+            seconds -= self.world.delivery.now() / 1000
+        return float(max(0, round(seconds)))
+
+
+def _as_list(links: Any) -> Any:
+    """Put a single signature, which is a dict, into a list. A list or None stays as it is."""
+    return [links] if isinstance(links, dict) else links
 
 
 def _jobs_of(world: World, signature: Any, number: int) -> list[Job] | None:
@@ -172,7 +200,10 @@ def _jobs_of(world: World, signature: Any, number: int) -> list[Job] | None:
     if not signature.subtask_type:
         options = {"task_id": f"task-{number}", **options}
         return [_Message(world, signature.type, signature.args, signature.kwargs, options).job()]
-    token = _collected.set(jobs := list[Job]())
+
+    # A chain or a group: let Celery work out which messages come first.
+    jobs: list[Job] = []
+    token = _collected.set(jobs)
     try:
         signature.clone().apply_async()
     finally:
@@ -181,8 +212,8 @@ def _jobs_of(world: World, signature: Any, number: int) -> list[Job] | None:
 
 
 def _retry(_world: World, real: Callable[..., Any], *args: Any, **kwargs: Any) -> Any:
-    if this := _delivering.get():
-        this.wants_retry = True
+    if message := _delivering.get():
+        message.wants_retry = True
     return real(*args, **kwargs)
 
 
@@ -198,7 +229,8 @@ def _build_tracer(
 
 def _task_hook(name: str, world: World, real: Callable[..., Any], task: Any, *args: Any, **kwargs: Any) -> Any:
     """Run a task hook such as `on_success`; warn or fail the run if it raises without an injected error."""
-    story, attempt = world.delivery.story, owner.get()
+    story = world.delivery.story
+    attempt = owner.get()
     start = len(story.lines)
     try:
         return real(task, *args, **kwargs)
@@ -206,6 +238,7 @@ def _task_hook(name: str, world: World, real: Callable[..., Any], task: Any, *ar
         is_our_doing = any(line.fault in {ERROR, LOST_REPLY} for line in story.lines[start:])
         if attempt is None or is_our_doing or isinstance(error, TaskPredicate):
             raise
+
         words = f"The hook {name} of {task.name} raises {error_text(error)}, at {line_of(error)}."
         broken = world.shared("hooks that always raise", set[object])
         if not story.plan:
@@ -213,6 +246,7 @@ def _task_hook(name: str, world: World, real: Callable[..., Any], task: Any, *ar
         if world.auto and name in _ON_ERROR and world.delivery.has_lease(attempt):
             world.condemn(f"{words} So the task's error handling never finishes.")
         world.warn(f"{words} Mend it, or replace what it uses with a fake.", about=f"{task.name}.{name}")
+        # Without `auto`, the task goes on regardless. But a `before_start` that usually works can stop it.
         if world.auto or (name == "before_start" and (task.name, name) not in broken):
             raise
         return None
@@ -228,13 +262,13 @@ def _apply_async(
     **options: Any,
 ) -> Any:
     """Stand in for `apply_async`: capture a task's own retry, which `_deliver` then schedules."""
-    this = _delivering.get()
+    message = _delivering.get()
     if (
-        this
-        and options.get("task_id") == this.options["task_id"]
-        and options.get("retries", 0) > this.options.get("retries", 0)
+        message
+        and options.get("task_id") == message.options["task_id"]
+        and options.get("retries", 0) > message.options.get("retries", 0)
     ):
-        this.retry = _Message(world, task, args or (), kwargs or {}, options)
+        message.retry = _Message(world, task, args or (), kwargs or {}, options)
         return task.AsyncResult(options["task_id"])
     if not world.auto and current.get() is not None and task.app.conf.task_always_eager:
         world.unwatched(f"runs {task.name} eagerly")
@@ -242,12 +276,16 @@ def _apply_async(
 
 
 def _send_task(world: World, real: Callable[..., Any], app: Any, name: str, *given: Any, **named: Any) -> Any:
+    """Stand in for `send_task`, through which every message goes: with `auto`, give it to the run's queue."""
     options = dict(zip(("args", "kwargs", "countdown", "eta", "task_id"), given, strict=False)) | named
-    args, kwargs = options.pop("args", None), options.pop("kwargs", None)
-    words, collected = sub_tasks.words_of(name.rpartition(".")[2], args, kwargs), _collected.get()
+    args = options.pop("args", None)
+    kwargs = options.pop("kwargs", None)
+    words = sub_tasks.words_of(name.rpartition(".")[2], args, kwargs)
+    collected = _collected.get()
     if not world.auto or (owner.get() is None and collected is None):
         with world.step(f"submit {name}", words, _ERRORS):
             return real(app, name, *given, **named)
+
     if options.get("chord"):
         _refuse_chord(world)
     options["task_id"] = options.get("task_id") or uuid()

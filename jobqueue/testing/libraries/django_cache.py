@@ -24,21 +24,27 @@ def install(hooks: Hooks) -> None:
 
 
 def _call(method: str, world: World, real: Callable[..., Any], cache: Any, *args: Any, **kwargs: Any) -> Any:
-    values, timeouts = cache._cache, cache._expire_info  # noqa: SLF001 - a cache can't list its keys
+    """Stand in for one of the cache's methods."""
+    values = cache._cache  # noqa: SLF001 - a cache can't list its keys
+    timeouts = cache._expire_info  # noqa: SLF001
     if world.auto:  # even a read drops a key that has expired
         world.remember(id(values), partial(_save, values, timeouts))
-    name, reads = f"{CACHE}.{method}", method in _READS
-    words = call_words(name, args[:1], {key: kwargs[key] for key in kwargs.keys() & {"key"}})
-    faults, tags = (CRASH, ERROR, ZOMBIE) if reads else FAULTS, ["read"] * reads
-    with world.step(name, words, (None, None), subject=CACHE, tags=tags, faults=faults) as line:
-        given = kwargs.get("key", args[0] if args else None)
-        keys = (
-            list(values)
-            if method == "clear"
-            else []
-            if reads
-            else [cache.make_key(given, kwargs.get("version"))]
-        )
+
+    name = f"{CACHE}.{method}"
+    words = call_words(name, args[:1], {"key": kwargs["key"]} if "key" in kwargs else {})
+    reads = method in _READS
+    faults = (CRASH, ERROR, ZOMBIE) if reads else FAULTS
+    with world.step(
+        name, words, (None, None), subject=CACHE, tags=["read"] if reads else [], faults=faults
+    ) as line:
+        if reads:
+            keys = []
+        elif method == "clear":
+            keys = list(values)
+        else:
+            given = kwargs.get("key", args[0] if args else None)
+            keys = [cache.make_key(given, kwargs.get("version"))]
+
         with world.changing(line, [_entry(values, timeouts, key) for key in keys]):
             result = real(cache, *args, **kwargs)
         line.outcome = returned(result)
@@ -51,11 +57,15 @@ def _entry(values: dict[str, bytes], timeouts: dict[str, float | None], key: str
     def read() -> list[Fields]:
         return [flat(pickle.loads(values[key]), "value")] if key in values else []  # noqa: S301 - the test's own
 
+    def save() -> Callable[[], None]:
+        return lambda: None  # `_save` restores the whole cache
+
     label = key.split(":", 2)[-1]  # without the prefix and the version
-    return Entry(CACHE, label, id(values), read, lambda: lambda: None, lambda: timeouts.get(key) is not None)
+    return Entry(CACHE, label, id(values), read, save, expires=lambda: timeouts.get(key) is not None)
 
 
 def _save(*tables: dict[str, Any]) -> Callable[[], None]:
+    """Return a function that gives these dicts their present items again."""
     copies = [dict(table) for table in tables]
 
     def restore() -> None:

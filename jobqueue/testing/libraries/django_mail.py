@@ -24,34 +24,53 @@ def install(hooks: Hooks) -> None:
 
     hooks.wrap(BaseEmailBackend, "__init__", create)
     backends = [BaseEmailBackend]
-    for backend in backends:
+    for backend in backends:  # the list grows meanwhile
         hooks.wrap(backend, "send_messages", _send)
         backends += backend.__subclasses__()
 
 
 def _send(world: World, real: Callable[..., Any], backend: Any, email_messages: Any) -> int:
+    """Stand in for a backend's `send_messages`: send one message at a time, and return how many were sent."""
     if world.auto and (outbox := getattr(mail, "outbox", None)) is not None:
-        world.remember(MAIL, lambda: partial(outbox.__setitem__, slice(None), list(outbox)))
+        world.remember(MAIL, partial(_save, outbox))
+
     sent = 0
     for message in email_messages:
-        to, subject = ", ".join(map(str, message.recipients())), str(message.subject)
+        to = ", ".join(map(str, message.recipients()))
+        subject = str(message.subject)
+        words = f"mail {subject!r} to {to}"
         try:
-            with world.step(
-                MAIL, f"mail {subject!r} to {to}", _ERRORS, subject=MAIL, host=getattr(backend, "host", "")
-            ) as line:
+            with world.step(MAIL, words, _ERRORS, subject=MAIL, host=getattr(backend, "host", "")) as line:
                 if real(backend, [message]) != 0:
                     sent += 1
-                    world.record(
-                        line, Effect(MAIL, "", flat({"to": to, "subject": subject, **_parts(message)}))
-                    )
+                    fields = flat({"to": to, "subject": subject, **_contents(message)})
+                    world.record(line, Effect(MAIL, "", fields))
         except smtplib.SMTPException:
-            if not any(vars(backend).get(name) for name in ("fail_silently", "_fail_silently")):  # Django 6.1's
+            # The second name is Django 6.1's.
+            if not (vars(backend).get("fail_silently") or vars(backend).get("_fail_silently")):
                 raise
     return sent
 
 
-def _parts(message: Any) -> dict[str, str]:
+def _save(outbox: list[Any]) -> Callable[[], None]:
+    """Return a function that gives the outbox its present messages again."""
+    messages = list(outbox)
+
+    def restore() -> None:
+        outbox[:] = messages
+
+    return restore
+
+
+def _contents(message: Any) -> dict[str, str]:
     """Return a mail's body, with its HTML, and the names of its attachments."""
     texts = [message.body, *(content for content, _ in getattr(message, "alternatives", ()))]
-    names = [str(one[0] if isinstance(one, tuple) else one.get_filename()) for one in message.attachments]
-    return {"body": "\n".join(map(str, texts)), **({"attachments": ", ".join(names)} if names else {})}
+    contents = {"body": "\n".join(map(str, texts))}
+    if message.attachments:
+        contents["attachments"] = ", ".join(map(_file_name, message.attachments))
+    return contents
+
+
+def _file_name(attachment: Any) -> str:
+    """Return the name of an attachment, which is a tuple that starts with the name, or a MIME part."""
+    return str(attachment[0] if isinstance(attachment, tuple) else attachment.get_filename())

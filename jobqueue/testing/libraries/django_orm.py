@@ -1,4 +1,7 @@
-"""Django's ORM: statements and commits are steps, and each worker has connections of its own."""
+"""Django's ORM: statements and commits are steps, and each worker has connections of its own.
+
+A `wrapper` is Django's `DatabaseWrapper`, known as `django.db.connection`. Its `connection` is the driver's.
+"""
 
 import inspect
 from collections.abc import Callable
@@ -13,9 +16,10 @@ from django.db.backends.utils import CursorWrapper
 from django.db.models.sql.compiler import SQLCompiler
 
 from jobqueue.testing import guesses
+from jobqueue.testing.databases.database import Database
 from jobqueue.testing.databases.locks import POSTGRES, SQLITE
 from jobqueue.testing.databases.sql import parsed
-from jobqueue.testing.databases.statements import CONTROL, Database, Link
+from jobqueue.testing.databases.statements import CONTROL, Link
 from jobqueue.testing.databases.tables import Tables
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.world import World, muted
@@ -44,10 +48,10 @@ def install(hooks: Hooks) -> None:
 
 def _find_transactions(world: World) -> None:
     """Record the databases on which the test has a transaction open, since jobs must not use those."""
-    mine = connections.all(initialized_only=True) if settings.configured else []
+    wrappers = connections.all(initialized_only=True) if settings.configured else []
     aliases = world.once("in a transaction", set[str])
     aliases.clear()
-    aliases.update(wrapper.alias for wrapper in mine if wrapper.in_atomic_block)
+    aliases.update(wrapper.alias for wrapper in wrappers if wrapper.in_atomic_block)
 
 
 def _is_shut_out(world: World, wrapper: Any) -> bool:
@@ -56,6 +60,7 @@ def _is_shut_out(world: World, wrapper: Any) -> bool:
 
 
 def _connect(world: World, real: Callable[..., Any], wrapper: Any) -> None:
+    """Stand in for `connect`: give a worker an idle connection if there is one, and release it at the end."""
     attempt = owner.get()
     if world.auto and _is_shut_out(world, wrapper):
         world.refuse(CrashTestError(_TRANSACTIONAL))
@@ -75,8 +80,12 @@ def _idle(world: World, wrapper: Any) -> list[Any]:
 
     def new() -> list[Any]:
         idle: list[Any] = []
-        world.findings.cleanup.callback(lambda: [connection.close() for connection in idle])
+        world.findings.cleanup.callback(close_all, idle)
         return idle
+
+    def close_all(idle: list[Any]) -> None:
+        for connection in idle:
+            connection.close()
 
     return world.shared(("idle", wrapper.alias), new)
 
@@ -102,60 +111,62 @@ def _release(world: World, wrapper: Any) -> None:
 
 def _link(world: World, wrapper: Any) -> Link:
     def new() -> Link:
-        connection = wrapper.connection
         return Link(
             world,
             "django",
             _database(wrapper),
-            connection,
-            connection,
-            lambda: not wrapper.autocommit,
-            OperationalError,
+            connection=wrapper.connection,
+            driver=wrapper.connection,
+            in_transaction=lambda: not wrapper.autocommit,
+            error=OperationalError,
         )
 
     return world.once((wrapper, wrapper.connection), new)
 
 
 def _database(wrapper: Any) -> Database:
-    options, problem = wrapper.settings_dict, ""
-    name = str(options["NAME"])
-    if name == ":memory:":
-        problem = (
-            'each worker would get an empty ":memory:" database. Use a file whose name starts with "test_".'
-        )
-    elif not (guesses.is_named_test(name) or name == str(options["TEST"].get("NAME")) or "mode=memory" in name):
-        problem = (
-            f"the database {name!r} isn't a test's, and each story would write to it. Let pytest-django or "
-            'Django\'s test runner create one, or use a scratch database whose name starts with "test_".'
-        )
-
     def open_tables(kind: type[Tables]) -> tuple[Tables, Callable[[], object]]:
         parameters = wrapper.get_connection_params()
-        # SQLite needs Django's SQL functions. On PostgreSQL, Django's way could take a pool's connection.
-        connect = partial(wrapper.Database.connect, **parameters)
-        tables = kind(partial(wrapper.get_new_connection, parameters) if wrapper.vendor == SQLITE else connect)
+        if wrapper.vendor == SQLITE:  # it needs Django's SQL functions
+            tables = kind(partial(wrapper.get_new_connection, parameters))
+        else:  # Django's way could take a pool's connection
+            tables = kind(partial(wrapper.Database.connect, **parameters))
         return tables, tables.close
 
-    return Database(
-        wrapper.vendor, (wrapper.vendor, options["HOST"], options["PORT"], name), problem, open_tables
+    options = wrapper.settings_dict
+    address = (wrapper.vendor, options["HOST"], options["PORT"], str(options["NAME"]))
+    return Database(wrapper.vendor, address, _scratch_problem(options), open_tables)
+
+
+def _scratch_problem(options: dict[str, Any]) -> str:
+    """Return a message if runs must not write to the database with these settings; "" if it's a test's."""
+    name = str(options["NAME"])
+    if name == ":memory:":
+        return 'each worker would get an empty ":memory:" database. Use a file whose name starts with "test_".'
+    if guesses.is_named_test(name) or name == str(options["TEST"].get("NAME")) or "mode=memory" in name:
+        return ""
+    return (
+        f"the database {name!r} isn't a test's, and each story would write to it. Let pytest-django or "
+        'Django\'s test runner create one, or use a scratch database whose name starts with "test_".'
     )
 
 
 def _execute(world: World, real: Callable[..., Any], cursor: Any, sql: Any, *args: Any, **kwargs: Any) -> Any:
+    """Stand in for a cursor's `execute` and `executemany`."""
     wrapper = cursor.db
     if world.auto and any(getattr(block, "_from_testcase", False) for block in wrapper.atomic_blocks):
         world.refuse(CrashTestError(_TRANSACTIONAL))
     text = sql if isinstance(sql, str) else sql.as_string(wrapper.connection)
-    parameters, locks = (
-        next(iter([*args, *kwargs.values()]), None),
-        vars(wrapper).pop("crash_test_locks", False),
-    )
+    parameters = next(iter([*args, *kwargs.values()]), None)
+    locks = vars(wrapper).pop("crash_test_locks", False)  # from `_run_query`
+
     if not world.auto and _is_shut_out(world, wrapper):
         verb, _, writes = parsed(text)
         if locks or (writes and verb not in CONTROL):
             world.refuse(CrashTestError(_TRANSACTIONAL))
         where = users_line(inspect.currentframe())
         world.warn(f"The job reads the database at {where}, but {_TRANSACTIONAL}", about="transaction")
+
     run = partial(real, cursor, sql, *args, **kwargs)
     try:
         with wrapper.wrap_database_errors:

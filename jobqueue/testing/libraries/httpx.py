@@ -22,19 +22,25 @@ def install(hooks: Hooks) -> None:
 
 def _send(world: World, real: Callable[..., Any], client: Any, request: Any, **options: Any) -> Any:
     with _step(world, client, request) as exchange:
-        response = _unavailable(request) if exchange.gets_503 else real(client, request, **options)
-        for hook in client.event_hooks["response"] if exchange.gets_503 else ():
-            hook(response)
-        exchange.replied([*response.history, response][0].status_code, getattr(response, "_content", None))
+        if exchange.gets_503:
+            response = _unavailable(request)
+            for hook in client.event_hooks["response"]:
+                hook(response)
+        else:
+            response = real(client, request, **options)
+        exchange.replied(response)
     return response
 
 
 async def _send_async(world: World, real: Callable[..., Any], client: Any, request: Any, **options: Any) -> Any:
     with _step(world, client, request) as exchange:
-        response = _unavailable(request) if exchange.gets_503 else await real(client, request, **options)
-        for hook in client.event_hooks["response"] if exchange.gets_503 else ():
-            await hook(response)
-        exchange.replied([*response.history, response][0].status_code, getattr(response, "_content", None))
+        if exchange.gets_503:
+            response = _unavailable(request)
+            for hook in client.event_hooks["response"]:
+                await hook(response)
+        else:
+            response = await real(client, request, **options)
+        exchange.replied(response)
     return response
 
 

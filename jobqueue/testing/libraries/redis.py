@@ -25,8 +25,10 @@ from jobqueue.testing.workers.wording import returned
 REDIS = "redis"
 _ERRORS = redis.ConnectionError, redis.TimeoutError
 _ADDRESS = ("host", "port", "path", "db", "username", "password", "server")
+# These commands change more than the keys that they name.
 _BEYOND_KEYS = {"FLUSHDB", "FLUSHALL", "SWAPDB", "MOVE", "SELECT", "MIGRATE"}
 _LONGEST_KEY = 512
+_LONGEST_SHOWN = 40
 
 
 def install(hooks: Hooks) -> None:
@@ -102,19 +104,25 @@ async def _script_async(
 
 
 def _client_of(script: Any, *args: Any, client: Any = None, **_: Any) -> Any:
+    """Return the client on which to load a script, given the arguments of its call: keys, args and client."""
     client = client or next(iter(args[2:]), None)
-    return script.registered_client if client is None or hasattr(client, "command_stack") else client
+    is_pipeline = hasattr(client, "command_stack")
+    return script.registered_client if client is None or is_pipeline else client
 
 
 def _replied(line: Line, command: Sequence[Any], reply: Any) -> Any:
+    """Record a command's reply, and return it."""
     line.outcome = returned(reply)
-    if command[0] == "SETNX" or (command[0] == "SET" and "NX" in command[3:]):
+    verb = command[0]
+    options = command[3:]  # of a SET, after its key and its value
+    if verb == "SETNX" or (verb == "SET" and "NX" in options):
         line.tags |= {"takes lock" if reply else "finds lock"}
     return reply
 
 
 @contextmanager
 def _step(world: World, client: Any, commands: list[Sequence[Any]]) -> Iterator[Line]:
+    """Make one step of a command or of a pipeline's commands, and record the keys that it changes."""
     verbs = [_text(command[0]).upper() for command in commands]
     server = _server(world, client) if world.auto else None
     if not commands or verbs[0].startswith(("SCRIPT", "SENTINEL")):
@@ -123,20 +131,33 @@ def _step(world: World, client: Any, commands: list[Sequence[Any]]) -> Iterator[
         return
     if owner.get() is not None and (beyond := _BEYOND_KEYS.intersection(verbs)):
         world.unsupported(f"the job sends {min(beyond)} to Redis, which can't be undone,")
-    words = "; ".join(" ".join(_text(part)[:40] for part in command) for command in commands)
-    with world.step(
-        f"redis {' '.join(dict.fromkeys(verbs))}", f"redis {words}", _ERRORS, subject=REDIS
-    ) as line:
-        parts = [part for command in commands for part in command[1:] if isinstance(part, str | bytes | int)]
-        keys = dict.fromkeys(part if isinstance(part, bytes) else str(part).encode() for part in parts)
-        entries = [server.entry(world, key) for key in keys if len(key) <= _LONGEST_KEY] if server else []
+
+    name = f"redis {' '.join(dict.fromkeys(verbs))}"
+    words = f"redis {'; '.join(map(_command_words, commands))}"
+    with world.step(name, words, _ERRORS, subject=REDIS) as line:
+        entries = [server.entry(world, key) for key in _possible_keys(commands)] if server else []
         with world.changing(line, entries):
             yield line
         for verb, command in zip(verbs, commands, strict=True):
             if verb in {"PUBLISH", "SPUBLISH"}:
-                world.record(
-                    line, Effect(REDIS, _text(command[1]), flat(parsed(_text(command[2])), "published"))
-                )
+                channel, message = map(_text, command[1:3])
+                world.record(line, Effect(REDIS, channel, flat(parsed(message), "published")))
+
+
+def _command_words(command: Sequence[Any]) -> str:
+    return " ".join(_text(part)[:_LONGEST_SHOWN] for part in command)
+
+
+def _possible_keys(commands: list[Sequence[Any]]) -> list[bytes]:
+    """Return each argument of the commands that could be a key, once."""
+    keys = []
+    for _verb, *arguments in commands:
+        for argument in arguments:
+            if isinstance(argument, bytes):
+                keys.append(argument)
+            elif isinstance(argument, str | int):
+                keys.append(str(argument).encode())
+    return [key for key in dict.fromkeys(keys) if len(key) <= _LONGEST_KEY]
 
 
 class _Server:
@@ -153,14 +174,22 @@ class _Server:
         self.client: Any = redis.Redis(connection_pool=redis.ConnectionPool(connection_class=kind, **address))
 
     def entry(self, world: World, key: bytes) -> Entry:
-        """Return a key's `Entry`, after reducing a real server's TTL by the simulated time that passed."""
-        read, save = partial(self._read, key), partial(self._save, key)
+        """Return a key's `Entry`. The key is restored when the run ends."""
+        save = partial(self._save, key)
         world.remember((self, text_of(key)), save)
-        seen = world.once(self, dict[bytes, int])
-        passed, seen[key] = world.delivery.now() - seen.get(key, 0), world.delivery.now()
-        if passed and not self._is_fake and (left := self.client.pttl(key)) > 0:
+        if not self._is_fake:  # fakeredis reads the simulated clock by itself
+            self._age(world, key)
+        read = partial(self._read, key)
+        return Entry(REDIS, text_of(key), self, read, save, expires=lambda: self.client.pttl(key) > 0)
+
+    def _age(self, world: World, key: bytes) -> None:
+        """Shorten a key's timeout by the simulated time that has passed since the run last used the key."""
+        last_used = world.once(self, dict[bytes, int])
+        now = world.delivery.now()
+        passed = now - last_used.get(key, 0)
+        last_used[key] = now
+        if passed and (left := self.client.pttl(key)) > 0:
             self.client.pexpire(key, left - passed)  # that deletes it if its time is up
-        return Entry(REDIS, text_of(key), self, read, save, lambda: self.client.pttl(key) > 0)
 
     def _read(self, key: bytes) -> list[Fields]:  # noqa: PLR0911 - one for each type
         client = self.client
@@ -170,20 +199,15 @@ class _Server:
             case "string":
                 return [flat(parsed(client.get(key) or b""), "value")]
             case "hash":
-                return [flat({text_of(name): parsed(value) for name, value in client.hgetall(key).items()})]
+                return [_hash_fields(client.hgetall(key))]
             case "list" | "set" as kind:
                 members = client.lrange(key, 0, -1) if kind == "list" else sorted(client.smembers(key))
                 return [flat(parsed(member), "member") for member in members]
             case "zset":
-                return [
-                    {"member": text_of(one), "score": score}
-                    for one, score in client.zrange(key, 0, -1, withscores=True)
-                ]
+                scores = client.zrange(key, 0, -1, withscores=True)
+                return [{"member": text_of(member), "score": score} for member, score in scores]
             case "stream":
-                return [
-                    flat({text_of(name): parsed(one) for name, one in entry.items()})
-                    for _, entry in client.xrange(key)
-                ]
+                return [_hash_fields(entry) for _id, entry in client.xrange(key)]
         return [flat(client.dump(key), "value")]
 
     def _save(self, key: bytes) -> Callable[[], object]:
@@ -192,7 +216,12 @@ class _Server:
         return partial(self.client.restore, key, max(0, self.client.pttl(key)), dump, replace=True)
 
 
+def _hash_fields(values: dict[bytes, bytes]) -> Fields:
+    return flat({text_of(name): parsed(value) for name, value in values.items()})
+
+
 def _server(world: World, client: Any) -> _Server:
+    """Return our own connection to a client's server; refuse a server on another machine."""
     pool = client.connection_pool
     address = {name: value for name in _ADDRESS if (value := pool.connection_kwargs.get(name)) is not None}
     is_fake = any(kind.__module__.startswith("fakeredis") for kind in pool.connection_class.__mro__)
@@ -220,6 +249,7 @@ def _server(world: World, client: Any) -> _Server:
 
 
 def _text(part: object) -> str:
+    """Return a part of a command as text, whether it's bytes or anything else."""
     with suppress(TypeError):
         return text_of(bytes(memoryview(part)))  # type: ignore[arg-type]
     return str(part)

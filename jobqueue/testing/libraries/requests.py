@@ -32,27 +32,27 @@ def _send(world: World, real: Callable[..., Any], session: Any, request: Any, **
         retries_503=_retries_503(session, request),
     ) as exchange:
         response = _unavailable(request, options) if exchange.gets_503 else real(session, request, **options)
-        # A redirect's target can fail after the effect.
-        exchange.replied([*response.history, response][0].status_code, getattr(response, "_content", None))
+        exchange.replied(response)
     return response
 
 
 def _retries_503(session: Any, request: Any) -> bool:
     """Return whether the session's adapter is configured to retry this request after a 503."""
     # Not `get_adapter`: a mock replaces that, and its own adapter would hide the job's.
-    mounted = (one for start, one in session.adapters.items() if request.url.lower().startswith(start.lower()))
-    retry = getattr(next(mounted, None), "max_retries", None)
-    return hasattr(retry, "is_retry") and bool(retry.is_retry(request.method, HTTPStatus.SERVICE_UNAVAILABLE))  # type: ignore[union-attr]
+    for prefix, adapter in session.adapters.items():
+        if request.url.lower().startswith(prefix.lower()):
+            retry: Any = getattr(adapter, "max_retries", None)
+            return hasattr(retry, "is_retry") and retry.is_retry(request.method, HTTPStatus.SERVICE_UNAVAILABLE)
+    return False
 
 
 def _unavailable(request: Any, options: dict[str, Any]) -> Any:
     """Return a simulated 503 response, after calling the request's response hooks, which can raise."""
-    response, status = requests.Response(), HTTPStatus.SERVICE_UNAVAILABLE
-    response.status_code, response.reason, response.raw = (
-        status.value,
-        status.phrase,
-        io.BytesIO(http.OUTAGE_PAGE),
-    )
-    response.url, response.request = request.url, request
+    response = requests.Response()
+    response.status_code = HTTPStatus.SERVICE_UNAVAILABLE.value
+    response.reason = HTTPStatus.SERVICE_UNAVAILABLE.phrase
+    response.raw = io.BytesIO(http.OUTAGE_PAGE)
+    response.url = request.url
+    response.request = request
     options = {name: value for name, value in options.items() if name != "allow_redirects"}
     return dispatch_hook("response", request.hooks, response, **options)  # type: ignore[no-untyped-call]

@@ -19,6 +19,7 @@ from jobqueue.testing.workers.attempt import owner
 from jobqueue.testing.workers.delivery import POLICY, Job
 
 _ERRORS = redis.ConnectionError, redis.TimeoutError
+# The attributes of a job that has dependencies, callbacks or repeats.
 _NOT_FOLLOWED = ("_dependency_ids", "_success_callback_name", "_failure_callback_name", "repeats_left")
 
 
@@ -75,18 +76,21 @@ class _Current(RqJob):
 
 
 def _perform(world: World, job: Any, saved: dict[str, Any], work: Callable[[], object]) -> object:
-    this: Any = _Current.__new__(_Current)
-    vars(this).update(vars(job), world=world, saved=saved, work=work)
-    this.refresh()
-    return this.perform()
+    """Do `work` through RQ's `perform`, so that `get_current_job()` returns a copy of `job` meanwhile."""
+    current_job: Any = _Current.__new__(_Current)
+    vars(current_job).update(vars(job), world=world, saved=saved, work=work)
+    current_job.refresh()
+    return current_job.perform()
 
 
 def _jobs_of(world: World, job: Any, number: int) -> list[Job] | None:
+    """Convert an RQ job or a plain function to a `Job`; None for anything else."""
     if isinstance(job, RqJob):
         return [_enqueued(world, job)]
     if not callable(job) or isinstance(job, dict):  # a Celery signature is a callable dict
         return None
-    stand_in, saved = RqJob(f"job-{number}", _NoConnection()), {"meta": {}}  # type: ignore[arg-type, var-annotated]
+    stand_in = RqJob(f"job-{number}", _NoConnection())  # type: ignore[arg-type]
+    saved: dict[str, Any] = {"meta": {}}
     return [Job("job", "", lambda *_: _perform(world, stand_in, saved, job))]
 
 
@@ -96,15 +100,18 @@ def _enqueued(world: World, job: Any, delay_millis: int = 0) -> Job:
         world.refuse(
             CrashTestError("RQ's dependencies, callbacks and repeats aren't followed. Test each job alone.")
         )
-    name, data, saved = job.func_name.rpartition(".")[2], job.data, {"meta": copy.deepcopy(job.meta)}
-
+    name = job.func_name.rpartition(".")[2]
+    data = job.data
+    saved = {"meta": copy.deepcopy(job.meta)}
     retries = job.retries_left or 0
+    returned_retries = 0  # how often the job has asked for a retry by returning `Retry`
 
     def work() -> object:
         job.data = data  # so each attempt unpacks its own copy of the arguments
         return job.func(*job.args, **job.kwargs)
 
     def deliver(*_: object) -> object:
+        nonlocal returned_retries
         try:
             result = _perform(world, job, saved, work)
         except Exception as error:
@@ -113,10 +120,14 @@ def _enqueued(world: World, job: Any, delay_millis: int = 0) -> Job:
             seconds = job.get_retry_interval()
             job.retries_left -= 1
             raise sub_tasks.Retry(seconds, error) from error
-        if isinstance(result, rq.Retry) and (times := saved.get("returned", 0)) < result.max:
-            saved["returned"] = times + 1
-            raise sub_tasks.Retry(result.intervals[min(times, len(result.intervals) - 1)], None)
-        if isinstance(result, rq.Retry) and world.delivery.story.plan and world.delivery.has_lease(owner.get()):
+
+        if not isinstance(result, rq.Retry):
+            return result
+        if returned_retries < result.max:
+            seconds = result.intervals[min(returned_retries, len(result.intervals) - 1)]
+            returned_retries += 1
+            raise sub_tasks.Retry(seconds, None)
+        if world.delivery.story.plan and world.delivery.has_lease(owner.get()):
             world.condemn(f"{name} returns Retry again and again, until its retries are used up.")
         return result
 

@@ -34,4 +34,5 @@ def _create(
     *_: Any,
     **__: Any,
 ) -> None:
+    """Stand in for `TransferManager.__init__`, with an executor that starts no threads."""
     real(manager, client, config, osutil, NonThreadedExecutor)

@@ -13,8 +13,9 @@ from sqlalchemy.orm import Session
 from sqlalchemy.pool import SingletonThreadPool, StaticPool
 from sqlalchemy.util import greenlet_spawn
 
+from jobqueue.testing.databases.database import Database, restore_later, scratch_problem
 from jobqueue.testing.databases.locks import SQLITE
-from jobqueue.testing.databases.statements import Database, Link, links, restore_later, scratch_problem
+from jobqueue.testing.databases.statements import Link, links
 from jobqueue.testing.databases.tables import Tables
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.world import World, inside, muted
@@ -35,7 +36,8 @@ def install(hooks: Hooks) -> None:
     hooks.wrap(DefaultDialect, "do_rollback", _rollback, any_thread=True)  # the garbage collector calls it too
     for method in ("do_execute", "do_executemany", "do_execute_no_params"):
         getattr(DefaultDialect, method)  # a version without it is refused
-        event.listen(Engine, method, listener := partial(_execute, method))
+        listener = partial(_execute, method)
+        event.listen(Engine, method, listener)
         hooks.findings.cleanup.callback(event.remove, Engine, method, listener)
     if hooks.auto:
         hooks.before_run.append(_check_committed)
@@ -53,11 +55,9 @@ def _check_committed(world: World) -> None:
 def _check_out(world: World, real: Callable[..., Any], engine: Any) -> Any:
     with muted():
         # An async connection belongs to one event loop, and each attempt has its own.
-        return (
-            _unpooled(engine)
-            if engine.dialect.is_async and world.auto and not _has_one_connection(engine)
-            else real(engine)
-        )
+        if engine.dialect.is_async and world.auto and not _has_one_connection(engine):
+            return _unpooled(engine)
+        return real(engine)
 
 
 def _unpooled(engine: Any) -> Any:
@@ -95,11 +95,13 @@ def _close(connection: Any) -> None:
 
 
 def _by_connection(world: World) -> dict[Any, Link]:
+    """Return this run's links, by their DB-API connections."""
     return world.once("sqlalchemy", dict[Any, Link])
 
 
 def _new_link(world: World, connection: Any) -> Link:
-    engine, raw = connection.engine, connection.connection.dbapi_connection
+    engine = connection.engine
+    raw = connection.connection.dbapi_connection
     driver = engine.dialect.get_driver_connection(raw)
 
     def in_transaction() -> bool:
@@ -108,21 +110,21 @@ def _new_link(world: World, connection: Any) -> Link:
         return not getattr(raw, "autocommit", False)
 
     error = engine.dialect.loaded_dbapi.OperationalError
-    return Link(
-        world, "sqlalchemy", world.once(engine, partial(_database, engine)), raw, driver, in_transaction, error
-    )
+    database = world.once(engine, partial(_database, engine))
+    return Link(world, "sqlalchemy", database, raw, driver, in_transaction, error)
 
 
 def _has_one_connection(engine: Any) -> bool:
     """Return whether the engine is for SQLite in memory, or otherwise can't give each worker a connection."""
+    if isinstance(engine.pool, StaticPool | SingletonThreadPool):
+        return True
     is_in_memory = engine.url.database in {None, "", ":memory:"} or engine.url.query.get("mode") == "memory"
-    return isinstance(engine.pool, StaticPool | SingletonThreadPool) or (
-        engine.dialect.name == SQLITE and is_in_memory
-    )
+    return bool(engine.dialect.name == SQLITE and is_in_memory)
 
 
 def _database(engine: Any) -> Database:
-    url, vendor = engine.url, engine.dialect.name
+    url = engine.url
+    vendor = engine.dialect.name
     name = (url.database or "").removeprefix("file:")
     problem = scratch_problem(SQLITE, "") if _has_one_connection(engine) else scratch_problem(vendor, name)
 
@@ -142,21 +144,28 @@ def _execute(method: str, cursor: Any, sql: str, *rest: Any) -> bool:
 
     Return False if the statement is neither the test's nor a job's. SQLAlchemy then runs it itself.
     """
-    world, context = World.active, rest[-1]
-    if world is None or inside.get() is not None or context is None or not world.is_mine("SQLAlchemy"):
+    *parameters, context = rest  # "do_execute_no_params" has none
+    world = World.active
+    if world is None or inside.get() is not None:
         return False
+    if context is None or not world.is_mine("SQLAlchemy"):
+        return False
+
     connection = context.root_connection
-    link = _by_connection(world).get(raw := connection.connection.dbapi_connection)
+    raw = connection.connection.dbapi_connection
+    link = _by_connection(world).get(raw)
     if link is None or link.attempt is not owner.get():
         if world.auto and owner.get() is not None:
             world.refuse(CrashTestError(_SHARED))
-        link = _by_connection(world)[raw] = _new_link(world, connection)
+        link = _new_link(world, connection)
+        _by_connection(world)[raw] = link
+
     query = getattr(context.compiled, "statement", None)
     locks = getattr(query, "_for_update_arg", None) is not None  # SQLite's SQL leaves it out
     if world.skips_ids and link.attempt:
         sql = restore_later(world, link.database).skipping_ids(sql)
     run = partial(getattr(context.dialect, method), cursor, sql, *rest)
-    link.statement(sql, rest[0] if len(rest) > 1 else (), run, cursor, locks=locks)
+    link.statement(sql, parameters[0] if parameters else (), run, cursor, locks=locks)
     return True
 
 

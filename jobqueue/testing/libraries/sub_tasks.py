@@ -6,14 +6,12 @@ from jobqueue import PermanentError, RetryAfter
 from jobqueue.arguments import error_text
 from jobqueue.testing.databases.statements import early_sub_tasks, links
 from jobqueue.testing.outside.world import World
-from jobqueue.testing.story import NO_RETRY, CrashTestError
+from jobqueue.testing.story import NO_RETRY, SUB_TASK, CrashTestError
 from jobqueue.testing.workers.attempt import Attempt, owner
 from jobqueue.testing.workers.delivery import Job
 from jobqueue.testing.workers.error_handling import line_of, slip_in
 from jobqueue.testing.workers.watching import Raises
 from jobqueue.testing.workers.wording import call_words
-
-SUB_TASK = "sub-task"
 
 
 class Retry(RetryAfter):
@@ -25,17 +23,24 @@ class Retry(RetryAfter):
         self.__cause__ = reason if isinstance(reason, BaseException) else None
 
     def __str__(self) -> str:
-        return f"in {self.millis / 1000:g} s" + (f", after {error_text(self._reason)}" if self._reason else "")
+        delay = f"in {self.millis / 1000:g} s"
+        return f"{delay}, after {error_text(self._reason)}" if self._reason else delay
 
 
 def submit(world: World, job: Job, words: str, errors: tuple[Raises, Raises]) -> None:
     """Submit a job as a step of the job that is running."""
     attempt = owner.get()
-    writing = [link.library for link in links(world) if link.attempt is attempt and link.uncommitted]
-    tags = {SUB_TASK, *writing, *["uncommitted"] * bool(writing)}
+    orms_with_open_writes = [
+        link.library for link in links(world) if link.attempt is attempt and link.uncommitted
+    ]
+    tags = {SUB_TASK}
+    if orms_with_open_writes:
+        tags |= {"uncommitted", *orms_with_open_writes}
+
     with world.step(f"submit {job.name}", words, errors, subject=SUB_TASK, tags=tags) as line:
-        number, line.changed = world.delivery.submit(job), True
-        if attempt is not None and writing:
+        number = world.delivery.submit(job)
+        line.changed = True
+        if attempt is not None and orms_with_open_writes:
             early_sub_tasks(world)[number] = attempt
 
 

@@ -23,6 +23,7 @@ def install(hooks: Hooks) -> None:
 
 
 def _create(world: World, real: Function, pool: Any, *args: Any, **kwargs: Any) -> None:
+    """Stand in for `ThreadPool.__init__`: turn a pool that a job creates into a `_Pool`."""
     if current.get() is None or type(pool) is not ThreadPool:
         real(pool, *args, **kwargs)
     else:
@@ -36,7 +37,8 @@ class _Pool:
     def __init__(
         self, world: World, processes: object = None, initializer: Function | None = None, initargs: Any = ()
     ) -> None:
-        self._world, self._processes = world, processes
+        self._world = world
+        self._processes = processes
         self._set_up = partial(initializer, *initargs) if initializer else lambda: None
 
     def apply_async(
@@ -68,14 +70,14 @@ class _Pool:
 
     def starmap_async(self, func: Function, iterable: Iterable[Any], *args: Any, **named: Any) -> Any:
         named.pop("chunksize", None)  # it's also the first of `args`; the callbacks follow
-        results = [self.apply_async(func, args) for args in iterable]  # one error doesn't stop the others
+        results = [self.apply_async(func, item) for item in iterable]  # one error doesn't stop the others
         return self.apply_async(lambda: [result.get() for result in results], (), None, *args[1:], **named)
 
     def map_async(self, func: Function, iterable: Iterable[Any], *args: Any, **kwargs: Any) -> Any:
         return self.starmap_async(func, zip(iterable), *args, **kwargs)
 
     def imap(self, func: Function, iterable: Iterable[Any], chunksize: object = None) -> Iterator[Any]:  # noqa: ARG002
-        results = [self.apply_async(func, args) for args in zip(iterable)]
+        results = [self.apply_async(func, (item,)) for item in iterable]
         return map(methodcaller("get"), results)  # a generator would end at the first error
 
     imap_unordered = imap

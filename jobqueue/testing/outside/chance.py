@@ -12,6 +12,7 @@ from jobqueue.testing.outside.world import Findings, World, is_plumbing
 from jobqueue.testing.workers.attempt import owner
 from jobqueue.testing.workers.call_sites import users_line
 
+# What these draw isn't the test's data: it's a file's name, an id or a backoff's jitter.
 _NO_DATA = (*files.PLUMBING, "tempfile.", "uuid.", "email.", "celery.", "jobqueue.retry.")
 
 
@@ -26,10 +27,14 @@ def install(hooks: Hooks) -> None:
 
 
 def _draw(world: World, real: Callable[..., Any], *args: Any) -> Any:
-    findings, frame, is_tests = world.findings, inspect.currentframe(), world.is_tests_thread()
-    is_news = not findings.has_random_data if is_tests else owner.get() is not None and not findings.chance
-    if is_news and not is_plumbing(frame, _NO_DATA):
-        findings.chance, findings.has_random_data = f"at {users_line(frame)}", is_tests
+    """Record the first line that draws random data. A line of the test replaces one of a job."""
+    findings = world.findings
+    is_tests_own = world.is_tests_thread()
+    is_first = not findings.has_random_data if is_tests_own else owner.get() is not None and not findings.chance
+    frame = inspect.currentframe()
+    if is_first and not is_plumbing(frame, _NO_DATA):
+        findings.chance = f"at {users_line(frame)}"
+        findings.has_random_data = is_tests_own
     return real(*args)
 
 
@@ -39,10 +44,12 @@ def noticed(findings: Findings) -> Iterator[None]:
     before = random.getstate()
     yield
     if not findings.chance and random.getstate() != before:
-        findings.chance, findings.has_random_data = "from the module random", True
+        findings.chance = "from the module random"
+        findings.has_random_data = True
 
 
 def cause(findings: Findings) -> str:
     """Return a sentence that names random data as a possible cause; "" if none was drawn."""
-    words = f"It draws random data {findings.chance}. Use fixed test data, or set a seed in the test's body."
-    return words * bool(findings.chance)
+    if not findings.chance:
+        return ""
+    return f"It draws random data {findings.chance}. Use fixed test data, or set a seed in the test's body."

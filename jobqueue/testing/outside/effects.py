@@ -7,20 +7,26 @@ import json
 import re
 import zipfile
 import zlib
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from fnmatch import fnmatchcase
+from itertools import product
 from pathlib import PurePath
+from typing import NamedTuple
 
 from jobqueue.testing.workers.wording import shown
 
 Fields = dict[str, object]
 """An effect's values by name. Each is text, a number, a bool or None."""
 
+LABEL = ""
+"""The name under which an effect's label is compared, beside its fields."""
+
 MAIL = "mail"
 TIMEOUT = "timeout"
+"""The field that says that a key expires."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,6 +43,33 @@ class Effect:
     label: str
     fields: Fields
     site: str = ""
+
+    def labelled(self) -> Fields:
+        """Return the fields, with the label as one of them."""
+        return {LABEL: self.label, **self.fields}
+
+
+class Field(NamedTuple):
+    """One field of all effects on a subject, such as a table's column."""
+
+    subject: str
+    name: str
+
+    def __str__(self) -> str:
+        return self.subject if self.name == LABEL else f"{self.subject}.{self.name}"
+
+
+Values = dict[Field, set[object]]
+"""For each field, the values that it has in one run."""
+
+
+def values_by_field(effects: list[Effect]) -> Values:
+    """Return the values of each field. Looking up a field that no effect has gives an empty set."""
+    values: Values = defaultdict(set)
+    for effect in effects:
+        for name, value in effect.labelled().items():
+            values[Field(effect.subject, name)].add(value)
+    return values
 
 
 @dataclass(slots=True)
@@ -78,18 +111,23 @@ class Entry:
     def state(self) -> list[Fields]:
         """Return the key's fields, plus `TIMEOUT` if it expires, since losing a timeout is a change too."""
         parts = self.read()
-        return [{**part, TIMEOUT: True} for part in parts] if parts and self.expires() else parts
+        if parts and self.expires():
+            return [{**part, TIMEOUT: True} for part in parts]
+        return parts
 
 
 def flat(value: object, name: str = "") -> Fields:
     """Flatten a nested value into a dict of scalars, with dotted keys such as "user.tags.0"."""
     if isinstance(value, set | frozenset):
         value = sorted(value, key=shown)
-    if isinstance(value, Mapping | list | tuple) and value:
-        parts = value.items() if isinstance(value, Mapping) else enumerate(value)
-        prefix = f"{name}." if name else ""
-        return {key: one for part, inner in parts for key, one in flat(inner, f"{prefix}{part}").items()}
-    return {name or "value": _scalar(value)}
+    if not isinstance(value, Mapping | list | tuple) or not value:
+        return {name or "value": _scalar(value)}
+
+    prefix = f"{name}." if name else ""
+    fields: Fields = {}
+    for key, item in value.items() if isinstance(value, Mapping) else enumerate(value):
+        fields |= flat(item, f"{prefix}{key}")
+    return fields
 
 
 def _scalar(value: object) -> object:
@@ -132,11 +170,12 @@ def content(data: bytes) -> list[Fields]:
         elif data.startswith(b"PK\x03\x04"):
             with zipfile.ZipFile(io.BytesIO(data)) as archive:
                 members = [{"member": name} for name in archive.namelist()]
+
     value = parsed(data)
-    parts: list[Fields] = (
-        [{"line": line} for line in value.split("\n")] if isinstance(value, str) else [flat(value)]
-    )
-    return members + parts
+    if isinstance(value, str):
+        lines: list[Fields] = [{"line": line} for line in value.split("\n")]
+        return members + lines
+    return [*members, flat(value)]
 
 
 def without(effects: Iterable[Effect], ignore: tuple[str, ...]) -> list[Effect]:
@@ -145,8 +184,9 @@ def without(effects: Iterable[Effect], ignore: tuple[str, ...]) -> list[Effect]:
         return list(effects)
     kept = []
     for effect in effects:
-        subject, label = effect.subject, effect.label
-        if is_named(ignore, subject, f"{subject} {label}", subject + label):
+        subject = effect.subject
+        # A pattern can name a whole store or host, a key as in "redis hits", or a path as in "POST a.test/b".
+        if is_named(ignore, subject, f"{subject} {effect.label}", subject + effect.label):
             continue
         fields = {
             name: value for name, value in effect.fields.items() if not is_named(ignore, f"{subject}.{name}")
@@ -175,4 +215,6 @@ def _without_numbers(label: str) -> str:
 
 def is_named(ignore: tuple[str, ...], *names: str) -> bool:
     """Return whether an `ignore` pattern matches one of the names; "bank" also matches "bank.charge"."""
-    return any(fnmatchcase(name, one) or name.startswith(f"{one}.") for one in ignore for name in names)
+    return any(
+        fnmatchcase(name, pattern) or name.startswith(f"{pattern}.") for pattern, name in product(ignore, names)
+    )

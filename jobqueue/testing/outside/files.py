@@ -17,6 +17,7 @@ import traceback
 import weakref
 from collections.abc import Callable, Iterable
 from contextlib import suppress
+from itertools import product
 from pathlib import Path
 from types import FrameType
 from typing import Any, NamedTuple
@@ -60,8 +61,8 @@ class _Files:
     """The paths that one run changes: it saves their contents, reports the effects, and restores them."""
 
     def __init__(self, world: World) -> None:
-        self._original: dict[Path, _State | None] = {}
-        self._before_job: dict[Path, tuple[_State | None, str]] = {}
+        self._original: dict[Path, _State | None] = {}  # before the test or a job changed it
+        self._before_job: dict[Path, tuple[_State | None, str]] = {}  # with the call site that changed it
         world.readers.append(self._read)
         world.remember(FILE, lambda: self._restore)
 
@@ -74,16 +75,20 @@ class _Files:
                 self._before_job[path] = _state(path), site
 
     def _read(self, outcome: Outcome) -> None:
+        """Add an effect to `outcome` for each file or link that the jobs have changed."""
         for path, (old, site) in self._before_job.items():
-            was, now = old and old.data, (new := _state(path)) and new.data
+            new = _state(path)
             if old is None and new is None:
                 outcome.scratch_sites.add(site)
-            elif now != was:
-                gone: Fields = {"link": str(now)} if now else {"deleted": True}
-                parts = content(now) if isinstance(now, bytes) else [gone]
-                outcome.effects += [Effect(FILE, str(path), part, site=site * (old is None)) for part in parts]
+                continue
+            old_data = old.data if old else None
+            new_data = new.data if new else None
+            if new_data != old_data:
+                created_at = site if old is None else ""
+                outcome.effects += [Effect(FILE, str(path), part, created_at) for part in _parts(new_data)]
 
     def _restore(self) -> None:
+        """Delete what has changed, a folder's contents first. Then put back what was there, a folder first."""
         changed = sorted(path for path, old in self._original.items() if _state(path) != old)
         for path in reversed(changed):
             if path.is_symlink() or path.is_file():
@@ -91,14 +96,30 @@ class _Files:
             elif path.is_dir():
                 with suppress(OSError):  # it holds a file that isn't ours to delete
                     path.rmdir()
+
         for path in changed:
-            if (old := self._original[path]) is None:
-                continue
-            if isinstance(old.data, Path):
-                path.symlink_to(old.data)
-                continue
-            path.mkdir(exist_ok=True) if old.data is None else path.write_bytes(old.data)
-            path.chmod(old.mode)
+            if (old := self._original[path]) is not None:
+                _put_back(path, old)
+
+
+def _parts(data: bytes | Path | None) -> list[Fields]:
+    """Return the fields of the effects that stand for a path's new content."""
+    if isinstance(data, bytes):
+        return content(data)
+    if isinstance(data, Path):
+        return [{"link": str(data)}]
+    return [{"deleted": True}]
+
+
+def _put_back(path: Path, state: _State) -> None:
+    if isinstance(state.data, Path):
+        path.symlink_to(state.data)
+        return
+    if state.data is None:
+        path.mkdir(exist_ok=True)
+    else:
+        path.write_bytes(state.data)
+    path.chmod(state.mode)
 
 
 class _SteppingFile(io.FileIO):
@@ -107,16 +128,19 @@ class _SteppingFile(io.FileIO):
     writes = 0
 
     def __init__(self, *args: Any) -> None:
-        self._opener, self._world = owner.get(), World.active
+        self._opener = owner.get()
+        self._world = World.active
         super().__init__(*args)
 
     def write(self, data: Any, /) -> int:
-        world, attempt = World.active, owner.get()
-        if (attempt is not None and attempt.is_dead) or self._is_leftover():
+        if self._is_dead_workers_write():
             return len(data)  # a dead worker's buffer is lost
         self.writes += 1
-        if world is None or attempt is None or inside.get() is not None or self.writes > _MOST_WRITE_STEPS:
+        world = World.active
+        is_jobs_own = owner.get() is not None and inside.get() is None
+        if world is None or not is_jobs_own or self.writes > _MOST_WRITE_STEPS:
             return super().write(data)
+
         name = Path(os.fsdecode(self.name)).name if isinstance(self.name, str | bytes | Path) else "the file"
         words = f"write {len(data)} bytes to {name}"
         with world.step("write file", words, (OSError, OSError), subject=FILE, faults=_FAULTS) as line:
@@ -124,12 +148,14 @@ class _SteppingFile(io.FileIO):
             return super().write(data)
 
     def truncate(self, size: int | None = None, /) -> int:
-        if ((attempt := owner.get()) is not None and attempt.is_dead) or self._is_leftover():
+        if self._is_dead_workers_write():
             return size or 0  # a dead worker's `with` blocks still unwind, and ZipFile's truncates its file
         return super().truncate(size)
 
-    def _is_leftover(self) -> bool:
-        """Return whether this is a dead worker's file, and a finalizer or a later run writes to it."""
+    def _is_dead_workers_write(self) -> bool:
+        """Return whether a dead worker is writing, or a finalizer or a later run writes to its file."""
+        if (attempt := owner.get()) is not None and attempt.is_dead:
+            return True
         if self._opener is None or not self._opener.is_dead:
             return False
         stack = traceback.walk_stack(inspect.currentframe())
@@ -153,14 +179,17 @@ def install(hooks: Hooks) -> None:
 
 def audit(world: World, event: str, args: tuple[Any, ...]) -> None:
     """Make a step of a file operation that is about to happen, and save what it changes."""
-    if isinstance(args[0], int) or (event == "open" and not args[2] & (os.O_WRONLY | os.O_RDWR | os.O_CREAT)):
+    is_descriptor = isinstance(args[0], int)
+    if is_descriptor or (event == "open" and not open_flags(args) & (os.O_WRONLY | os.O_RDWR | os.O_CREAT)):
         return
     frame = inspect.currentframe()
     if not (owner.get() or world.is_tests_thread()) or is_plumbing(frame, PLUMBING):
         return
     if event != "shutil.rmtree" and is_plumbing(frame, ("shutil.rmtree",)):
         return  # the whole tree was one step
-    given = [Path(os.fsdecode(args[at])) for at in EVENTS[event]]
+
+    given = [Path(os.fsdecode(args[index])) for index in EVENTS[event]]
+    # Only `open` follows a link. The others change the link itself.
     paths = [path.parent.resolve() / path.name for path in given]
     if event == "open":
         paths = [paths[0].resolve()]
@@ -170,11 +199,18 @@ def audit(world: World, event: str, args: tuple[Any, ...]) -> None:
         # Making a folder twice does no harm, and `tempfile` also cleans up whenever the garbage collector runs.
         _save(world, event, paths)
         return
+
     verb = event.rpartition(".")[2]
     words = f"{verb} {' to '.join(path.name for path in paths)}"
     with world.step(f"{verb} file", words, (OSError, OSError), subject=FILE, faults=_FAULTS) as line:
         line.changed = event != "open" or not paths[0].exists()
         _save(world, event, paths)
+
+
+def open_flags(args: tuple[Any, ...]) -> int:
+    """Return the flags, such as `os.O_WRONLY`, from the arguments of the audit event "open"."""
+    _path, _mode, flags = args
+    return int(flags)
 
 
 def is_unwatched(file: io.IOBase, frame: FrameType) -> bool:
@@ -191,8 +227,8 @@ def _save(world: World, event: str, paths: list[Path]) -> None:
     site = _site(inspect.currentframe()) if event == "open" else ""
     with muted():
         if event in {"os.rename", "shutil.rmtree"} and paths[0].is_dir():
-            inner = [path.relative_to(paths[0]) for path in paths[0].rglob("*")]
-            paths = [*paths, *(folder / path for folder in paths for path in inner)]
+            contents = [path.relative_to(paths[0]) for path in paths[0].rglob("*")]
+            paths = [*paths, *(folder / path for folder, path in product(paths, contents))]
         world.once(FILE, lambda: _Files(world)).save(paths, site)
 
 
@@ -210,20 +246,24 @@ def _state(path: Path) -> _State | None:
         mode = path.lstat().st_mode
     except OSError:
         return None
-    data = path.readlink() if stat.S_ISLNK(mode) else path.read_bytes() if stat.S_ISREG(mode) else None
-    return _State(data, stat.S_IMODE(mode))
+    permissions = stat.S_IMODE(mode)
+    if stat.S_ISLNK(mode):
+        return _State(path.readlink(), permissions)
+    if stat.S_ISREG(mode):
+        return _State(path.read_bytes(), permissions)
+    return _State(None, permissions)
 
 
 def _lock(world: World, real: Callable[..., Any], file: object, operation: int) -> Any:
     """Stand in for `fcntl.flock`: while the other worker holds the lock, let that worker run."""
-    attempt, at_once = owner.get(), sys.modules["fcntl"].LOCK_NB
-    while attempt is not None and not operation & at_once:
+    attempt = owner.get()
+    without_waiting = sys.modules["fcntl"].LOCK_NB
+    while attempt is not None and not operation & without_waiting:
         with suppress(BlockingIOError):
-            return real(file, operation | at_once)
+            return real(file, operation | without_waiting)
         if not world.delivery.wait_for_other(attempt):
-            world.delivery.give_up(
-                attempt, f"it waits forever for a lock, at {users_line(inspect.currentframe())}"
-            )
+            where = users_line(inspect.currentframe())
+            world.delivery.give_up(attempt, f"it waits forever for a lock, at {where}")
     return real(file, operation)
 
 
@@ -235,6 +275,8 @@ def _open(_world: World, real: Callable[..., Any], /, *args: Any, **kwargs: Any)
     attempt = owner.get()
     if attempt is None or set(mode).isdisjoint("wax+") or is_plumbing(inspect.currentframe(), PLUMBING):
         return real(*args, **kwargs)
+
+    # The same layers as `open` builds: the raw file, a buffer, and for text an encoder.
     file = given["file"] if isinstance(given["file"], int) else os.fspath(given["file"])
     raw = _SteppingFile(file, mode.replace("t", ""), given["closefd"], given.get("opener"))
     if given["buffering"] == 0:
@@ -250,12 +292,12 @@ def _open(_world: World, real: Callable[..., Any], /, *args: Any, **kwargs: Any)
 
 def _lost_in_a_crash(attempt: Attempt, file: io.IOBase) -> io.IOBase:
     """Return the file, after arranging that its unflushed buffer is discarded if the worker crashes."""
-    alive = weakref.ref(file)
+    reference = weakref.ref(file)
 
     def lose_buffer() -> None:
-        if attempt.is_dead and (left := alive()) is not None:
+        if attempt.is_dead and (still_open := reference()) is not None:
             with suppress(ValueError):  # it's closed
-                left.flush()
+                still_open.flush()  # `_SteppingFile` drops what a dead worker writes
 
     attempt.cleanup.callback(lose_buffer)
     return file

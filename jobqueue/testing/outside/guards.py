@@ -36,6 +36,7 @@ _EVENTS = {
     "sqlite3.connect": "uses a database driver",
 }
 _AUDITED = {*_EVENTS, *files.EVENTS, *sockets.EVENTS}
+# I/O that goes through one of these functions isn't the job's own.
 _PLUMBING = (
     *files.PLUMBING,
     "sqlalchemy.",  # its statements are steps; rolling back and closing needn't be
@@ -79,6 +80,7 @@ def _listen() -> None:
 
 
 def _audit(event: str, args: tuple[Any, ...]) -> None:
+    """Handle one of Python's audit events. Every event in the process comes here, so it must return quickly."""
     if event not in _AUDITED or (world := World.active) is None:
         return
     if event in _EVENTS and inside.get() is None:
@@ -86,37 +88,33 @@ def _audit(event: str, args: tuple[Any, ...]) -> None:
     if event in sockets.EVENTS:
         sockets.keep_local(world, event, args)
     elif event in files.EVENTS and inside.get() is None:
-        if event == "open" and not args[2] & os.O_WRONLY:
+        if event == "open" and not files.open_flags(args) & os.O_WRONLY:
             process.notice_read(world, args[0])
         files.audit(world, event, args)
 
 
 def _start(world: World, real: Callable[..., Any], thread: threading.Thread) -> Any:
-    notice(
-        world, "starts a thread", "Do that work in the job's own thread, or watch the function that starts it."
-    )
+    """Stand in for `Thread.start`."""
+    cure = "Do that work in the job's own thread, or watch the function that starts it."
+    notice(world, "starts a thread", cure)
     if owner.get() is not None:
         sockets.helpers(world).add(thread)
     return real(thread)
 
 
 def _submit(world: World, real: Callable[..., Any], pool: Any, work: Any, /, *args: Any, **kwargs: Any) -> Any:
+    """Stand in for an executor's `submit`: with `auto` run a job's work at once, and otherwise notice it."""
     # `asyncio.to_thread` takes the attempt along, so calls that the test watches by hand are steps there too.
     keeps_attempt = isinstance(work, partial) and isinstance(getattr(work.func, "__self__", None), Context)
     if is_plumbing(inspect.currentframe(), ("asgiref.",)):
-        notice(
-            world,
-            "uses sync_to_async or Django's async ORM",
-            "Those run in another thread: test the sync code.",
-        )
+        cure = "Those run in another thread: test the sync code."
+        notice(world, "uses sync_to_async or Django's async ORM", cure)
     elif world.auto and current.get() is not None:
         return pools.submit(world, pool, partial(work, *args, **kwargs), partial(_set_up, pool))
     elif world.auto or not keeps_attempt:
-        notice(
-            world,
-            "uses a thread pool",
-            "Do that work in the job's own thread, or watch the function around it.",
-        )
+        cure = "Do that work in the job's own thread, or watch the function around it."
+        notice(world, "uses a thread pool", cure)
+
     if world.auto and owner.get() is not None:
         work = partial(_as_helper, sockets.helpers(world), work)
     with muted():
@@ -124,6 +122,7 @@ def _submit(world: World, real: Callable[..., Any], pool: Any, work: Any, /, *ar
 
 
 def _as_helper(helpers: set[threading.Thread], work: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
+    """Do a watched function's work in a pool's thread, and mark that thread as one of the job's."""
     helpers.add(threading.current_thread())
     return work(*args, **kwargs)
 
@@ -143,6 +142,7 @@ def _shut_down(world: World, real: Callable[..., Any], pool: object, wait: bool 
 
 
 def _call_mock(world: World, real: Callable[..., Any], fake: Any, /, *args: Any, **kwargs: Any) -> Any:
+    """Stand in for a `Mock`'s call: refuse a job's call of a mock that the test doesn't watch."""
     if current.get() is not None:
         name = fake._extract_mock_name()  # noqa: SLF001 - a mock has no public name
         if name.rpartition(".")[2] not in guesses.HARMLESS_MOCKS and not is_named(world.findings.ignore, name):

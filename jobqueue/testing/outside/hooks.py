@@ -9,7 +9,7 @@ from contextlib import ExitStack, contextmanager
 from functools import partial, wraps
 from importlib.machinery import ModuleSpec
 from types import ModuleType, SimpleNamespace
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from jobqueue.testing.outside.world import Findings, World, inside, muted
 
@@ -24,6 +24,13 @@ _ONE_SEARCH = threading.RLock()  # the wrappers are global
 _MISSING = object()
 
 
+class _Hook(NamedTuple):
+    """A function of ours that stands in a library's place, and how to put one there again."""
+
+    function: object
+    wrap_again: Callable[[ExitStack], object]
+
+
 class Hooks:
     """The wrappers of one search.
 
@@ -34,12 +41,15 @@ class Hooks:
     """
 
     def __init__(self, findings: Findings) -> None:
-        self.findings, self.auto = findings, findings.auto
+        self.findings = findings
+        self.auto = findings.auto
         self.errors: dict[str, tuple[Raises, Raises]] = {}
         self.adapters: list[Callable[[World, Any, int], list[Job] | None]] = []
         self.before_run: list[Callable[[World], object]] = []
-        self._wrapped: dict[tuple[Any, str], tuple[Callable[[ExitStack], object], object]] = {}
-        self._waiting: dict[str, str] = {}
+        self._wrapped: dict[tuple[Any, str], _Hook] = {}  # by the class or module, and the function's name
+        self._waiting: dict[
+            str, str
+        ] = {}  # the libraries that aren't imported yet, each with its module of ours
 
     @contextmanager
     def installed(self, libraries: Mapping[str, str]) -> Iterator[None]:
@@ -64,10 +74,10 @@ class Hooks:
         """
         if (holder, name) not in self._wrapped:
             wrap = partial(self._wrap, holder, name, wrapper, any_thread=any_thread)
-            self._wrapped[holder, name] = wrap, wrap(self.findings.cleanup)
+            self._wrapped[holder, name] = _Hook(wrap(self.findings.cleanup), wrap)
 
     def replace(self, holder: Any, name: str, value: object, until: ExitStack | None = None) -> None:
-        """Set an attribute of a class or a module until the search ends."""
+        """Set an attribute of a class or a module until `until` closes, or else until the search ends."""
         old = vars(holder).get(name, _MISSING)
         undo = partial(delattr, holder, name) if old is _MISSING else partial(setattr, holder, name, old)
         setattr(holder, name, value)
@@ -76,21 +86,22 @@ class Hooks:
     @contextmanager
     def on_top(self) -> Iterator[None]:
         """During the block, re-wrap hooked functions that the test has since patched, as requests-mock does."""
-        with ExitStack() as run:
-            for (holder, name), (wrap, ours) in list(self._wrapped.items()):
-                if getattr(holder, name) is not ours:
-                    wrap(run)
+        with ExitStack() as block:
+            for (holder, name), hook in list(self._wrapped.items()):
+                if getattr(holder, name) is not hook.function:
+                    hook.wrap_again(block)
             yield
 
     def _wrap(self, holder: Any, name: str, wrapper: Wrapper, until: ExitStack, *, any_thread: bool) -> object:
-        real, what = getattr(holder, name), f"{holder.__name__}.{name}"
+        real = getattr(holder, name)
+        what = f"{holder.__name__}.{name}"
 
         @wraps(real)
         def call(*args: Any, **kwargs: Any) -> Any:
             world = World.active
-            if world is None or inside.get() is not None or not (any_thread or world.is_mine(what)):
-                return real(*args, **kwargs)
-            return wrapper(world, real, *args, **kwargs)
+            if world is not None and inside.get() is None and (any_thread or world.is_mine(what)):
+                return wrapper(world, real, *args, **kwargs)
+            return real(*args, **kwargs)
 
         self.replace(holder, name, call, until)
         return call
@@ -107,12 +118,13 @@ class Hooks:
         """Hook a library as soon as its import has ended. Python asks this for each new module."""
         if (ours := self._waiting.pop(name, None)) is None:
             return None
-        spec = importlib.util.find_spec(name)
+        spec = importlib.util.find_spec(name)  # this asks us again, and now the name isn't waiting
         self._waiting[name] = ours  # somebody may only be asking whether it's installed
         if spec is None or (loader := spec.loader) is None:
             return spec
 
         def execute(module: ModuleType) -> None:
+            """Put the real loader back, import the library with it, and then hook the library."""
             module.__loader__ = spec.loader = loader
             loader.exec_module(module)
             if self._waiting.pop(name, None):

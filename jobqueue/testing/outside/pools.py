@@ -14,6 +14,7 @@ from jobqueue.testing.story import UnwatchedError
 from jobqueue.testing.workers.attempt import Attempt, current
 from jobqueue.testing.workers.call_sites import users_line
 
+# The functions through which a job waits for a future.
 _WAITING = (
     *(f"concurrent.futures._base.{name}" for name in ("result", "exception", "wait", "as_completed")),
     "asyncio.futures.",
@@ -21,12 +22,21 @@ _WAITING = (
 
 
 class Work(Future[Any]):
-    """The future of pool work that ran at once in the job's thread. It records whether the job waits for it."""
+    """The future of pool work that ran at once in the job's thread. It records whether the job waits for it.
+
+    Attributes:
+        where: the line that gave the work to the pool.
+        ended_at: how many lines the story had when the work ended.
+    """
 
     def __init__(self, world: World, attempt: Attempt, pool: object) -> None:
-        self.world, self.attempt, self.pool = world, attempt, pool
-        self.where, self.is_awaited, self.ended_at = users_line(inspect.currentframe()), False, 0
-        self._counts_waits = False
+        self.world = world
+        self.attempt = attempt
+        self.pool = pool
+        self.where = users_line(inspect.currentframe())
+        self.is_awaited = False
+        self.ended_at = 0
+        self._counts_waits = False  # off while the lock is taken for another reason
         super().__init__()
 
     @property
@@ -56,15 +66,20 @@ class Work(Future[Any]):
             self.set_exception(error)
         finally:
             asyncio._set_running_loop(loop)  # noqa: SLF001 - exported
-        self.ended_at, self._counts_waits = len(self.world.delivery.story.lines), True
+        self.ended_at = len(self.world.delivery.story.lines)
+        self._counts_waits = True
 
     def awaited(self) -> None:
         """Record that the job waits. Warn if it has changed something first: a real pool could be slower."""
         if self.is_awaited:
             return
-        self.is_awaited, story = True, self.world.delivery.story
-        since = max(work.ended_at for work in _given(self.world))
-        early = [line for line in story.lines[since:] if line.changed and not story.plan]
+        self.is_awaited = True
+        story = self.world.delivery.story
+        if story.plan:
+            return
+
+        work_ended_at = max(work.ended_at for work in _all_work(self.world))
+        early = [line for line in story.lines[work_ended_at:] if line.changed]
         if early:
             self.world.warn(
                 f"The job makes {early[0].name} ({early[0].where}) before it waits for the thread pool of "
@@ -77,8 +92,8 @@ def submit(world: World, pool: object, work: Callable[[], object], set_up: Calla
     attempt = current.get()
     assert attempt is not None  # noqa: S101 - only a job gets here
     future = Work(world, attempt, pool)
-    is_first = not any(one.pool is pool and one.attempt is attempt for one in _given(world))
-    _given(world).append(future)
+    is_first = not any(earlier.pool is pool and earlier.attempt is attempt for earlier in _all_work(world))
+    _all_work(world).append(future)
     if is_first:
         world.findings.pool_at = future.where
         world.note(
@@ -92,14 +107,16 @@ def submit(world: World, pool: object, work: Callable[[], object], set_up: Calla
 
 def join(world: World, pool: object) -> None:
     """Record that the running job waits for all that it has given to a pool."""
-    for work in _given(world):
+    for work in _all_work(world):
         if work.pool is pool and work.attempt is current.get():
             work.awaited()
 
 
 def check(world: World) -> None:
     """Raise `UnwatchedError` if, in a run without faults, a job completed without waiting for its pool."""
-    for work in [] if world.delivery.story.plan else _given(world):
+    if world.delivery.story.plan:
+        return
+    for work in _all_work(world):
         if not work.is_awaited and work.attempt.error is None:
             raise UnwatchedError(
                 f"the job uses a thread pool at {work.where}, and doesn't wait for that work. A crash after "
@@ -107,5 +124,6 @@ def check(world: World) -> None:
             )
 
 
-def _given(world: World) -> list[Work]:
+def _all_work(world: World) -> list[Work]:
+    """Return the work that this run's jobs have given to pools."""
     return world.once("pools' work", list[Work])

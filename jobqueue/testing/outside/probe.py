@@ -7,7 +7,7 @@ import io
 import os
 from functools import cache
 from types import CodeType, FrameType
-from typing import Any, cast
+from typing import Any, NamedTuple, cast
 
 from jobqueue.testing import guesses
 from jobqueue.testing.outside import files, unwatched_fakes
@@ -18,14 +18,26 @@ from jobqueue.testing.workers.attempt import current
 from jobqueue.testing.workers.call_sites import is_users, place, users_line
 
 
+class _Sending(NamedTuple):
+    """A call in progress that seems to send a message, and how many lines the story had when it began."""
+
+    library: str
+    lines_before: int
+
+
 def probe(frame: FrameType, event: str, function: Any) -> None:
-    """Inspect one call or return in a job; this is the function for `sys.setprofile`."""
+    """Inspect one call or return in a job; this is the function for `sys.setprofile`.
+
+    For the event "call", `frame` is the called function's and `function` is None. For "c_call", `frame` is the
+    caller's and `function` is the C function.
+    """
     if inside.get() is not None or (world := World.active) is None:
         return
     if event == "return":
         _returns(world, frame)
     if event not in {"call", "c_call"}:
         return
+
     caller = frame if event == "c_call" else frame.f_back
     if caller is not None and is_users(caller.f_code.co_filename):
         world.findings.lines_run.add(place(caller))
@@ -39,7 +51,8 @@ def probe(frame: FrameType, event: str, function: Any) -> None:
 
 def _users_call(world: World, caller: FrameType, frame: FrameType, function: Any) -> None:
     """Notice a job's line that reads the clock, makes a random value, or calls a fake that isn't watched."""
-    findings, name = world.findings, frame.f_code.co_name if function is None else function.__name__
+    findings = world.findings
+    name = frame.f_code.co_name if function is None else function.__name__
     if name in guesses.CLOCK_FUNCTIONS or name == "read_clock":  # the stand-in from story_time.py
         findings.reads_clock_at[place(caller)] = None
     elif guesses.RANDOM_FUNCTION.fullmatch(name):
@@ -68,24 +81,20 @@ def _call(world: World, frame: FrameType, module: str) -> None:
     elif guesses.KNOWN_SENDER.match(module):
         _warn(world, frame, sender)
     else:  # it may only wrap a library that has a hook, and then it makes a step
-        _sending(world)[frame] = sender, len(world.delivery.story.lines)
+        _sending(world)[frame] = _Sending(sender, len(world.delivery.story.lines))
 
 
 def _returns(world: World, frame: FrameType) -> None:
+    """Warn if a fake or a library has acted without making a step."""
     if is_users(frame.f_code.co_filename):
         unwatched_fakes.left(world, frame)
-    if _sends(frame.f_code.co_name) and (call := _sending(world).pop(frame, None)):
-        sender, lines = call
-        if lines == len(world.delivery.story.lines):
-            _warn(world, frame, sender)
+    call = _sending(world).pop(frame, None) if _sends(frame.f_code.co_name) else None
+    if call is not None and call.lines_before == len(world.delivery.story.lines):
+        _warn(world, frame, call.library)
 
 
-def _sending(world: World) -> dict[FrameType, tuple[str, int]]:
-    """Return the calls in progress that seem to send a message, by frame.
-
-    Each value is the library's name, and the length of `story.lines` when the call began.
-    """
-    return world.once("sending", dict[FrameType, tuple[str, int]])
+def _sending(world: World) -> dict[FrameType, _Sending]:
+    return world.once("sending", dict[FrameType, _Sending])
 
 
 def _warn(world: World, frame: FrameType, sender: str) -> None:
@@ -110,11 +119,9 @@ def _sender(code: CodeType, module: str) -> str:
         return ""
     if known := guesses.KNOWN_SENDER.match(module):
         return known[0]
-    return (
-        module.partition(".")[0]
-        if guesses.LIKELY_SENDER.match(module) and not is_users(code.co_filename)
-        else ""
-    )
+    if guesses.LIKELY_SENDER.match(module) and not is_users(code.co_filename):
+        return module.partition(".")[0]
+    return ""
 
 
 def _entry(frame: FrameType, library: str) -> str:
@@ -129,7 +136,8 @@ def _call_into_c(world: World, frame: FrameType, function: Any) -> None:
 
     That's a call of a database driver or another client, a write to a file that was already open, or `getpid`.
     """
-    target, name = getattr(function, "__self__", None), function.__name__
+    target = getattr(function, "__self__", None)
+    name = function.__name__
     packages = _packages(cast("type", type(target)))
     if packages & guesses.DATABASE_DRIVERS and name.startswith(("execute", "query", "callproc", "copy")):
         notice(world, "uses a database driver", USE_CONNECT)
@@ -138,10 +146,12 @@ def _call_into_c(world: World, frame: FrameType, function: Any) -> None:
     elif name.startswith("write") and isinstance(target, io.IOBase) and files.is_unwatched(target, frame):
         notice(world, "writes to an open file", "Open the file inside the job.")
     elif function is os.getpid:
-        is_a_lock = guesses.LOCK_MODULE.search(str(frame.f_globals.get("__name__"))) is not None
-        world.findings.asks_for_pid |= is_a_lock or is_users(frame.f_code.co_filename)
+        module = str(frame.f_globals.get("__name__"))
+        if guesses.LOCK_MODULE.search(module) or is_users(frame.f_code.co_filename):
+            world.findings.asks_for_pid = True
 
 
 @cache
 def _packages(kind: type) -> frozenset[str]:
+    """Return the top-level packages of a class and of its bases."""
     return frozenset(str(base.__module__).partition(".")[0] for base in kind.__mro__)

@@ -31,6 +31,7 @@ def install(hooks: Hooks) -> None:
         (native, "getsignal", _get_handler),
         (signal, "raise_signal", _raise),
         (os, "kill", _kill),
+        # In a job these do nothing, and answer that no timer or descriptor was set before.
         (signal, "alarm", lambda *_: 0),
         (signal, "setitimer", lambda *_: (0.0, 0.0)),
         (signal, "set_wakeup_fd", lambda *_, **__: -1),
@@ -44,6 +45,7 @@ def install(hooks: Hooks) -> None:
 def _in_a_job(
     ours: Callable[..., Any], world: World, real: Callable[..., Any], *args: Any, **kwargs: Any
 ) -> Any:
+    """Call `ours` in a job, and the real function anywhere else."""
     return real(*args, **kwargs) if owner.get() is None else ours(world, real, *args, **kwargs)
 
 
@@ -51,6 +53,7 @@ def _in_a_job(
 
 
 def _handlers(world: World) -> dict[int, Any]:
+    """Return the running attempt's signal handlers, by the signals' numbers."""
     return world.once(("signals", owner.get()), dict[int, Any])
 
 
@@ -60,7 +63,8 @@ def _set_handler(world: World, _real: object, number: int, handler: object) -> o
     if (attempt := owner.get()) is not None and number == getattr(signal, "SIGALRM", None):
         # `from signal import alarm` gets past the hook, and a real alarm would end the test's process.
         attempt.cleanup.callback(_reset_timer, signal.getitimer(signal.ITIMER_REAL))
-    old, _handlers(world)[number] = _get_handler(world, None, number), handler
+    old = _get_handler(world, None, number)
+    _handlers(world)[number] = handler
     return old
 
 
@@ -93,7 +97,7 @@ def _kill(world: World, real: Callable[[int, int], object], pid: int, number: in
 
 
 def has_pid(text: str) -> bool:
-    """Return whether a text has this process's id as a word."""
+    """Return whether a text has this process's id as a word, and not as a count of rows."""
     return re.search(rf"(?<!\d){os.getpid()}(?!\d| row)", text) is not None
 
 
@@ -126,10 +130,12 @@ class _HandlersLock:
         if owner.get() is None:
             self._lock.release()
 
-    __enter__, __exit__ = acquire, release
+    __enter__ = acquire
+    __exit__ = release
 
 
 def _handle(hooks: Hooks, _world: World, real: Callable[..., Any], handler: Any, record: object) -> Any:
+    """Stand in for a logging handler's `handle`: replace the handler's lock when a job first logs."""
     if owner.get() is not None and handler.lock and not isinstance(handler.lock, _HandlersLock):
         hooks.replace(handler, "lock", _HandlersLock(handler.lock))
     return real(handler, record)

@@ -40,8 +40,10 @@ def install(hooks: Hooks, audit: Callable[[str, tuple[Any, ...]], None]) -> None
 
         return call
 
-    ssl = sys.modules.get("ssl")
-    for kind in (socket.socket, *([ssl.SSLSocket] if ssl else [])):
+    kinds = [socket.socket]
+    if ssl := sys.modules.get("ssl"):
+        kinds.append(ssl.SSLSocket)
+    for kind in kinds:
         for method in ("send", "sendall"):
             hooks.replace(kind, method, reporting(getattr(kind, method), "socket.sendto"))
     if hooks.auto:
@@ -74,11 +76,13 @@ def keep_local(world: World, event: str, args: tuple[Any, ...]) -> None:
         host = args[0]
     elif (host := _peer(*args[:2])) is None:
         return
+
     name = host.decode() if isinstance(host, bytes) else str(host or "")
-    remote = next((one for one in (inside.get() or "", name) if not is_local(one)), None)
-    if remote is not None and not is_plumbing(inspect.currentframe(), _ALLOWED):
+    step_host = inside.get() or ""  # where the library's call says that it goes
+    remote = [candidate for candidate in (step_host, name) if not is_local(candidate)]
+    if remote and not is_plumbing(inspect.currentframe(), _ALLOWED):
         world.unsupported(
-            f"a real call goes to {remote}",
+            f"a real call goes to {remote[0]}",
             "Each story would repeat it. Answer it with a fake, a mock such as responses, or a server on "
             "localhost. moto doesn't answer a client with its own endpoint, or one made before moto's import.",
         )

@@ -18,6 +18,8 @@ _DATETIME = datetime.datetime
 
 
 class _LikeItsBase(type):
+    """Makes `isinstance` and `issubclass` treat a stand-in as the class that it replaces."""
+
     def __instancecheck__(cls, value: object) -> bool:
         return issubclass(value.__class__, cls)
 
@@ -60,10 +62,12 @@ class StoryTime:
     def __init__(self, hooks: Hooks) -> None:
         self.shift_seconds = 0
         self._hooks = hooks
-        self._seen: set[str] = set()
-        self._module = module = ModuleType("datetime")
-        vars(module).update(vars(datetime), datetime=StoryDatetime)
-        self._stand_ins: dict[int, object] = {id(_DATETIME): StoryDatetime, id(datetime): module}
+        self._patched_modules: set[str] = set()
+        self._datetime_module = ModuleType("datetime")
+        vars(self._datetime_module).update(vars(datetime), datetime=StoryDatetime)
+        # By the id of the real class, module or function.
+        self._stand_ins: dict[int, object] = {id(_DATETIME): StoryDatetime, id(datetime): self._datetime_module}
+
         clocks: dict[str, Callable[..., Any]] = {
             "time": self._time,
             "time_ns": self._time_ns,
@@ -76,11 +80,14 @@ class StoryTime:
 
     def reach_modules(self) -> None:
         """Patch the clock functions that the user's modules and Django's `timezone` imported by name."""
-        for name in sys.modules.keys() - self._seen:
-            self._seen.add(name)
-            names = vars(module) if type(module := sys.modules[name]) is ModuleType else {}
-            if name in {"__main__", "django.utils.timezone"} or is_users(names.get("__file__") or "<"):
-                for key, value in list(names.items()):
+        for name in sys.modules.keys() - self._patched_modules:
+            self._patched_modules.add(name)
+            module = sys.modules[name]
+            if type(module) is not ModuleType:
+                continue
+            path = vars(module).get("__file__")
+            if name in {"__main__", "django.utils.timezone"} or (path and is_users(path)):
+                for key, value in list(vars(module).items()):
                     if id(value) in self._stand_ins:
                         self._hooks.replace(module, key, self._stand_ins[id(value)])
 
@@ -88,13 +95,15 @@ class StoryTime:
         """Also patch `date.today`, and the functions of `time` that read the clock when given no instant."""
         if id(_DATE) in self._stand_ins:
             return
-        self._stand_ins[id(_DATE)] = vars(self._module)["date"] = _StoryDate
+        self._stand_ins[id(_DATE)] = _StoryDate
+        vars(self._datetime_module)["date"] = _StoryDate
         for name in ("gmtime", "localtime"):
             self._replace(name, lambda _, real, seconds=None: real(time.time() if seconds is None else seconds))
         self._replace("strftime", lambda _, real, form, parts=None: real(form, parts or time.localtime()))
-        self._seen.clear()
+        self._patched_modules.clear()  # they may have imported the new ones too
 
     def _replace(self, name: str, clock: Callable[..., Any]) -> None:
+        """Replace a function of `time`. During a run, `clock` also gets the world and the real function."""
         real = getattr(time, name)
 
         def read_clock(*args: Any) -> Any:
@@ -111,8 +120,9 @@ class StoryTime:
 
     def _monotonic(self, world: World, real: Callable[[], float]) -> float:
         # An event loop's timers stay real: a frozen worker's would all fire at once.
-        is_storys = current.get() is not None and asyncio._get_running_loop() is None  # noqa: SLF001 - exported
-        return real() + is_storys * world.delivery.now() / 1000
+        if current.get() is None or asyncio._get_running_loop() is not None:  # noqa: SLF001 - exported
+            return real()
+        return real() + world.delivery.now() / 1000
 
     def _sleep(self, world: World, real: Callable[[float], None], seconds: float) -> None:
         if current.get() is None:

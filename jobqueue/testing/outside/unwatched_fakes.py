@@ -4,6 +4,7 @@ import linecache
 import re
 from itertools import islice
 from types import FrameType
+from typing import NamedTuple
 
 from jobqueue.testing import guesses
 from jobqueue.testing.outside.effects import is_named
@@ -12,9 +13,18 @@ from jobqueue.testing.workers.call_sites import is_users, place
 from jobqueue.testing.workers.watching import state_of
 
 
+class _Call(NamedTuple):
+    """A call of a fake that is in progress: the fake's data, and how things stood when the call began."""
+
+    data: object
+    state_before: object
+    lines_before: int
+
+
 def entered(world: World, frame: FrameType, caller: FrameType) -> None:
     """When a job calls what looks like a fake, copy the fake's data so that `left` can detect a change."""
-    code, calling = frame.f_code, caller.f_code
+    code = frame.f_code
+    calling = caller.f_code
     if not is_users(code.co_filename) or code.co_name in {"__init__", "__post_init__", "<module>"}:
         return
     enters_test_file = guesses.is_test_file(code.co_filename) and not guesses.is_test_file(calling.co_filename)
@@ -22,8 +32,9 @@ def entered(world: World, frame: FrameType, caller: FrameType) -> None:
     if is_fake and not guesses.is_test_code(calling.co_qualname):
         # A plain argument is the job's own data.
         data = [frame.f_locals.get(name) for name in ("self", *code.co_freevars)]
-        data += [one for name in code.co_names if not callable(one := frame.f_globals.get(name))]
-        _running(world)[frame] = data, state_of(data), len(world.delivery.story.lines)
+        used_globals = [frame.f_globals.get(name) for name in code.co_names]
+        data += [value for value in used_globals if not callable(value)]
+        _running(world)[frame] = _Call(data, state_of(data), len(world.delivery.story.lines))
 
 
 def left(world: World, frame: FrameType) -> None:
@@ -33,10 +44,11 @@ def left(world: World, frame: FrameType) -> None:
     """
     if (call := _running(world).pop(frame, None)) is None or (caller := frame.f_back) is None:
         return
-    data, before, lines = call
     name = _called_name(caller)
-    acts = state_of(data) != before or guesses.ACTION_VERB.fullmatch(name.rpartition(".")[2].partition("_")[0])
-    if acts and lines == len(world.delivery.story.lines):
+    verb = name.rpartition(".")[2].partition("_")[0]  # "send" in "mailer.send_receipt"
+    acts = state_of(call.data) != call.state_before or guesses.ACTION_VERB.fullmatch(verb)
+    made_step = len(world.delivery.story.lines) != call.lines_before
+    if acts and not made_step:
         _warn(world, caller, name or frame.f_code.co_name)
 
 
@@ -60,15 +72,12 @@ def _warn(world: World, caller: FrameType, name: str) -> None:
 
 def _called_name(frame: FrameType) -> str:
     """Return the name that a frame is calling, as its source has it. A fake's own name is often `<lambda>`."""
+    # There is one position for each instruction, and an instruction has two bytes.
     number, _, column, _ = next(islice(frame.f_code.co_positions(), frame.f_lasti // 2, None))
     source = linecache.getline(frame.f_code.co_filename, number or 0).encode()[column:]  # columns count bytes
     found = re.match(r"(?:await )?([\w.]+)\(", source.decode(errors="replace"))
     return found[1] if found else ""
 
 
-def _running(world: World) -> dict[FrameType, tuple[object, object, int]]:
-    """Return the calls to unwatched fakes that are in progress, by frame.
-
-    Each value is the fake's data, plus a copy of that data and the length of `story.lines` when the call began.
-    """
-    return world.once("unwatched fakes", dict[FrameType, tuple[object, object, int]])
+def _running(world: World) -> dict[FrameType, _Call]:
+    return world.once("unwatched fakes", dict[FrameType, _Call])

@@ -10,6 +10,7 @@ from collections.abc import Callable, Hashable, Iterable, Iterator
 from contextlib import ExitStack, contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass, field, replace
+from itertools import chain
 from types import FrameType
 from typing import Any, ClassVar, NoReturn, TypeVar
 
@@ -29,7 +30,7 @@ inside: ContextVar[str | None] = ContextVar("inside", default=None)
 ORM = "orm"
 """The tag of a watched call into an ORM. Unlike a fake's method it isn't atomic: it runs several statements."""
 
-_FUNCTIONS: dict[tuple[str, str], str] = {}
+_FUNCTIONS: dict[tuple[str, str], str] = {}  # the cache of `_library_function`
 
 WATCH_IT = 'Watch the function that does it, or a fake of it: trial.patch("module.function", fake).'
 
@@ -104,6 +105,9 @@ class World:
         patched: the names of those that `trial.patch` has put in place.
         unread: without `auto`, the names of those that no assertion can look at.
         reads_pid_at: the line at which a job read its own process id back, if one did.
+        has_run: whether `trial.run` has been called; `is_running` while it lasts.
+        has_outcome: whether its latest call got far enough to fill `outcome`.
+        is_restored: whether the run's writes have been undone.
         refusal: why there is no verdict, if there is none.
     """
 
@@ -118,33 +122,42 @@ class World:
         left_out: frozenset[int] = frozenset(),
         skips_ids: bool = False,
     ) -> None:
+        self.delivery = delivery
+        self.findings = findings
+        self.auto = findings.auto
         self.skips_ids = skips_ids
-        self.delivery, self.findings, self.auto = delivery, findings, findings.auto
         self.before_run: list[Callable[[], object]] = []
         self.readers: list[Callable[[Outcome], object]] = []
         self.outcome = Outcome()
-        self.has_run = self.has_outcome = self.is_running = self.is_restored = False
+        self.has_run = False
+        self.is_running = False
+        self.has_outcome = False
+        self.is_restored = False
         self.producers: list[int] = []
         self.fakes: dict[str, object] = {}
         self.patched: set[str] = set()
         self.unread: set[str] = set()
         self.reads_pid_at = ""
         self.refusal: CrashTestError | None = None
-        self._steps_unwatched, self._left_out = steps_unwatched, left_out
+
+        self._steps_unwatched = steps_unwatched
+        self._left_out = left_out
         self._thread = threading.current_thread()
         self._undo = ExitStack()
         self._kept: dict[Hashable, Any] = {}
-        self._calls: dict[Hashable, list[Effect]] = {}
+        self._effects: dict[Hashable, list[Effect]] = {}  # by the key, URL or call that they belong to
+        # For each key of a store: its value before a job first changed it, and the line that created it.
         self._first_changes: dict[Hashable, tuple[list[Fields], str]] = {}
         self._scratch_sites: set[str] = set()
-        self._orm_call: Line | None = None
+        self._orm_call: Line | None = None  # the watched ORM call that made the latest statement
 
     # -- the story's course ------------------------------------------------------------------------------
 
     @contextmanager
     def entered(self) -> Iterator[None]:
         """Make this `World.active` during the block, and afterwards restore everything that the run wrote."""
-        outer, World.active = World.active, self
+        outer = World.active
+        World.active = self
         try:
             yield
         finally:
@@ -164,7 +177,9 @@ class World:
         with muted():
             for prepare in self.before_run:
                 prepare()
-        self.has_run, self.has_outcome, self.is_running = True, False, True
+        self.has_run = True
+        self.has_outcome = False
+        self.is_running = True
         try:
             yield
         finally:
@@ -172,7 +187,7 @@ class World:
             if self.refusal is not None:
                 raise self.refusal
         if self.auto:
-            effects = [effect for effects in self._calls.values() for effect in effects]
+            effects = list(chain.from_iterable(self._effects.values()))
             self.outcome = Outcome(effects, scratch_sites=set(self._scratch_sites))
             with muted():
                 for read in self.readers:
@@ -181,8 +196,9 @@ class World:
 
     def producer(self, job: Job, place_in_run: int) -> Job:
         """Register a job that runs only once; return it, or an empty job if this run leaves it out."""
+        is_left_out = len(self.producers) in self._left_out
         self.producers.append(self.delivery.submitted + place_in_run)
-        return replace(job, work=lambda *_: None) if len(self.producers) - 1 in self._left_out else job
+        return replace(job, work=lambda *_: None) if is_left_out else job
 
     def is_tests_thread(self) -> bool:
         """Return whether the test's own code is running."""
@@ -229,8 +245,9 @@ class World:
                 yield line
             return
         line.where = users_line(inspect.currentframe())
-        watcher = Watcher(self.delivery, errors[0], lost=errors[1])
-        with watcher.making(attempt, line, faults if self.auto else (CRASH, ZOMBIE)), muted(host):
+        error, lost = errors
+        possible = faults if self.auto else (CRASH, ZOMBIE)
+        with Watcher(self.delivery, error, lost=lost).making(attempt, line, possible), muted(host):
             yield line
 
     def _stepping(self, name: str) -> Attempt | None:
@@ -241,17 +258,21 @@ class World:
         attempt = owner.get()
         if attempt is None or is_plumbing(inspect.currentframe(), ("logging.",)):
             return None
-        is_watched = current.get() is None
-        if is_watched and not (attempt.call and ORM in attempt.call.tags):
+
+        is_in_watched_call = current.get() is None
+        if is_in_watched_call and not (attempt.call and ORM in attempt.call.tags):
             if attempt.call and self.auto:
                 attempt.call.tags |= {COMPARED}
             return None  # a fake's call is one step, whatever it does
-        if not self.auto:
-            if not is_watched or self._orm_call is attempt.call:
-                self.findings.has_library_calls = True
-                self.unwatched(name)
-            self._orm_call = attempt.call
-        return attempt if self.auto or self._steps_unwatched else None
+        if self.auto:
+            return attempt
+
+        # A watched ORM call stands for its first statement. No fault can strike before a second one.
+        if not is_in_watched_call or self._orm_call is attempt.call:
+            self.findings.has_library_calls = True
+            self.unwatched(name)
+        self._orm_call = attempt.call
+        return attempt if self._steps_unwatched else None
 
     # -- effects -----------------------------------------------------------------------------------------
 
@@ -259,9 +280,13 @@ class World:
         """Record a job's effect. Per `key`, only the first effect counts, or with `replaces` the last."""
         if not self.auto or owner.get() is None or is_plumbing(inspect.currentframe(), ("logging.",)):
             return
-        key = object() if key is None else key
-        if key not in self._calls or replaces:
-            line.changed, self._calls[key] = line.changed or self._calls.get(key) != [effect], [effect]
+        if key is None:
+            key = object()  # equal to no other
+        if key in self._effects and not replaces:
+            return
+        if self._effects.get(key) != [effect]:
+            line.changed = True
+        self._effects[key] = [effect]
 
     @contextmanager
     def changing(self, line: Line, entries: Iterable[Entry]) -> Iterator[None]:
@@ -280,13 +305,19 @@ class World:
                     self._changed(entry, old, new, line.where)
 
     def _changed(self, entry: Entry, old: list[Fields], new: list[Fields], where: str) -> None:
+        """Record a key's new value as the run's effect on it, in place of any earlier value."""
         key = entry.store, entry.label
-        first, site = self._first_changes.setdefault(key, (old, "" if old else where))
+        original, created_at = self._first_changes.setdefault(key, (old, "" if old else where))
         if not new:
-            self._scratch_sites.add(site)
-        parts = [] if new == first else new or [{"deleted": True}]
-        site = site if parts and entry.expires() else ""
-        self._calls[key] = [Effect(entry.subject, entry.label, part, site) for part in parts]
+            self._scratch_sites.add(created_at)
+        if new == original:
+            self._effects[key] = []
+            return
+
+        # Only a key that expires can be a harmless leftover, such as a dead worker's lock.
+        site = created_at if entry.expires() else ""
+        parts = new or [{"deleted": True}]
+        self._effects[key] = [Effect(entry.subject, entry.label, part, site) for part in parts]
 
     def remember(self, key: Hashable, save: Callable[[], Callable[[], object]]) -> None:
         """Call `save` once per `key` in this run, and call the undo function that it returns at the end."""
@@ -326,7 +357,8 @@ class World:
         """Report a library call that can't be compared or undone; with `auto`, that ends the search."""
         if self.auto:
             where = users_line(inspect.currentframe())
-            self.refuse(UnwatchedError(f"{what}{f' at {where}' * bool(where)}. {cure}"))
+            problem = f"{what} at {where}" if where else what
+            self.refuse(UnwatchedError(f"{problem}. {cure}"))
         elif current.get() is not None:
             self.unwatched(what)
 
@@ -352,9 +384,12 @@ def _library_function(frame: FrameType) -> str:
 
     The result is cached, because this is called for several stack frames at every step.
     """
-    key = frame.f_code.co_filename, frame.f_code.co_name
-    if (name := _FUNCTIONS.get(key)) is None:
-        name = _FUNCTIONS[key] = "" if is_users(key[0]) else f"{frame.f_globals.get('__name__')}.{key[1]}"
+    path = frame.f_code.co_filename
+    function = frame.f_code.co_name
+    name = _FUNCTIONS.get((path, function))
+    if name is None:
+        name = "" if is_users(path) else f"{frame.f_globals.get('__name__')}.{function}"
+        _FUNCTIONS[path, function] = name
     return name
 
 

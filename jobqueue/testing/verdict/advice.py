@@ -4,10 +4,9 @@ An effect is a step that changed a fake, or a committed row. A run that fits no 
 """
 
 import json
-from collections import Counter
-from collections.abc import Iterable
+from collections import Counter, defaultdict
 
-from jobqueue.testing.story import CHECKPOINT, ERROR, LOST_REPLY, NO_RETRY, Line, Story, faults_of
+from jobqueue.testing.story import CHECKPOINT, COMPLETES, ERROR, LOST_REPLY, NO_RETRY, Line, Story, faults_of
 
 
 def repeats(story: Story, plain: Story) -> dict[Line, Line]:
@@ -16,60 +15,83 @@ def repeats(story: Story, plain: Story) -> dict[Line, Line]:
     If `auto` has found differences, only the effects that differ when the run ends count. Job numbers are
     then ignored, so a sub-task that was submitted twice counts as one job.
     """
-    wrong = {difference.subject for difference in story.differences if difference.how != "missing"}
+    wrong_subjects = {difference.subject for difference in story.differences if difference.how != "missing"}
 
-    def site(line: Line) -> object:
+    def site_of(line: Line) -> object:
         return (line.name, line.where) if story.differences else _site(line)
 
-    usual = Counter(map(site, _effects(plain)))
-    usual_calls = Counter((site(line), line.words) for line in _effects(plain))
-    earlier: dict[object, list[Line]] = {}
-    found = {}
+    # For each line of code: how often it makes each call without a fault.
+    usual: dict[object, Counter[str]] = defaultdict(Counter)
+    for line in _effects(plain):
+        usual[site_of(line)][line.words] += 1
+
+    earlier: dict[object, list[Line]] = defaultdict(list)
+    repeated = {}
     for line in _effects(story):
-        if story.differences and (line.subject or line.name) not in wrong:
+        if story.differences and (line.subject or line.name) not in wrong_subjects:
             continue
+        site = site_of(line)
+        usual_calls = usual[site]
         # In a loop, other arguments are just the next item.
-        same = earlier.setdefault((site(line), line.words) if usual[site(line)] > 1 else site(line), [])
+        is_in_loop = usual_calls.total() > 1
+        same_calls = earlier[site, line.words if is_in_loop else None]
         # The words can hold ids that differ between runs. Then any call from this line is the measure.
-        counts = [count for (at, _), count in usual_calls.items() if at == site(line)]
-        if len(same) >= (usual_calls[site(line), line.words] or max(counts, default=1)):
-            found[line] = same[0]
-        same.append(line)
-    return found
+        allowed = usual_calls[line.words] or max(usual_calls.values(), default=1)
+        if len(same_calls) >= allowed:
+            repeated[line] = same_calls[0]
+        same_calls.append(line)
+    return repeated
 
 
 def advice(story: Story, plain: Story) -> list[str]:
     """Return advice for a failing run: a sentence or two for each known failure pattern that it shows."""
-    again = repeats(story, plain)
-    same = [line for line, first in again.items() if line.words == first.words]
-    other = [line for line in again if line not in same]
+    return (
+        _duplicates(story, plain)
+        or _missing(story, plain)
+        or _overtaken(story)
+        or given_up(story)
+        or caught(story)
+    )
+
+
+def _duplicates(story: Story, plain: Story) -> list[str]:
+    """Return advice if an effect happened again; otherwise []."""
+    repeated = repeats(story, plain)
+    identical = [line for line, first in repeated.items() if line.words == first.words]
+    with_other_arguments = [line for line in repeated if line not in identical]
+    after_a_check = [line for line in identical if _both_checked_first(story, repeated[line], line)]
+
     found = []
-    if checked := [line for line in same if _both_checked_first(story, again[line], line)]:
+    if after_a_check:
         found.append(
-            f"Both workers checked before either called {_names(checked)}. A check can't stop a zombie. "
+            f"Both workers checked before either called {named(*after_a_check)}. A check can't stop a zombie. "
             "Let the receiver decide: send it an idempotency key, or use a unique constraint."
         )
-    elif same:
+    elif identical:
         found.append(
-            f"{_names(same)} took effect again. A retry can't know how far the last attempt got. "
+            f"{named(*identical)} took effect again. A retry can't know how far the last attempt got. "
             "Let the receiver spot the duplicate: send it an idempotency key, or use a unique constraint. "
             "A mail server takes no key. There, you must choose between a duplicate and a loss. To accept "
             "duplicates, assert that at least one mail was sent."
         )
-    if other:
+    if with_other_arguments:
         found.append(
-            f"{_names(other)} took effect again, with a different argument. "
+            f"{named(*with_other_arguments)} took effect again, with a different argument. "
             "If that is an idempotency key, derive it from the job, so that each attempt sends the same one."
         )
-    return found or _missing(story, plain) or _overtaken(story) or given_up(story) or caught(story)
+    return found
+
+
+def completed_after(story: Story, step: Line) -> bool:
+    """Return whether the attempt that made a step went on to complete its job."""
+    return any(line.words == COMPLETES and line.is_same_attempt(step) for line in story.lines)
 
 
 def caught(story: Story) -> list[str]:
     """Return advice if an attempt completed although one of its calls raised; otherwise an empty list."""
-    completed = {(line.job, line.attempt) for line in story.lines if line.words == "completes"}
     for line in story.steps:
-        if line.fault in {ERROR, LOST_REPLY} and (line.job, line.attempt) in completed:
-            cause = f"The job caught the error of {_names([line])} and completed, so no retry made up for it."
+        if line.fault in {ERROR, LOST_REPLY} and completed_after(story, line):
+            cause = f"The job caught the error of {named(line)} and completed, so no retry made up for it."
             return [f"{cause} Raise it, to get a retry. {if_intended(story)}"]
     return []
 
@@ -89,7 +111,8 @@ def given_up(story: Story) -> list[str]:
     """Return advice if Celery or its retry limit ended a task as failed; otherwise an empty list."""
     if story.harm or not any(f"Celery {NO_RETRY}" in line.words for line in story.lines):
         return []
-    if story.lines and max(line.attempt for line in story.lines) > len(faults_of(story.plan)) + 1:
+    # Each fault explains one more attempt. Any others have failed by themselves.
+    if max(line.attempt for line in story.lines) > len(faults_of(story.plan)) + 1:
         return ["The task used up its retries. What an earlier attempt did makes each later one fail."]
     return ["The task failed for good. Celery retries only the errors in autoretry_for, or after self.retry()."]
 
@@ -108,35 +131,31 @@ def _missing(story: Story, plain: Story) -> list[str]:
     missing = [line for line in _effects(plain) if _site(line) in lacking]
     if not missing:
         return []
-    lines = [line for line in story.lines if line.job == missing[0].job]
-    if not any(line.words == "completes" for line in lines):
+    jobs_lines = [line for line in story.lines if line.job == missing[0].job]
+    if not any(line.words == COMPLETES for line in jobs_lines):
         return []
-    last = max(line.attempt for line in lines)
-    if any(line.fault in {ERROR, LOST_REPLY} and line.attempt == last for line in lines):
-        return [f"The job caught the error and completed without {_names(missing)}. Raise it, to get a retry."]
-    marks = [line for line in lines if line.attempt < last and (line.changed or line.name == CHECKPOINT)]
+
+    last_attempt = max(line.attempt for line in jobs_lines)
+    if any(line.fault in {ERROR, LOST_REPLY} and line.attempt == last_attempt for line in jobs_lines):
+        return [f"The job caught the error and completed without {named(*missing)}. Raise it, to get a retry."]
+
+    # A mark is a write that can make a retry think that the work is done.
+    earlier_lines = [line for line in jobs_lines if line.attempt < last_attempt]
+    marks = [line for line in earlier_lines if line.changed or line.name == CHECKPOINT]
     if not marks:
         return []
-    return [
-        (
-            f"The retry skipped {_names(missing)}, after {_names(marks[-1:])} had gone through. "
-            "Do the work first and make it idempotent, or write the mark in the same transaction."
-        )
-    ]
+    cause = f"The retry skipped {named(*missing)}, after {named(marks[-1])} had gone through."
+    return [f"{cause} Do the work first and make it idempotent, or write the mark in the same transaction."]
 
 
 def _overtaken(story: Story) -> list[str]:
     """Return advice if an older job made a call after a newer job had made it; otherwise []."""
-    newest: dict[str, int] = {}
+    newest_job: dict[str, int] = {}  # by the call's name
     for line in _effects(story):
-        if line.job < newest.setdefault(line.name, line.job):
-            return [
-                (
-                    f"An older job called {line.name} after a newer one. Retries and zombies arrive late. "
-                    "Send a version, and let the receiver refuse an older one in the same write."
-                )
-            ]
-        newest[line.name] = line.job
+        if line.job < newest_job.get(line.name, line.job):
+            cause = f"An older job called {line.name} after a newer one. Retries and zombies arrive late."
+            return [f"{cause} Send a version, and let the receiver refuse an older one in the same write."]
+        newest_job[line.name] = line.job
     return []
 
 
@@ -148,7 +167,7 @@ def _site(line: Line) -> tuple[int, str, str]:
     return line.job, line.name, line.where
 
 
-def _names(lines: Iterable[Line]) -> str:
-    return " and ".join(
-        dict.fromkeys(f"{line.name} ({line.where})" if line.where else line.name for line in lines)
-    )
+def named(*steps: Line) -> str:
+    """Return steps as advice names them, such as "bank.charge (shop.py:7) and mail (shop.py:8)"."""
+    names = [f"{step.name} ({step.where})" if step.where else step.name for step in steps]
+    return " and ".join(dict.fromkeys(names))

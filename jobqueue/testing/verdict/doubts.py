@@ -8,27 +8,36 @@ from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import ERROR, Line
 from jobqueue.testing.workers.error_handling import line_of, slip_in
 
+_READS_TIMEOUT = re.compile(r"redis P?(?:TTL|EXPIRETIME) (?P<key>\S+) -> \d+")
+_SETS_TIMEOUT = re.compile(r"\b(?:P?EXPIRE(?:AT)?|P?SETEX|SET) (?P<key>\S+)")
+
 
 def check(world: World) -> None:
     """Check a passing run for broken error handling, reused keys and extended timeouts, and warn of each."""
     _check_error_handling(world)
-    if world.auto:
-        (_check_timeouts if world.delivery.story.plan else _check_shared_keys)(world)
+    if not world.auto:
+        return
+    if world.delivery.story.plan:
+        _check_timeouts(world)
+    else:
+        _check_shared_keys(world)
 
 
 def _check_shared_keys(world: World) -> None:
     """Warn if one attempt, or two different jobs, use one idempotency key twice although nothing has failed."""
-    steps, jobs = world.delivery.story.steps, world.delivery.jobs
-    changing = {line.fake for line in steps if line.changed}
-    seen: dict[object, Line] = {}
+    steps = world.delivery.story.steps
+    jobs = world.delivery.jobs
+    changed_fakes = {line.fake for line in steps if line.changed}
+    first_calls: dict[tuple[str, str], Line] = {}
     for line in steps:
         if not line.key or line.outcome.startswith("raises") or is_named(world.findings.ignore, line.name):
             continue
-        first = seen.get(call := (line.key, line.words))
+        first = first_calls.get((line.key, line.words))
         if first is None:
-            if line.changed or (line.fake and line.fake not in changing):  # other calls only look the key up
-                seen[call] = line
-        elif (first.job, first.attempt) == (line.job, line.attempt):
+            fake_keeps_nothing = line.fake and line.fake not in changed_fakes
+            if line.changed or fake_keeps_nothing:  # other calls only look the key up
+                first_calls[line.key, line.words] = line
+        elif first.is_same_attempt(line):
             world.warn(
                 f"Without a fault, the job repeats {line.name} ({line.where}) with the same idempotency key, "
                 "so only the first call takes effect. If each should count, give each its own key.",
@@ -44,16 +53,18 @@ def _check_shared_keys(world: World) -> None:
 
 def _check_timeouts(world: World) -> None:
     """Warn if two attempts at one job each read a Redis key's remaining time, and then set its timeout."""
-    read, first_setter = set(), dict[object, int]()
+    reads: set[tuple[int, int, str]] = set()  # job, attempt and key
+    first_to_set: dict[tuple[int, str], int] = {}  # the attempt, by job and key
     for line in world.delivery.story.steps:
         if line.fault == ERROR or line.subject != "redis":
             continue
-        if found := re.fullmatch(r"redis P?(?:TTL|EXPIRETIME) (\S+) -> \d+", f"{line.words} {line.outcome}"):
-            read.add((line.job, line.attempt, found[1]))
-        for key in re.findall(r"\b(?:P?EXPIRE(?:AT)?|P?SETEX|SET) (\S+)", line.words):
-            is_repeat = first_setter.setdefault((line.job, key), line.attempt) != line.attempt
+        if read := _READS_TIMEOUT.fullmatch(f"{line.words} {line.outcome}"):
+            reads.add((line.job, line.attempt, read["key"]))
+        for key in _SETS_TIMEOUT.findall(line.words):
+            is_repeat = first_to_set.setdefault((line.job, key), line.attempt) != line.attempt
+            has_read = (line.job, line.attempt, key) in reads
             is_ignored = is_named(world.findings.ignore, "redis", f"redis {key}", "redis.timeout")
-            if is_repeat and (line.job, line.attempt, key) in read and not is_ignored:
+            if is_repeat and has_read and not is_ignored:
                 world.warn(
                     f"After a fault, the job reads a key's timeout and sets it again ({line.where}). Timeouts' "
                     "lengths aren't compared, so it may be extended twice. Set a fixed end, with EXPIREAT.",

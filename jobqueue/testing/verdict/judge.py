@@ -30,23 +30,32 @@ class Judge:
 
     A producer is a job that is never retried, so a fault can make it fail. The run is then also correct if it
     matches a fault-free run without that producer: all or nothing.
+
+    Attributes:
+        subjects: the tables and services that a run without faults changes.
     """
 
     def __init__(self, runs: list[Outcome], play: Play, findings: Findings) -> None:
-        self._play, self._findings = play, findings
         self._runs = runs
+        self._play = play
+        self._findings = findings
         self._usual = Reference(runs)
-        self._without: dict[frozenset[int], Reference | None] = {}
+        self._by_left_out: dict[frozenset[int], Reference | None] = {}
         self.subjects = list(dict.fromkeys(effect.subject for effect in runs[0].effects))
-        notes = [
-            f"Compared with a run without faults: {', '.join(self.subjects)}." * bool(self.subjects),
-            f"Ignored: {', '.join(findings.ignore)}." * bool(findings.ignore),
-            f"Ids, times and tokens vary, so it compared only part of: {', '.join(sorted(self._usual.noise))}."
-            * bool(self._usual.noise),
-            "It allows each fault to repeat one mail." * (MAIL in self.subjects),
-            *self._usual.limits(),
-        ]
-        findings.notes = dict.fromkeys(filter(None, notes)) | findings.notes
+        findings.notes = dict.fromkeys(self._notes()) | findings.notes  # ours come first
+
+    def _notes(self) -> Iterator[str]:
+        """Yield the report's sentences on what is compared."""
+        if self.subjects:
+            yield f"Compared with a run without faults: {', '.join(self.subjects)}."
+        if self._findings.ignore:
+            yield f"Ignored: {', '.join(self._findings.ignore)}."
+        if self._usual.noise:
+            fields = ", ".join(sorted(self._usual.noise))
+            yield f"Ids, times and tokens vary, so it compared only part of: {fields}."
+        if MAIL in self.subjects:
+            yield "It allows each fault to repeat one mail."
+        yield from self._usual.limits()
 
     def judge(self, story: Story, outcome: Outcome, producers: list[int]) -> None:
         """Compare a run's effects with the reference; if they differ, set its `differences` and `failure`.
@@ -58,19 +67,20 @@ class Judge:
         """
         faults = len(faults_of(story.plan))
         differences = self._usual.differences(outcome, faults)
-        if not differences:
-            self._doubt(story, outcome)
+        if not differences or (self._with_other_ids and not self._with_other_ids.differences(outcome, faults)):
+            self._warn_of_doubts(story, outcome)
             return
-        if self._with_other_ids and not self._with_other_ids.differences(outcome, faults):
-            self._doubt(story, outcome)
-            return
-        if any(not one.differences(outcome, faults) for one in self._others(story, producers)):
-            return
+        for reference in self._without_failed_producers(story, producers):
+            if not reference.differences(outcome, faults):
+                return
+
         story.differences = differences
         if story.failure is None:
-            words = [difference.words for difference in differences[:_MOST_DIFFERENCES]]
-            words += [f"and {len(differences) - len(words)} more"] * (len(differences) > len(words))
-            story.failure = AssertionError("\n  ".join(["Compared with a run without faults:", *words]))
+            lines = ["Compared with a run without faults:"]
+            lines += [difference.words for difference in differences[:_MOST_DIFFERENCES]]
+            if len(differences) > _MOST_DIFFERENCES:
+                lines.append(f"and {len(differences) - _MOST_DIFFERENCES} more")
+            story.failure = AssertionError("\n  ".join(lines))
 
     @cached_property
     def _with_other_ids(self) -> Reference | None:
@@ -86,48 +96,49 @@ class Judge:
             return Reference([self._play(frozenset(), 0, skips_ids=True), *self._runs])
         return None
 
-    def _doubt(self, story: Story, outcome: Outcome) -> None:
+    def _warn_of_doubts(self, story: Story, outcome: Outcome) -> None:
         """Warn if a run that passed repeats a mail, or if the values that aren't compared may hide harm."""
-        if _count_mails(outcome) > _count_mails(self._runs[0]):
+        if self._usual.repeats_mail(outcome):
             mails.warn_if_avoidable(story, self._findings)
-        warnings, drawn_at = self._findings.warnings, self._findings.draws_token_at
-        last = {line.subject or line.name: line for line in story.steps if line.changed}
+
+        warnings = self._findings.warnings
+        last_writes = {step.subject or step.name: step for step in story.steps if step.changed}
         for subject in self._usual.grown(outcome):
-            if subject != MAIL and subject in last:
+            if subject != MAIL and subject in last_writes:
                 warnings.setdefault(
                     f"grown {subject}",
-                    f"After a fault, the binary data that the job writes at {last[subject].where} is larger. "
-                    "It varies from run to run, so it isn't compared. Open it, and assert its content.",
+                    f"After a fault, the binary data that the job writes at {last_writes[subject].where} is "
+                    "larger. It varies from run to run, so it isn't compared. Open it, and assert its content.",
                 )
-        for pair in self._usual.unrelated_tokens(outcome) if drawn_at else ():
-            one, other = map(last.get, pair)
-            if one and other and one.job == other.job and one.attempt != other.attempt:
+
+        drawn_at = self._findings.draws_token_at
+        if not drawn_at:
+            return
+        for subjects in self._usual.unrelated_tokens(outcome):
+            first, second = (last_writes.get(subject) for subject in subjects)
+            if first and second and first.job == second.job and first.attempt != second.attempt:
                 warnings.setdefault(
                     drawn_at,
-                    f"After a fault, {' and '.join(pair)} get their random values ({drawn_at}) from different "
-                    "attempts. If those belong together, like a password and its hash, they may not match. "
-                    "Store the value first, and let a retry read it back.",
+                    f"After a fault, {' and '.join(subjects)} get their random values ({drawn_at}) from "
+                    "different attempts. If those belong together, like a password and its hash, they may not "
+                    "match. Store the value first, and let a retry read it back.",
                 )
 
-    def _others(self, story: Story, producers: list[int]) -> Iterator[Reference]:
-        """Yield the other acceptable results: those of runs without one or more of the producers that failed.
+    def _without_failed_producers(self, story: Story, producers: list[int]) -> Iterator[Reference]:
+        """Yield the other acceptable results: those of runs without some of the producers that failed."""
+        struck_jobs = {line.job for line in story.lines if line.fault in {CRASH, ERROR, LOST_REPLY}}
+        failed = [index for index, job in enumerate(producers) if job in struck_jobs]
+        for size in range(1, len(failed) + 1):
+            for left_out in combinations(failed, size):
+                if reference := self._without(frozenset(left_out)):
+                    yield reference
 
-        A producer is a job that is never retried. After a fault it's allowed to have had no effect.
-        """
-        struck = {line.job for line in story.lines if line.fault in {CRASH, ERROR, LOST_REPLY}}
-        failed = [at for at, number in enumerate(producers) if number in struck]
-        for left_out in (
-            frozenset(some) for size in range(len(failed)) for some in combinations(failed, size + 1)
-        ):
-            if left_out not in self._without:
-                self._without[left_out] = None
-                with suppress(CrashTestError):  # the test's other jobs can't do without it
-                    self._without[left_out] = Reference(
-                        [self._play(left_out, shift) for shift in (0, SHIFT_SECONDS, 0)]
-                    )
-            if reference := self._without[left_out]:
-                yield reference
-
-
-def _count_mails(outcome: Outcome) -> int:
-    return sum(effect.subject == MAIL for effect in outcome.effects)
+    def _without(self, left_out: frozenset[int]) -> Reference | None:
+        """Return the reference for runs in which these producers do nothing; None if the others need them."""
+        if left_out not in self._by_left_out:
+            try:
+                runs = [self._play(left_out, shift) for shift in (0, SHIFT_SECONDS, 0)]
+                self._by_left_out[left_out] = Reference(runs)
+            except CrashTestError:
+                self._by_left_out[left_out] = None
+        return self._by_left_out[left_out]

@@ -30,7 +30,7 @@ def warn_if_avoidable(story: Story, findings: Findings) -> None:
             f"mail race {where}",
             f"Two jobs that overlap both send the mail at {where}, although nothing fails. {LOCK_IT}",
         )
-    elif all(move == CRASH and story.points[index][0] == REPORT for index, move in story.plan):
+    elif all(move == CRASH and story.points[index].name == REPORT for index, move in story.plan):
         findings.warnings.setdefault(
             f"mail without a guard {where}",
             f"If a job is delivered again after its last step, the mail at {where} is sent again. {RECORD_IT} "

@@ -3,80 +3,92 @@
 import hashlib
 import re
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
-from itertools import combinations, permutations
+from collections.abc import Iterator, Sequence
+from itertools import combinations, permutations, product
 
+from jobqueue.testing.outside.effects import Field, Outcome, Values, values_by_field
 from jobqueue.testing.story import Difference
-
-Field = tuple[str, str]
-"""An effect's subject, and the name of one of its values."""
-
-Values = Mapping[Field, set[object]]
-"""For each field, the set of values that it has in one run."""
 
 DISAGREES = "disagrees"
 
-_WORD = re.compile(r"(?<![\w.:-])[\w-]{6,}(?![\w:-]|\.\d)")
-_TIME = re.compile(r"\d{10,}|.*\d{4}-\d\d-\d\d.*")
-_CODE = re.compile(r"(?<![\w.:-])[\w-]{4,}(?![\w:-]|\.\d)")
+# A whole word that isn't part of a decimal number or of a time of day.
+_TOKEN = re.compile(r"(?<![\w.:-])[\w-]{6,}(?![\w:-]|\.\d)")
+_SHORT_TOKEN = re.compile(r"(?<![\w.:-])[\w-]{4,}(?![\w:-]|\.\d)")  # such as a PIN; enough for a warning
+_TIMESTAMP = re.compile(r"\d{10,}|.*\d{4}-\d\d-\d\d.*")
 
 
 class SharedTokens:
     """The pairs of fields that hold the same random token in every run without a fault.
 
     Args:
-        runs: those runs.
+        outcomes: those runs.
         varying: the fields whose values differ between them.
-        ids: each run's new row ids. Two counters can agree by chance, so ids don't count as tokens.
 
     Attributes:
         subjects: the tables or services that those fields belong to.
     """
 
-    def __init__(self, runs: Sequence[Values], varying: set[Field], ids: list[set[object]]) -> None:
-        self._fixed = {field: set.intersection(*(_words(run[field]) for run in runs)) for field in varying}
-        counted = {str(one) for run in ids for one in run}
-        fields = sorted(field for field in varying if self._tokens(runs[0], field) - counted)
-        counts = {pair: min(self._shared(run, *pair) for run in runs) for pair in permutations(fields, 2)}
-        self._pairs = {pair: count for pair, count in counts.items() if count}
-        self.subjects = {subject for pair in self._pairs for subject, _ in pair}
+    def __init__(self, outcomes: Sequence[Outcome], varying: set[Field]) -> None:
+        runs = [values_by_field(outcome.effects) for outcome in outcomes]
+        self._fixed_words: dict[Field, set[str]] = {}
+        for field in varying:
+            self._fixed_words[field] = set.intersection(*(_words(run[field]) for run in runs))
+
+        # Two counters can agree by chance, so ids don't count as tokens.
+        ids: set[str] = set()
+        for outcome in outcomes:
+            ids.update(map(str, outcome.ids))
+        with_tokens = sorted(field for field in varying if self._tokens(runs[0], field) - ids)
+
+        self._usual_counts: dict[tuple[Field, Field], int] = {}
+        for source, target in permutations(with_tokens, 2):
+            if count := min(self._count_shared(run, source, target) for run in runs):
+                self._usual_counts[source, target] = count
+        self.subjects = {source.subject for source, _ in self._usual_counts}
+        self.subjects |= {target.subject for _, target in self._usual_counts}
 
     def differences(self, run: Values) -> Iterator[Difference]:
         """Yield a `Difference` for the first pair of fields that shares fewer tokens than without a fault."""
-        for (one, other), count in self._pairs.items():
-            if self._shared(run, one, other) < count:
-                names = " and ".join(".".join(filter(None, field)) for field in (one, other))
-                yield Difference(DISAGREES, one[0], f"different: {names} no longer hold the same random value")
+        for (source, target), usual in self._usual_counts.items():
+            if self._count_shared(run, source, target) < usual:
+                words = f"different: {source} and {target} no longer hold the same random value"
+                yield Difference(DISAGREES, source.subject, words)
                 return
 
     def _tokens(self, run: Values, field: Field) -> set[str]:
-        return _words(run[field]) - self._fixed[field]
+        return _words(run[field]) - self._fixed_words[field]
 
-    def _shared(self, run: Values, one: Field, other: Field) -> int:
-        text = "\n".join(map(str, run[other]))
-        return sum(token in text for token in self._tokens(run, one))
+    def _count_shared(self, run: Values, source: Field, target: Field) -> int:
+        """Return how many of the tokens in `source` also appear in `target`."""
+        text = "\n".join(map(str, run[target]))
+        return sum(1 for token in self._tokens(run, source) if token in text)
 
 
-def unrelated(run: Values, usual: Sequence[Values], ids: set[object]) -> Iterator[tuple[str, str]]:
+def unrelated(outcome: Outcome, usual_runs: Sequence[Values]) -> Iterator[tuple[str, str]]:
     """Yield each pair of tables or services that both got new random values, but have none in common.
 
     Args:
-        run: the values of the run to look at.
-        usual: those of the runs without a fault. A word that one of them has too isn't random.
-        ids: the run's new row ids.
+        outcome: the run to look at.
+        usual_runs: the values of the runs without a fault. A word that one of them has too isn't random.
     """
-    codes: dict[str, set[str]] = defaultdict(set)
-    for field, values in run.items():
-        words = _words(values, _CODE).difference(*(_words(one.get(field, set()), _CODE) for one in usual))
-        codes[field[0]] |= {word for word in words if re.sub(r"^\D*", "", word) not in map(str, ids)}
-    for one, other in combinations(filter(codes.get, codes), 2):
-        if not any(_is_in(a, b) or _is_in(b, a) for a in codes[one] for b in codes[other]):
-            yield one, other
+    ids = set(map(str, outcome.ids))
+    tokens: dict[str, set[str]] = defaultdict(set)
+    for field, values in values_by_field(outcome.effects).items():
+        new_words = _words(values, _SHORT_TOKEN)
+        for run in usual_runs:
+            new_words -= _words(run.get(field, set()), _SHORT_TOKEN)
+        # A word such as "order-17" only holds an id.
+        tokens[field.subject] |= {word for word in new_words if re.sub(r"^\D*", "", word) not in ids}
+
+    subjects = [subject for subject in tokens if tokens[subject]]
+    for first, second in combinations(subjects, 2):
+        if not any(_is_in(a, b) or _is_in(b, a) for a, b in product(tokens[first], tokens[second])):
+            yield first, second
 
 
-def _is_in(code: str, word: str) -> bool:
-    """Return whether `word` contains `code`, or is its SHA-256 hash."""
-    return code in word or hashlib.sha256(code.encode()).hexdigest() == word
+def _is_in(token: str, word: str) -> bool:
+    """Return whether `word` contains `token`, or is its SHA-256 hash."""
+    return token in word or hashlib.sha256(token.encode()).hexdigest() == word
 
 
 def is_shared(value: object, field: Field, run: Values) -> bool:
@@ -84,5 +96,9 @@ def is_shared(value: object, field: Field, run: Values) -> bool:
     return any(str(value) in _words(values) for other, values in run.items() if other != field)
 
 
-def _words(values: set[object], pattern: re.Pattern[str] = _WORD) -> set[str]:
-    return {word for value in values for word in pattern.findall(str(value)) if not _TIME.fullmatch(word)}
+def _words(values: set[object], pattern: re.Pattern[str] = _TOKEN) -> set[str]:
+    """Return the words in these values that could be tokens."""
+    words: set[str] = set()
+    for value in values:
+        words.update(pattern.findall(str(value)))
+    return {word for word in words if not _TIMESTAMP.fullmatch(word)}

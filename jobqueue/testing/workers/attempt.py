@@ -34,6 +34,7 @@ owner: ContextVar["Attempt | None"] = ContextVar("owner", default=None)
 Profile = Callable[[FrameType, str, Any], object]
 
 _MOST_CAUGHT = 20
+"""How often a job can catch `Killed` before the crash test takes it for a loop that would never end."""
 
 
 class Killed(BaseException):
@@ -47,6 +48,9 @@ class Attempt:
     """One delivery of a job to a worker.
 
     Attributes:
+        job: the job's number in this run.
+        error: what the job raised, if anything.
+        is_dead: whether its worker has crashed. Its thread can still be unwinding.
         cleanup: what ends with the attempt, such as its connections. It runs in the attempt's thread.
         locks: the watched locks that it holds.
         repeats: how often each call had the same outcome in this turn, to notice a worker that polls.
@@ -60,9 +64,13 @@ class Attempt:
     def __init__(
         self, lease: Lease, job: int, work: Callable[[], object], profile: Profile | None = None
     ) -> None:
-        self.lease, self.job = lease, job
+        self.lease = lease
+        self.job = job
         self.error: BaseException | None = None
-        self.is_dead = self.has_ended = self.met_error = self.is_slow = False
+        self.is_dead = False
+        self.has_ended = False
+        self.met_error = False
+        self.is_slow = False
         self.call: Line | None = None
         self.injected: list[BaseException] = []
         self.cleanup = contextlib.ExitStack()
@@ -70,7 +78,8 @@ class Attempt:
         self.repeats: dict[tuple[str, str], int] = {}
         self.blocked_at: int | None = None
         self._caught = 0
-        # Two signals. Unlike `Semaphore`, `SimpleQueue` is written in C, and every story waits on these.
+        # The two threads signal each other with these.
+        # Unlike `Semaphore`, `SimpleQueue` is written in C, and every story waits on these.
         self._turn: SimpleQueue[None] = SimpleQueue()
         self._paused: SimpleQueue[None] = SimpleQueue()
         self._thread = threading.Thread(
@@ -155,6 +164,7 @@ class Attempt:
         raise self.injected[-1]
 
     def _run(self, work: Callable[[], object], profile: Profile | None, context: Context) -> None:
+        """Do the work, and clean up after it. This is the thread's function."""
         try:
             with self.cleanup:
                 inherit(context, self.cleanup)
@@ -166,8 +176,9 @@ class Attempt:
                     finished(work())
                 except BaseException as error:
                     self.error = error
+                errors = self.injected if self.error is None else [*self.injected, self.error]
                 # Before the connections close, because a finalizer can use them.
-                copy_context().run(self._collect, self.injected + ([] if self.error is None else [self.error]))
+                copy_context().run(self._collect, errors)
         except BaseException as error:  # SystemExit too: a job ends its attempt, never the test
             self.error = error
         finally:
@@ -199,6 +210,7 @@ def _interrupt(thread: int) -> None:
 
 
 def _raise_on_a_line(_frame: FrameType, event: str, _argument: object) -> Any:
+    """Raise `Killed` at the next line of a frame. This is a trace function."""
     if event == "line":
         raise Killed
     return _raise_on_a_line

@@ -41,8 +41,9 @@ def _awaiting_frame(root: FrameType) -> FrameType | None:
     Async SQLAlchemy runs each statement in a greenlet, whose stack begins at `root` and lacks the caller.
     """
     greenlet = sys.modules.get("greenlet")
-    is_sqlalchemys = str(root.f_globals.get("__name__")).startswith("sqlalchemy.")
-    return getattr(greenlet.getcurrent().parent, "gr_frame", None) if greenlet and is_sqlalchemys else None
+    if greenlet is None or not str(root.f_globals.get("__name__")).startswith("sqlalchemy."):
+        return None
+    return getattr(greenlet.getcurrent().parent, "gr_frame", None)
 
 
 @cache
@@ -51,8 +52,10 @@ def is_users(path: str) -> bool:
     if path.startswith("<"):  # frozen modules, and code that a library generates
         return path.startswith(("<stdin", "<python-input", "<ipython", "<doctest"))
     file = Path(path)
-    is_installed = not {"site-packages", "dist-packages"}.isdisjoint(file.parts)
-    return not is_installed and {Path(threading.__file__).parent, _CRASH_TEST.parent}.isdisjoint(file.parents)
+    if "site-packages" in file.parts or "dist-packages" in file.parts:
+        return False
+    standard_library = Path(threading.__file__).parent
+    return standard_library not in file.parents and _CRASH_TEST.parent not in file.parents
 
 
 @cache  # each step asks, and parsing a path takes longer than the rest of the step

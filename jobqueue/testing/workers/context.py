@@ -9,8 +9,10 @@ from typing import Any
 def inherit(context: Context, cleanup: ExitStack) -> None:
     """Copy a context's variables into this thread, and register any needed clean-up with `cleanup`."""
     for variable, value in context.items():
-        is_flasks = variable.name == "flask.app_ctx"
-        variable.set(_own_app_context(value, cleanup) if is_flasks else value)
+        if variable.name == "flask.app_ctx":
+            variable.set(_own_app_context(value, cleanup))
+        else:
+            variable.set(value)
 
 
 def _own_app_context(shared: Any, cleanup: ExitStack) -> Any:

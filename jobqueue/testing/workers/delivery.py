@@ -16,6 +16,7 @@ from jobqueue.arguments import error_text
 from jobqueue.handler_threads import deciding_error
 from jobqueue.heartbeat import Heartbeat, HeldLease
 from jobqueue.testing.story import (
+    COMPLETES,
     CRASH,
     ERROR,
     FAULTS,
@@ -27,6 +28,7 @@ from jobqueue.testing.story import (
     CrashTestError,
     Line,
     Note,
+    Point,
     Story,
 )
 from jobqueue.testing.workers import garbage
@@ -40,7 +42,10 @@ USUAL_ATTEMPTS = 12
 """A job's default attempt limit. The backoffs add up to over a day, so a fake lock's timeout passes."""
 WAKES_AFTER = 9
 """A zombie wakes up when this attempt fails, about four hours in: the job probably needs the zombie's lock."""
-POLLS_BEFORE_YIELDING, MOST_POLLS, MOST_STEPS = 10, 100, 20_000
+POLLS_BEFORE_YIELDING = 10
+"""A worker that repeats a call this often waits for something, so the other worker gets a turn."""
+MOST_POLLS = 100
+MOST_STEPS = 20_000
 _IMPORT_PATIENCE = 5  # times `hang_millis`: moto, for one, imports each service at its first call
 
 
@@ -90,22 +95,31 @@ class Delivery:
     """
 
     def __init__(self, story: Story, usual: Counter[str] | None, hang_millis: int, *, explains: bool) -> None:
-        self.story, self.explains = story, explains
-        self._moves, self._usual, self._hang_millis = dict(story.plan), usual, hang_millis
-        self._clock = ManualClock()
-        self._queue = JobQueue(self._clock, POLICY, log=story.log if explains else None)
-        self._jobs: dict[str, tuple[int, Job]] = {}
-        self._holder: Attempt | None = None
-        self._zombie: Attempt | None = None
-        self._running: Attempt | None = None
-        self._stop: BaseException | None = None
-        self._newest: Attempt | None = None
+        self.story = story
+        self.explains = explains
         self.failures: list[BaseException] = []
         self.failed: list[Attempt] = []
         self.first_steps: set[int] = set()
         self.open_steps = 0
         self.profile: Profile | None = None
-        self._lost_workers = self._unfinished = self._progress = self._polled_millis = 0
+
+        self._moves = dict(story.plan)
+        self._usual = usual
+        self._hang_millis = hang_millis
+        self._clock = ManualClock()
+        self._queue = JobQueue(self._clock, POLICY, log=story.log if explains else None)
+        self._jobs: dict[str, Job] = {}  # by id
+        self._numbers: dict[str, int] = {}  # by id
+        self._unfinished = 0
+
+        self._holder: Attempt | None = None
+        self._zombie: Attempt | None = None  # or the slow worker's attempt
+        self._running: Attempt | None = None  # whose turn it is
+        self._newest: Attempt | None = None  # the latest holder that has reached a step
+        self._stop: BaseException | None = None  # the error that ends the run
+        self._lost_workers = 0
+        self._progress = 0  # counts steps and reports, to tell whether anything has happened
+        self._polled_millis = 0
 
     def now(self) -> int:
         """Return the simulated time that jobs see, in milliseconds.
@@ -122,9 +136,11 @@ class Delivery:
     def submit(self, job: Job) -> int:
         """Submit a job, and return its number. A running job can do that too."""
         run_at = self._clock.now() + job.delay_millis if job.delay_millis > 0 else None
-        self._jobs[self._queue.submit(job.type, job.payload, run_at_millis=run_at)] = len(self._jobs), job
+        job_id = self._queue.submit(job.type, job.payload, run_at_millis=run_at)
+        self._numbers[job_id] = len(self._jobs)
+        self._jobs[job_id] = job
         self._unfinished += 1
-        return len(self._jobs) - 1
+        return self._numbers[job_id]
 
     @property
     def submitted(self) -> int:
@@ -134,7 +150,7 @@ class Delivery:
     @property
     def jobs(self) -> list[Job]:
         """The jobs that have been submitted, in the order of their numbers."""
-        return [job for _, job in self._jobs.values()]
+        return list(self._jobs.values())
 
     @property
     def is_contested(self) -> bool:
@@ -158,18 +174,17 @@ class Delivery:
             while attempt is not None:
                 self._give_turn(attempt)
                 if attempt.has_ended:
-                    self._report(attempt)
+                    self._finish(attempt)
                     attempt = self._next(attempt)
                 elif attempt is self._holder:
                     attempt = self._zombie
                 else:
                     attempt = self._holder or self._lease_next() or self._zombie
         finally:
-            for left in filter(None, (self._holder, self._zombie)):
-                is_running = left is self._running
-                left.kill(
-                    min(1000, self._hang_millis) if is_running else self._hang_millis, is_running=is_running
-                )
+            for survivor in self._alive():
+                is_running = survivor is self._running  # then it hangs, and may never end
+                millis = min(1000, self._hang_millis) if is_running else self._hang_millis
+                survivor.kill(millis, is_running=is_running)
 
     def _next(self, ended: Attempt) -> Attempt | None:
         """Return the attempt to run after one has ended. A zombie stays frozen for as long as possible."""
@@ -183,7 +198,8 @@ class Delivery:
             return None
         slow = self._zombie if self._zombie and self._zombie.is_slow else None
         laps, letter = divmod(self._lost_workers, 26)
-        worker = chr(ord("A") + letter) * (laps + 1)
+        worker = chr(ord("A") + letter) * (laps + 1)  # A to Z, then AA to ZZ
+
         while (lease := self._queue.poll(worker, LEASE_MILLIS)) is None:
             due = self._queue.waiting_until(1)
             if slow and not (due and due[0] < slow.lease.lease_until):
@@ -191,11 +207,11 @@ class Delivery:
             if not due:
                 raise NeverCompletesError(f"its workers were lost in all {POLICY.max_attempts} attempts")
             self._clock.advance_to(due[0])
-        number, job = self._jobs[lease.job_id]
+
+        job = self._jobs[lease.job_id]
         heart = Heartbeat(self._queue, LEASE_MILLIS, 0, self._clock, lambda *_: None)
-        self._holder = Attempt(
-            lease, number, partial(job.work, heart.add(lease, self._clock.now()), heart), self.profile
-        )
+        work = partial(job.work, heart.add(lease, self._clock.now()), heart)
+        self._holder = Attempt(lease, self._numbers[lease.job_id], work, self.profile)
         if len(self._jobs) > 1 or lease.attempt > 1:
             name = f" ({job.name})" if job.name and len(self._jobs) > 1 else ""
             self._say(self._holder, f"takes {lease.job_id}{name}, attempt {lease.attempt}")
@@ -203,43 +219,52 @@ class Delivery:
 
     def _give_turn(self, attempt: Attempt) -> None:
         """Let an attempt run until it pauses or ends."""
-        self._running, seen, patience = attempt, self._progress, _IMPORT_PATIENCE
+        self._running = attempt
+        last_progress = self._progress
+        patience = _IMPORT_PATIENCE
         attempt.resume()
         while not attempt.wait(self._hang_millis):
             if patience and attempt.is_importing():
                 patience -= 1
-            elif seen == self._progress:
-                advice = (
-                    "If it waits for a lock that the frozen worker holds, watch it: trial.watch(lock)."
-                    if self._holder and self._zombie
-                    else "If it's only slow, raise hang_millis."
-                )
-                raise CrashTestError(
-                    f"the job hangs at {attempt.position()}: no step for {self._hang_millis / 1000} s. {advice}"
-                )
-            seen = self._progress
+            elif self._progress == last_progress:
+                raise self._hang_error(attempt)
+            last_progress = self._progress
         self._running = None
         if self._stop is not None:
             raise self._stop
 
-    def _report(self, attempt: Attempt) -> None:
-        """Tell the queue how an attempt ended, unless its worker has crashed."""
+    def _hang_error(self, attempt: Attempt) -> CrashTestError:
+        advice = "If it's only slow, raise hang_millis."
+        if self.is_contested:
+            advice = "If it waits for a lock that the frozen worker holds, watch it: trial.watch(lock)."
+        seconds = self._hang_millis / 1000
+        return CrashTestError(f"the job hangs at {attempt.position()}: no step for {seconds} s. {advice}")
+
+    def _finish(self, attempt: Attempt) -> None:
+        """Handle an attempt that has ended: its worker reports to the queue, unless it crashes."""
         self._progress += 1
-        is_holder, lease, error = attempt is self._holder, attempt.lease, attempt.error
-        has_lease, (_, job) = self.has_lease(attempt), self._jobs[lease.job_id]
+        has_lease = self.has_lease(attempt)
         if has_lease and not attempt.is_dead and self._move(REPORT, (CRASH,)) == CRASH:
             attempt.is_dead = True
             self._say(attempt, "crashes before it reports", CRASH)
-        if is_holder:
+
+        if attempt is self._holder:
             self._holder = None
         else:
             self._zombie = None
+
         if attempt.is_dead:
             self._note(attempt, "crashed")
             if has_lease:
                 self._expire(attempt)
-            return
-        error = None if error is None else deciding_error(error)
+        else:
+            self._report(attempt)
+
+    def _report(self, attempt: Attempt) -> None:
+        """Tell the queue that an attempt has succeeded or failed."""
+        lease = attempt.lease
+        job = self._jobs[lease.job_id]
+        error = None if attempt.error is None else deciding_error(attempt.error)
         is_final = isinstance(error, PermanentError) or not job.retries
         is_last = lease.attempt >= job.max_attempts
         try:
@@ -253,11 +278,16 @@ class Delivery:
         except StaleTokenError:
             self._say(attempt, "reports, and is refused")
             return
-        self._say(attempt, "completes" if error is None else f"fails: {error_text(error)}")
-        self.failed += [attempt] * (error is not None)
-        if error is None or is_final:
+
+        if error is None:
+            self._say(attempt, COMPLETES)
             self._unfinished -= 1
-            self.failures += [] if error is None else [error]
+            return
+        self._say(attempt, f"fails: {error_text(error)}")
+        self.failed.append(attempt)
+        if is_final:
+            self._unfinished -= 1
+            self.failures.append(error)
         elif is_last:
             words = f"after {lease.attempt} attempts it's a dead letter. Last error: {error_text(error)}"
             raise NeverCompletesError(words) from error
@@ -280,14 +310,10 @@ class Delivery:
         if attempt is self._holder and attempt is not self._newest:
             self._newest = attempt
             self.first_steps.add(len(self.story.points))
+
+        # A worker that has paused comes back to the same step, which is then a new point.
         while True:
-            moves = faults if self._zombie is None else tuple(move for move in faults if move != ZOMBIE)
-            if ZOMBIE in moves and self._unfinished > 1:
-                moves += (OVERLAP,)
-            # Switching back without a step in between would only repeat another story.
-            if self._other(attempt) and (attempt.repeats or attempt is self._holder):
-                moves += (SWITCH,)
-            move = self._move(line.name, moves)
+            move = self._move(line.name, self._possible_moves(attempt, faults))
             if move == CRASH:
                 self._say(attempt, f"crashes before {line.name}", CRASH, line.where)
                 attempt.die()
@@ -298,21 +324,41 @@ class Delivery:
             elif move == SWITCH:
                 attempt.pause()
             else:
-                line.fault = ERROR if move == UNAVAILABLE else move
-                line.tags |= {UNAVAILABLE} if move == UNAVAILABLE else set()
-                attempt.met_error |= move is not None
-                return
+                break
+
+        if move is not None:
+            attempt.met_error = True
+        if move == UNAVAILABLE:
+            line.fault = ERROR
+            line.tags |= {UNAVAILABLE}
+        else:
+            line.fault = move
+
+    def _possible_moves(self, attempt: Attempt, faults: tuple[str, ...]) -> tuple[str, ...]:
+        """Return the faults and switches that are possible before a step, given those that its kind allows."""
+        moves = faults
+        if self._zombie is not None:  # only one worker is frozen or slow at a time
+            moves = tuple(fault for fault in faults if fault != ZOMBIE)
+        if ZOMBIE in moves and self._unfinished > 1:
+            moves += (OVERLAP,)
+        # Switching back without a step in between would only repeat another story.
+        if self._other(attempt) and (attempt.repeats or attempt is self._holder):
+            moves += (SWITCH,)
+        return moves
 
     def end(self, attempt: Attempt, line: Line) -> None:
         """Record a finished step. If it repeats as in a polling loop, advance time and let others run."""
         self._record(attempt, line)
         self._progress += 1
         call = line.words, line.outcome
-        times = attempt.repeats[call] = attempt.repeats.get(call, 0) + 1
+        times = attempt.repeats.get(call, 0) + 1
+        attempt.repeats[call] = times
         if self._progress > MOST_STEPS:
             self.give_up(attempt, f"it's still running after {MOST_STEPS:,} steps, with {line.words}")
         if times == 1 or self._usual is None:
             return
+
+        # A repeat counts as a poll only if a run without faults doesn't make the call that often.
         polls = times - max(1, self._usual[line.name])
         if polls > 0:
             self._polled_millis += MINUTE
@@ -342,18 +388,24 @@ class Delivery:
     def _freeze(self, attempt: Attempt) -> None:
         self._say(attempt, "freezes; its lease expires", ZOMBIE)
         self._note(attempt, "froze")
-        self._holder, self._zombie = None, attempt
+        self._holder = None
+        self._zombie = attempt
         self._expire(attempt)
         attempt.pause()
         self._note(attempt, "thawed")
 
     def _slow_down(self, attempt: Attempt) -> None:
         self._say(attempt, "is slow, but keeps its lease", OVERLAP)
-        self._holder, self._zombie, attempt.is_slow = None, attempt, True
+        self._holder = None
+        self._zombie = attempt
+        attempt.is_slow = True
         self._lost_workers += 1  # so the next job goes to another worker
         attempt.pause()
 
     # -- in either ---------------------------------------------------------------------------------------
+
+    def _alive(self) -> list[Attempt]:
+        return [attempt for attempt in (self._holder, self._zombie) if attempt is not None]
 
     def _other(self, attempt: Attempt) -> Attempt | None:
         """Return the other live attempt, unless it waits for a lock and nothing has happened since."""
@@ -363,17 +415,17 @@ class Delivery:
     def _move(self, what: str, moves: tuple[str, ...]) -> str | None:
         """Record that these faults or worker switches are possible here; return the planned one, or None."""
         move = self._moves.get(len(self.story.points))
-        self.story.points.append((what, moves))
+        self.story.points.append(Point(what, moves))
         return move if move in moves else None  # the search notices a plan that doesn't fit
 
     def _expire(self, holder: Attempt) -> None:
         """Let the holder's lease run out. A new worker takes its place."""
         self._lost_workers += 1
-        for other in filter(None, (self._holder, self._zombie)):
-            if other is self._holder or other.is_slow:  # a live worker renews its lease meanwhile
+        for other in self._alive():
+            if self.has_lease(other):  # a live worker renews its lease meanwhile
                 other.lease = self._queue.renew(other.lease.job_id, other.lease.token, 2 * LEASE_MILLIS)
         self._clock.advance_to(max(holder.lease.lease_until, self._clock.now() + LEASE_MILLIS))
-        if not self._jobs[holder.lease.job_id][1].retries:
+        if not self._jobs[holder.lease.job_id].retries:
             self._queue.cancel(holder.lease.job_id)
             self._unfinished -= 1
 
@@ -381,7 +433,9 @@ class Delivery:
         self._record(attempt, Line(words, where=where, fault=fault))
 
     def _record(self, attempt: Attempt, line: Line) -> None:
-        line.worker, line.job, line.attempt = attempt.lease.worker_id, attempt.job, attempt.lease.attempt
+        line.worker = attempt.lease.worker_id
+        line.job = attempt.job
+        line.attempt = attempt.lease.attempt
         self.story.lines.append(line)
 
     def _note(self, attempt: Attempt, kind: str) -> None:

@@ -17,7 +17,8 @@ from types import FrameType
 @contextmanager
 def collector_off(is_our_doing: Callable[[], bool]) -> Iterator[None]:
     """Turn automatic collection off. While `is_our_doing()` is true, a finalizer's error isn't reported."""
-    was_on, report = gc.isenabled(), sys.unraisablehook
+    was_on = gc.isenabled()
+    report = sys.unraisablehook
     gc.disable()
     gc.freeze()  # earlier tests' garbage waits until the search is over
     sys.unraisablehook = lambda unraisable: None if is_our_doing() else report(unraisable)
@@ -51,9 +52,9 @@ def collect(errors: Iterable[BaseException] = (), *, quietly: bool = False) -> N
 def chain(error: BaseException) -> list[BaseException]:
     """Return an error, and all the errors that led to it."""
     found = [error]
-    for one in found:
-        members = one.exceptions if isinstance(one, BaseExceptionGroup) else ()
-        for earlier in (one.__cause__, one.__context__, *members):
+    for later in found:  # the list grows meanwhile
+        members = later.exceptions if isinstance(later, BaseExceptionGroup) else ()
+        for earlier in (later.__cause__, later.__context__, *members):
             if earlier is not None and not any(earlier is known for known in found):
                 found.append(earlier)
     return found
@@ -62,9 +63,14 @@ def chain(error: BaseException) -> list[BaseException]:
 def _frames(errors: Iterable[BaseException]) -> list[FrameType]:
     """Return the frames of the errors' tracebacks, and their callers: a frame keeps its caller alive."""
     found: dict[FrameType, None] = {}
-    for error in (one for last in errors for one in chain(last)):
+    all_errors = []
+    for error in errors:
+        all_errors += chain(error)
+
+    for error in all_errors:
         for start, _ in traceback.walk_tb(error.__traceback__):
             frame: FrameType | None = start
             while frame is not None and frame not in found:
-                found[frame], frame = None, frame.f_back
+                found[frame] = None
+                frame = frame.f_back
     return list(found)

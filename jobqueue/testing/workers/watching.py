@@ -77,9 +77,11 @@ class Watcher:
             line.outcome = "raises; no effect"
             self.delivery.end(attempt, line)
             raise self._inject(line)
-        before = state_of(self.root) if self.delivery.explains else None
-        outside = current.set(None)  # what the fake calls in turn belongs to this step
-        outer, attempt.call = attempt.call, line
+
+        state_before = state_of(self.root) if self.delivery.explains else None
+        token = current.set(None)  # what the fake calls in turn belongs to this step
+        outer_call = attempt.call
+        attempt.call = line
         self.delivery.open_steps += 1
         try:
             yield line
@@ -88,10 +90,11 @@ class Watcher:
                 line.outcome = f"raises {error_text(error)}"
                 raise
         finally:
-            current.reset(outside)
-            attempt.call = outer
+            current.reset(token)
+            attempt.call = outer_call
             self.delivery.open_steps -= 1
-            line.changed = line.changed or (self.delivery.explains and state_of(self.root) != before)
+            if self.delivery.explains and not line.changed:
+                line.changed = state_of(self.root) != state_before
             if line.fault == LOST_REPLY:
                 line.outcome = _LOST
             if not attempt.is_dead:
@@ -109,7 +112,8 @@ class Watcher:
             result = function()
             if line.fault == LOST_REPLY and inspect.isawaitable(result):
                 # A plain function returned the real work. It has to happen before the reply gets lost.
-                line.fault, line.outcome = None, _LOST
+                line.fault = None
+                line.outcome = _LOST
                 return self._lose_reply(result, line)
             line.outcome = returned(result)
         return result
@@ -131,6 +135,7 @@ class Watcher:
         raise self._inject(line)
 
     def _inject(self, line: Line) -> BaseException:
+        """Return the error to raise for a step's fault, and remember that it's ours."""
         error = self._exception(line)
         if (attempt := owner.get()) is not None:
             attempt.injected.append(error)
@@ -156,8 +161,8 @@ class Proxy:
     _proxy_watcher: Watcher
 
     def __init__(self, target: object, name: str, watcher: Watcher) -> None:
-        own = self.__dict__  # `__setattr__` would pass them on
-        own["_proxy_target"], own["_proxy_name"], own["_proxy_watcher"] = target, name, watcher
+        # Not by assignment: `__setattr__` would pass them on.
+        self.__dict__.update(_proxy_target=target, _proxy_name=name, _proxy_watcher=watcher)
 
     @property  # type: ignore[misc]
     def __class__(self) -> type:
@@ -191,11 +196,11 @@ def _as_step(function: Callable[..., Any], form: str) -> Callable[..., Any]:
     """Return an operator method for `Watched` that makes a step; `form` is its template in reports."""
 
     def method(self: Proxy, *args: object) -> Any:
-        name, target, watcher = self._proxy_name, self._proxy_target, self._proxy_watcher
-        short = form.format(name, "...", "...")
-        return watcher.call(
-            short, lambda: form.format(name, *map(shown, args)), partial(function, target, *args)
-        )
+        def words() -> str:
+            return form.format(self._proxy_name, *map(shown, args))
+
+        name = form.format(self._proxy_name, "...", "...")
+        return self._proxy_watcher.call(name, words, partial(function, self._proxy_target, *args))
 
     return method
 
@@ -217,31 +222,39 @@ class Watched(Proxy):
         name = f"{self._proxy_name}.{name}"
         if type(value) in _ROUTINES:  # nearly every step comes this way
             return Watched(value, name, self._proxy_watcher)
-        if _is_data(value) or not (callable(value) or current.get()):
+        if _is_data(value):
+            return value
+        if not callable(value) and current.get() is None:  # the test's assertions get the real object
             return value
         return watched(value, name, self._proxy_watcher)
 
     def __setattr__(self, name: str, value: object) -> None:
-        full, assign = f"{self._proxy_name}.{name}", partial(setattr, self._proxy_target, name, value)
-        self._proxy_watcher.call(full, lambda: f"{full} = {shown(value)}", assign)
+        dotted_name = f"{self._proxy_name}.{name}"
+        assign = partial(setattr, self._proxy_target, name, value)
+        self._proxy_watcher.call(dotted_name, lambda: f"{dotted_name} = {shown(value)}", assign)
 
     def __call__(self, /, *args: object, **kwargs: object) -> Any:
         """Call the target as a step. If it returns a new instance or a context manager, watch that too."""
-        name, target, watcher = self._proxy_name, self._proxy_target, self._proxy_watcher
+        name = self._proxy_name
+        target = self._proxy_target
+        watcher = self._proxy_watcher
         words = partial(call_words, name, args, kwargs)
-        function = partial(target, *map(_passed, args), **{key: _passed(one) for key, one in kwargs.items()})
+        real_kwargs = {keyword: _unwrapped(value) for keyword, value in kwargs.items()}
+        function = partial(target, *map(_unwrapped, args), **real_kwargs)
         key = None
         if watcher.delivery.explains and current.get():
             key = key_in(_named_values(target, args, kwargs), watcher.ignore)
+
         if _is_async(target):
             return watcher.call_async(name, words, function, key)
         result = watcher.call(name, words, function, key)
         if result is None:
             return None
-        is_session = isinstance(target, type) or hasattr(result, "__enter__") or hasattr(result, "__aenter__")
-        return (
-            watched(result, name, watcher) if is_session and current.get() and not _is_data(result) else result
-        )
+
+        is_context_manager = hasattr(result, "__enter__") or hasattr(result, "__aenter__")
+        if isinstance(target, type) or is_context_manager:
+            return _watched_result(self, result)
+        return result
 
     def __get__(self, instance: object, _owner: object = None) -> Any:
         # Patched into a class, a function is a method and needs its `self`.
@@ -250,18 +263,21 @@ class Watched(Proxy):
 
     def __enter__(self) -> Any:
         name = f"with {self._proxy_name}"
-        return _entered(self, self._proxy_watcher.call(name, lambda: name, self._proxy_target.__enter__))
+        entered = self._proxy_watcher.call(name, lambda: name, self._proxy_target.__enter__)
+        return _watched_result(self, entered)
 
     def __exit__(self, *details: object) -> Any:
-        name, leave = f"end of with {self._proxy_name}", partial(self._proxy_target.__exit__, *details)
-        return self._proxy_watcher.call(name, lambda: name, leave)
+        name = f"end of with {self._proxy_name}"
+        return self._proxy_watcher.call(name, lambda: name, partial(self._proxy_target.__exit__, *details))
 
     async def __aenter__(self) -> Any:
-        name, enter = f"with {self._proxy_name}", self._proxy_target.__aenter__
-        return _entered(self, await self._proxy_watcher.call_async(name, lambda: name, enter))
+        name = f"with {self._proxy_name}"
+        entered = await self._proxy_watcher.call_async(name, lambda: name, self._proxy_target.__aenter__)
+        return _watched_result(self, entered)
 
     async def __aexit__(self, *details: object) -> Any:
-        name, leave = f"end of with {self._proxy_name}", partial(self._proxy_target.__aexit__, *details)
+        name = f"end of with {self._proxy_name}"
+        leave = partial(self._proxy_target.__aexit__, *details)
         return await self._proxy_watcher.call_async(name, lambda: name, leave)
 
 
@@ -270,13 +286,17 @@ class WatchedLock(Proxy):
 
     def acquire(self, blocking: bool = True, timeout: float | None = -1) -> bool:  # noqa: FBT001, FBT002
         """Take the lock. In a job this is a step at which the worker can crash or freeze, but gets no error."""
-        lock, delivery, attempt = self._proxy_target, self._proxy_watcher.delivery, current.get()
+        lock = self._proxy_target
+        has_timeout = timeout not in {-1, None}
+        attempt = current.get()
         if attempt is None:
-            return bool(lock.acquire(blocking) if timeout in {-1, None} else lock.acquire(blocking, timeout))
+            return bool(lock.acquire(blocking, timeout) if has_timeout else lock.acquire(blocking))
+
+        delivery = self._proxy_watcher.delivery
         name = f"{self._proxy_name}.acquire"
         line = Line(f"{name}()", name, place(inspect.currentframe()))
         delivery.begin(attempt, line, (CRASH, ZOMBIE))
-        while not (is_taken := lock.acquire(blocking=False)) and blocking and timeout in {-1, None}:
+        while not (is_taken := lock.acquire(blocking=False)) and blocking and not has_timeout:
             if not delivery.wait_for_other(attempt):
                 delivery.give_up(attempt, f"it waits forever for {self._proxy_name}, at {line.where}")
         if is_taken:
@@ -302,7 +322,9 @@ def watched(thing: object, name: str, watcher: Watcher) -> Any:
     """Wrap an object in a `WatchedLock` if it's a lock, or else in `Watched`; a proxy stays as it is."""
     if isinstance(thing, Proxy):
         return thing
-    return (WatchedLock if isinstance(thing, LOCKS) else Watched)(thing, name, watcher)
+    if isinstance(thing, LOCKS):
+        return WatchedLock(thing, name, watcher)
+    return Watched(thing, name, watcher)
 
 
 def _named_values(
@@ -313,18 +335,20 @@ def _named_values(
     if type(function) in {FunctionType, MethodType}:
         names = inspect.signature(function).parameters
     named = [*zip(names, args, strict=False), *kwargs.items()]
-    items = [item for one in (*args, *kwargs.values()) if type(one) is dict for item in one.items()]
-    return [*named, *items]
+    for argument in (*args, *kwargs.values()):
+        if type(argument) is dict:
+            named += argument.items()
+    return named
 
 
-def _passed(argument: object) -> object:
+def _unwrapped(argument: object) -> object:
     """Return an argument unchanged, but unwrap a watched connection or cursor: C code takes no proxy."""
     is_connection = isinstance(argument, Proxy) and "_proxy_session" in vars(argument)
     return argument._proxy_target if is_connection else argument  # type: ignore[attr-defined] # noqa: SLF001
 
 
-def _entered(proxy: Proxy, value: object) -> object:
-    """Return the value that `with ... as` binds, wrapped in a proxy unless it's plain data."""
+def _watched_result(proxy: Proxy, value: object) -> object:
+    """Return what a proxy's call or `with` gives a job, watched under the same name unless it's plain data."""
     if _is_data(value) or current.get() is None:
         return value
     return watched(value, proxy._proxy_name, proxy._proxy_watcher)  # noqa: SLF001 - a helper of the class
@@ -345,7 +369,9 @@ def _is_data(value: object) -> bool:
     if isinstance(value, str | bytes | int | float | tuple | Enum):
         return True
     if is_dataclass(value):  # with methods, it's a fake
-        return not any(callable(member) for name, member in vars(type(value)).items() if name[0] != "_")
+        return not any(
+            callable(member) for name, member in vars(type(value)).items() if not name.startswith("_")
+        )
     return type(value).__module__.partition(".")[0] in _MODULES_OF_DATA
 
 
@@ -361,7 +387,9 @@ def state_of(thing: object, depth: int = 5) -> object:
         return [(shown(key), state_of(value, depth - 1)) for key, value in items]
     if isinstance(thing, list | tuple | set | deque):
         return [state_of(value, depth - 1) for value in list(thing)]
-    return [state_of(part, depth - 1) for part in parts] if (parts := parts_of(thing)) else shown(thing)
+    if parts := parts_of(thing):
+        return [state_of(part, depth - 1) for part in parts]
+    return shown(thing)
 
 
 def parts_of(thing: object) -> list[object]:

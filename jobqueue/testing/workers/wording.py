@@ -10,14 +10,17 @@ def shown(value: object) -> str:
     """Return a value's `repr` for a report, or only its type if the `repr` may hold a memory address."""
     if type(value) is str:
         return repr(value)
-    outside = current.set(None)  # a `__repr__` that uses a watched object makes no step
+    token = current.set(None)  # a `__repr__` that uses a watched object makes no step
     try:
         text = repr(value)
     except Exception:
         text = "<"
     finally:
-        current.reset(outside)
-    return f"<{type(value).__name__}>" if text.startswith("<") and not isinstance(value, Enum) else text
+        current.reset(token)
+
+    if text.startswith("<") and not isinstance(value, Enum):
+        return f"<{type(value).__name__}>"
+    return text
 
 
 def returned(value: object) -> str:

@@ -1,0 +1,81 @@
+"""Finds the fakes that the rest of a test can't read, so that no assertion can be about them."""
+
+import dis
+import gc
+from collections import deque
+from collections.abc import Iterable
+from types import BuiltinFunctionType, FrameType, FunctionType, ModuleType
+from typing import Any
+
+from jobqueue.testing.workers.call_sites import is_users
+from jobqueue.testing.workers.watching import parts_of
+
+_MOST_OBJECTS = 5000
+
+
+def unread_fakes(fakes: dict[str, object], frames: Iterable[FrameType]) -> set[str]:
+    """Return the names of the fakes that the code still to run in these frames can't read."""
+    names: set[str] = set()
+    values = []
+    for frame in frames:
+        names |= _names_used_later(frame)
+        variables = {**frame.f_globals, **frame.f_locals}
+        values += [variables[name] for name in names & variables.keys()]
+
+    if "story" in names:  # `trial.story` has the calls of every fake
+        return set()
+    readable = _reachable(values, names)
+    if readable is None:
+        return set()
+
+    unread = set()
+    for name, fake in fakes.items():
+        held = _reachable([fake], names)
+        if held and held.isdisjoint(readable):
+            unread.add(name)
+    return unread
+
+
+def _names_used_later(frame: FrameType) -> set[str]:
+    """Return the names and the strings in the instructions that follow a frame's current one."""
+    names: set[str] = set()
+    for instruction in dis.get_instructions(frame.f_code):
+        if instruction.offset > frame.f_lasti:
+            used = instruction.argval if isinstance(instruction.argval, tuple) else (instruction.argval,)
+            names.update(name for name in used if isinstance(name, str))
+    return names
+
+
+def _reachable(start: list[object], names: set[str]) -> set[int] | None:
+    """Return the ids of the objects with data that `start` leads to; None if there are too many to follow.
+
+    In a module or a class, it follows only the attributes listed in `names`.
+    """
+    names = set(names)  # each of the user's functions adds those that it uses
+    found: set[int] = set()
+    visited: set[int] = set()
+    waiting = deque(start)
+    while waiting:
+        thing: Any = waiting.popleft()
+        kind = type(thing)
+        if id(thing) in visited or thing is None or kind in {str, bytes, int, float, bool}:
+            continue
+        visited.add(id(thing))
+
+        if issubclass(kind, ModuleType | type):
+            waiting += [value for name, value in vars(thing).items() if name in names]
+        elif str(kind.__module__).startswith("jobqueue.testing"):  # the trial leads to every fake
+            waiting.append(getattr(thing, "_proxy_target", None))
+        elif kind is FunctionType and not is_users(thing.__code__.co_filename):
+            waiting += thing.__closure__ or ()
+        elif kind is FunctionType:
+            found.add(id(thing))
+            names.update(thing.__code__.co_names)
+            waiting += parts_of(thing)
+        elif kind is not BuiltinFunctionType or not isinstance(thing.__self__, ModuleType):
+            found.add(id(thing))
+            waiting += gc.get_referents(thing)
+
+        if len(visited) > _MOST_OBJECTS:
+            return None
+    return found
