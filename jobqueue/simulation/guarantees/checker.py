@@ -42,7 +42,7 @@ class GuaranteeChecker:
     def __init__(self, promises: Promises) -> None:
         self.promises = promises
         self.ledger = Ledger()
-        self._watched = [one for one in INVARIANTS if one.promised(promises)]
+        self._watched = [invariant for invariant in INVARIANTS if invariant.promised(promises)]
         self._violations: list[Violation] = []
         self._reported: set[tuple[str, str]] = set()
 
@@ -66,7 +66,8 @@ class GuaranteeChecker:
         """Check the status of a single job, when the other jobs' statuses aren't available."""
         alone = Ledger()
         if job_id in self.ledger.jobs:
-            alone.jobs, alone.submitted = {job_id: self.ledger.jobs[job_id]}, 1
+            alone.jobs = {job_id: self.ledger.jobs[job_id]}
+            alone.submitted = 1
         self._look(alone, now, {job_id: status})
 
     def _look(self, ledger: Ledger, now: int, statuses: Mapping[str, str]) -> None:

@@ -3,62 +3,81 @@
 from jobqueue.events import Event, EventKind
 from jobqueue.model import JobStatus
 from jobqueue.scheduling import DeficitRoundRobin, RoundRobin
-from jobqueue.scheduling.bands import band_at
-from jobqueue.simulation.guarantees.ledger import Ledger
+from jobqueue.simulation.guarantees.ledger import JobRecord, Ledger
 from jobqueue.simulation.scenario import Promises
 
 
 def bands_get_slots(ledger: Ledger, event: Event, promises: Promises) -> str | None:
     """Return a message if this hand-out makes a band with ready jobs wait longer than one cycle."""
-    bands, job = promises.bands, ledger.job_of(event)
-    if event.kind is not EventKind.LEASED or bands is None or job is None or not ledger.is_open_hand_out(event):
+    job = _job_handed_out(ledger, event)
+    if job is None or promises.bands is None:
         return None
-    for band in {other.band for other in ledger.ready(event.at)} & set(bands.cycle) - {job.band}:
-        passed = ledger.passed[band] + 1
-        if passed >= len(bands.cycle):
+    cycle = promises.bands.cycle
+    ready_bands = {other.band for other in ledger.ready(event.at)}
+    for band in (ready_bands & set(cycle)) - {job.band}:
+        passed = ledger.passed[band] + 1  # the ledger doesn't have this hand-out yet
+        if passed >= len(cycle):
             return f"band {band} has ready jobs, but the last {passed} hand-outs went to other bands"
     return None
 
 
 def tenants_take_turns(ledger: Ledger, event: Event, promises: Promises) -> str | None:
     """Return a message if this hand-out exceeds a tenant's share while another waits in the same band."""
-    bands, job = promises.bands, ledger.job_of(event)
-    if event.kind is not EventKind.LEASED or bands is None or job is None or not ledger.is_open_hand_out(event):
+    job = _job_handed_out(ledger, event)
+    if job is None or promises.bands is None:
         return None
-    waiting: dict[str, int] = {}
+    order = promises.bands.tenants
+    highest_costs: dict[str, int] = {}
     for other in ledger.ready(event.at):
         if other.band == job.band and other.tenant != job.tenant:
-            waiting[other.tenant] = max(waiting.get(other.tenant, 0), other.cost)
-    for tenant, price in sorted(waiting.items()):
+            highest_costs[other.tenant] = max(highest_costs.get(other.tenant, 0), other.cost)
+
+    for tenant, highest_cost in sorted(highest_costs.items()):
         jobs, cost = ledger.gained.get((job.band, tenant), {}).get(job.tenant, (0, 0))
         words = f"while tenant {tenant} waits, {job.tenant} gets"
-        if isinstance(bands.tenants, RoundRobin) and jobs >= 1:
+        if isinstance(order, RoundRobin) and jobs >= 1:
             return f"{words} {jobs + 1} jobs"
-        if isinstance(bands.tenants, DeficitRoundRobin):
-            quantum, dearest = bands.tenants.quantum, max(j.cost for j in ledger.jobs.values())
-            most = (-(-price // quantum) + 1) * quantum + dearest - 1
+        if isinstance(order, DeficitRoundRobin):
+            most = _most_cost_meanwhile(ledger, order.quantum, highest_cost)
             if cost + job.cost > most:
                 return f"{words} work of cost {cost + job.cost}; its turns pay for at most {most}"
     return None
 
 
+def _job_handed_out(ledger: Ledger, event: Event) -> JobRecord | None:
+    """Return the job of a hand-out that counts for fairness; None for any other event."""
+    if event.kind is EventKind.LEASED and ledger.is_open_hand_out(event):
+        return ledger.job_of(event)
+    return None
+
+
+def _most_cost_meanwhile(ledger: Ledger, quantum: int, waiting_cost: int) -> int:
+    """Return the most work that one tenant can get while another saves up for a job of `waiting_cost`."""
+    turns_to_save_up = (waiting_cost + quantum - 1) // quantum
+    # Credit left over from earlier turns is less than the cost of the job that it couldn't pay for.
+    left_over = max(job.cost for job in ledger.jobs.values()) - 1
+    return (turns_to_save_up + 1) * quantum + left_over
+
+
 def limits_hold(ledger: Ledger, event: Event, promises: Promises) -> str | None:
     """Return a message if this hand-out makes more jobs run at once than a limit allows."""
-    job, limits = ledger.job_of(event), promises.limits
+    job = ledger.job_of(event)
     if event.kind is not EventKind.LEASED or job is None:
         return None
-    running = [j for j in ledger.jobs.values() if j.status is JobStatus.RUNNING and j is not job]
-    most = limits.max_running_per_tenant
-    of_tenant = sum(other.tenant == job.tenant for other in running) + 1
-    if most is not None and of_tenant > most:
-        return f"tenant {job.tenant} has {of_tenant} jobs running; its limit is {most}"
-    aging = promises.scheduler.aging_millis
-    band = band_at(job.band, job.ready_since, event.at, aging)
-    in_band = (limits.max_running_per_band or {}).get(band)
-    if in_band is None or aging is not None:
+    running = [other for other in ledger.jobs.values() if other.status is JobStatus.RUNNING or other is job]
+
+    tenant_limit = promises.limits.max_running_per_tenant
+    of_tenant = sum(other.tenant == job.tenant for other in running)
+    if tenant_limit is not None and of_tenant > tenant_limit:
+        return f"tenant {job.tenant} has {of_tenant} jobs running; its limit is {tenant_limit}"
+
+    if promises.scheduler.aging_millis is not None:
         return None  # no event records in which band an aged job was counted when it was handed out
-    of_band = sum(other.band == band for other in running) + 1
-    return f"band {band} has {of_band} jobs running; its limit is {in_band}" if of_band > in_band else None
+    band_limit = (promises.limits.max_running_per_band or {}).get(job.band)
+    of_band = sum(other.band == job.band for other in running)
+    if band_limit is not None and of_band > band_limit:
+        return f"band {job.band} has {of_band} jobs running; its limit is {band_limit}"
+    return None
 
 
 def has_limits(promises: Promises) -> bool:

@@ -80,24 +80,24 @@ def current_lease(ledger: Ledger, event: Event, promises: Promises) -> str | Non
     job = ledger.job_of(event)
     if job is None:
         return None
-    shown = event.detail.get("token")
+    token = event.detail.get("token")
+    is_running = job.status is JobStatus.RUNNING
+    is_in_time = event.at < job.lease_until or not promises.leases_end
+
+    if event.kind is EventKind.REFUSED:
+        is_the_holder = is_running and job.is_open and token == job.token and is_in_time
+        if is_the_holder:
+            return f"{job.worker} holds {job.id} until {seconds(job.lease_until)}, but the queue refuses it"
     if event.kind not in _REPORTS:
-        in_time = event.at < job.lease_until or not promises.leases_end
-        holds = job.status is JobStatus.RUNNING and job.is_open and shown == job.token and in_time
-        refused = event.kind is EventKind.REFUSED and holds
-        return (
-            f"{job.worker} holds {job.id} until {seconds(job.lease_until)}, but the queue refuses it"
-            if refused
-            else None
-        )
-    what = f"{event.worker_id} {_VERBS[event.kind]} {job.id} with token {shown} and is accepted"
-    if job.status is not JobStatus.RUNNING or shown != job.token:
-        held = f"the current lease is {job.token}, held by {job.worker}"
-        nobody = f"no worker holds it: it is {job.status}"
-        return f"{what}, but {held if job.status is JobStatus.RUNNING else nobody}"
-    if event.at >= job.lease_until and promises.leases_end:
-        return f"{what} at {seconds(event.at)}, but that lease expired at {seconds(job.lease_until)}"
-    return None
+        return None
+
+    accepted = f"{event.worker_id} {_VERBS[event.kind]} {job.id} with token {token} and is accepted"
+    if not is_running:
+        return f"{accepted}, but no worker holds it: it is {job.status}"
+    if token != job.token:
+        return f"{accepted}, but the current lease is {job.token}, held by {job.worker}"
+    expired = f"{accepted} at {seconds(event.at)}, but that lease expired at {seconds(job.lease_until)}"
+    return None if is_in_time else expired
 
 
 def new_tokens(ledger: Ledger, event: Event, _: Promises) -> str | None:
@@ -206,8 +206,8 @@ def nothing_lost(ledger: Ledger, _: int, statuses: Mapping[str, str]) -> str | N
     for job in ledger.jobs.values():
         if job.id not in statuses:
             return f"{job.id} was submitted, but the queue no longer has it"
-        over = job.is_open and statuses[job.id] == JobStatus.RUNNING
-        if statuses[job.id] != job.status and not over:
+        is_in_an_attempt = job.is_open and statuses[job.id] == JobStatus.RUNNING
+        if statuses[job.id] != job.status and not is_in_an_attempt:
             return f"{job.id} is {statuses[job.id]}, but by its events it should be {job.status}"
     kept = ledger.submitted - ledger.dropped
     if len(statuses) != kept:

@@ -83,7 +83,8 @@ class Ledger:
             case EventKind.RESUMED:
                 self.paused.discard(event.detail["type"])
             case EventKind.DROPPED:
-                self.dropped += self.jobs.pop(str(event.job_id), None) is not None
+                if self.jobs.pop(str(event.job_id), None) is not None:
+                    self.dropped += 1
             case EventKind.REFUSED:
                 pass  # a refused call has changed nothing
             case _ if (job := self.job_of(event)) is not None:
@@ -104,51 +105,67 @@ class Ledger:
         )
 
     def _changed(self, job: JobRecord, event: Event) -> None:
-        at, detail = event.at, event.detail
+        if event.kind in ENDINGS:
+            job.is_open = False
         match event.kind:
             case EventKind.LEASED:
-                self._count_turn(job, event)
-                job.status, job.is_open = JobStatus.RUNNING, True
-                job.token, job.worker = detail["token"], str(event.worker_id)
-                job.attempts, job.generation = job.attempts + 1, event.generation
-                job.lease_until = detail["lease_until"]
-                self.tokens.add(job.token)
+                self._leased(job, event)
             case EventKind.RENEWED:
                 # A worker that renews an expired lease holds the job again, rightly or not.
-                job.status, job.lease_until = JobStatus.RUNNING, detail["lease_until"]
+                job.status = JobStatus.RUNNING
+                job.lease_until = event.detail["lease_until"]
             case EventKind.COMPLETED:
-                job.status, job.is_open = JobStatus.SUCCEEDED, False
-            case EventKind.FAILED | EventKind.LEASE_EXPIRED:
-                job.is_open = False
+                job.status = JobStatus.SUCCEEDED
             case EventKind.RELEASED:
-                job.status, job.is_open, job.attempts = JobStatus.PENDING, False, job.attempts - 1
+                job.status = JobStatus.PENDING
+                job.attempts -= 1
             case EventKind.RETRY_SCHEDULED:
-                job.status, job.run_at, job.rest_millis = (
-                    JobStatus.PENDING,
-                    detail["run_at"],
-                    detail["run_at"] - at,
-                )
-                job.ready_since = max(job.run_at, at)
+                _wait_again(job, event)
+                job.rest_millis = job.run_at - event.at
             case EventKind.DEAD_LETTERED:
                 job.status = JobStatus.DEAD
             case EventKind.CANCELLED:
                 job.status = JobStatus.CANCELLED
             case EventKind.REDRIVEN:
-                job.status, job.attempts, job.rest_millis = JobStatus.PENDING, 0, None
-                job.run_at, job.ready_since = detail["run_at"], max(detail["run_at"], at)
+                _wait_again(job, event)
+                job.attempts = 0
+                job.rest_millis = None
 
-    def _count_turn(self, served: JobRecord, event: Event) -> None:
-        """Count a hand-out against each band and tenant that it passed over; reset the other counters."""
-        waiting = [job for job in self.ready(event.at) if job is not served]
-        counts = self.is_open_hand_out(event)
-        bands = {job.band for job in waiting} if counts else set()
+    def _leased(self, job: JobRecord, event: Event) -> None:
+        # A hand-out that doesn't count for fairness passes over nobody, which resets every counter.
+        waiting = []
+        if self.is_open_hand_out(event):
+            waiting = [other for other in self.ready(event.at) if other is not job]
+        self._count_for_bands(job, waiting)
+        self._count_for_tenants(job, waiting)
+
+        job.status = JobStatus.RUNNING
+        job.is_open = True
+        job.token = event.detail["token"]
+        job.worker = str(event.worker_id)
+        job.attempts += 1
+        job.generation = event.generation
+        job.lease_until = event.detail["lease_until"]
+        self.tokens.add(job.token)
+
+    def _count_for_bands(self, served: JobRecord, waiting: list[JobRecord]) -> None:
+        """Count a hand-out against each band that it passed over, and reset the others."""
+        passed_over = {job.band for job in waiting} - {served.band}
         for band in BANDS:
-            self.passed[band] = self.passed[band] + 1 if band in bands and band != served.band else 0
-        tenants = {job.tenant for job in waiting if job.band == served.band and job.tenant != served.tenant}
-        elsewhere = {(job.band, job.tenant) for job in waiting if counts and job.band != served.band}
-        gained = {place: self.gained[place] for place in elsewhere & self.gained.keys()}
-        for tenant in tenants if counts else ():
-            place = served.band, tenant
-            jobs, cost = self.gained.get(place, {}).get(served.tenant, (0, 0))
-            gained[place] = {**self.gained.get(place, {}), served.tenant: (jobs + 1, cost + served.cost)}
-        self.gained = gained
+            self.passed[band] = self.passed[band] + 1 if band in passed_over else 0
+
+    def _count_for_tenants(self, served: JobRecord, waiting: list[JobRecord]) -> None:
+        """Count a hand-out against each tenant of its band that waits. Forget those that wait no more."""
+        still_waiting = {(job.band, job.tenant) for job in waiting} - {(served.band, served.tenant)}
+        self.gained = {place: gains for place, gains in self.gained.items() if place in still_waiting}
+        for band, tenant in still_waiting:
+            if band == served.band:
+                gains = self.gained.setdefault((band, tenant), {})
+                jobs, cost = gains.get(served.tenant, (0, 0))
+                gains[served.tenant] = (jobs + 1, cost + served.cost)
+
+
+def _wait_again(job: JobRecord, event: Event) -> None:
+    job.status = JobStatus.PENDING
+    job.run_at = event.detail["run_at"]
+    job.ready_since = max(job.run_at, event.at)
