@@ -7,6 +7,9 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
+_MISSING = object()
+"""The default for looking up a variable, whose value can be None."""
+
 _DEFINED: dict[str, object] = {}
 """The notebook's names that answers have defined, with their values. A later answer can replace these."""
 
@@ -29,7 +32,7 @@ def define(shell: Any, source: str, file: Path) -> str:
         shell.showtraceback()
     kept = []
     for name, value in names.items():
-        if name.startswith("__") or shell.user_ns.get(name, names) is value:
+        if name.startswith("__") or shell.user_ns.get(name, _MISSING) is value:
             continue
         if _is_imported(name, shell.user_ns):
             kept.append(name)
@@ -42,15 +45,16 @@ def define(shell: Any, source: str, file: Path) -> str:
 
 def _is_imported(name: str, notebook: dict[str, Any]) -> bool:
     """Return whether a notebook's variable holds a module, or something imported from a module."""
-    if name not in notebook or notebook[name] is _DEFINED.get(name, notebook):
+    if name not in notebook or notebook[name] is _DEFINED.get(name, _MISSING):
         return False
     value = notebook[name]
     if isinstance(value, ModuleType):
         return True
     if callable(value):
         return getattr(value, "__module__", "__main__") != "__main__"
-    homes = (getattr(module, "__dict__", notebook) for module in list(sys.modules.values()))
-    return any(home is not notebook and home.get(name, notebook) is value for home in homes)
+    # A constant doesn't know where it's from, so look for a module that has it under this name.
+    homes = (getattr(module, "__dict__", {}) for module in list(sys.modules.values()))
+    return any(home is not notebook and home.get(name, _MISSING) is value for home in homes)
 
 
 @contextmanager

@@ -5,6 +5,7 @@ They use the board's colours: a box's body says its state, and its cap says who 
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
+from math import ceil
 from textwrap import wrap
 
 from jobqueue.simulation.drawing.svg import frame, style_sheet, tag
@@ -61,7 +62,7 @@ def rounds(cycle: str, bands: str, yours: int | None = None) -> Shown:
     """
     if not set(bands) <= set(cycle):
         raise ValueError(f"rounds: the cycle {cycle} has no slot for each of {bands}")
-    slots: list[int | None] = []
+    slots: list[int | None] = []  # for each slot, the place in `bands` of the job that took it
     for place, band in enumerate(bands):
         while cycle[len(slots) % len(cycle)] != band:
             slots.append(None)
@@ -69,7 +70,8 @@ def rounds(cycle: str, bands: str, yours: int | None = None) -> Shown:
     shapes = []
     for slot, taken_by in enumerate(slots):
         row, column = divmod(slot, len(cycle))
-        x, y, band = 100 + 60 * column, 14 + 56 * row, cycle[column]
+        x, y = 100 + 60 * column, 14 + 56 * row
+        band = cycle[column]
         if column == 0:
             shapes.append(_text(f"round {row + 1}", 16, y + 28, "dr-quiet"))
         if taken_by is None:
@@ -87,7 +89,7 @@ def rounds(cycle: str, bands: str, yours: int | None = None) -> Shown:
         if taken_by == yours:
             label = _text("yours", 104 + 60 * len(cycle), y + 28, "dr-bold dr-pink")
             shapes += [_box("", x - 3, y - 3, 56, 52, "dr-ring"), label]
-    height = 18 + 56 * -(-len(slots) // len(cycle))
+    height = 18 + 56 * ceil(len(slots) / len(cycle))
     return _drawing(shapes, height, f"Hand-outs: {' '.join(bands)}", 170 + 60 * len(cycle))
 
 
@@ -99,14 +101,19 @@ def crashes(orders: Mapping[str, Sequence[str]], survived: int, effect: str = "s
         survived: how many steps A finishes.
         effect: the step that sends the email.
     """
+
+    def look_of(step: str) -> str:
+        return "dr-run" if step == effect else "dr-plain"
+
     shapes, lines = [], []
     for row, (name, steps) in enumerate(orders.items()):
-        y, done = 48 + 112 * row, steps[:survived]
+        y = 48 + 112 * row
+        done = steps[:survived]
         again = [] if "report" in done else list(steps)
         sent = [*done, *again].count(effect)
         shapes += [_text(name, 16, y - 24, "dr-bold"), _text("A", 16, y + 25, "dr-bold")]
         for place, step in enumerate(steps):
-            look = "dr-never" if place >= survived else "dr-run" if step == effect else "dr-plain"
+            look = look_of(step) if place < survived else "dr-never"
             shapes.append(_box(step, 38 + 104 * place, y, 82, 40, look))
         crack = 27 + 104 * survived
         shapes += [
@@ -120,9 +127,7 @@ def crashes(orders: Mapping[str, Sequence[str]], survived: int, effect: str = "s
         else:
             shapes.append(_text("The queue has A's report: no retry.", left, y + 25, "dr-quiet"))
         for place, step in enumerate(again):
-            shapes.append(
-                _box(step, left + 22 + 92 * place, y, 82, 40, "dr-run" if step == effect else "dr-plain")
-            )
+            shapes.append(_box(step, left + 22 + 92 * place, y, 82, 40, look_of(step)))
         outcome = {0: "✗ no email: lost", 1: "✓ 1 email"}.get(sent, f"✗ {sent} emails: duplicate")
         shapes.append(_box(outcome, 714, y, 192, 40, "dr-ok" if sent == 1 else "dr-bad"))
         lines.append(
@@ -138,9 +143,13 @@ def locks(said: Sequence[Sequence[str]], rows: Sequence[Sequence[str]]) -> Shown
         said: each statement's session, SQL and result.
         rows: each committed row's number, status and worker, and the session that holds its lock.
     """
-    shapes, lines, y = [_text("Statements", 16, 24, "dr-bold")], [], 52
+    shapes = [_text("Statements", 16, 24, "dr-bold")]
+    lines = []
+    y = 52
     for who, sql, result in said:
-        told = f"{_in_brief(sql)}{'' if result in {'', 'done'} else f'  → {result}'}"
+        told = _in_brief(sql)
+        if result not in {"", "done"}:
+            told += f"  → {result}"
         is_trouble = sql == "crash" or not re.fullmatch(r"done|[\d, ]+", result)
         shapes += [tag("rect", cls="cap-other", x=16, y=y - 15, width=24, height=20, rx=4)]
         shapes += [_text(who, 28, y, "on-cap", "middle")]
@@ -151,7 +160,8 @@ def locks(said: Sequence[Sequence[str]], rows: Sequence[Sequence[str]]) -> Shown
     if rows:
         shapes.append(_text("Table jobs now, as committed", 520, 24, "dr-bold"))
     for place, (number, status, worker, holder) in enumerate(rows):
-        top, state = 36 + 32 * place, f"{number}  {status}" + (f", worker {worker}" if worker else "")
+        top = 36 + 32 * place
+        state = f"{number}  {status}, worker {worker}" if worker else f"{number}  {status}"
         shapes += [_box("", 520, top, 230, 27, "dr-ready" if status == "PENDING" else "dr-run")]
         shapes += [_text(state, 532, top + 18, "dr-code")]
         if holder:

@@ -30,13 +30,17 @@ def course(path: str | None = None) -> Shown:
     progress, problem = _change(lambda standing: setattr(standing, "path", path)) if path else (_read(), "")
     if problem:
         return _not_saved("Your path", problem)
-    standing, chosen = progress.course, progress.course.chosen
-    marks = [" ✓" * (idea.number in standing.finished) for idea in chosen.ideas]
-    items = (tag("li", raw=_link(idea) + mark) for idea, mark in zip(chosen.ideas, marks, strict=True))
-    others = [f'{each.title}: lesson.course("{name}")' for name, each in PATHS.items() if each is not chosen]
-    head, foot = f"Your path: {chosen.title}. {chosen.for_whom}", f"Other paths. {'. '.join(others)}."
+    chosen = progress.course.chosen
+
+    items, lines = [], []
+    for idea in chosen.ideas:
+        mark = " ✓" if idea.number in progress.course.finished else ""
+        items.append(tag("li", raw=_link(idea) + mark))
+        lines.append(_title(idea) + mark)
+    others = [f'{other.title}: lesson.course("{name}")' for name, other in PATHS.items() if other is not chosen]
+    head = f"Your path: {chosen.title}. {chosen.for_whom}"
+    foot = f"Other paths. {'. '.join(others)}."
     html = card([tag("b", head), tag("ul", raw="".join(items)), tag("div", foot)])
-    lines = (_title(idea) + mark for idea, mark in zip(chosen.ideas, marks, strict=True))
     return Shown(html, "\n".join([head, *lines, foot]), essay="")
 
 
@@ -45,8 +49,9 @@ def finish(number: str) -> Shown:
     progress, problem = _change(lambda standing: standing.note_finished(number))
     idea, standing = IDEAS[number], progress.course
     ahead = outlook(progress, after=idea)
-    is_on_path, path = idea in ahead.path.ideas, ahead.path
-    count = f": {standing.done_of(path)} of {len(path.ideas)} on “{path.title}”" * is_on_path
+    path = ahead.path
+    is_on_path = idea in path.ideas
+    count = f": {standing.done_of(path)} of {len(path.ideas)} on “{path.title}”" if is_on_path else ""
     said = f"Lesson {number} is finished{count}." if has_reader() else f"That was lesson {number}."
     parts = [_not_saved(f"Lesson {number}", problem) if problem else _line(said)]
     if standing.missed:

@@ -64,7 +64,7 @@ class Box:
 
     def guess(self, answer: object) -> Shown:
         """Record an answer; you can change it until you run the next cell."""
-        said = _same(str(answer), self.options)
+        said = _matching_option(str(answer), self.options)
         if said not in self.options:
             return _card(f"“{said}” isn't one of the options: {self._listed()}.")
         _ANSWERS[self.name] = said
@@ -126,8 +126,8 @@ class Questions(list[Quiz]):
     """The questions at a lesson's end, one below the other."""
 
     def _ipython_display_(self) -> None:
-        for one in self:
-            one._ipython_display_()
+        for question in self:
+            question._ipython_display_()
 
     def __repr__(self) -> str:
         return "\n\n".join(map(repr, self))
@@ -245,11 +245,14 @@ def buttons(box: Box) -> Any:
 
 
 def _card(*paragraphs: str, right: bool | None = None) -> Shown:
-    html = card([tag("div", raw=rich(one), style="margin:4px 0") for one in paragraphs], right=right)
+    html = card([tag("div", raw=rich(text), style="margin:4px 0") for text in paragraphs], right=right)
     return Shown(html, "\n".join(paragraphs).replace("**", ""))
 
 
-def _same(answer: str, known: tuple[str, ...]) -> str:
+def _matching_option(answer: str, known: tuple[str, ...]) -> str:
     """Return the option that matches an answer, ignoring case and spaces; else the answer, stripped."""
     squeezed = "".join(answer.split()).casefold()
-    return next((one for one in known if "".join(one.split()).casefold() == squeezed), answer.strip())
+    for option in known:
+        if "".join(option.split()).casefold() == squeezed:
+            return option
+    return answer.strip()

@@ -38,12 +38,8 @@ class Session:
             source = f"lesson.DjangoShop.write({name!r}, {file_text!r})"
         self.names["display"] = shown.append
         file = f"{cell_id}/cell"  # a crash test's story names a line by the last part
-        linecache.cache[file] = (
-            len(source),
-            None,
-            source.splitlines(keepends=True),
-            file,
-        )  # as IPython does
+        # As IPython does, so that a traceback or a race's trace can quote the cell's lines.
+        linecache.cache[file] = (len(source), None, source.splitlines(keepends=True), file)
         *statements, last = ast.parse(source).body
         try:
             with contextlib.redirect_stdout(io.StringIO()) as printed:
@@ -74,7 +70,8 @@ def outputs_of(notebook: Path) -> dict[str, list[tuple[str, Any]]]:
             outputs[cell["id"]] = [("text", printed.rstrip())] if printed.strip() else []
             if is_recorded(cell["id"], source) and not cell["metadata"] and not source.startswith("%%"):
                 outputs[cell["id"]].append(("whole", None))  # the page shows every line of this cell
-            outputs[cell["id"]] += [output for value in values for output in _outputs(value)]
+            for value in values:
+                outputs[cell["id"]] += _outputs(value)
     return outputs
 
 
@@ -89,7 +86,7 @@ def _outputs(value: object) -> Iterator[tuple[str, Any]]:
         yield "reveal", value.question
     elif isinstance(value, Drag):
         frames = [
-            (value.words(each), value.draw(each).html, each == value.start) for each in value.some_values(9)
+            (value.words(stop), value.draw(stop).html, stop == value.start) for stop in value.some_values(9)
         ]
         yield "slider", {"label": value.label, "frames": frames, "has_names": value.has_names}
     elif isinstance(value, Shown):

@@ -21,17 +21,26 @@ from lesson.display import Shown, rich
 
 _ICON_NAMES = {"code": "source"}
 """Icons that lessons name differently: there "code" is source code, and on the board a login code."""
+
+
+class Look(NamedTuple):
+    """How a worker's state is drawn: its face icon, its description, and the style of its line to the queue."""
+
+    face: str
+    words: str
+    line: str
+
+
 _STATES = {
-    "idle": ("idle", "is idle", ""),
-    "polls": ("idle", "polls", "asks"),
-    "working": ("working", "is working", "holds"),
-    "reports": ("working", "reports", "asks"),
-    "failed": ("failed", "reports a failure", "asks"),
-    "frozen": ("frozen", "is frozen", "hangs"),
-    "crashed": ("crashed", "crashed", "hangs"),
-    "zombie": ("zombie", "is a zombie", "snapped"),
+    "idle": Look("idle", "is idle", ""),
+    "polls": Look("idle", "polls", "asks"),
+    "working": Look("working", "is working", "holds"),
+    "reports": Look("working", "reports", "asks"),
+    "failed": Look("failed", "reports a failure", "asks"),
+    "frozen": Look("frozen", "is frozen", "hangs"),
+    "crashed": Look("crashed", "crashed", "hangs"),
+    "zombie": Look("zombie", "is a zombie", "snapped"),
 }
-"""For each state of a worker: its face icon, its description, and the style of its line to the queue."""
 _ENDS = {"done": ("ok", "✓ done"), "dead": ("dead", "✗ dead"), "cancelled": ("wait", "cancelled")}
 _GAPS = {
     "scheduled": ("wait", "scheduled"),
@@ -102,7 +111,7 @@ def scene(
         if latest and true_state not in {"idle", "polls"}:
             token = tag("code", latest.token) if leases else ""
             hand = tag("span", raw=_icon(rows[latest.job_id].icon) + token, cls="jk-hand")
-        actors.append(_actor(true_state, f"{name} {_STATES[true_state][1]}", remark, hand))
+        actors.append(_actor(true_state, f"{name} {_STATES[true_state].words}", remark, hand))
     return halves(lanes(list(rows.values()), now), actors)
 
 
@@ -155,7 +164,9 @@ def _add_bars(lane: Lane, job: Life, lived: Timeline, *, leases: bool) -> None:
             bars.append(Bar("run", start, attempt.end, worker + words))
         elif leases or until <= now:
             bars += [Bar("run", start, until, f"{worker}'s lease"), Bar("open", until, now, "?")]
-            lane.last = ("open", "?") if until == now else ("run" if until > now else "plain", "")
+            lane.last = ("run" if until > now else "plain", "")
+            if until == now:  # the bar with the question mark has no length yet
+                lane.last = ("open", "?")
         else:
             bars.append(Bar("run", start, now, f"{worker} works"))
             lane.last = ("run", f"{worker} has it")
@@ -166,25 +177,35 @@ def _add_bars(lane: Lane, job: Life, lived: Timeline, *, leases: bool) -> None:
 
 def lanes(rows: Sequence[Lane], now: int | None = None) -> Shown:
     """Draw lanes against one time axis, with a tick at each bar's start and end where there is room."""
-    times = sorted({at for row in rows for bar in row.bars for at in (bar.start, bar.end)} - {now})
-    ticks = [time_axis.Line(at, (brief(at),), "quiet") for at in times]
+    times: set[int] = set()
+    for row in rows:
+        for bar in row.bars:
+            times |= {bar.start, bar.end}
+    ticks = [time_axis.Line(at, (brief(at),), "quiet") for at in sorted(times - {now})]
     if now is not None:
         ticks.insert(0, time_axis.Line(now, (f"{brief(now)} now",), "now"))
-    drawn = [_drawn(row, now) for row in rows]
-    first, last = min((tick.at for tick in ticks), default=0), max((tick.at for tick in ticks), default=0)
-    axis = time_axis.TimeAxis(drawn, last, first, ticks)
-    html, text = [tag("div", raw=tag("div", cls="jk-label") + axis.axis_html(), cls="jk-row jk-axis")], []
-    for row, track in zip(rows, drawn, strict=True):
-        look, word = row.last
-        html.append(
-            tag("div", raw=_label(row.icon, row.title, row.note, look) + axis.row_html(track), cls="jk-row")
-        )
-        said = [f"{bar.words} from {_time(bar.start)} to {_time(bar.end)}" for bar in row.bars]
-        text.append(
-            f"{row.title}{f' ({row.note})' * bool(row.note)}: {'; '.join(filter(None, [*said, word]))}."
-        )
-    style = tag("style", raw=time_axis_style.STYLE)
-    return Shown(style + "".join(html), "\n".join(text if now is None else [f"It's {_time(now)}.", *text]))
+    first = min((tick.at for tick in ticks), default=0)
+    last = max((tick.at for tick in ticks), default=0)
+    tracks = [_drawn(row, now) for row in rows]
+    axis = time_axis.TimeAxis(tracks, last, first, ticks)
+
+    html = [tag("div", raw=tag("div", cls="jk-label") + axis.axis_html(), cls="jk-row jk-axis")]
+    text = [] if now is None else [f"It's {_time(now)}."]
+    for row, track in zip(rows, tracks, strict=True):
+        look, _ = row.last
+        label = _label(row.icon, row.title, row.note, look)
+        html.append(tag("div", raw=label + axis.row_html(track), cls="jk-row"))
+        text.append(_in_words(row))
+    return Shown(tag("style", raw=time_axis_style.STYLE) + "".join(html), "\n".join(text))
+
+
+def _in_words(row: Lane) -> str:
+    title = f"{row.title} ({row.note})" if row.note else row.title
+    parts = [f"{bar.words} from {_time(bar.start)} to {_time(bar.end)}" for bar in row.bars]
+    _, last_word = row.last
+    if last_word:
+        parts.append(last_word)
+    return f"{title}: {'; '.join(parts)}."
 
 
 def _drawn(row: Lane, now: int | None) -> time_axis.Row:
@@ -232,15 +253,19 @@ def setup(facts: Mapping[str, Any]) -> Shown:
 def _boxes(written: Sequence[str]) -> Iterator[tuple[str, str]]:
     for box in written:
         look, _, words = box.partition(": ")
-        yield (look, words) if look in _LOOKS else ("arrow" if box == "→" else "plain", box)
+        if look in _LOOKS:
+            yield look, words
+        else:
+            yield "arrow" if box == "→" else "plain", box
 
 
 def halves(left: Shown, right: Sequence[Shown], titles: Sequence[str] = _TITLES) -> Shown:
     """Combine the queue's half and the workers' half into one picture. If `right` is empty, it's left out."""
     html = tag("div", raw=tag("small", titles[0]) + left.html, cls="jk-left")
     if right:
-        html += tag("div", raw=tag("small", titles[1]) + "".join(one.html for one in right), cls="jk-right")
-    text = "\n".join([left.text, *(one.text for one in right)])
+        actors = "".join(actor.html for actor in right)
+        html += tag("div", raw=tag("small", titles[1]) + actors, cls="jk-right")
+    text = "\n".join([left.text, *(actor.text for actor in right)])
     whole = tag("div", raw=tag("div", raw=html), cls="jk-scene", role="img", **{"aria-label": text})
     return Shown(tag("style", raw=_STYLE) + whole, text)
 

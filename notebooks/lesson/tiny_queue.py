@@ -13,7 +13,7 @@ from typing import Any
 from jobqueue import Event, EventKind, EventLog, RetryPolicy
 from jobqueue.simulation.drawing.svg import tag
 from jobqueue.simulation.drawing.time_axis import Flag
-from jobqueue.simulation.guarantees.checker import GuaranteeChecker
+from jobqueue.simulation.guarantees.checker import GuaranteeChecker, Violation
 from jobqueue.simulation.scenario import Promises
 from jobqueue.simulation.timeline import timeline, waits_of
 from jobqueue.simulation.units import seconds
@@ -107,8 +107,11 @@ class TinyQueue:
         if not ready:
             return None
         job = min(ready, key=self.rank)
-        job.status, job.worker, job.lease_until = "RUNNING", worker, now + lease_millis
-        job.attempts, job.generation = job.attempts + 1, job.generation + 1
+        job.status = "RUNNING"
+        job.worker = worker
+        job.lease_until = now + lease_millis
+        job.attempts += 1
+        job.generation += 1
         self._tell(now, EventKind.LEASED, job, token=job.token, lease_until=job.lease_until)
         return job.token
 
@@ -153,7 +156,8 @@ class TinyQueue:
         """Make a DEAD job ready again."""
         self.sweep(now)
         job = self._named(job_id)
-        job.status, job.run_at = "PENDING", now
+        job.status = "PENDING"
+        job.run_at = now
         self.start_over(job)
         self._tell(now, EventKind.REDRIVEN, job, run_at=now)
 
@@ -171,7 +175,8 @@ class TinyQueue:
             job.status = "DEAD"
             self._tell(at, EventKind.DEAD_LETTERED, job, reason="attempts_exhausted")
         else:
-            job.status, job.run_at = "PENDING", at + self.backoff(job.attempts)
+            job.run_at = at + self.backoff(job.attempts)
+            job.status = "PENDING"
             self._tell(at, EventKind.RETRY_SCHEDULED, job, run_at=job.run_at)
 
     def _named(self, token: str) -> TinyJob:
@@ -202,52 +207,62 @@ def play(
         by: "band", to mark each bar with it.
         follow: the ids of jobs whose wait is drawn too.
     """
-    acts = sorted(story, key=lambda act: act[0])  # an edited instant can move a call
-    longest = max(act[-1] for act in acts if act[1] in {"poll", "renew"})
-    queue, watch = kind(), GuaranteeChecker(Promises(policy=policy, longest_lease_millis=longest))
+    # By their instants, since an edit can move one. The last argument of a poll or a renewal is its length.
+    calls = sorted(story, key=lambda call: call[0])
+    longest = max(arguments[-1] for _, name, *arguments in calls if name in {"poll", "renew"})
+    checker = GuaranteeChecker(Promises(policy=policy, longest_lease_millis=longest))
+    queue = kind()
     for rule in ("failed_at", "backoff", "new_end"):
         setattr(queue, rule, _in_millis(getattr(queue, rule)))
+
     overdue: list[Flag] = []
-    for now, call, *arguments in acts:
+    for now, name, *arguments in calls:
         seen = len(queue.log)
         # A rule can be anything while somebody edits it; a sentence helps more than a traceback.
         try:
-            getattr(queue, call)(now, *arguments)
+            getattr(queue, name)(now, *arguments)
         except Exception as error:
             stop = f"✗ At {seconds(now)} the queue stops with {type(error).__name__}: {error}."
             return _said([stop, _advice(error)], right=False)
         for event in queue.log.since(seen):
-            watch.see(event)
-        watch.look(now, {job.id: job.status for job in queue.jobs})
+            checker.see(event)
+        checker.look(now, {job.id: job.status for job in queue.jobs})
         # No event says that a lease wasn't ended, so the log alone would draw the same as for the right rule.
         late = (job.id for job in queue.jobs if job.status == "RUNNING" and job.lease_until <= now)
         overdue += [Flag(now, now, (f"{job} is still running at {seconds(now)}", job)) for job in late]
-    workers = dict.fromkeys(e.worker_id for e in queue.log if e.worker_id)
-    end = max(acts[-1][0], queue.log.events[-1].at)
+
+    workers = dict.fromkeys(event.worker_id for event in queue.log if event.worker_id)
+    end = max(now, queue.log.events[-1].at)
     lanes = drawn(timeline(queue.log, workers, end), queue.log.events, by, follow, overdue)
-    broken: dict[str, list[str]] = {}
-    for one in watch.violations:
-        broken.setdefault(one.invariant.title, []).append(one.sentence)
-    lines = [_broken_line(title, sentences) for title, sentences in broken.items()]
-    lines = lines or ["✓ Every guarantee held."]
     starved = [wait for wait in waits_of(queue.log, follow) if wait.end is None]
-    if starved and not broken:
-        lines = [f"{lanes.wait_words(wait)}. No guarantee forbids that." for wait in starved]
-    box = card([tag("div", line) for line in lines], right=not broken and not starved)
-    return Shown(lanes.html() + box, "\n".join([lanes.summary(), *lines]))
+    complaints = _broken_lines(checker.violations)
+    if not complaints:
+        complaints = [f"{lanes.wait_words(wait)}. No guarantee forbids that." for wait in starved]
+    verdict = _said(complaints or ["✓ Every guarantee held."], right=not complaints)
+    return Shown(lanes.html() + verdict.html, f"{lanes.summary()}\n{verdict.text}")
 
 
-def _broken_line(title: str, sentences: list[str]) -> str:
-    """Return a sentence on a guarantee's first violation, with the number of further ones."""
-    first, *others = dict.fromkeys(sentences)
-    more = f" It happens {len(others)} more time{'s' * (len(others) > 1)}." if others else ""
-    return f"✗ {first}. That breaks the guarantee “{title}”.{more}"
+def _broken_lines(violations: Iterable[Violation]) -> list[str]:
+    """Return a line for each broken guarantee: its first violation, and the number of further ones."""
+    sentences: dict[str, list[str]] = {}
+    for violation in violations:
+        sentences.setdefault(violation.invariant.title, []).append(violation.sentence)
+
+    lines = []
+    for title, found in sentences.items():
+        first, *others = dict.fromkeys(found)
+        line = f"✗ {first}. That breaks the guarantee “{title}”."
+        if others:
+            line += f" It happens {len(others)} more {'time' if len(others) == 1 else 'times'}."
+        lines.append(line)
+    return lines
 
 
 def _advice(error: Exception) -> str:
     """Return advice for an exception that the learner's rule raised."""
     if isinstance(error, AttributeError) and isinstance(error.obj, TinyJob):
-        return f"A job has these fields: {', '.join(['id', 'token', *(one.name for one in fields(TinyJob))])}."
+        names = ["id", "token", *(field.name for field in fields(TinyJob))]
+        return f"A job has these fields: {', '.join(names)}."
     return "Look at the rule that you changed."
 
 

@@ -106,10 +106,11 @@ def same(mine: World | EventLog, other: World | EventLog) -> Shown:
     if ours == theirs:
         words = f"Both logs have the same {len(ours)} events."
         return Shown(card([words], right=True), words)
-    at = next((i for i, pair in enumerate(zip(ours, theirs, strict=False)) if pair[0] != pair[1]), None)
-    where = (
-        f"{len(ours)} events here, {len(theirs)} there" if at is None else f"they differ from event {at + 1} on"
-    )
+    where = f"{len(ours)} events here, {len(theirs)} there"
+    for number, (our_fact, their_fact) in enumerate(zip(ours, theirs, strict=False), start=1):
+        if our_fact != their_fact:
+            where = f"they differ from event {number} on"
+            break
     words = f"Not the same: {where}. If a cell ran twice or out of order, {GO_ON}."
     return Shown(card([rich(words)], right=False), words.replace("*", ""))
 

@@ -5,7 +5,7 @@ It uses the grader's search, which is deterministic: the same class gives the sa
 
 import linecache
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from types import FunctionType
 from typing import Any
 
@@ -30,21 +30,32 @@ class Race:
 
     def __init__(self, kind: type, call: str, threads: str) -> None:
         self._play, self._story, self._source = _play(kind, call, threads)
-        self.found, self.tried, self._wrong = "", 0, None
+        self.found = ""
+        self.tried = 0
         with patched():
-            search, right, done = Exploration(self._play, Bounds()), list[Any](), False
-            while not done:
-                progress = search.more(1.0)
-                done = progress.done
-                self.tried = sum(progress.tried[switches] for switches in ("none", "one", "two", "drawn"))
-                for one in progress.outcomes:
-                    if not one.schedule.switches:
-                        right.append(one.calls)  # one thread after the other: whatever comes of that is right
-                    if self._wrong is None and (one.end or one.calls not in right or _is_bad(one)):
-                        self._wrong = one
+            self._wrong = self._search()
             if self._wrong is not None:
-                self._wrong = self._play.tell(self._wrong.schedule, watch=True)
+                self._wrong = self._play.tell(self._wrong.schedule, watch=True)  # once more, noting its lines
                 self.found = _words(self._wrong)
+
+    def _search(self) -> Outcome | None:
+        """Try all schedules, count them in `tried`, and return the first one that goes wrong."""
+        outcomes: list[Outcome] = []
+        search = Exploration(self._play, Bounds())
+        while True:
+            progress = search.more(1.0)
+            outcomes += progress.outcomes
+            if progress.done:
+                break
+        self.tried = sum(progress.tried[switches] for switches in ("none", "one", "two", "drawn"))
+
+        right_results = []
+        for outcome in outcomes:
+            if not outcome.schedule.switches:  # one thread after the other: whatever comes of that is right
+                right_results.append(outcome.calls)
+            if outcome.end or outcome.calls not in right_results or _is_bad(outcome):
+                return outcome
+        return None
 
     def shown(self) -> Shown:
         """Show the shortest failing interleaving with a column per thread, or else how many were tried."""
@@ -97,23 +108,29 @@ def two_threads(kind: type, call: str = "poll") -> Shown:
 
 def _play(kind: type, call: str, threads: str) -> tuple[Play, RaceTest, Sequence[str]]:
     not_in_browser("threads")
-    functions = [
-        part for base in kind.__mro__ for part in vars(base).values() if isinstance(part, FunctionType)
-    ]
-    codes = [function.__code__ for function in functions]
+    codes = []
+    for base in kind.__mro__:
+        codes += [part.__code__ for part in vars(base).values() if isinstance(part, FunctionType)]
+
+    def as_value(value: object) -> dict[str, Any]:
+        return {"kind": "value", "value": str(value)}
+
+    def as_error(error: BaseException) -> dict[str, Any]:
+        return {"kind": "raised", "error": repr(error)}
+
     planned = {name: [{"method": call, "args": [name]}] for name in threads}
-    plain: Callable[[Any], dict[str, Any]] = lambda value: {"kind": "value", "value": str(value)}  # noqa: E731
-    error: Callable[[BaseException], dict[str, Any]] = lambda error: {"kind": "raised", "error": repr(error)}  # noqa: E731
-    play = Play(kind, planned, Points(codes), plain, lambda _: False, error)
+    play = Play(kind, planned, Points(codes), as_value, lambda _: False, as_error)
     story = RaceTest(kind.__name__, {name: (Call(f"{call}({name!r})", call, (name,)),) for name in threads})
     return play, story, linecache.getlines(codes[0].co_filename)
 
 
 def _is_bad(outcome: Outcome) -> bool:
     """Return whether a call raised an error, or two threads got the same value other than None."""
-    replies = [_got(reply) for replies in outcome.calls.values() for reply in replies]
-    got = [one.value for one in replies if one.value != "None"]
-    return any(one.error for one in replies) or len(set(got)) < len(got)
+    results: list[Got] = []
+    for replies in outcome.calls.values():
+        results += map(_got, replies)
+    values = [result.value for result in results if result.value != "None"]
+    return any(result.error for result in results) or len(set(values)) < len(values)
 
 
 def _got(reply: dict[str, Any]) -> Got:
@@ -125,18 +142,21 @@ def _got(reply: dict[str, Any]) -> Got:
 def _words(outcome: Outcome) -> str:
     if outcome.end:
         return "a thread waits forever"
-    got = {name: _got(replies[0]) for name, replies in outcome.calls.items() if replies}
-    return ", ".join(
-        f"{name} gets {'nothing' if one.value == 'None' else one.value or one.error}"
-        for name, one in got.items()
-    )
+    parts = []
+    for name, replies in outcome.calls.items():
+        if replies:
+            result = _got(replies[0])
+            got = "nothing" if result.value == "None" else result.value or result.error
+            parts.append(f"{name} gets {got}")
+    return ", ".join(parts)
 
 
 def _traced(words: str, story: RaceTest, outcome: Outcome, source: Sequence[str], *, right: bool) -> Shown:
     """Show a verdict above a table of the lines as they ran, with a column for each thread."""
     calls = {name: tuple(map(_got, replies)) for name, replies in outcome.calls.items()}
     seen = Seen(outcome.schedule.order, outcome.schedule.switches, calls, outcome.end)
-    rows, names = two_column_trace(story, seen, outcome.events, source), sorted(story.threads)
+    rows = two_column_trace(story, seen, outcome.events, source)
+    names = sorted(story.threads)
     table = worker_columns(
         names, [_step(row, names, source) for row in rows if not row.text.startswith("worker ")]
     )
@@ -150,7 +170,8 @@ def _step(row: Row, names: Sequence[str], source: Sequence[str]) -> Step:
         return Step(None, tag("span", text.strip("- ")))
     if row.step and (cut := _CUT_LINE.fullmatch(text)):
         text = f"{cut[1]}  {source[int(cut[1]) - 1].strip()}"
-    place = (len(row.text) - len(row.text.lstrip())) // (WIDTH // len(names))
+    indent = len(row.text) - len(row.text.lstrip())
+    place = indent // (WIDTH // len(names))  # in the terminal, the indent says whose column it is
     content = coloured(text) if row.step else tag("b", text.replace("-> ", "returns ", 1))
     return Step(
         names[place],

@@ -36,9 +36,8 @@ class Shop(ExitStack):
         """Open a connection to the shop's database."""
         import sqlite3  # noqa: PLC0415 - every lesson imports this module, and a browser's Python has no sqlite3
 
-        connection = sqlite3.connect(
-            self._file, check_same_thread=False
-        )  # the crash test's workers are threads
+        # The crash test's workers are threads.
+        connection = sqlite3.connect(self._file, check_same_thread=False)
         self.callback(connection.close)
         connection.execute("PRAGMA synchronous = OFF")  # the file only has to last for one run
         return connection
@@ -65,7 +64,8 @@ def judge_producer(
 
     def test(trial: "Trial") -> None:
         with Shop(one_database=one_database) as shop:
-            connect, queue = trial.connect(shop.connect), trial.watch(shop.queue, "queue")
+            connect = trial.connect(shop.connect)
+            queue = trial.watch(shop.queue, "queue")
             trial.run(lambda: producer(connect(), queue), retry=False)
             if relay is not None:
                 trial.run(lambda: relay(connect(), queue))
