@@ -182,6 +182,18 @@ def test_a_workers_state_comes_from_the_log(now, claimed, drawn):
     assert lesson.scene(log, now=now, **claimed).text.splitlines()[2:] == drawn
 
 
+def test_a_scene_shows_where_a_backoff_ends_only_with_the_leases():
+    log = EventLog()
+    queue = JobQueue(ManualClock(), RetryPolicy(2, 7000, 7000), log=log)
+    queue.fail(queue.submit("mail"), queue.poll("A", 5000).token)
+    assert "7\xa0s" not in lesson.scene(log, now=1000).text
+    assert "7\xa0s" in lesson.scene(log, now=1000, leases=True).text
+
+
+def test_a_slider_that_is_thinned_out_keeps_its_start():
+    assert 1 in lesson.drag(str, "jobs", range(100), start=1).some_values(4)
+
+
 def test_scenes_have_the_boards_icons_and_faces():
     html = lesson.setup({"left": [["mail", "A mail"]], "right": [["idle", "A is idle"]]}).html
     assert SYMBOLS["icon-mail"][1] in html

@@ -136,6 +136,13 @@ def test_rests() -> None:
     assert retried(free, 5000, 5000).broken == []
 
 
+def test_a_redrive_forgets_the_last_backoff() -> None:
+    """Decorrelated jitter grows from it, so a right queue would seem to break the policy."""
+    story = retried(held(), 5000, 6000)
+    assert story.watch.ledger.jobs["J1"].rest_millis == 1000
+    assert story.tell(9000, "redriven", run_at=9000).watch.ledger.jobs["J1"].rest_millis is None
+
+
 def test_looks() -> None:
     """A job that is nowhere, one too many, one in another state, one that runs on after its end."""
     for statuses, says in (
