@@ -78,6 +78,26 @@ def test_closed_streams_cost_no_attempt(start, pipe, shell):
     assert process.wait(30) == 0
 
 
+WRAPS_THE_BUFFER = """
+import io, sys
+def mail(context):
+    print("sent", context.lease.job_id, file=io.TextIOWrapper(sys.stdout.buffer, "utf-8"), flush=True)
+handlers = {"mail": mail}
+"""
+
+
+@pytest.mark.slow
+def test_a_handlers_own_wrapper_leaves_stdout_open_for_later_jobs(start, tmp_path):
+    with (tmp_path / "log").open("w") as log:
+        queue, process = start(WRAPS_THE_BUFFER, 2, stdout=log, stderr=log)
+    assert until(lambda: queue.history("J2") and queue.history("J2")[0].outcome) == "succeeded"
+    process.terminate()
+    assert process.wait(30) == 0
+    printed = (tmp_path / "log").read_text()
+    assert "sent J2" in printed
+    assert "J2 done" in printed
+
+
 LOOKS_AT_STREAMS = """
 import logging, sys
 logging.basicConfig(stream=sys.__stderr__)

@@ -51,7 +51,8 @@ def _protect(stream: Any) -> None:
 
     It changes the stream in place: programs use its name, and compare it with `sys.__stdout__`.
     """
-    file = getattr(stream.buffer, "raw", stream.buffer)  # with `python -u`, there's no buffer in between
+    buffer = stream.buffer
+    file = getattr(buffer, "raw", buffer)  # with `python -u`, there's no buffer in between
     write = file.write
 
     def write_or_drop(data: bytes) -> int:
@@ -66,6 +67,7 @@ def _protect(stream: Any) -> None:
 
     file.write = write_or_drop
     stream.close = only_flush
+    buffer.close = only_flush  # a handler's own `TextIOWrapper` around it calls this when it's collected
 
 
 def replace_broken_streams() -> None:
