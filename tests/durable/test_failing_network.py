@@ -143,6 +143,19 @@ def test_a_urls_own_timeout_and_name_win(database, given, expected):
     assert (used["connect_timeout"], used["application_name"]) == expected
 
 
+def test_a_server_that_never_answers_costs_one_connect_timeout(monkeypatch):
+    timeouts = []
+
+    def time_out(_url, *, connect_timeout, **_options):
+        timeouts.append(connect_timeout)
+        raise psycopg.errors.ConnectionTimeout("connection timeout expired")
+
+    monkeypatch.setattr(postgres_connection.LimitedConnection, "connect", time_out)
+    with pytest.raises(StoreError, match="timeout expired"):
+        open_queue("postgresql://127.0.0.1/shop?connect_timeout=2")
+    assert timeouts == ["2"]
+
+
 def test_a_connection_that_became_read_only_is_replaced(postgres, clock):
     queue = postgres.open(clock, POLICY)
     queue._database.write("SET default_transaction_read_only = on", {})

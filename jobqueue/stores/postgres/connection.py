@@ -139,6 +139,7 @@ class PostgresDatabase:
             return
         self._begins = False
         with self._failing("begin"):
+            self._connected()  # not in the `try`: a second attempt to connect would double the timeout
             try:
                 self._begin()
             except psycopg.OperationalError:
