@@ -16,6 +16,8 @@ from jobqueue.stores.transaction import Session
 RETRY_MILLIS = 2000
 """After the server has refused a connection, the pool makes do with its open ones for this long."""
 
+_REPORTS = frozenset({"complete", "fail", "renew", "release"})
+
 
 @dataclass(slots=True, eq=False)
 class Connection:
@@ -39,7 +41,8 @@ class Connections:
     """Gives each transaction the connection that is used least, and opens more when all are in use.
 
     Work that needs the queue object's single scheduler or event log always uses the first connection: polls
-    under fair scheduling, calls that read the whole queue, and every call while there are subscribers.
+    and reads of the whole queue under fair scheduling, changes to the whole queue, and every call while there
+    are subscribers.
 
     If the server refuses another connection, threads wait for one that is open.
 
@@ -132,10 +135,12 @@ class Connections:
 
     def _needs_first(self, access: Access) -> bool:
         """Return whether only the first connection can serve this kind of access."""
-        is_about_jobs = access.is_by_ids or access.submits or (access.polls and self._is_plain)
-        if self._is_alone or self._alone or not is_about_jobs:
+        if self._is_alone or self._alone or self.first.session.dispatcher.listening:
             return True
-        return self.first.session.dispatcher.listening
+        if access.is_by_ids or access.submits:
+            return False
+        # In strict order, all connections share one schedule.
+        return not (self._is_plain and (access.polls or access.reads))
 
     def _choose(self, access: Access) -> Connection:
         if access.polls and not self._is_plain:
@@ -148,8 +153,10 @@ class Connections:
             still_open = [connection for connection in choices if connection.is_open]
             return min(still_open, key=_load, default=self.first)
         chosen = min(choices, key=_load)
-        # A read can wait for a frozen client's job, so it doesn't take the connection that polls either.
-        would_hold_up_polls = access.reads and chosen is self.first and self._polls_in_fair_order
+        # A call can wait for a frozen client's lock, so it doesn't take the connection that polls either.
+        # Reports do: else every worker would need one more connection.
+        is_report = access.operation in _REPORTS
+        would_hold_up_polls = self._polls_in_fair_order and chosen is self.first and not is_report
         if (chosen.users or would_hold_up_polls) and len(self.all) < self._most:
             chosen = self._connect()
             chosen.now = self.first.now

@@ -46,7 +46,7 @@ Writer = Callable[[Database, Columns, Values, T], list[Row]]
 Wanted = tuple[int, Asked]
 """What a poll asks for: how many jobs at most, and of which types."""
 
-_COMPLETING = Access(job_id="")  # like any call about a job, it can use any connection
+_COMPLETING = Access(job_id="", operation="complete")  # like any call about a job, it can use any connection
 _POLLING_LANES = Access(polls=True, needs="lanes")
 _FAR = LARGEST_INTEGER // 2
 """The fast path's limit for instants and durations: below it, their sum can't exceed `LARGEST_INTEGER`."""

@@ -27,6 +27,10 @@ class Stranger:
             f"SELECT 1 FROM jobs WHERE number = ANY(%s) ORDER BY number {how}", (list(numbers),)
         )
 
+    def lock_name(self, name: str) -> None:
+        """Take a named lock, as a queue's transaction does."""
+        self._connection.execute("SELECT pg_advisory_xact_lock(hashtextextended(%s, 0))", [name])
+
     def can_lock(self, *numbers: int) -> bool:
         """Return whether nobody else has locked any of these jobs."""
         with suppress(psycopg.errors.LockNotAvailable), self._connection.transaction():

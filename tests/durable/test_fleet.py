@@ -118,21 +118,44 @@ def test_a_sweep_leaves_a_locked_job_to_a_later_call(postgres, clock, options):
     assert queue.history("J1")[0].ended_at == 1000
 
 
-def test_a_read_that_waits_for_a_frozen_client_holds_up_no_poll_of_its_process(postgres):
-    """J1's lease has expired, and a frozen client has locked it."""
-    queue = postgres.open(SystemClock(), AT_ONCE, **FAIR)
+WAITING_CALLS = {
+    "view": lambda queue: queue.view("J1"),
+    "cancel": lambda queue: queue.cancel("J1"),
+    "submit_once": lambda queue: queue.submit_once("key", "mail"),
+}
+
+
+@pytest.mark.parametrize("call", WAITING_CALLS)
+@pytest.mark.parametrize("options", [{}, FAIR], ids=["strict", "fair"])
+def test_a_call_that_waits_for_a_frozen_client_holds_up_no_other_of_its_process(postgres, options, call):
+    """J1's lease has expired, and a frozen client has locked it and a request key."""
+    queue = postgres.open(SystemClock(), AT_ONCE, **options)
     queue.submit_many(["mail"] * 2)
-    queue.stats()  # it makes the indexes
+    queue.stats(), queue.list_jobs()  # the indexes
     lease = polled(queue, lease_millis=1)
     with ThreadPoolExecutor(1) as threads, stranger(postgres) as frozen:
         frozen.lock(1)
+        frozen.lock_name(f"{postgres.options['schema']}:key:default:key")
         until(lambda: queue.stats().at >= lease.lease_until)
-        view = threads.submit(queue.view, "J1")
+        waiting = threads.submit(WAITING_CALLS[call], queue)
         frozen.wait_for(1)
         assert polled(queue, lease_millis=60_000).job_id == "J2"
-        assert not view.done()
+        assert queue.stats().running == len(queue.list_jobs()) == 2
+        assert not waiting.done()
         frozen.go()
-        assert view.result(20).last_error == "lease expired"
+        waiting.result(20)
+    assert queue.view("J1").last_error == "lease expired"
+
+
+def test_a_worker_that_polls_and_reports_in_turn_needs_one_connection(postgres):
+    queue = postgres.open(SystemClock(), AT_ONCE, **FAIR)
+    queue.submit_many(["mail"] * 3)
+    done, failed, released = queue.poll_many("w", 60_000, 3)
+    queue.renew_many([(done.job_id, done.token)], 60_000)
+    queue.complete(done.job_id, done.token)
+    queue.fail(failed.job_id, failed.token)
+    queue.release(released.job_id, released.token)
+    assert len(queue._connections.all) == 1
 
 
 @pytest.mark.parametrize("asked", [{}, {"tenants": ["default"]}], ids=str)
