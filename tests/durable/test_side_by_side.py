@@ -5,13 +5,14 @@ from __future__ import annotations
 import itertools
 import threading
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from typing import TYPE_CHECKING, Any
 
 import psycopg
 import pytest
 
 from jobqueue import EventLog, RetryPolicy, StaleTokenError, StoreError, SystemClock, WeightedBands, Worker
+from jobqueue.store import SUBMITTING
 from jobqueue.stores.postgres.connection import PostgresDatabase
 from tests.contract.observations import outcome, polled
 from tests.contract.together import run_together
@@ -87,6 +88,25 @@ def test_a_child_counts_none_of_its_parents_threads(postgres: Place) -> None:
     connections.begin_in_child()
     assert queue.view("J1").status == "PENDING"
     assert [connection.users for connection in connections.all] == [0, 0]
+
+
+def test_the_pool_grows_to_its_limit_also_after_a_subscriber_has_left(postgres: Place) -> None:
+    queue: Any = postgres.open(SystemClock(), POLICY, connections=3)
+    unsubscribe = queue.subscribe(print)
+    unsubscribe()
+    with ExitStack() as in_use:
+        chosen = [in_use.enter_context(queue._connections.chosen(SUBMITTING)) for _ in range(4)]
+    assert len(set(chosen)) == 3
+
+
+def test_the_pool_opens_no_connection_while_an_open_one_is_idle(postgres: Place) -> None:
+    queue: Any = postgres.open(SystemClock(), POLICY)
+    with queue._connections.chosen(SUBMITTING):
+        queue.submit("mail")
+    queue.close()
+    queue.submit("mail")
+    queue.submit("mail")
+    assert [connection.is_open for connection in queue._connections.all] == [True, False]
 
 
 CALLS: dict[str, Any] = {
