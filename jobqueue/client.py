@@ -33,9 +33,9 @@ from jobqueue.wording import scheme_of
 
 _PREFIX = "/api/v1"
 _SENT_AS = {"run_at_millis": "runAt", "deadline_millis": "deadline", "request_key": "requestKey"}
-_NO_GENERATION = LARGEST_INTEGER
+_NO_GENERATION = LARGEST_INTEGER  # sent for a token that isn't the job's: no lease has this generation
 _LARGEST_ERROR = 240_000  # bytes of a request body that errors can take
-_LONGEST_ESCAPE = 6
+_LONGEST_ESCAPE = 6  # bytes of one \uXXXX in JSON
 
 TIMEOUT_SECONDS = 10.0
 
@@ -68,7 +68,7 @@ class QueueClient:
         self._token = token
         self._send = Connecting(url, timeout) if transport is None else transport
         # Half of the timeout: an answer that comes too late would lose its jobs.
-        self._longest_wait = round(timeout * 500)
+        self._longest_wait_millis = round(timeout / 2 * 1000)
         self.max_attempts: int | None = None  # the board's, known after the first look at a job
 
     # -- producers ---------------------------------------------------------------------------------------
@@ -121,11 +121,12 @@ class QueueClient:
             return {_SENT_AS.get(name, name): value for name, value in named.items()}
 
         submissions = checked("jobs", jobs, parsed)
-        rows = zip(submissions, self._post_many("/jobs/batch", "jobs", submissions), strict=True)
-        return [
-            row.job_id if isinstance(row, Submission) and submission.get("requestKey") is None else row  # type: ignore[union-attr]
-            for submission, row in rows
-        ]
+        rows = self._post_many("/jobs/batch", "jobs", submissions)
+        results: list[str | Submission | Refusal] = []
+        for submission, row in zip(submissions, rows, strict=True):
+            has_key = isinstance(submission, dict) and submission.get("requestKey") is not None
+            results.append(row.job_id if isinstance(row, Submission) and not has_key else row)
+        return results
 
     def cancel(self, job_id: str) -> None:
         """Cancel a PENDING job."""
@@ -153,7 +154,7 @@ class QueueClient:
         """
         asked = {"workerId": worker_id, "leaseMillis": lease_millis, "limit": check_integer("limit", limit)}
         if wait_millis:
-            asked["waitMillis"] = min(wait_millis, self._longest_wait)
+            asked["waitMillis"] = min(wait_millis, self._longest_wait_millis)
         capabilities = check_asked("types", types)
         answered = self._post(
             "/leases/claim", **asked, capabilities=None if capabilities is None else sorted(capabilities)
@@ -270,8 +271,10 @@ class QueueClient:
         return [from_wire(JobView, row) for row in self._get("/jobs", **asked).rows("jobs")]
 
     def _look(self, job_id: str) -> Any:
+        """GET everything about a job, and remember the board's `max_attempts` from the answer."""
         found = self._get(path_of(job_id, "jobs"))
-        self.max_attempts = most if isinstance(most := found.get("maxAttempts"), int) else None
+        max_attempts = found.get("maxAttempts")
+        self.max_attempts = max_attempts if isinstance(max_attempts, int) else None
         return found
 
     # -- operators ---------------------------------------------------------------------------------------
@@ -389,7 +392,7 @@ class Connecting:
         self._host = parts.hostname
         self._port = port
         self._timeout = timeout
-        self._below = parts.path.rstrip("/")
+        self._base_path = parts.path.rstrip("/")
 
     def __call__(self, method: str, path: str, body: bytes | None, headers: Mapping[str, str]) -> Answer:
         """Send a request; return the status and the body of its answer."""
@@ -398,7 +401,7 @@ class Connecting:
         try:
             connection.connect()
             known = "" if method == "GET" else f"; {errors.PERHAPS_DONE}"  # the request may arrive from now on
-            connection.request(method, self._below + path, body, dict(headers))
+            connection.request(method, self._base_path + path, body, dict(headers))
             answer = connection.getresponse()
             read = answer.read(LARGEST_ANSWER + 1)
         except (OSError, HTTPException) as error:

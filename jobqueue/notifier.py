@@ -27,7 +27,8 @@ class Notifier:
 
     def begin_in_child(self) -> None:
         """Reset the counters and the lock: at creation, and in a forked child, which has no listeners."""
-        self.listeners = self._waiting = 0
+        self.listeners = 0  # threads inside `listening`
+        self._waiting = 0  # those of them that wait right now
         self._changes = 0
         self._condition = threading.Condition()
 

@@ -53,18 +53,18 @@ class Connections:
     """
 
     def __init__(self, first: Connection, connect: Callable[[], Connection], most: int) -> None:
-        self._connect = connect
+        self._new_connection = connect
         self._most = most
         self._local = threading.local()
         self._clock = MonotonicClock()
-        self._next_try = 0
+        self._next_try = 0  # until this instant, it opens no spare connection
         self._polls_in_fair_order = False  # known from the first poll on
         self.first = first
         self.all = [first]
         schedule = first.session.schedule
-        self._is_plain = isinstance(schedule, PlainSchedule)
+        self._is_strict = isinstance(schedule, PlainSchedule)
         # Credits and what a dispatch limit has learnt depend on reports, too, and on their order.
-        self._is_alone = most == 1 or schedule.depends_on_order
+        self._uses_only_first = most == 1 or schedule.depends_on_order
         self.begin_in_child()
         FORKED.add(self)
 
@@ -72,7 +72,7 @@ class Connections:
         """Reset the user counts and the lock: at creation, and in a forked child, which has no users."""
         for connection in self.all:
             connection.users = 0
-        self._alone = 0
+        self._alone_blocks = 0  # how many threads are inside `alone`
         self._change = threading.Condition()
 
     @property
@@ -105,20 +105,32 @@ class Connections:
                 chosen = self._choose(access)
                 chosen.users += 1
             try:
-                # Without an open one to fall back on, the transaction connects, and reports what went wrong.
-                if not chosen.is_open and any(other.is_open for other in self.all):
-                    with chosen.session.lock:
-                        chosen.session.database.connect()
-            except StoreError:
-                self._next_try = self._clock.now() + RETRY_MILLIS
-                if not self._needs_first(access):
-                    self._give_back(chosen)
-                    continue
-                self._close_spare()
+                is_refused = self._is_refused(chosen)
             except BaseException:
                 self._give_back(chosen)
                 raise
-            return chosen
+            if not is_refused:
+                return chosen
+
+            self._next_try = self._clock.now() + RETRY_MILLIS
+            if self._needs_first(access):
+                self._close_spare()
+                return chosen  # its transaction tries to connect once more
+            self._give_back(chosen)
+
+    def _is_refused(self, connection: Connection) -> bool:
+        """Open a closed connection if another one is open to fall back on; return whether that failed.
+
+        Without another one, the transaction connects, and reports what went wrong.
+        """
+        if connection.is_open or not any(other.is_open for other in self.all):
+            return False
+        try:
+            with connection.session.lock:
+                connection.session.database.connect()
+        except StoreError:
+            return True
+        return False
 
     def _give_back(self, connection: Connection) -> None:
         with self._change:
@@ -135,30 +147,34 @@ class Connections:
 
     def _needs_first(self, access: Access) -> bool:
         """Return whether only the first connection can serve this kind of access."""
-        if self._is_alone or self._alone or self.first.session.dispatcher.listening:
+        if self._uses_only_first or self._alone_blocks or self.first.session.dispatcher.listening:
             return True
         if access.is_by_ids or access.submits:
             return False
         # In strict order, all connections share one schedule.
-        return not (self._is_plain and (access.polls or access.reads))
+        return not (self._is_strict and (access.polls or access.reads))
 
     def _choose(self, access: Access) -> Connection:
-        if access.polls and not self._is_plain:
+        """Return the best connection for this kind of access; add one if the best is busy and there's room."""
+        if access.polls and not self._is_strict:
             self._polls_in_fair_order = True
         if self._needs_first(access):
             return self.first
+
         # With several connections, keep the first free for fair polls, so that they don't wait for reports.
-        choices = self.all if self._is_plain or len(self.all) == 1 else self.all[1:]
+        choices = self.all if self._is_strict or len(self.all) == 1 else self.all[1:]
         if self._clock.now() < self._next_try:
             still_open = [connection for connection in choices if connection.is_open]
             return min(still_open, key=_load, default=self.first)
         chosen = min(choices, key=_load)
+
         # A call can wait for a frozen client's lock, so it doesn't take the connection that polls either.
         # Reports do: else every worker would need one more connection.
         is_report = access.operation in _REPORTS
         would_hold_up_polls = self._polls_in_fair_order and chosen is self.first and not is_report
-        if (chosen.users or would_hold_up_polls) and len(self.all) < self._most:
-            chosen = self._connect()
+        has_room = len(self.all) < self._most
+        if has_room and (chosen.users or would_hold_up_polls):
+            chosen = self._new_connection()
             chosen.now = self.first.now
             self.all.append(chosen)
         return chosen
@@ -167,13 +183,13 @@ class Connections:
     def alone(self) -> Iterator[None]:
         """Wait until the other connections are idle, then route all calls to the first during the block."""
         with self._change:
-            self._alone += 1
+            self._alone_blocks += 1
             self._change.wait_for(lambda: not any(other.users for other in self.all[1:]))
         try:
             yield
         finally:
             with self._change:
-                self._alone -= 1
+                self._alone_blocks -= 1
 
 
 def _load(connection: Connection) -> tuple[int, bool]:

@@ -11,6 +11,7 @@ from jobqueue.installation import install_command
 from webui.cli.terminal import examples, say, say_lines
 
 PARTS = ("memory", "sqlite", "worker", "postgres", "latency", "growth", "simulation")
+_PARTS_ON_POSTGRES = frozenset({"postgres", "latency", "growth"})
 _MILLIS_A_JOB = 10
 """Scales the simulator's benchmark with --jobs: it simulates this many milliseconds for each job."""
 _ENOUGH_WAITS = 60
@@ -44,33 +45,34 @@ def bench(parts: tuple[str, ...], jobs: int, rounds: int, server: str | None, fi
     from webui.bench.simulation import speeds  # noqa: PLC0415 - likewise
 
     parts = parts or PARTS
-    found: dict[str, Any] = {**races.machine(), "jobs": jobs, "rounds": rounds}
-    say(", ".join(f"{name} {value}" for name, value in found.items()))
-    found |= {"races": [], "growth": {}}
-    if (
-        {"postgres", "latency", "growth"} & {*parts}
-        and server is None
-        and (server := races.new_server()) is None
-    ):
-        say(f"PostgreSQL is left out: no server. Name one with --postgres, or: {install_command('postgres')}")
+    report: dict[str, Any] = {**races.machine(), "jobs": jobs, "rounds": rounds}
+    say(", ".join(f"{name} {value}" for name, value in report.items()))
+    report |= {"races": [], "growth": {}}
+    needs_server = not _PARTS_ON_POSTGRES.isdisjoint(parts)
+    if needs_server and server is None:
+        server = races.new_server()
+        if server is None:
+            install = install_command("postgres")
+            say(f"PostgreSQL is left out: no server. Name one with --postgres, or: {install}")
+
     try:
-        with tempfile.TemporaryDirectory(prefix="jobkit-bench-") as folder, races.databases(server) as new:
-            for race in races.races(parts, jobs, Path(folder), new):
+        with tempfile.TemporaryDirectory(prefix="jobkit-bench-") as folder, races.databases(server) as new_db:
+            for race in races.races(parts, jobs, Path(folder), new_db):
                 results = run(race, rounds)
                 rows = [races.figures(result, results[0], race.jobs) for result in results]
-                found["races"].append({"title": race.title, "jobs": race.jobs, "queues": rows})
+                report["races"].append({"title": race.title, "jobs": race.jobs, "queues": rows})
                 say_lines("\n" + races.table(race.title, rows))
             if "latency" in parts:
-                found["latency"] = all_latencies(races.places(Path(folder), new), min(jobs, _ENOUGH_WAITS))
-                say_lines("\n" + races.latency_table(found["latency"]))
+                report["latency"] = all_latencies(races.places(Path(folder), new_db), min(jobs, _ENOUGH_WAITS))
+                say_lines("\n" + races.latency_table(report["latency"]))
             if "growth" in parts:
-                for title, rates in growth(races.new_files(Path(folder)), new, jobs, rounds):
-                    found["growth"][title] = rates
+                for title, rates in growth(races.new_files(Path(folder)), new_db, jobs, rounds):
+                    report["growth"][title] = rates
                     say_lines(f"\n{chart(title, rates)}")
             if "simulation" in parts:
-                found["simulation"] = speeds(jobs * _MILLIS_A_JOB, rounds)
-                say_lines("\n" + races.speed_table(found["simulation"]))
+                report["simulation"] = speeds(jobs * _MILLIS_A_JOB, rounds)
+                say_lines("\n" + races.speed_table(report["simulation"]))
     except ConnectionError as error:
         raise click.ClickException(str(error)) from error
     if file is not None:
-        file.write(json.dumps(found, indent=1) + "\n")
+        file.write(json.dumps(report, indent=1) + "\n")
