@@ -16,6 +16,7 @@ import pytest
 from exercises.grader.races import schedules
 from exercises.grader.races.patched_primitives import LOCKS, Lock, adopt, patched
 from exercises.grader.races.points import Points
+from exercises.grader.races.scheduler import Run
 from exercises.grader.races.schedules import Bounds, Schedule, read_id
 from exercises.grader.races.search import found_again, id_of
 from exercises.grader.races.self_test import blind_spots
@@ -144,6 +145,19 @@ def test_further_switches_are_left_out_only_where_they_change_nothing(
         monkeypatch.setattr(schedules, "_with_two", every_one)
         monkeypatch.setattr(schedules, "_nobody_comes_in", lambda *_: False)
         assert quick == found()
+
+
+def test_of_two_sleeping_threads_the_one_with_the_shorter_sleep_wakes_first() -> None:
+    """Sleeping takes no time under the scheduler, but it keeps its order."""
+    woken = []
+
+    def nap(name: str, seconds: int) -> None:
+        time.sleep(seconds)
+        woken.append(name)
+
+    with patched():
+        Run({"A": lambda: nap("A", 2), "B": lambda: nap("B", 1)}, (), Points([])).go()
+    assert woken == ["B", "A"]
 
 
 def test_locks_that_were_made_before_are_found_and_replaced() -> None:

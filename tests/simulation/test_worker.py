@@ -68,6 +68,20 @@ def test_a_worker_killed_in_its_freeze_does_not_wake() -> None:
     ]
 
 
+def test_a_crashed_worker_forgets_the_rest_of_its_batch() -> None:
+    """After the restart it polls and gets J3. J2, which it held but hadn't started, waits for its expiry."""
+    w = world(Habits("A", work_millis=3000, lease_millis=10_000, batch=2), tasks=mails(3))
+    at(w, 1000, "crash")
+    at(w, 2000, "restart")
+    w.advance_to(9000)
+    assert reported(w, "leased", "completed") == [
+        (0, "leased", "J1"),
+        (0, "leased", "J2"),
+        (2000, "leased", "J3"),
+        (5000, "completed", "J3"),
+    ]
+
+
 @pytest.mark.parametrize("verb", ["freeze", "thaw", "crash"])
 def test_a_dead_worker_takes_no_notice(verb: str) -> None:
     """Only a restart does anything to a crashed worker."""
