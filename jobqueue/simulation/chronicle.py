@@ -57,7 +57,7 @@ class Chronicle:
         self._entries: list[Entry] = []
         self._arrived: list[Entry] = []
         self.empty_polls: list[EmptyPolls] = []
-        self._polling: dict[str, EmptyPolls] = {}
+        self._latest_series: dict[str, EmptyPolls] = {}
 
     def __len__(self) -> int:
         return len(self._entries)
@@ -93,12 +93,13 @@ class Chronicle:
             why: says why, and is asked only for the first poll of a series.
             is_held: whether a ready job was held back.
         """
-        run = self._polling.get(worker)
-        if run is not None and run.until + every == at and run.is_held is is_held:
-            run.until = at
+        series = self._latest_series.get(worker)
+        if series is not None and series.until + every == at and series.is_held is is_held:
+            series.until = at
             return
-        run = self._polling[worker] = EmptyPolls(worker, at, at, every, len(self._arrived), why(), is_held)
-        self.empty_polls.append(run)
+        series = EmptyPolls(worker, at, at, every, after=len(self._arrived), why=why(), is_held=is_held)
+        self._latest_series[worker] = series
+        self.empty_polls.append(series)
 
 
 def why_nothing(queue: JobQueue, jobs: Iterable[JobView], now: int) -> str:

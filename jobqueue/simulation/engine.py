@@ -39,7 +39,7 @@ class Engine:
         self._clock = clock
         self._heap: list[Planned] = []
         self._order = count()
-        self.planned = 0  # how many actions ever were
+        self.planned = 0  # how many actions were ever planned, including those that are over
 
     def plan(self, at: int, action: Action, *, background: bool = False) -> Planned:
         """Schedule an action and return its `Planned` record; set that record's `over` to cancel it.
@@ -56,8 +56,10 @@ class Engine:
 
     def next_at(self, *, background: bool) -> int | None:
         """Return the instant of the next background action, or of the next other one; None if there is none."""
-        wanted = (p.at for p in self._heap if p.background is background and not p.over)
-        return min(wanted, default=None)
+        instants = (
+            planned.at for planned in self._heap if planned.background is background and not planned.over
+        )
+        return min(instants, default=None)
 
     def run_until(self, instant: int) -> None:
         """Run every action planned up to and including `instant`, then set the clock to `instant`."""

@@ -15,7 +15,9 @@ from jobqueue.simulation.guarantees.checker import Violation
 from jobqueue.simulation.scenario import Flaw
 from jobqueue.simulation.units import in_seconds, seconds
 
-PRODUCER, QUEUE, OPERATOR = "producer", "queue", "operator"
+PRODUCER = "producer"
+QUEUE = "queue"
+OPERATOR = "operator"
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,10 +45,11 @@ class Sentence:
     @property
     def spoken(self) -> str:
         """The whole sentence, subject first, as a narrator says it."""
-        subject = {QUEUE: "", PRODUCER: "The producer ", OPERATOR: "The operator "}.get(
-            self.who, f"{self.who} "
-        )
-        return f"{subject}{self.text}."
+        if self.who == QUEUE:
+            return f"{self.text}."
+        if self.who in {PRODUCER, OPERATOR}:
+            return f"The {self.who} {self.text}."
+        return f"{self.who} {self.text}."
 
 
 def breaks(entry: Entry, violations: Iterable[Violation]) -> str:
@@ -57,32 +60,34 @@ def breaks(entry: Entry, violations: Iterable[Violation]) -> str:
     """
     if isinstance(entry, Note):
         return ""
-    judged = (found for found in violations if found.seq == entry.seq and found.invariant.judge is not None)
-    return next((found.invariant.title for found in judged), "")
+    for violation in violations:
+        if violation.seq == entry.seq and violation.invariant.judge is not None:
+            return violation.invariant.title
+    return ""
 
 
-def _arrow(verb: str, source: Callable[..., Any]) -> Rule:
+def _transition_rule(verb: str, source: Callable[..., Any]) -> Rule:
     return Rule(transitions.TRANSITIONS[verb].rule, source)
 
 
-_ONLY_THE_CURRENT_TOKEN = _arrow("complete", Lifecycle.check_token)
+_ONLY_THE_CURRENT_TOKEN = _transition_rule("complete", Lifecycle.check_token)
 _RULES = {
-    EventKind.LEASED: _arrow("poll", Lifecycle.leased),
-    EventKind.RENEWED: _arrow("renew", Lifecycle.renewed),
+    EventKind.LEASED: _transition_rule("poll", Lifecycle.leased),
+    EventKind.RENEWED: _transition_rule("renew", Lifecycle.renewed),
     EventKind.COMPLETED: _ONLY_THE_CURRENT_TOKEN,
     EventKind.FAILED: _ONLY_THE_CURRENT_TOKEN,
     EventKind.LEASE_EXPIRED: Rule(
         "a lease expires exactly at its end, even if nobody polls until much later",
         Lifecycle.expired,
     ),
-    EventKind.RETRY_SCHEDULED: _arrow("retry", Lifecycle.to_retry),
-    EventKind.DEAD_LETTERED: _arrow("bury", Lifecycle.to_bury),
-    EventKind.REDRIVEN: _arrow("retry_dead", Lifecycle.redriven),
-    EventKind.RELEASED: _arrow("release", Lifecycle.released),
-    EventKind.CANCELLED: _arrow("cancel", Lifecycle.cancelled),
+    EventKind.RETRY_SCHEDULED: _transition_rule("retry", Lifecycle.to_retry),
+    EventKind.DEAD_LETTERED: _transition_rule("bury", Lifecycle.to_bury),
+    EventKind.REDRIVEN: _transition_rule("retry_dead", Lifecycle.redriven),
+    EventKind.RELEASED: _transition_rule("release", Lifecycle.released),
+    EventKind.CANCELLED: _transition_rule("cancel", Lifecycle.cancelled),
 }
-_MISSED = _arrow("miss", Lifecycle.missed)
-_EXHAUSTED = _arrow("bury", Lifecycle.exhausted)
+_MISSED = _transition_rule("miss", Lifecycle.missed)
+_EXHAUSTED = _transition_rule("bury", Lifecycle.exhausted)
 _STATE_FORBIDS = Rule("the queue refuses what the job's state doesn't allow", Lifecycle.cancelled)
 _OUTSIDE = Rule(
     "no token can undo work done outside the queue, so receivers must tolerate duplicates",
@@ -130,16 +135,18 @@ def _narrate(entry: Entry, max_attempts: int) -> Sentence:
     if isinstance(entry, Note):
         rule = _OUTSIDE if entry.kind == "effect" else None
         return Sentence(entry.at, entry.worker, _note_text(entry), entry.kind, entry.job_id, rule)
-    who, text = _TELLERS[entry.kind](entry, max_attempts)
-    if entry.kind is not EventKind.REFUSED:
-        rule = _RULES.get(entry.kind)
-        if entry.kind is EventKind.DEAD_LETTERED and entry.worker_id is None:
-            rule = _MISSED if entry.detail["reason"] == lifecycle.DEADLINE else _EXHAUSTED
-    elif entry.detail["operation"] in _SUBMITS:
-        rule = None  # neither a token nor a job's state was in the way
-    else:
-        rule = _ONLY_THE_CURRENT_TOKEN if entry.detail["token"] is not None else _STATE_FORBIDS
-    return Sentence(entry.at, who, text, entry.kind, entry.job_id, rule)
+    who, text = _NARRATORS[entry.kind](entry, max_attempts)
+    return Sentence(entry.at, who, text, entry.kind, entry.job_id, _rule_behind(entry))
+
+
+def _rule_behind(event: Event) -> Rule | None:
+    if event.kind is EventKind.REFUSED:
+        if event.detail["operation"] in _SUBMITS:
+            return None  # neither a token nor a job's state was in the way
+        return _STATE_FORBIDS if event.detail["token"] is None else _ONLY_THE_CURRENT_TOKEN
+    if event.kind is EventKind.DEAD_LETTERED and event.worker_id is None:
+        return _MISSED if event.detail["reason"] == lifecycle.DEADLINE else _EXHAUSTED
+    return _RULES.get(event.kind)
 
 
 def _note_text(note: Note) -> str:
@@ -150,14 +157,14 @@ def _note_text(note: Note) -> str:
         "restarted": "restarts and remembers nothing",
         "froze": f"freezes{holding}",
         "thawed": f"wakes up{carries_on}",
-        "effect": f"does {note.job_id}'s work{_again(note)}",
+        "effect": f"does {note.job_id}'s work{_duplicate_clause(note)}",
         "went_down": "goes down: every job of this type fails from now on",
         "came_up": "is back up: jobs of this type can succeed again",
         "report_lost": f"reports {note.job_id} as done, but the report never arrives",
     }[note.kind]
 
 
-def _again(note: Note) -> str:
+def _duplicate_clause(note: Note) -> str:
     """Return the clause to append when a job's effect is a duplicate; "" for the first effect."""
     if note.times == 1:
         return ""
@@ -180,9 +187,11 @@ def due(job_ids: Sequence[str]) -> str:
     >>> due(["J1"])
     'J1 is due: ready for the next worker that polls.'
     """
-    return (
-        f"{listed(job_ids)} {'is' if len(job_ids) == 1 else 'are'} due: ready for the next worker that polls."
-    )
+    verb = "is" if len(job_ids) == 1 else "are"
+    return f"{listed(job_ids)} {verb} due: ready for the next worker that polls."
+
+
+# One function for each kind of event. It takes the event and the policy's attempts, and returns (who, text).
 
 
 def _submitted(event: Event, _: int) -> tuple[str, str]:
@@ -197,10 +206,10 @@ def _submitted(event: Event, _: int) -> tuple[str, str]:
     return PRODUCER, f"submits {event.job_id} ({detail['type']}{priority}{cost}){tenant}{due}{given_up}"
 
 
-def _leased(event: Event, most: int) -> tuple[str, str]:
+def _leased(event: Event, max_attempts: int) -> tuple[str, str]:
     until = seconds(event.detail["lease_until"])
     return str(event.worker_id), (
-        f"polls and gets {event.job_id}: attempt {event.attempt} of {most}, "
+        f"polls and gets {event.job_id}: attempt {event.attempt} of {max_attempts}, "
         f"token {event.detail['token']}, lease until {until}"
     )
 
@@ -214,13 +223,13 @@ def _completed(event: Event, _: int) -> tuple[str, str]:
     return str(event.worker_id), f"completes {event.job_id} with token {event.detail['token']}"
 
 
-def _failed(event: Event, most: int) -> tuple[str, str]:
-    attempt = f"attempt {event.attempt} of {most}"
+def _failed(event: Event, max_attempts: int) -> tuple[str, str]:
+    attempt = f"attempt {event.attempt} of {max_attempts}"
     return str(event.worker_id), f'reports that {event.job_id} failed, {attempt}: "{event.detail["error"]}"'
 
 
-def _lease_expired(event: Event, most: int) -> tuple[str, str]:
-    attempt = f"attempt {event.attempt} of {most}"
+def _lease_expired(event: Event, max_attempts: int) -> tuple[str, str]:
+    attempt = f"attempt {event.attempt} of {max_attempts}"
     return QUEUE, f"{event.worker_id}'s lease on {event.job_id} expires: {attempt} failed"
 
 
@@ -232,10 +241,10 @@ def _retry_scheduled(event: Event, _: int) -> tuple[str, str]:
     return QUEUE, f"{event.job_id} backs off for {backoff}; it can be retried from {seconds(run_at)}"
 
 
-def _dead_lettered(event: Event, most: int) -> tuple[str, str]:
+def _dead_lettered(event: Event, max_attempts: int) -> tuple[str, str]:
     why = {
         lifecycle.PERMANENT: ": its failure is permanent",
-        lifecycle.ATTEMPTS_EXHAUSTED: f" after attempt {event.attempt} of {most}",
+        lifecycle.ATTEMPTS_EXHAUSTED: f" after attempt {event.attempt} of {max_attempts}",
         lifecycle.DEADLINE: ": its next attempt would start after its deadline",
     }[event.detail["reason"]]
     if event.worker_id is None and event.detail["reason"] == lifecycle.DEADLINE:
@@ -255,14 +264,14 @@ def _resumed(event: Event, _: int) -> tuple[str, str]:
     return OPERATOR, f"resumes {event.detail['type']}"
 
 
-def _redriven(event: Event, most: int) -> tuple[str, str]:
+def _redriven(event: Event, max_attempts: int) -> tuple[str, str]:
     run_at = event.detail["run_at"]
     ready = "ready now" if run_at <= event.at else f"ready at {seconds(run_at)}"
-    used = f"but {event.attempt} of {most} attempts are used already"  # only a flawed queue says so
-    return (
-        OPERATOR,
-        f"redrives {event.job_id}: {ready}, {used if event.attempt else 'with a new set of attempts'}",
-    )
+    if event.attempt:  # only a flawed queue keeps the count
+        attempts = f"but {event.attempt} of {max_attempts} attempts are used already"
+    else:
+        attempts = "with a new set of attempts"
+    return OPERATOR, f"redrives {event.job_id}: {ready}, {attempts}"
 
 
 def _cancelled(event: Event, _: int) -> tuple[str, str]:
@@ -274,8 +283,8 @@ def _dropped(event: Event, _: int) -> tuple[str, str]:
 
 
 def _refused(event: Event, _: int) -> tuple[str, str]:
-    nobody = PRODUCER if event.detail["operation"] in _SUBMITS else OPERATOR
-    return event.worker_id or nobody, f"{asked(event)}. Refused: {found(event)}"
+    caller = PRODUCER if event.detail["operation"] in _SUBMITS else OPERATOR
+    return event.worker_id or caller, f"{asked(event)}. Refused: {found(event)}"
 
 
 def asked(event: Event) -> str:
@@ -304,7 +313,7 @@ def found(event: Event) -> str:
     return f"the job is {detail['status']}"
 
 
-_TELLERS: dict[EventKind, Callable[[Event, int], tuple[str, str]]] = {
+_NARRATORS: dict[EventKind, Callable[[Event, int], tuple[str, str]]] = {
     EventKind.SUBMITTED: _submitted,
     EventKind.LEASED: _leased,
     EventKind.RENEWED: _renewed,

@@ -1,7 +1,7 @@
 """Exports a recipe as a pytest file that replays the story and checks how every job ended."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import MISSING, fields, is_dataclass
 from enum import Enum
 from textwrap import fill
@@ -10,10 +10,11 @@ from typing import Any
 import jobqueue
 from jobqueue import Attempt, simulation
 from jobqueue.simulation.saved_runs.playback import Playback
-from jobqueue.simulation.saved_runs.recipe import Recipe
+from jobqueue.simulation.saved_runs.recipe import Intervention, Recipe
 from jobqueue.simulation.world import World
 
 _WIDTH = 100
+_ROOM_FOR_A_KEYWORD = 12  # a value can follow "workers=" on its line
 _DO = '''
 def do(operation, **arguments) -> None:
     """Do what was done on the board; what was refused there is refused here."""
@@ -31,10 +32,10 @@ def fate(world: World, job_id: str) -> tuple:
 
 def as_test(recipe: Recipe) -> str:
     """Return the source of a test that replays the recipe and asserts each job's status and attempts."""
-    playback, story = Playback(recipe), _story(recipe)
-    made = recipe.interventions[: playback.position[1]]
-    seed = "" if recipe.seed is None else f", seed={recipe.seed}"
-    body = [*_story_lines(story, seed), *_steps(recipe, playback), *_expectations(playback.world)]
+    playback = Playback(recipe)
+    _, applied = playback.position
+    interventions = recipe.interventions[:applied]
+    body = [*_setup(recipe), *_steps(interventions, playback.world.now()), *_expectations(playback.world)]
     test = "\n".join(
         [
             "",
@@ -43,26 +44,29 @@ def as_test(recipe: Recipe) -> str:
             *(f"    {line}" for line in body),
         ]
     )
-    parts = [*([_DO] if made else []), _FATE, test]
-    return "\n".join([*_docstring(recipe), *_imports("\n".join(parts)), *parts]) + "\n"
+    functions = [_DO, _FATE, test] if interventions else [_FATE, test]
+    code = "\n".join(functions)
+    return "\n".join([*_docstring(recipe), *_imports(code), code]) + "\n"
 
 
 def _story(recipe: Recipe) -> str:
     """Return a Python expression for the recipe's scenario: built-in, with changed rules, or a free lab."""
     if recipe.free is not None:
-        return code_of(recipe.scenario(), 2)
-    known = (
-        f'SCENARIOS["{recipe.name}"]'
-        if recipe.name in simulation.SCENARIOS
-        else f'find_scenario("{recipe.name}")'
-    )
+        return code_of(recipe.scenario(), depth=2)
+    if recipe.name in simulation.SCENARIOS:
+        known = f'SCENARIOS["{recipe.name}"]'
+    else:
+        known = f'find_scenario("{recipe.name}")'
     if recipe.rules is None:
         return known
-    policy, options = code_of(recipe.rules.policy(), 3), code_of(recipe.rules.options(), 3)
+    policy = code_of(recipe.rules.policy(), depth=3)
+    options = code_of(recipe.rules.options(), depth=3)
     return f"replace(\n        {known},\n        policy={policy},\n        options={options},\n    )"
 
 
-def _story_lines(story: str, seed: str) -> Iterator[str]:
+def _setup(recipe: Recipe) -> Iterator[str]:
+    story = _story(recipe)
+    seed = "" if recipe.seed is None else f", seed={recipe.seed}"
     if "\n" in story:
         yield f"story = {story}"
         story = "story"
@@ -70,13 +74,13 @@ def _story_lines(story: str, seed: str) -> Iterator[str]:
     yield "world.advance_to(0)"
 
 
-def _steps(recipe: Recipe, playback: Playback) -> Iterator[str]:
-    for made in recipe.interventions[: playback.position[1]]:
-        arguments = "".join(f", {name}={_quoted(value)}" for name, value in made.arguments)
-        yield f"world.advance_to({made.at})"
-        yield f"do(world.{made.verb}{arguments})"
+def _steps(interventions: Iterable[Intervention], until: int) -> Iterator[str]:
+    for intervention in interventions:
+        arguments = "".join(f", {name}={_quoted(value)}" for name, value in intervention.arguments)
+        yield f"world.advance_to({intervention.at})"
+        yield f"do(world.{intervention.verb}{arguments})"
         yield "world.catch_up()"
-    yield f"world.advance_to({playback.world.now()})"
+    yield f"world.advance_to({until})"
 
 
 def _expectations(world: World) -> Iterator[str]:
@@ -119,16 +123,16 @@ def _imports(source: str) -> Iterator[str]:
         yield "from dataclasses import replace"
     if "suppress(" in source or "replace(" in source:
         yield ""
-    places = {
+    names_by_module = {
         "jobqueue": jobqueue.__all__,
         "jobqueue.retry": ["JitterKind"],
         "jobqueue.simulation": simulation.__all__,
     }
     code = re.sub(r'"(?:[^"\\]|\\.)*"', '""', source)  # without texts: a payload may say anything
-    for place, names in places.items():
+    for module, names in names_by_module.items():
         used = sorted(name for name in names if re.search(rf"\b{name}\b", code))
         if used:
-            yield f"from {place} import {', '.join(used)}"
+            yield f"from {module} import {', '.join(used)}"
     yield ""
 
 
@@ -136,12 +140,13 @@ def _quoted(value: object) -> str:
     """Return a value as a Python literal; a string gets double quotes and escapes for unusual characters."""
     if not isinstance(value, str):
         return repr(value)
-    plain = (c if c.isascii() and c.isprintable() and c not in '"\\' else _escaped(c) for c in value)
-    return f'"{"".join(plain)}"'
+    return '"' + "".join(map(_escaped, value)) + '"'
 
 
-def _escaped(letter: str) -> str:
-    return '\\"' if letter == '"' else letter.encode("unicode_escape").decode()
+def _escaped(character: str) -> str:
+    if character == '"':
+        return '\\"'
+    return character.encode("unicode_escape").decode()  # printable ASCII stays as it is, but for the backslash
 
 
 def code_of(value: Any, depth: int = 0) -> str:
@@ -155,24 +160,27 @@ def code_of(value: Any, depth: int = 0) -> str:
         return f"{type(value).__name__}.{value.name}"
     if isinstance(value, tuple):
         items = [code_of(item, depth + 1) for item in value]
-        return _call("", items, depth, one_more="," if len(items) == 1 else "")
+        return _call("", items, depth, trailing="," if len(items) == 1 else "")
     if hasattr(value, "items"):
         return "{" + ", ".join(f"{_quoted(name)}: {code_of(item)}" for name, item in value.items()) + "}"
     if not is_dataclass(value):
         return _quoted(value)
-    given = []
+    arguments = []
     for field in fields(value):
-        own = getattr(value, field.name)
-        usual = field.default_factory() if field.default_factory is not MISSING else field.default
-        if own != usual:
-            given.append(f"{field.name}={code_of(own, depth + 1)}")
-    return _call(type(value).__name__, given, depth)
+        actual = getattr(value, field.name)
+        default = field.default if field.default_factory is MISSING else field.default_factory()
+        if actual != default:
+            arguments.append(f"{field.name}={code_of(actual, depth + 1)}")
+    return _call(type(value).__name__, arguments, depth)
 
 
-def _call(name: str, given: list[str], depth: int, one_more: str = "") -> str:
-    """Return a call on one line if it fits, else one argument a line."""
-    line = f"{name}({', '.join(given)}{one_more})"
-    if not given or (len(line) + 4 * depth <= _WIDTH - 12 and "\n" not in line):
+def _call(name: str, arguments: list[str], depth: int, trailing: str = "") -> str:
+    """Return a call on one line if it fits, else one argument a line, indented `depth` levels."""
+    indent = "    " * depth
+    line = f"{name}({', '.join(arguments)}{trailing})"
+    fits = len(indent + line) <= _WIDTH - _ROOM_FOR_A_KEYWORD and "\n" not in line
+    if fits or not arguments:
         return line
-    inner = "    " * depth
-    return f"{name}(\n" + "".join(f"{inner}{argument},\n" for argument in given) + "    " * (depth - 1) + ")"
+    rows = "".join(f"{indent}{argument},\n" for argument in arguments)
+    closing_indent = "    " * (depth - 1)
+    return f"{name}(\n{rows}{closing_indent})"

@@ -146,7 +146,7 @@ class ScenarioOptions:
 
     def as_keywords(self) -> dict[str, Any]:
         """Return the options as a queue's keyword arguments."""
-        return {each.name: getattr(self, each.name) for each in fields(self)}
+        return {option.name: getattr(self, option.name) for option in fields(self)}
 
 
 @dataclass(frozen=True, slots=True)
@@ -252,19 +252,21 @@ class Promises:
     @classmethod
     def of(cls, scenario: Scenario) -> "Promises":
         """Return what the queue of a scenario promises."""
-        options, limits = scenario.options, scenario.options.limits or Limits()
+        options = scenario.options
+        limits = options.limits or Limits()
         limiting = (options.retry_budget, options.dispatch_limit, limits.max_running_per_tenant)
         return cls(
-            scenario.policy,
-            options.jitter,
-            options.scheduler,
-            limits,
-            any(limit is not None for limit in limiting) or bool(limits.max_running_per_band),
-            max((habits.lease_millis for habits in scenario.workers), default=None),
+            policy=scenario.policy,
+            jitter=options.jitter,
+            scheduler=options.scheduler,
+            limits=limits,
+            has_limits=any(limit is not None for limit in limiting) or bool(limits.max_running_per_band),
+            longest_lease_millis=max((habits.lease_millis for habits in scenario.workers), default=None),
         )
 
     @property
     def bands(self) -> WeightedBands | None:
         """The `WeightedBands` scheduler if fairness can be checked (no limits, no aging); otherwise None."""
-        certain = isinstance(self.scheduler, WeightedBands) and self.scheduler.aging_millis is None
-        return self.scheduler if certain and not self.has_limits else None  # type: ignore[return-value]
+        if self.has_limits or not isinstance(self.scheduler, WeightedBands):
+            return None
+        return self.scheduler if self.scheduler.aging_millis is None else None

@@ -156,20 +156,31 @@ def timeline(
     bars: Bars = {}
     marks: list[Mark] = []
     rests: list[Rest] = []
-    resting: dict[str, tuple[str, int]] = {}
+    resting: dict[str, tuple[str, int]] = {}  # the workers that are frozen or dead: which, and since when
     for entry in entries:
         if isinstance(entry, Note):
             _read_note(entry, marks, rests, resting)
         else:
             _read_event(entry, bars, marks)
     rests += [Rest(worker, start, now, kind) for worker, (kind, start) in resting.items()]
-    lost = set(zombies)
+
+    zombie_tokens = set(zombies)
     for key, bar in bars.items():
-        if bar.token in lost and bar.outcome == "expired":
+        if bar.token in zombie_tokens and bar.outcome == "expired":
             bars[key] = replace(bar, ghost_until=now)
-    latest = max((bar.lease_until for bar in bars.values() if bar.end is None), default=now)
-    held = tuple(workers), tuple(bars.values()), tuple(marks), tuple(rests)
-    return Timeline(*held, now, 0, max(now, latest), _lives(entries, now), tuple(_effects(entries)))
+
+    last_lease_end = max((bar.lease_until for bar in bars.values() if bar.end is None), default=now)
+    return Timeline(
+        workers=tuple(workers),
+        bars=tuple(bars.values()),
+        marks=tuple(marks),
+        rests=tuple(rests),
+        now=now,
+        begin=0,
+        end=max(now, last_lease_end),
+        jobs=_lives(entries, now),
+        effects=tuple(_effects(entries)),
+    )
 
 
 def _lives(entries: Sequence[Entry], now: int) -> tuple[Life, ...]:
@@ -183,7 +194,9 @@ def _lives(entries: Sequence[Entry], now: int) -> tuple[Life, ...]:
 def _life(events: Sequence[Event], now: int) -> Life:
     """Build a job's `Life` from its events, the first of which is its submit."""
     gaps: list[Gap] = []
-    delay, ending, ended_at = None, "", 0
+    delay: Gap | None = None  # while the job is pending: from when it became so until it's due
+    ending = ""
+    ended_at = 0
     for event in events:
         if event.kind is EventKind.REDRIVEN:
             gaps.append(Gap("dead", ended_at, event.at))
@@ -192,22 +205,39 @@ def _life(events: Sequence[Event], now: int) -> Life:
             delay = None
         if event.kind in _DELAYS:
             due = event.detail.get("run_at", event.detail.get("run_at_millis")) or event.at
-            delay, ending = Gap(_DELAYS[event.kind], event.at, max(due, event.at)), ""
+            delay = Gap(_DELAYS[event.kind], event.at, max(due, event.at))
+            ending = ""
         elif event.kind in _ENDINGS:
-            ending, ended_at = _ENDINGS[event.kind], event.at
+            ending = _ENDINGS[event.kind]
+            ended_at = event.at
     if delay:
         gaps += [delay, Gap("ready", delay.end, now)]
-    submit, lasting = events[0], (gap for gap in gaps if gap.end > gap.start or gap.kind == "dead")
-    job_type, deadline = submit.detail.get("type", "job"), submit.detail.get("deadline_millis")
-    return Life(str(submit.job_id), job_type, deadline, tuple(lasting), ending, ended_at)
+
+    submit = events[0]
+    return Life(
+        job_id=str(submit.job_id),
+        type=submit.detail.get("type", "job"),
+        deadline=submit.detail.get("deadline_millis"),
+        gaps=tuple(gap for gap in gaps if gap.end > gap.start or gap.kind == "dead"),
+        ending=ending,
+        ended_at=ended_at,
+    )
 
 
 def _effects(entries: Sequence[Entry]) -> Iterator[Effect]:
-    for number, note in enumerate(entries):
-        if isinstance(note, Note) and note.kind == "effect":
-            later = (entries[place] for place in range(number + 1, len(entries)))
-            fates = (_FATES[one.kind] for one in later if one.job_id == note.job_id and one.kind in _FATES)
-            yield Effect(note.worker, note.at, str(note.job_id), next(fates, "lost"))
+    for index, entry in enumerate(entries):
+        if isinstance(entry, Note) and entry.kind == "effect":
+            yield Effect(entry.worker, entry.at, str(entry.job_id), _fate_of_report(entries, index))
+
+
+def _fate_of_report(entries: Sequence[Entry], effect_index: int) -> str:
+    """Return what became of the report after the effect at this index; "lost" if no entry says."""
+    job_id = entries[effect_index].job_id
+    for index in range(effect_index + 1, len(entries)):
+        entry = entries[index]
+        if entry.job_id == job_id and entry.kind in _FATES:
+            return _FATES[entry.kind]
+    return "lost"
 
 
 def caps_of(events: Iterable[Event], by: str, follow: Collection[str] = ()) -> dict[str, Cap]:
@@ -247,9 +277,10 @@ def _read_event(event: Event, bars: Bars, marks: list[Mark]) -> None:
     hand_out = token_of(str(event.job_id), event.generation)
     key = hand_out, event.worker_id
     if event.kind is EventKind.LEASED:
-        if key in bars:  # a flawed queue makes one hand-out of two
+        if key in bars:  # a flawed queue has used this token before: keep the earlier bar under another key
             bars[hand_out, f"{event.worker_id} before {event.at}"] = bars.pop(key)
-        token, until = str(event.detail["token"]), event.detail["lease_until"]
+        token = str(event.detail["token"])
+        until = event.detail["lease_until"]
         bars[key] = Bar(event.worker_id, str(event.job_id), event.attempt, token, event.at, lease_until=until)
     elif key in bars:
         bars[key] = _bar_after(event, bars[key], marks)
@@ -258,8 +289,8 @@ def _read_event(event: Event, bars: Bars, marks: list[Mark]) -> None:
 def _bar_after(event: Event, bar: Bar, marks: list[Mark]) -> Bar:
     """Return the bar of an attempt after one more event about it."""
     if event.kind is EventKind.RENEWED:
-        until, renewed = event.detail["lease_until"], (*bar.renewed, event.at)
-        return replace(bar, lease_until=until, end=None, outcome="running", renewed=renewed)
+        until = event.detail["lease_until"]
+        return replace(bar, lease_until=until, end=None, outcome="running", renewed=(*bar.renewed, event.at))
     if event.kind in _OUTCOMES and bar.end is None:
         return replace(bar, end=event.at, outcome=_OUTCOMES[event.kind])
     if event.kind in _OUTCOMES:
@@ -297,7 +328,7 @@ def timeline_text(timeline: Timeline) -> str:
     for worker in timeline.workers:
         lines += ["", worker]
         rows = [(bar.start, _bar_words(bar)) for bar in timeline.bars if bar.worker == worker]
-        rows += [(m.at, f"{_MARKS[m.kind]}{_with(m.job_id)}") for m in timeline.marks if m.worker == worker]
+        rows += [(mark.at, _mark_words(mark)) for mark in timeline.marks if mark.worker == worker]
         rows += [
             (rest.start, f"is {rest.kind} until {seconds(rest.end)}")
             for rest in timeline.rests
@@ -307,8 +338,9 @@ def timeline_text(timeline: Timeline) -> str:
     return "\n".join(lines) + "\n"
 
 
-def _with(job_id: str | None) -> str:
-    return "" if job_id is None else f" with {job_id}"
+def _mark_words(mark: Mark) -> str:
+    words = _MARKS[mark.kind]
+    return words if mark.job_id is None else f"{words} with {mark.job_id}"
 
 
 def _bar_words(bar: Bar) -> str:

@@ -20,8 +20,8 @@ _ABSENT = "not submitted"
 
 def trace(world: World) -> str:
     """Return the chronicle of a world as lines, the rules numbered and written out below."""
-    most, flaw = world.scenario.policy.max_attempts, world.scenario.flaw
-    sentences = [narrate(entry, most, flaw) for entry in world.chronicle.entries]
+    max_attempts = world.scenario.policy.max_attempts
+    sentences = [narrate(entry, max_attempts, world.scenario.flaw) for entry in world.chronicle.entries]
     who_width = max((len(sentence.who) for sentence in sentences), default=0)
     numbers: dict[Rule, int] = {}
     lines = [
@@ -33,8 +33,11 @@ def trace(world: World) -> str:
     for entry, sentence in zip(world.chronicle.entries, sentences, strict=True):
         if broken := breaks(entry, world.watch.violations):
             cited = f"  [breaks: {broken}]"
+        elif sentence.rule:
+            number = numbers.setdefault(sentence.rule, len(numbers) + 1)
+            cited = f"  [{number}]"
         else:
-            cited = f"  [{numbers.setdefault(sentence.rule, len(numbers) + 1)}]" if sentence.rule else ""
+            cited = ""
         lines.append(f"{seconds(sentence.at):>9}  {sentence.who:<{who_width}}  {sentence.text}{cited}")
     if numbers:
         lines += ["", "Rules"]
@@ -52,26 +55,31 @@ def _flaw_lines(world: World) -> list[str]:
     lines += [
         f"{seconds(found.at):>9}  {found.invariant.title}: {found.sentence}" for found in world.watch.violations
     ]
-    parts = world.twin and parting(world, world.twin)
-    if world.twin is None or not parts:
+    if world.twin is None:
+        return lines
+    first_difference = parting(world, world.twin)
+    if first_difference is None:
         return lines
     lines += [
         "",
         "Where it diverges from the correct queue",
-        f"  here   {parts.here}",
-        f"  there  {parts.there}",
+        f"  here   {first_difference.here}",
+        f"  there  {first_difference.there}",
     ]
     return lines + [f"  {sentence}" for sentence in differences(world, world.twin)]
 
 
 def differences(here: World, there: World) -> list[str]:
     """Return a sentence for each job whose state differs between two worlds, in submission order."""
-    ours, theirs = ({job.id: _fate(job, world.now()) for job in world.jobs()} for world in (here, there))
-    fates = [
-        (job_id, ours.get(job_id, _ABSENT), theirs.get(job_id, _ABSENT))
-        for job_id in sorted({*ours, *theirs}, key=job_number)
-    ]
-    return [f"{job_id}: here {one}; there {other}" for job_id, one, other in fates if one != other]
+    fates_here = {job.id: _fate(job, here.now()) for job in here.jobs()}
+    fates_there = {job.id: _fate(job, there.now()) for job in there.jobs()}
+    sentences = []
+    for job_id in sorted({*fates_here, *fates_there}, key=job_number):
+        fate_here = fates_here.get(job_id, _ABSENT)
+        fate_there = fates_there.get(job_id, _ABSENT)
+        if fate_here != fate_there:
+            sentences.append(f"{job_id}: here {fate_here}; there {fate_there}")
+    return sentences
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,13 +95,14 @@ class Parting:
 def parting(here: World, there: World) -> Parting | None:
     """Return the first difference between the event logs of two worlds; None if they are the same."""
     now = min(here.now(), there.now())
-    ours, others = ([event for event in world.log.events if event.at <= now] for world in (here, there))
-    for one, other in zip_longest(ours, others):
-        if one is None or other is None or _content(one) != _content(other):
-            at = min(event.at for event in (one, other) if event is not None)
-            seq = one.seq if one is not None else len(ours)
-            most = here.scenario.policy.max_attempts
-            return Parting(at, seq, _sentence(one, most), _sentence(other, most))
+    events_here = [event for event in here.log.events if event.at <= now]
+    events_there = [event for event in there.log.events if event.at <= now]
+    max_attempts = here.scenario.policy.max_attempts
+    for ours, theirs in zip_longest(events_here, events_there):
+        if ours is None or theirs is None or _content(ours) != _content(theirs):
+            at = min(event.at for event in (ours, theirs) if event is not None)
+            seq = len(events_here) if ours is None else ours.seq
+            return Parting(at, seq, _sentence(ours, max_attempts), _sentence(theirs, max_attempts))
     return None
 
 
@@ -106,10 +115,10 @@ def _content(entry: Entry) -> tuple[object, ...]:
     return entry.at, entry.kind, entry.job_id, of_attempt, detail
 
 
-def _sentence(entry: Entry | None, most: int) -> str:
+def _sentence(entry: Entry | None, max_attempts: int) -> str:
     if entry is None:
         return "nothing happens"
-    return f"{seconds(entry.at)}: {narrate(entry, most).spoken.removesuffix('.')}"
+    return f"{seconds(entry.at)}: {narrate(entry, max_attempts).spoken.removesuffix('.')}"
 
 
 def _fate(job: JobView, now: int) -> str:

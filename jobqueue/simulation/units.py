@@ -3,6 +3,7 @@
 import re
 from collections.abc import Callable
 
+# Each pattern has two groups: the words that announce a time in the queue's messages, and its milliseconds.
 _BARE_INSTANT = re.compile(
     r"\b(held by .+? until |(?:done|cancelled|given up|expired) at |its deadline |is not after )(-?\d+)\b"
 )
@@ -15,9 +16,10 @@ def seconds(millis: int) -> str:
     >>> seconds(31_000), seconds(1234), seconds(250)
     ('31.0 s', '1.234 s', '0.25 s')
     """
-    sign, millis = ("-", -millis) if millis < 0 else ("", millis)
-    digits = f"{millis % 1000:03}".rstrip("0") or "0"
-    return f"{sign}{millis // 1000}.{digits} s"
+    sign = "-" if millis < 0 else ""
+    whole, fraction = divmod(abs(millis), 1000)
+    digits = f"{fraction:03}".rstrip("0") or "0"
+    return f"{sign}{whole}.{digits} s"
 
 
 def brief(millis: int) -> str:

@@ -66,11 +66,11 @@ class SimulatedWorker:
         self.state = WorkerState.IDLE
         self.refusal: str | None = None
         self._world = world
-        self._taken = 0
-        self._stock: list[Lease] = []
+        self._jobs_taken = 0
+        self._batch: list[Lease] = []  # the leases of its last poll that it hasn't started yet
         self._plans: list[Planned] = []
-        self._put_off: list[tuple[int, Planned]] = []
-        self._recovery: Planned | None = None
+        self._postponed: list[tuple[int, Planned]] = []  # while frozen: each plan with its remaining time
+        self._recovery: Planned | None = None  # the restart or wake-up that ends a mishap
         self._plan(habits.first_poll_at - world.now(), self._poll, background=True)
 
     @property
@@ -92,21 +92,23 @@ class SimulatedWorker:
         """Crash the worker: it forgets its jobs, and the queue isn't informed. False if it already had."""
         if self.state is WorkerState.CRASHED:
             return False
-        self._call_off_recovery()
-        self._call_off()
-        self._put_off.clear()
-        self._stock.clear()
+        self._cancel_recovery()
+        self._cancel_plans()
+        self._postponed.clear()
+        self._batch.clear()
         self._note("crashed")
-        self.lease, self.state = None, WorkerState.CRASHED
+        self.lease = None
+        self.state = WorkerState.CRASHED
         return True
 
     def restart(self) -> bool:
         """Restart after a crash, with no job."""
         if self.state is not WorkerState.CRASHED:
             return False
-        self._call_off_recovery()
+        self._cancel_recovery()
         self._note("restarted")
-        self.state, self.refusal = WorkerState.IDLE, None
+        self.state = WorkerState.IDLE
+        self.refusal = None
         self._plan(0, self._poll, background=True)
         return True
 
@@ -114,10 +116,10 @@ class SimulatedWorker:
         """Freeze the worker, as in a long VM pause, while time goes on; return False if it isn't active."""
         if self.state not in {WorkerState.IDLE, WorkerState.WORKING}:
             return False
-        self._call_off_recovery()
+        self._cancel_recovery()
         now = self._world.now()
-        self._put_off = [(planned.at - now, planned) for planned in self._plans if not planned.over]
-        self._call_off()
+        self._postponed = [(planned.at - now, planned) for planned in self._plans if not planned.over]
+        self._cancel_plans()
         self._note("froze")
         self.state = WorkerState.FROZEN
         return True
@@ -126,21 +128,21 @@ class SimulatedWorker:
         """Wake a frozen worker, which resumes where it stopped; return False if it wasn't frozen."""
         if self.state is not WorkerState.FROZEN:
             return False
-        self._call_off_recovery()
+        self._cancel_recovery()
         self._note("thawed")
         self.state = WorkerState.WORKING if self.lease else WorkerState.IDLE
-        for remaining, planned in self._put_off:
+        for remaining, planned in self._postponed:
             self._plan(remaining, planned.action, background=planned.background)
-        self._put_off.clear()
+        self._postponed.clear()
         return True
 
     def give_up(self, error: str) -> bool:
         """Stop the current job and report it as failed; return False if the worker isn't working."""
         if self.state is not WorkerState.WORKING:
             return False
-        lease = self._held()
+        lease = self._held_lease()
         self._report(lambda: self._world.queue.fail(lease.job_id, lease.token, error))
-        self._let_go()
+        self._drop_job()
         return True
 
     # -- working -----------------------------------------------------------------------------------------
@@ -151,33 +153,45 @@ class SimulatedWorker:
             self._world.note_empty_poll(self.name, self.habits.poll_millis)
             self._plan(self.habits.poll_millis, self._poll, background=True)
             return
-        self.lease, self.state, self.refusal = lease, WorkerState.WORKING, None
+        self.lease = lease
+        self.state = WorkerState.WORKING
+        self.refusal = None
+        self._jobs_taken += 1
         self._plan(self.work_millis(lease.job_id, lease.type, lease.generation), self._finish)
         self._plan_renewal()
         self._plan_mishap()
 
     def _next_lease(self) -> Lease | None:
         """Return the next lease of the worker's current batch, or else poll the queue; None if no job."""
-        queue, habits = self._world.queue, self.habits
+        queue = self._world.queue
+        habits = self.habits
         if habits.batch == 1:
             return queue.poll(self.name, habits.lease_millis)
-        if not self._stock:
-            self._stock = queue.poll_many(self.name, habits.lease_millis, habits.batch)
-        return self._stock.pop(0) if self._stock else None
+        if not self._batch:
+            self._batch = queue.poll_many(self.name, habits.lease_millis, habits.batch)
+        return self._batch.pop(0) if self._batch else None
 
     def _finish(self) -> None:
         """Finish the current job: complete or fail it with its token, then poll for the next."""
-        lease, queue = self._held(), self._world.queue
+        lease = self._held_lease()
+        queue = self._world.queue
         error = self._world.outcome_of(lease)
-        if error is None:
-            # The effect comes before the report: that order is what makes a lost report repeat the effect.
-            self._note("effect")
-            if self._is_befallen_at_the_end():
-                return
-            self._report(lambda: queue.complete(lease.job_id, lease.token))
-        else:
+        if error is not None:
             self._report(lambda: queue.fail(lease.job_id, lease.token, error))
-        self._let_go()
+            self._drop_job()
+            return
+
+        # The effect comes before the report: that order is what makes a lost report repeat the effect.
+        self._note("effect")
+        mishap = self._current_mishap()
+        if mishap is not None and mishap.kind is MishapKind.CRASH_BEFORE_REPORT:
+            self._break_down(mishap)
+            return
+        if mishap is not None and mishap.kind is MishapKind.LOSE_REPORT:
+            self._note("report_lost")
+        else:
+            self._report(lambda: queue.complete(lease.job_id, lease.token))
+        self._drop_job()
 
     def _report(self, call: Callable[[], object]) -> bool:
         """Make a call to the queue; return False, and keep the message, if the token is refused as stale."""
@@ -189,24 +203,26 @@ class SimulatedWorker:
         return True
 
     def _renew(self) -> None:
-        lease, queue = self._held(), self._world.queue
+        lease = self._held_lease()
+        queue = self._world.queue
         if self._report(lambda: queue.renew(lease.job_id, lease.token, self.habits.lease_millis)):
             self._plan_renewal()
         else:
             # The job is somebody else's now: working on would be for nothing, and the effect a repetition.
-            self._let_go()
+            self._drop_job()
 
-    def _let_go(self) -> None:
+    def _drop_job(self) -> None:
         """Drop the current job, become idle, and poll again at once."""
-        self._call_off()
-        self.lease, self.state = None, WorkerState.IDLE
+        self._cancel_plans()
+        self.lease = None
+        self.state = WorkerState.IDLE
         self._plan(0, self._poll, background=True)
 
     # -- planning ----------------------------------------------------------------------------------------
 
     def _plan(self, after_millis: int, action: Action, *, background: bool = False) -> None:
         at = self._world.now() + max(0, after_millis)
-        self._plans = [p for p in self._plans if not p.over]
+        self._plans = [planned for planned in self._plans if not planned.over]
         self._plans.append(self._world.engine.plan(at, action, background=background))
 
     def _plan_renewal(self) -> None:
@@ -214,51 +230,39 @@ class SimulatedWorker:
             self._plan(self.habits.renew_millis, self._renew)
 
     def _plan_mishap(self) -> None:
-        self._taken += 1
-        mishap = self._fate()
+        mishap = self._current_mishap()
         if mishap is not None and mishap.kind in {MishapKind.CRASH, MishapKind.FREEZE}:
-            self._plan(mishap.after_millis, lambda: self._befall(mishap))
+            self._plan(mishap.after_millis, lambda: self._break_down(mishap))
 
-    def _fate(self) -> Mishap | None:
+    def _current_mishap(self) -> Mishap | None:
         """Return the planned failure that applies to the current job; None if there is none."""
         mishap = self.habits.mishap
         if mishap is None or self.lease is None:
             return None
         if mishap.payload is not None:
             return mishap if self.lease.payload == mishap.payload else None
-        return mishap if self._taken <= mishap.times else None
+        return mishap if self._jobs_taken <= mishap.times else None
 
-    def _is_befallen_at_the_end(self) -> bool:
-        """Apply a planned lost report or crash after the work; return whether it prevents the report."""
-        mishap = self._fate()
-        if mishap is None:
-            return False
-        if mishap.kind is MishapKind.LOSE_REPORT:
-            self._note("report_lost")
-            self._let_go()
-        elif mishap.kind is MishapKind.CRASH_BEFORE_REPORT:
-            self._befall(mishap)
-        return mishap.kind in {MishapKind.LOSE_REPORT, MishapKind.CRASH_BEFORE_REPORT}
-
-    def _befall(self, mishap: Mishap) -> None:
+    def _break_down(self, mishap: Mishap) -> None:
+        """Freeze or crash now, and plan the recovery if the mishap has an end."""
         if mishap.kind is MishapKind.FREEZE:
-            end: Action = self.thaw
+            recover: Action = self.thaw
             self.freeze()
         else:
-            end = self.restart
+            recover = self.restart
             self.crash()
         if mishap.lasts_millis is not None:
             # Scheduled directly in the engine: a freeze or a crash cancels the worker's own plans.
             at = self._world.now() + mishap.lasts_millis
-            self._recovery = self._world.engine.plan(at, end)
+            self._recovery = self._world.engine.plan(at, recover)
 
-    def _call_off_recovery(self) -> None:
+    def _cancel_recovery(self) -> None:
         """Cancel the scheduled restart or wake-up, because the worker's state has changed in another way."""
         if self._recovery is not None:
             self._recovery.over = True
             self._recovery = None
 
-    def _call_off(self) -> None:
+    def _cancel_plans(self) -> None:
         for planned in self._plans:
             planned.over = True
         self._plans.clear()
@@ -274,6 +278,6 @@ class SimulatedWorker:
     def _note(self, kind: str) -> None:
         self._world.note(kind, self.name, self.lease.job_id if self.lease else None)
 
-    def _held(self) -> Lease:
+    def _held_lease(self) -> Lease:
         assert self.lease is not None, "only a worker with a job finishes or renews one"  # noqa: S101
         return self.lease

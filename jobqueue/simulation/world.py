@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
-from functools import wraps
+from functools import partial, wraps
 from typing import Concatenate, ParamSpec, TypeVar
 
 from jobqueue.arguments import check_name
@@ -72,17 +72,21 @@ class World:
         self.watch = GuaranteeChecker(Promises.of(scenario))
         self.queue.subscribe(self.watch.see)
         self.twin = World(replace(scenario, flaw=None), self.seed) if scenario.flaw else None
-        self.is_telling = False
+        self.is_telling = False  # whether the scenario's script is acting, and not a user
         self._submitted = 0
-        self._next: tuple[tuple[int, ...], int | None] | None = None
-        self._jobs: tuple[tuple[int, ...], list[JobView]] | None = None
+        # Two caches, each with the `state()` for which it holds.
+        self._next_at: int | None = None
+        self._next_at_state: tuple[int, ...] = ()
+        self._jobs: list[JobView] = []
+        self._jobs_state: tuple[int, ...] = ()
+
         # Producers are planned before workers: at one instant a job is there before somebody asks for it.
         for task in scenario.tasks:
             for number in range(task.times):
                 at = task.at + number * task.every_millis
-                self.engine.plan(at, lambda task=task: self._submit_task(task))  # type: ignore[misc]
+                self.engine.plan(at, partial(self._submit_task, task))
         for poke in scenario.pokes:
-            self.engine.plan(poke.at, lambda poke=poke: self._poke(poke))  # type: ignore[misc]
+            self.engine.plan(poke.at, partial(self._poke, poke))
         self.workers = {habits.name: SimulatedWorker(habits, self) for habits in scenario.workers}
 
     def _open_queue(self) -> JobQueue:
@@ -99,10 +103,10 @@ class World:
     def jobs(self) -> list[JobView]:
         """Return all jobs in submission order."""
         # Each step looks at them several times, so the views are kept until something happens.
-        if self._jobs is None or self._jobs[0] != self.state() or len(self._jobs[1]) != self._submitted:
-            views = [self.queue.view(id_of(number)) for number in range(1, self._submitted + 1)]
-            self._jobs = (self.state(), views)
-        return list(self._jobs[1])
+        if self._jobs_state != self.state() or len(self._jobs) != self._submitted:
+            self._jobs = [self.queue.view(id_of(number)) for number in range(1, self._submitted + 1)]
+            self._jobs_state = self.state()
+        return list(self._jobs)
 
     def outcome_of(self, lease: Lease) -> str | None:
         """Return the error if the work on this job would fail now, as in an outage; otherwise None."""
@@ -125,9 +129,10 @@ class World:
         """
         # It is asked often, so the answer is kept until something happens.
         state = self.state()
-        if self._next is None or self._next[0] != state:
-            self._next = (state, self._look_for_next())
-        return self._next[1]
+        if self._next_at_state != state:
+            self._next_at = self._look_for_next()
+            self._next_at_state = state
+        return self._next_at
 
     def state(self) -> tuple[int, ...]:
         """Return a cache key that changes whenever time moves, or anything is recorded or scheduled."""
@@ -135,11 +140,12 @@ class World:
         return own if self.twin is None else own + self.twin.state()
 
     def _look_for_next(self) -> int | None:
-        now, instants = self.now(), [self.engine.next_at(background=False)]
+        now = self.now()
+        instants = [self.engine.next_at(background=False)]
         if self.twin is not None:
             instants.append(self.twin.next_at())
         for job in self.jobs():
-            # An instant of the past is none to go to: a flawed queue can leave a job as it was, for good.
+            # Only future instants count: a flawed queue can leave a job as it was, for good.
             due = {JobStatus.RUNNING: [job.lease_until], JobStatus.PENDING: [job.next_run_at, job.deadline]}
             instants += [at for at in due.get(job.status, []) if at is not None and at > now]
         if self.queue.next_up(1) or self._is_behind():
@@ -154,7 +160,7 @@ class World:
 
     def timeline(self) -> Timeline:
         """Return the `Timeline` of which worker held which job when, up to now."""
-        zombies = [w.lease.token for w in self.workers.values() if w.lease and w.is_zombie]
+        zombies = [worker.lease.token for worker in self.workers.values() if worker.lease and worker.is_zombie]
         return timeline(self.chronicle.entries, self.workers, self.now(), zombies)
 
     # -- moving time -------------------------------------------------------------------------------------
@@ -252,9 +258,13 @@ class World:
     @_intervention
     def fail(self, job_id: str) -> bool:
         """Make the worker that holds a job report it as failed now; return whether a worker did."""
-        self.queue.view(job_id)
-        holders = [w for w in self.workers.values() if w.lease and w.lease.job_id == job_id]
-        return sum(worker.give_up(GIVEN_UP) for worker in holders if not worker.is_zombie) > 0
+        self.queue.view(job_id)  # raises if there is no such job
+        has_failed = False
+        for worker in self.workers.values():
+            is_holder = worker.lease is not None and worker.lease.job_id == job_id and not worker.is_zombie
+            if is_holder and worker.give_up(GIVEN_UP):
+                has_failed = True
+        return has_failed
 
     def is_down(self, type: str) -> bool:
         """Return whether all work of a type fails now."""
@@ -281,9 +291,10 @@ class World:
 
     def note(self, kind: str, worker: str, job_id: str | None = None) -> None:
         """Record an event that the queue can't see, such as a crash or a job's side effect."""
+        times = 1
         if kind == "effect" and job_id is not None:
             self.effects[job_id] += 1
-        times = self.effects[job_id] if kind == "effect" and job_id is not None else 1
+            times = self.effects[job_id]
         self.chronicle.add(Note(self.now(), kind, worker, job_id, times))
 
     def note_empty_poll(self, worker: str, every: int) -> None:

@@ -114,9 +114,8 @@ class KeepsCredit(JobQueue):
     """A flawed queue in which an idle tenant keeps its credit, and gets more than its share on return."""
 
     def __init__(self, *args: Any, scheduler: Scheduler, **options: Any) -> None:
-        tenants = getattr(scheduler, "tenants", None)
-        if isinstance(scheduler, WeightedBands) and isinstance(tenants, DeficitRoundRobin):
-            scheduler = replace(scheduler, tenants=_Saving(tenants.quantum))
+        if isinstance(scheduler, WeightedBands) and isinstance(scheduler.tenants, DeficitRoundRobin):
+            scheduler = replace(scheduler, tenants=_Saving(scheduler.tenants.quantum))
         super().__init__(*args, scheduler=scheduler, **options)
 
 

@@ -1,4 +1,16 @@
-"""Missions: the learner is the adversary, and has to make a flawed queue break a promise."""
+"""Missions: the learner is the adversary, and has to make a flawed queue break a promise.
+
+mission.py   `Mission` and `Move`: what a mission is made of. Read it first
+leases.py, retries.py, fairness.py   the built-in missions, a chapter each
+own.py       missions that learners make in the free lab
+play.py      `Play`: makes moves on the real queue, and sees when the promise breaks
+words.py     the texts about a play: jobs, workers, and what each move did
+staged.py    a play as an animation for the board
+rules.py     the flawed rule as the listing beside a play, from rules.toml
+search.py    finds the fewest moves that win
+hint.py      that search in a process of its own
+proofs.py    what the search has proven about each mission, from proofs.toml
+"""
 
 from difflib import get_close_matches
 

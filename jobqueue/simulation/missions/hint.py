@@ -21,7 +21,8 @@ def main(name: str, made: str, bound: str, seconds: str) -> None:
     """Search for a win at low process priority, so that pages stay fast; print the result as JSON."""
     if hasattr(os, "nice"):  # Windows has none
         os.nice(10)
-    mission, clock = find_mission(name), SystemClock()
+    mission = find_mission(name)
+    clock = SystemClock()
     ends_at = clock.now() + int(seconds) * 1000
     found = search(mission, int(bound), made=moves_of(mission, made), is_over=lambda: clock.now() > ends_at)
     way = None if found.way is None else [move.code for move in found.way]

@@ -50,6 +50,9 @@ NO_OPTIONS = ScenarioOptions()
 LAMPS = {lamp.name: lamp for lamp in (*INVARIANTS, ONE_EFFECT)}
 """The guarantees that a mission can ask the learner to break, by name."""
 
+POLLING_VERBS = frozenset({"polls", "polls_for_two", "works"})
+"""The verbs of the moves in which a worker asks the queue for a job."""
+
 _TEXTS = {
     "polls": "{who} polls",
     "polls_for_two": "{who} polls for two jobs",
@@ -88,9 +91,11 @@ class Move:
         ('A polls', '10 s pass', '5 ms pass')
         """
         if self.verb == "passes":
-            return f"{self.millis} ms pass" if self.millis < 1000 else f"{self.millis / 1000:g} s pass"  # noqa: PLR2004
+            seconds = self.millis / 1000
+            return f"{self.millis} ms pass" if seconds < 1 else f"{seconds:g} s pass"
         if self.task is not None:
-            return f"{self.who} submits {'an' if self.task.type[0] in 'aeiou' else 'a'} {self.task.type}"
+            article = "an" if self.task.type[0] in "aeiou" else "a"
+            return f"{self.who} submits {article} {self.task.type}"
         return _TEXTS[self.verb].format(who=self.who)
 
     @property
@@ -151,22 +156,20 @@ class Mission:
     @property
     def workers(self) -> tuple[str, ...]:
         """The names of the workers that have a polling move, in alphabetical order."""
-        return tuple(
-            sorted({move.who for move in self.moves if move.verb in {"polls", "polls_for_two", "works"}})
-        )
+        return tuple(sorted({move.who for move in self.moves if move.verb in POLLING_VERBS}))
 
     def scenario(self) -> Scenario:
         """Return the mission's starting situation as a `Scenario`, for code that reads its settings."""
         workers = tuple(Habits(name, lease_millis=LEASE_MILLIS) for name in self.workers)
         return Scenario(
-            self.name,
-            self.title,
-            self.goal,
-            self.story,
-            (),
-            self.policy,
-            workers,
-            self.jobs,
+            name=self.name,
+            title=self.title,
+            question=self.goal,
+            story=self.story,
+            watch=(),
+            policy=self.policy,
+            workers=workers,
+            tasks=self.jobs,
             options=self.options,
         )
 

@@ -65,16 +65,19 @@ def example_of(flaw: str) -> str:
     """Return the encoded name of an example custom mission for this flaw: a small one that can be won."""
     wrong = FLAWS[flaw].flaw
     lamp = "" if wrong is None else wrong.lamp
-    tasks, rules = [Task(0, "mail")], RuleSettings(2, 0, 0)
+    tasks = [Task(0, "mail")]
+    rules = RuleSettings(max_attempts=2, base_backoff_millis=0, max_backoff_millis=0)
     if lamp == "rests":
-        rules = RuleSettings(3, 3000, 4000)
+        rules = RuleSettings(max_attempts=3, base_backoff_millis=3000, max_backoff_millis=4000)
     elif lamp == "limits_hold":
-        tasks, rules = [Task(0, "mail", times=4)], RuleSettings(2, 0, 0, max_running_per_tenant=2)
+        rules = replace(rules, max_running_per_tenant=2)
+        tasks = [Task(0, "mail", times=4)]
     elif lamp in _TURNS:
-        rules = RuleSettings(2, 0, 0, cycle="HN")
+        rules = replace(rules, cycle="HN")
         tasks = [Task(0, "payment", priority=1, tenant=tenant, times=2) for tenant in ("acme", "bo")]
         tasks += [Task(0, "mail", tenant=tenant) for tenant in ("acme", "bo")]
-    return own_name(Recipe(FREE, 1, rules, FreeLab(tuple(tasks))), flaw, lamp, "6")
+    recipe = Recipe(FREE, seed=1, rules=rules, free=FreeLab(tuple(tasks)))
+    return own_name(recipe, flaw, promise=lamp, bound="6")
 
 
 def own_name(recipe: Recipe, flaw: str, promise: str, bound: str) -> str:
@@ -86,7 +89,8 @@ def own_name(recipe: Recipe, flaw: str, promise: str, bound: str) -> str:
     chosen = {"flaw": flaw, "promise": promise, "bound": bound}
     for part in PARTS:
         part.check(chosen[part.name])
-    scenario, needed = recipe.scenario(), FLAWS[flaw].options
+    scenario = recipe.scenario()
+    needed = FLAWS[flaw].options
     jobs = sum(task.times for task in scenario.tasks)
     if jobs > MOST_JOBS:
         raise ValueError(f"bound: {jobs} jobs are too many for a search; it takes at most {MOST_JOBS}")
@@ -105,7 +109,8 @@ def parts_of(name: str) -> tuple[Recipe, dict[str, str]]:
     Raises:
         LookupError: it has a part that there isn't.
     """
-    _, flaw, promise, bound, code = [*name.split("."), "", "", "", ""][:5]
+    # A missing part becomes "", so that the checks below refuse it with their own message.
+    _, flaw, promise, bound, code, *_ = [*name.split("."), "", "", "", ""]
     try:
         recipe = decode(code)[0]
         own_name(recipe, flaw, promise, bound)
@@ -121,9 +126,13 @@ def own_mission(name: str) -> Mission:
         LookupError: the name has a part that there isn't.
     """
     recipe, parts = parts_of(name)
-    scenario, source = recipe.scenario(), FLAWS[parts["flaw"]]
-    wrong, promise = source.flaw, parts["promise"]
+    scenario = recipe.scenario()
+    source = FLAWS[parts["flaw"]]
+    promise = parts["promise"]
+    wrong = source.flaw
     assert wrong is not None, "FLAWS has no others"  # noqa: S101 - for the type checker
+    # A link names a move by its text, so two moves with the same text count as one.
+    moves_by_text = {move.text: move for move in _moves(scenario, promise, parts["flaw"])}
     return Mission(
         name=name,
         title=f"Your own: {source.title}",
@@ -131,8 +140,8 @@ def own_mission(name: str) -> Mission:
         story=f"Your jobs and rules from the free lab, and one wrong rule: “{source.title}”.",
         nudge="",
         flaw=replace(wrong, lamp=promise, breaks=f"{wrong.breaks}."),
-        moves=tuple({move.text: move for move in _moves(scenario, promise, parts["flaw"])}.values()),
-        jobs=tuple(sorted(_each(scenario.tasks), key=lambda task: task.at)),
+        moves=tuple(moves_by_text.values()),
+        jobs=tuple(sorted(_single_tasks(scenario.tasks), key=lambda task: task.at)),
         missing="",
         elsewhere="",
         lesson=source.lesson,
@@ -143,7 +152,7 @@ def own_mission(name: str) -> Mission:
     )
 
 
-def _each(tasks: Iterable[Task]) -> Iterable[Task]:
+def _single_tasks(tasks: Iterable[Task]) -> Iterable[Task]:
     """Expand each repeated task into single tasks, one per job, each with its own submit instant."""
     for task in tasks:
         for number in range(task.times):

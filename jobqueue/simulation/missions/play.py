@@ -6,12 +6,13 @@ searching are all a matter of playing a list again.
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
+from itertools import chain
 from typing import TypeVar
 
 from jobqueue.clock import ManualClock
 from jobqueue.errors import JobQueueError
 from jobqueue.events import Event, EventLog
-from jobqueue.model import DEAD, PENDING, RUNNING, JobView, Lease
+from jobqueue.model import DEAD, PENDING, RUNNING, JobStatus, JobView, Lease
 from jobqueue.queue import JobQueue, rebuilt
 from jobqueue.simulation.chronicle import Chronicle, Entry, Note, why_nothing
 from jobqueue.simulation.guarantees.checker import GuaranteeChecker, Violation
@@ -23,8 +24,6 @@ T = TypeVar("T")
 
 WORK_MILLIS = 1000
 """How many milliseconds a job takes when a worker polls and completes it in a single move."""
-
-_TAKEN_BACK = (RUNNING, PENDING)
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,17 +63,17 @@ class Play:
         self.watch = GuaranteeChecker(Promises.of(mission.scenario()))
         self.hands: dict[str, tuple[Lease, ...]] = dict.fromkeys(mission.workers, ())
         self.steps: list[Step] = []
-        self.receiver = self._kind_of(Receiver)()
+        self.receiver = self._flawed_or_right(Receiver)()
         self._survived: tuple[Event, ...] = ()  # what the queue had written down before its last crash
         self._last_hand_out: dict[str, Lease] = {}
-        self._found: Violation | None = None
+        self._found: Violation | None = None  # one that the events don't show, so `watch` can't find it
         self._remark = ""
-        self._open(lambda fresh: fresh(self.clock))
+        self._listen_to(self._new_queue(self.clock))
         for task in mission.jobs:
             self.clock.advance_to(task.at)
             for _ in range(task.times):
                 self._submit(task)
-            self._look()
+            self._check_guarantees()
 
     # -- looking -----------------------------------------------------------------------------------------
 
@@ -89,8 +88,12 @@ class Play:
     @property
     def violation(self) -> Violation | None:
         """The violation of the mission's guarantee; None while the guarantee holds."""
-        wanted = self.mission.flaw.lamp
-        return self._found or next((v for v in self.watch.violations if v.invariant.name == wanted), None)
+        if self._found is not None:
+            return self._found
+        for violation in self.watch.violations:
+            if violation.invariant.name == self.mission.flaw.lamp:
+                return violation
+        return None
 
     @property
     def is_won(self) -> bool:
@@ -103,7 +106,7 @@ class Play:
 
     def timeline(self) -> Timeline:
         """Return the play's `Timeline`: which worker held which job, and when."""
-        held = [lease.token for leases in self.hands.values() for lease in leases]
+        held = [lease.token for lease in chain.from_iterable(self.hands.values())]
         return timeline(self.chronicle.entries, self.hands, self.now(), held)
 
     # -- moving ------------------------------------------------------------------------------------------
@@ -116,12 +119,13 @@ class Play:
         """
         if move not in self.moves():
             raise ValueError(f"{move.text!a} is not possible now")
-        before, self._remark = len(self.chronicle), ""
+        entries_before = len(self.chronicle)
+        self._remark = ""
         waiting = {job.id: job.run_at for job in self.watch.ledger.jobs.values() if job.run_at > self.now()}
-        getattr(self, f"_{move.verb}")(move)
-        self._look()
+        getattr(self, f"_{move.verb}")(move)  # each verb has a method below, such as `_polls`
+        self._check_guarantees()
         due = tuple(job_id for job_id, run_at in waiting.items() if run_at <= self.now())
-        self.steps.append(Step(move, due, tuple(self.chronicle.since(before)), self._remark))
+        self.steps.append(Step(move, due, tuple(self.chronicle.since(entries_before)), self._remark))
         return self.steps[-1]
 
     def _makes_sense(self, move: Move) -> bool:
@@ -152,35 +156,40 @@ class Play:
     def _restarts(self, _: Move) -> None:
         """Let the queue forget everything but its log, and rebuild itself from that."""
         self._survived = (*self._survived, *self.log.since(0))
-        now, before = self.now(), {job.id: job.status for job in self.jobs()}
-        self._open(lambda fresh: rebuilt(fresh, 0, self._survived, now))
-        after = {job.id: job.status for job in self.jobs()}
-        changed = [f"{job_id} is gone." for job_id in before if job_id not in after]
-        changed += [
-            f"{job_id} is ready again." for job_id in after if (before[job_id], after[job_id]) == _TAKEN_BACK
-        ]
-        same = ["Every job is as it was."] if before else []
-        self._remark = " ".join(["The queue crashes, reads its log, and carries on.", *(changed or same)])
+        before = self._statuses()
+        self._listen_to(rebuilt(self._new_queue, 0, self._survived, self.now()))
+        after = self._statuses()
+
+        changes = [f"{job_id} is gone." for job_id in before if job_id not in after]
+        for job_id, status in after.items():
+            if before[job_id] is RUNNING and status is PENDING:
+                changes.append(f"{job_id} is ready again.")
+        if before and not changes:
+            changes.append("Every job is as it was.")
+        self._remark = " ".join(["The queue crashes, reads its log, and carries on.", *changes])
 
     # -- workers -----------------------------------------------------------------------------------------
 
     def _polls(self, move: Move) -> None:
         lease = self.queue.poll(move.who, LEASE_MILLIS)
-        self._take(move.who, [lease] if lease else [], "" if lease else "nothing")
+        self._take(move.who, [lease] if lease else [], asked_for=1)
 
     def _polls_for_two(self, move: Move) -> None:
-        leases = self.queue.poll_many(move.who, LEASE_MILLIS, 2)
-        self._take(move.who, leases, {0: "nothing", 1: "only one job"}.get(len(leases), ""))
+        self._take(move.who, self.queue.poll_many(move.who, LEASE_MILLIS, 2), asked_for=2)
 
-    def _take(self, worker: str, leases: Sequence[Lease], little: str) -> None:
-        """Give a worker the leases from its poll, and explain why if it got fewer than it asked for.
-
-        `little` says what it got in that case, such as "nothing"; otherwise it's empty.
-        """
+    def _take(self, worker: str, leases: Sequence[Lease], asked_for: int) -> None:
+        """Give a worker the leases from its poll, and explain why if it got fewer than it asked for."""
         self.hands[worker] = tuple(leases)
         self._last_hand_out |= {lease.job_id: lease for lease in leases}
-        if little:
-            self._remark = f"{worker} gets {little}: {why_nothing(self.queue, self.jobs(), self.now())}."
+        if len(leases) < asked_for:
+            got = "only one job" if leases else "nothing"
+            self._remark = f"{worker} gets {got}: {why_nothing(self.queue, self.jobs(), self.now())}."
+
+    def _drop_oldest(self, worker: str) -> Lease:
+        """Take a worker's oldest lease out of its hands, and return it."""
+        oldest, *rest = self.hands[worker]
+        self.hands[worker] = tuple(rest)
+        return oldest
 
     def _works(self, move: Move) -> None:
         self._polls(move)
@@ -193,14 +202,13 @@ class Play:
         self._report(lease, lambda: self.queue.complete(lease.job_id, lease.token))
 
     def _fails(self, move: Move) -> None:
-        lease, *rest = self.hands[move.who]
-        self.hands[move.who] = tuple(rest)
+        lease = self._drop_oldest(move.who)
         self._report(lease, lambda: self.queue.fail(lease.job_id, lease.token, "it did not work"))
 
     def _renews(self, move: Move) -> None:
         lease = self.hands[move.who][0]
         if not self._report(lease, lambda: self.queue.renew(lease.job_id, lease.token, LEASE_MILLIS)):
-            self.hands[move.who] = self.hands[move.who][1:]
+            self._drop_oldest(move.who)
 
     def _loses(self, move: Move) -> None:
         lease = self._work(move.who)
@@ -213,13 +221,12 @@ class Play:
 
     def _work(self, worker: str) -> Lease:
         """Let a worker do the work of its oldest job, whose effect arrives before any report."""
-        lease, *rest = self.hands[worker]
-        self.hands[worker] = tuple(rest)
+        lease = self._drop_oldest(worker)
         if self.receiver.accept(lease.job_id):
             times = self.receiver.accepted.count(lease.job_id)
             self._note("effect", worker, lease.job_id, times)
             if times > 1:
-                self._break(ONE_EFFECT.name, f"{lease.job_id} has taken effect {times} times")
+                self._record_violation(ONE_EFFECT.name, f"{lease.job_id} has taken effect {times} times")
         else:
             self._remark = f"The receiver knows {lease.job_id} already and ignores the second delivery."
         return lease
@@ -238,7 +245,7 @@ class Play:
         if holder is not lease:
             if holder.token == lease.token:
                 self._remark = f"That was {lease.worker_id}, but with {holder.worker_id}'s token."
-            self._break(
+            self._record_violation(
                 "current_lease",
                 f"{lease.worker_id}'s token {lease.token} is accepted, "
                 f"but {holder.worker_id} holds {lease.job_id}",
@@ -247,7 +254,7 @@ class Play:
 
     # -- keeping -----------------------------------------------------------------------------------------
 
-    def _break(self, lamp: str, sentence: str) -> None:
+    def _record_violation(self, lamp: str, sentence: str) -> None:
         if lamp == self.mission.flaw.lamp and self._found is None:
             seq = max((event.seq for event in self.chronicle.events), default=0)
             self._found = Violation(LAMPS[lamp], seq, self.now(), sentence)
@@ -255,25 +262,27 @@ class Play:
     def _note(self, kind: str, worker: str, job_id: str | None = None, times: int = 1) -> None:
         self.chronicle.add(Note(self.now(), kind, worker, job_id, times))
 
-    def _look(self) -> None:
-        self.watch.look(self.now(), {job.id: job.status for job in self.jobs()})
+    def _statuses(self) -> dict[str, JobStatus]:
+        return {job.id: job.status for job in self.jobs()}
 
-    def _kind_of(self, kind: type[T]) -> type[T]:
+    def _check_guarantees(self) -> None:
+        self.watch.look(self.now(), self._statuses())
+
+    def _flawed_or_right(self, kind: type[T]) -> type[T]:
         """Return the mission's flawed subclass of `kind`, a receiver or a log, if it has one; else `kind`."""
         changed = self.mission.flaw.changed
         return changed if issubclass(changed, kind) and not self.right else kind
 
-    def _open(self, begin: Callable[[Callable[[ManualClock], JobQueue]], JobQueue]) -> None:
-        """Open the queue, new or rebuilt, with a new log, and listen to it."""
-        options = self.mission.options
+    def _new_queue(self, clock: ManualClock) -> JobQueue:
+        """Return an empty queue on this clock, which becomes the play's: a rebuilt queue brings its own."""
+        self.clock = clock
         kind = JobQueue if self.right else self.mission.flaw.queue
+        return kind(clock, self.mission.policy, **self.mission.options.as_keywords())
 
-        def fresh(clock: ManualClock) -> JobQueue:
-            self.clock = clock
-            return kind(clock, self.mission.policy, **options.as_keywords())
-
-        self.log = self._kind_of(EventLog)()
-        self.queue = begin(fresh)
+    def _listen_to(self, queue: JobQueue) -> None:
+        """Make a queue, new or rebuilt, the play's own, and record its events in a new log."""
+        self.queue = queue
+        self.log = self._flawed_or_right(EventLog)()
         for listen in (self.log.append, self.chronicle.add, self.watch.see):
             self.queue.subscribe(listen)
 

@@ -10,6 +10,8 @@ from jobqueue.simulation.missions.mission import Mission
 from jobqueue.simulation.missions.staged import StagedPlay
 from jobqueue.simulation.missions.words import code_of
 
+_CHANGES = {"-": "wrong", "+": "missing"}
+
 
 @dataclass(frozen=True, slots=True)
 class Line:
@@ -34,8 +36,10 @@ def rules() -> dict[str, str]:
 
 def _listing(mission: Mission) -> list[str]:
     """Return the listed lines of the built-in mission that has the same flaw; [] if there is none."""
-    names = (name for name, one in MISSIONS.items() if one.flaw.changed is mission.flaw.changed)
-    return next((rules()[name].splitlines() for name in names), [])
+    for name, built_in in MISSIONS.items():
+        if built_in.flaw.changed is mission.flaw.changed:
+            return rules()[name].splitlines()
+    return []
 
 
 def is_about_tokens(mission: Mission) -> bool:
@@ -54,16 +58,33 @@ def rule_of(shown: StagedPlay) -> list[Line]:
     """
     play = shown.play
     flaw = play.mission.flaw
-    if not (listing := _listing(play.mission)):
-        return [Line(text) for text in code_of(flaw.right if play.right else flaw.wrong).text.splitlines()]
-    beats = [beat for (beat,) in shown.story.steps[shown.begins :] if beat and play.steps]
-    happened = {move["kind"] for beat in beats for move in beat.moves} | {s.move.verb for s in play.steps[-1:]}
+    listing = _listing(play.mission)
+    if not listing:
+        method = flaw.right if play.right else flaw.wrong
+        return [Line(text) for text in code_of(method).text.splitlines()]
+
+    happened = _in_the_last_move(shown)
+    of_the_other_queue = "wrong" if play.right else "missing"
     lines = []
     for written in listing:
-        text, _, runs_on = written[2:].partition(" | ")
-        change = {"-": "wrong", "+": "missing"}.get(written[0], "")
-        is_part = change != ("wrong" if play.right else "missing")
-        if is_part or play.is_won:
-            has_run = is_part and any(happened >= set(cause.split("&")) for cause in runs_on.split())
-            lines.append(Line(text.rstrip(), change if play.is_won else "", has_run))
+        # A line is a mark, a space, the code, and after "|" what runs it; see the top of rules.toml.
+        change = _CHANGES.get(written[0], "")
+        text, _, causes = written[2:].partition(" | ")
+        is_in_this_queue = change != of_the_other_queue
+        has_run = is_in_this_queue and any(happened.issuperset(cause.split("&")) for cause in causes.split())
+        if play.is_won:
+            lines.append(Line(text.rstrip(), change, has_run))
+        elif is_in_this_queue:  # without its mark, which would give the flaw away
+            lines.append(Line(text.rstrip(), "", has_run))
     return lines
+
+
+def _in_the_last_move(shown: StagedPlay) -> set[str]:
+    """Return the verb of the learner's last move, and the kinds of the stage's moves that it caused."""
+    if not shown.play.steps:
+        return set()
+    happened = {shown.play.steps[-1].move.verb}
+    for (beat,) in shown.story.steps[shown.begins :]:
+        if beat:
+            happened.update(move["kind"] for move in beat.moves)
+    return happened

@@ -7,8 +7,7 @@ shortest one, and if none is found, none of that length exists.
 from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass, replace
 
-from jobqueue.events import Event
-from jobqueue.model import JobStatus, JobView
+from jobqueue.model import JobStatus, JobView, Lease
 from jobqueue.simulation.guarantees.ledger import ENDINGS, JobRecord
 from jobqueue.simulation.missions.mission import Mission, Move
 from jobqueue.simulation.missions.play import Play, played
@@ -21,13 +20,18 @@ def fingerprint(play: Play) -> Hashable:
     Details that no longer matter are left out, such as absolute instants. Too fine a key only costs time. Too
     coarse a key would make the search wrong, so a test compares it with a plain search.
     """
-    ledger, now = play.watch.ledger, play.now()
-    hands = tuple(tuple(lease.token for lease in leases) for leases in play.hands.values())
+    ledger = play.watch.ledger
+    now = play.now()
+    hands = tuple(_tokens(leases) for leases in play.hands.values())
     recorded = tuple(_recorded(job, now) for job in ledger.jobs.values())
     seen = tuple(_seen(job, now) for job in play.jobs())
     order = tuple(job.id for job in sorted(play.jobs(), key=lambda job: job.next_run_at))
     effects = tuple(sorted(play.receiver.accepted))
     return hands, recorded, seen, order, frozenset(ledger.tokens), effects, _past(play)
+
+
+def _tokens(leases: Sequence[Lease]) -> Hashable:
+    return tuple(lease.token for lease in leases)
 
 
 def _recorded(job: JobRecord, now: int) -> Hashable:
@@ -49,12 +53,17 @@ def _past(play: Play) -> Hashable:
     With fair scheduling or restarts, that's all events. Otherwise it's how each job's last attempt ended, and
     the events of the current instant, which a check-then-act queue hasn't seen yet.
     """
-    events = [entry for entry in play.chronicle.entries if isinstance(entry, Event)]
-    is_simple = replace(play.mission.options, limits=None) == ScenarioOptions()
-    if is_simple and not any(move.verb == "restarts" for move in play.mission.moves):
+    events = play.chronicle.events
+    has_only_limits = replace(play.mission.options, limits=None) == ScenarioOptions()
+    can_restart = any(move.verb == "restarts" for move in play.mission.moves)
+    if has_only_limits and not can_restart:
         endings = {event.job_id: event.kind for event in events if event.kind in ENDINGS}
-        return tuple(endings.items()), tuple((e.kind, e.job_id) for e in events if e.at == play.now())
-    return tuple((e.kind, e.job_id, e.worker_id, e.detail.get("type"), e.detail.get("tenant")) for e in events)
+        just_now = tuple((event.kind, event.job_id) for event in events if event.at == play.now())
+        return tuple(endings.items()), just_now
+    return tuple(
+        (event.kind, event.job_id, event.worker_id, event.detail.get("type"), event.detail.get("tenant"))
+        for event in events
+    )
 
 
 MOST_STATES = 20_000
@@ -103,10 +112,11 @@ def search(
     if start.is_won:
         return Found((), bound, 1)
     seen = {tell_apart(start)}
-    line: list[tuple[Moves, list[Move]]] = [((), start.moves())]
+    # The ways of the current length that lead to a new state, each with the moves that are possible there.
+    frontier: list[tuple[Moves, list[Move]]] = [((), start.moves())]
     for _ in range(bound):
-        ahead: list[tuple[Moves, list[Move]]] = []
-        for way, offered in line:
+        next_frontier: list[tuple[Moves, list[Move]]] = []
+        for way, offered in frontier:
             for move in offered:
                 if len(seen) >= most_states or is_over():
                     return Found(None, bound, len(seen), is_complete=False)
@@ -116,6 +126,6 @@ def search(
                     return Found(longer, bound, len(seen) + 1)
                 if (state := tell_apart(play)) not in seen:
                     seen.add(state)
-                    ahead.append((longer, play.moves()))
-        line = ahead
+                    next_frontier.append((longer, play.moves()))
+        frontier = next_frontier
     return Found(None, bound, len(seen))

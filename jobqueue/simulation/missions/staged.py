@@ -11,8 +11,9 @@ from jobqueue.simulation.animation.moves import Move as Motion
 from jobqueue.simulation.animation.scene import RUNNING, Scene
 from jobqueue.simulation.chronicle import EmptyPolls, Entry
 from jobqueue.simulation.guarantees.checker import Violation
-from jobqueue.simulation.missions.mission import Mission, Move
-from jobqueue.simulation.missions.play import Play
+from jobqueue.simulation.missions.mission import POLLING_VERBS, Mission, Move
+from jobqueue.simulation.missions.play import Play, Step
+from jobqueue.simulation.missions.words import as_sentence
 from jobqueue.simulation.narration import Sentence, narrate
 
 
@@ -42,18 +43,17 @@ def staged(mission: Mission, moves: Iterable[Move], *, right: bool = False) -> S
     writer.look()
     begins = 0
     for number, move in enumerate(moves, 1):
-        begins, step = len(writer.beats), play.make(move)
+        begins = len(writer.beats)
+        step = play.make(move)
         if move.verb == "restarts":
             writer.beats.append(_restart(play, writer.beats, number, step.remark))
         writer.look(number)
         if len(writer.beats) == begins:
-            polls = {"kind": "empty", "worker": move.who, "every": 0, "until": play.now()}
-            motions = (polls,) if move.verb in {"polls", "polls_for_two", "works"} else ()
-            text = step.remark or f"{move.text[:1].upper()}{move.text[1:]}. Nothing else happens."
-            writer.beats.append(_beat(play, number, motions, text))
+            writer.beats.append(_uneventful(play, number, step))
         elif step.remark and move.verb != "restarts":
             last = writer.beats[-1]
             writer.beats[-1] = replace(last, text=f"{last.text} {step.remark}")
+
     steps = tuple((_judged(beat),) for beat in writer.beats)
     broken = next((number for number, (beat,) in enumerate(steps, 1) if beat.broken), None)
     steps = steps[:broken]  # what else came of the same move would only hide the moment
@@ -64,13 +64,22 @@ def staged(mission: Mission, moves: Iterable[Move], *, right: bool = False) -> S
 
 def _judged(beat: Beat) -> Beat:
     """Return the beat, with its text replaced by the violation's message if it breaks the guarantee."""
-    why = "".join(f"{sentence[:1].upper()}{sentence[1:]}." for _, sentence in beat.broken)
+    why = "".join(as_sentence(phrase) for _, phrase in beat.broken)
     return replace(beat, text=why) if why else beat
 
 
 def _beat(play: Play, number: int, motions: Iterable[Motion], text: str) -> Beat:
     """Return a beat at the play's current instant, for a move that caused no queue event."""
     return Beat(play.now(), number, tuple(motions), text, line=tuple(play.queue.next_up(MOST_IN_LINE)))
+
+
+def _uneventful(play: Play, number: int, step: Step) -> Beat:
+    """Return the beat for a move that changed nothing on the stage, such as a poll that got no job."""
+    motions = list[Motion]()
+    if step.move.verb in POLLING_VERBS:
+        motions.append({"kind": "empty", "worker": step.move.who, "every": 0, "until": play.now()})
+    text = step.remark or f"{as_sentence(step.move.text)} Nothing else happens."
+    return _beat(play, number, motions, text)
 
 
 def _restart(play: Play, beats: Sequence[Beat], number: int, text: str) -> Beat:

@@ -19,14 +19,24 @@ from jobqueue.simulation.units import seconds
 
 def happened(play: Play, step: Step) -> list[str]:
     """Return the sentences that describe a move's effects; there is always at least one."""
-    most = play.mission.policy.max_attempts
-    said = [due(step.due)] if step.due else []
-    said += [narrate(entry, most).spoken for entry in step.entries]
-    said += [step.remark] if step.remark else []
-    if not said and play.violation is not None and step is play.steps[-1]:
-        found = play.violation.sentence  # that nothing happened is what breaks the promise
-        return [f"{found[:1].upper()}{found[1:]}."]
-    return said or ["Nothing else happens."]
+    sentences = [due(step.due)] if step.due else []
+    sentences += [narrate(entry, play.mission.policy.max_attempts).spoken for entry in step.entries]
+    if step.remark:
+        sentences.append(step.remark)
+    if sentences:
+        return sentences
+    if play.violation is not None and step is play.steps[-1]:
+        return [as_sentence(play.violation.sentence)]  # that nothing happened is what breaks the promise
+    return ["Nothing else happens."]
+
+
+def as_sentence(phrase: str) -> str:
+    """Return a phrase with a capital and a full stop. Unlike `str.capitalize`, it leaves the rest alone.
+
+    >>> as_sentence("acme submits J1")
+    'Acme submits J1.'
+    """
+    return f"{phrase[:1].upper()}{phrase[1:]}."
 
 
 def job_title(job: JobView) -> str:
@@ -36,15 +46,15 @@ def job_title(job: JobView) -> str:
 
 def job_words(play: Play, job: JobView) -> str:
     """Return a job's state as a short phrase, such as "backing off until 3.0 s"."""
-    most = play.mission.policy.max_attempts
+    max_attempts = play.mission.policy.max_attempts
     match job.status:
         case JobStatus.RUNNING:
             until = seconds(job.lease_until or 0)
-            return f"running on {job.worker_id} until {until}, attempt {job.attempts} of {most}"
+            return f"running on {job.worker_id} until {until}, attempt {job.attempts} of {max_attempts}"
         case JobStatus.PENDING if job.next_run_at > play.now():
             return f"backing off until {seconds(job.next_run_at)}"
         case JobStatus.PENDING:
-            return "ready" if not job.attempts else f"ready, {job.attempts} of {most} attempts failed"
+            return "ready" if not job.attempts else f"ready, {job.attempts} of {max_attempts} attempts failed"
         case JobStatus.DEAD:
             return "a dead letter"
     return job.status.lower()
@@ -77,14 +87,16 @@ class Code:
 @cache
 def code_of(method: Callable[..., object]) -> Code:
     """Return a method's location and source code, without its docstring so that the flaw stands out."""
-    lines, first = inspect.getsourcelines(method)
-    text = dedent("".join(lines))
-    body = ast.parse(text).body[0]
-    assert isinstance(body, ast.FunctionDef)  # noqa: S101 - for the type checker
-    if ast.get_docstring(body) is not None and len(body.body) > 1:
-        kept = text.splitlines(keepends=True)
-        text = "".join([*kept[: body.body[0].lineno - 1], *kept[body.body[0].end_lineno :]])
-    return Code(f"{method.__module__.replace('.', '/')}.py, line {first}", text.rstrip())
+    source_lines, first_line = inspect.getsourcelines(method)
+    text = dedent("".join(source_lines))
+    function = ast.parse(text).body[0]
+    assert isinstance(function, ast.FunctionDef)  # noqa: S101 - for the type checker
+    if ast.get_docstring(function) is not None and len(function.body) > 1:
+        docstring = function.body[0]
+        lines = text.splitlines(keepends=True)
+        del lines[docstring.lineno - 1 : docstring.end_lineno]
+        text = "".join(lines)
+    return Code(f"{method.__module__.replace('.', '/')}.py, line {first_line}", text.rstrip())
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,7 +118,8 @@ class Refusal:
 
 def refusal(mission: Mission, moves: Sequence[Move]) -> Refusal | None:
     """Play the moves on the flawed and the correct queue; return their first difference, or None."""
-    flawed, right = Play(mission), Play(mission, right=True)
+    flawed = Play(mission)
+    right = Play(mission, right=True)
     for number, move in enumerate(moves, 1):
         if move not in flawed.moves():
             return None
@@ -125,17 +138,15 @@ def _only(these: Sequence[str], others: Sequence[str]) -> tuple[str, ...]:
 
 
 def _why_impossible(move: Move) -> str:
-    return (
-        f"{move.who} isn't a dead letter."
-        if move.verb == "redrives"
-        else f"{move.who} has no job to report about."
-    )
+    if move.verb == "redrives":
+        return f"{move.who} isn't a dead letter."
+    return f"{move.who} has no job to report about."
 
 
-_STAGE = ("poll", "lease", "token", "attempt")
+_ALWAYS_EXPLAINED = ("poll", "lease", "token", "attempt")
 """The terms that every mission explains, because its first poll shows them."""
 
-_WORDS = (*_STAGE, "renew", "zombie", "backoff", "dead letter", "redrive", "tenant", "band")
+_WORDS = (*_ALWAYS_EXPLAINED, "renew", "zombie", "backoff", "dead letter", "redrive", "tenant", "band")
 """The glossary's terms that a mission can need."""
 
 
@@ -149,7 +160,9 @@ def words_of(mission: Mission) -> dict[str, str]:
     texts = " ".join([mission.goal, mission.story, mission.nudge, *(move.text for move in mission.moves)])
     texts = texts.replace("back off", "backoff")
     verbs = {move.verb for move in mission.moves}
-    found = {word for word in _WORDS if re.search(rf"\b{word.removesuffix('e')}", texts)} | {*_STAGE}
+    # Without its last "e", a word also matches its "-ing" form, as in "redriving".
+    found = {word for word in _WORDS if re.search(rf"\b{word.removesuffix('e')}", texts)}
+    found.update(_ALWAYS_EXPLAINED)
     if {"passes", "succeeds"} <= verbs:
         found.add("zombie")  # the stage calls a worker that
     if isinstance(mission.options.scheduler, WeightedBands):

@@ -15,7 +15,9 @@ FREE = "free_lab"
 MOST_JOBS = 60
 MOST_ROWS = 6
 _LONGEST_NAME = 40
-_LEAST_WORK, _LEAST_POLL = 10, 250  # with 0 a story would never get past one instant
+# With 0 for either, a story would never get past one instant.
+_LEAST_WORK = 10
+_LEAST_POLL = 250
 
 TASKS = (
     Parameter("type", "Type", "The kind of work. Pauses, outages, durations and the retry budget apply per type.", Unit.TEXT, "mail", 1, _LONGEST_NAME),
@@ -97,14 +99,14 @@ class FreeLab:
     def scenario(self, rules: RuleSettings) -> Scenario:
         """Return the lab as a scenario."""
         return Scenario(
-            FREE,
-            "Free lab",
-            "What would happen if ...?",
-            "You set everything here: jobs, workers, outages, and the queue's rules.",
-            (),
-            rules.policy(),
-            self.workers,
-            self.tasks,
+            name=FREE,
+            title="Free lab",
+            question="What would happen if ...?",
+            story="You set everything here: jobs, workers, outages, and the queue's rules.",
+            watch=(),
+            policy=rules.policy(),
+            workers=self.workers,
+            tasks=self.tasks,
             outages=self.outages,
             options=rules.options(),
             work_millis=dict(self.durations),
@@ -157,10 +159,11 @@ def _duration(row: object) -> tuple[str, int]:
 
 
 def _packed_worker(habits: Habits) -> dict[str, Any]:
-    row, mishap = packed(habits, WORKERS), habits.mishap
+    row = packed(habits, WORKERS)
+    mishap = habits.mishap
     if mishap is None:
         return row
-    planned = (mishap.kind.value, mishap.after_millis, mishap.lasts_millis, mishap.times)
+    planned = (mishap.kind.value, mishap.after_millis, mishap.lasts_millis, mishap.times)  # as in `MISHAPS`
     values = zip(MISHAPS, planned, strict=True)
     return row | {parameter.name: value for parameter, value in values if value != parameter.default}
 

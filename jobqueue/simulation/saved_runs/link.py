@@ -9,6 +9,7 @@ import re
 import zlib
 from base64 import urlsafe_b64decode, urlsafe_b64encode
 from collections.abc import Sequence
+from dataclasses import replace
 from hashlib import sha256
 from typing import Any
 
@@ -31,8 +32,16 @@ LONGEST_SHARED = 1900
 """Above this length of its code, a simulation is better shared as a file: some programs cut long URLs."""
 MOST_RECIPES = 6
 LARGEST_FILE = 1_000_000
-_CHECKSUM = 6
-_CODE = re.compile(rf"([0-9]{{1,4}})-([A-Za-z0-9_-]{{{_CHECKSUM}}})([A-Za-z0-9_-]*)")
+_CHECKSUM_LENGTH = 6
+_RAW_DEFLATE = -15  # zlib's `wbits` for a stream without zlib's own header and checksum
+_CODE = re.compile(
+    rf"""
+    ([0-9]{{1,4}})-                        # the version
+    ([A-Za-z0-9_-]{{{_CHECKSUM_LENGTH}}})  # the checksum
+    ([A-Za-z0-9_-]*)                       # the recipes
+    """,
+    re.VERBOSE,
+)
 _FIELDS = frozenset({"name", "seed", "rules", "free", "did", "at", "applied"})
 
 
@@ -51,8 +60,8 @@ def is_code(text: str) -> bool:
 
 def encode(recipes: Sequence[Recipe]) -> str:
     """Encode recipes as a code for a URL. The caller must check its length against `LONGEST_CODE`."""
-    squeezed = zlib.compressobj(9, zlib.DEFLATED, -15)
-    body = urlsafe_b64encode(squeezed.compress(_text(recipes).encode()) + squeezed.flush()).decode().rstrip("=")
+    compressed = zlib.compress(_as_json(recipes).encode(), level=9, wbits=_RAW_DEFLATE)
+    body = urlsafe_b64encode(compressed).decode().rstrip("=")
     return f"{VERSION}-{_checksum(body)}{body}"
 
 
@@ -71,20 +80,21 @@ def decode(code: str) -> tuple[Recipe, ...]:
     _check_version(int(version))
     if _checksum(body) != checksum:
         raise BadLinkError("Its checksum is wrong: perhaps a letter was lost or changed when it was copied.")
-    unpacker = zlib.decompressobj(-15)
+    unpacker = zlib.decompressobj(_RAW_DEFLATE)
+    padding = "=" * (-len(body) % 4)  # `encode` has stripped it
     try:
-        text = unpacker.decompress(urlsafe_b64decode(body + "=" * (-len(body) % 4)), LARGEST_FILE)
+        text = unpacker.decompress(urlsafe_b64decode(body + padding), LARGEST_FILE)
     except (ValueError, zlib.error) as wrong:
         raise BadLinkError("It cannot be unpacked.") from wrong
     if not unpacker.eof:
         raise BadLinkError("It is too large to be a simulation.")
-    return _recipes(_values(text))
+    return _recipes(_parse_json(text))
 
 
 def to_file(recipes: Sequence[Recipe]) -> str:
     """Return recipes as readable JSON for a file, which can be longer than a URL's code."""
     return json.dumps(
-        {"what": "jobkit board", "version": VERSION, "recipes": json.loads(_text(recipes))},
+        {"what": "jobkit board", "version": VERSION, "recipes": json.loads(_as_json(recipes))},
         ensure_ascii=False,
         indent=1,
     )
@@ -98,7 +108,7 @@ def from_file(content: bytes) -> tuple[Recipe, ...]:
     """
     if len(content) > LARGEST_FILE:
         raise BadLinkError(f"It has more than {LARGEST_FILE} bytes, as no file of ours has.")
-    values = _values(content)
+    values = _parse_json(content)
     if not isinstance(values, dict) or values.get("what") != "jobkit board":
         raise BadLinkError("It is not a saved simulation.")
     version = values.get("version")
@@ -117,16 +127,13 @@ def _check_version(version: int) -> None:
 
 
 def _checksum(body: str) -> str:
-    return urlsafe_b64encode(sha256(f"{VERSION}-{body}".encode()).digest()).decode()[:_CHECKSUM]
+    return urlsafe_b64encode(sha256(f"{VERSION}-{body}".encode()).digest()).decode()[:_CHECKSUM_LENGTH]
 
 
-def _values(content: bytes) -> object:
+def _parse_json(content: bytes) -> object:
     try:
         return json.loads(content)
-    except (
-        ValueError,
-        RecursionError,
-    ) as wrong:  # not JSON, not UTF-8, a number without end, nested without end
+    except (ValueError, RecursionError) as wrong:  # not JSON, not UTF-8, an endless number or endless nesting
         raise BadLinkError(
             "It isn't the JSON of a saved simulation. Get a link or a file from Share."
         ) from wrong
@@ -135,7 +142,7 @@ def _values(content: bytes) -> object:
 # -- recipes as plain values -------------------------------------------------------------------------------
 
 
-def _text(recipes: Sequence[Recipe]) -> str:
+def _as_json(recipes: Sequence[Recipe]) -> str:
     rows = [_packed_recipe(recipe) for recipe in recipes]
     return json.dumps(rows, ensure_ascii=False, separators=(",", ":"))
 
@@ -154,7 +161,9 @@ def _packed_recipe(recipe: Recipe) -> dict[str, Any]:
 
 
 def _packed_intervention(made: Intervention) -> list[Any]:
-    given, known = dict(made.arguments), VERBS[made.verb]
+    """Return [instant, verb, arguments]. A verb with a single parameter has its value for the arguments."""
+    given = dict(made.arguments)
+    known = VERBS[made.verb]
     if len(known) == 1:
         return [made.at, made.verb, given[known[0].name]]
     return [made.at, made.verb, given]
@@ -179,13 +188,13 @@ def _recipe(row: object) -> Recipe:
     if not isinstance(name, str) or name not in {FREE, *SCENARIOS, *VARIANTS}:
         raise LookupError(f"no scenario is called {str(name)[:40]!a}")
     interventions = tuple(_intervention(made) for made in _bounded(row.get("did", []), MOST_INTERVENTIONS))
-    at = _instant(row.get("at", 0))
+    at = _whole_number(row.get("at", 0))
     free = None if row.get("free") is None else FreeLab.unpacked(row["free"])
     rules = None if row.get("rules") is None else RuleSettings(**unpacked(row["rules"], OPTION_FIELDS))
-    seed, applied = (None if row.get(key) is None else _instant(row[key]) for key in ("seed", "applied"))
-    recipe = Recipe(name, seed, rules, free, interventions)
-    recipe = recipe.at_instant(at)
-    return recipe if applied is None else Recipe(name, seed, rules, free, interventions, at, applied)
+    seed = None if row.get("seed") is None else _whole_number(row["seed"])
+    applied = None if row.get("applied") is None else _whole_number(row["applied"])
+    recipe = Recipe(name, seed, rules, free, interventions).at_instant(at)
+    return recipe if applied is None else replace(recipe, applied=applied)
 
 
 def _intervention(row: object) -> Intervention:
@@ -197,7 +206,7 @@ def _intervention(row: object) -> Intervention:
     known = VERBS[verb]
     if len(known) == 1:
         given = {known[0].name: given}
-    return Intervention.of(_instant(at), verb, unpacked(given, known))
+    return Intervention.of(_whole_number(at), verb, unpacked(given, known))
 
 
 def _bounded(rows: object, most: int) -> list[Any]:
@@ -206,7 +215,7 @@ def _bounded(rows: object, most: int) -> list[Any]:
     return rows
 
 
-def _instant(value: object) -> int:
+def _whole_number(value: object) -> int:
     if isinstance(value, bool) or not isinstance(value, int) or value < 0:
         raise ValueError(f"expected a number from 0 on, found {str(value)[:20]!a}")
     if value > max(LONGEST_STORY_MILLIS, 2**31):

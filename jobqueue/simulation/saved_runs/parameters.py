@@ -64,7 +64,8 @@ class Parameter:
         if self.unit is Unit.CHOICE and text not in dict(self.choices):
             known = ", ".join(repr(name) for name, _ in self.choices)
             raise ValueError(f"{self.name}: expected one of {known}, found {text[:40]!a}")
-        if self.unit is Unit.TEXT and not self.low <= len(text.strip() if self.low else text) <= self.high:
+        length = len(text.strip()) if self.low else len(text)  # spaces alone don't fill a required text
+        if self.unit is Unit.TEXT and not self.low <= length <= self.high:
             least = f"{self.low} to " if self.low else "at most "
             raise ValueError(f"{self.name}: has {len(text)} characters, expected {least}{self.high}")
         return text
@@ -72,8 +73,12 @@ class Parameter:
 
 def packed(record: Any, parameters: Iterable[Parameter]) -> dict[str, Any]:
     """Return the fields of a record that differ from their defaults, as plain values by name."""
-    values = {p.name: getattr(record, p.name) for p in parameters}
-    return {p.name: values[p.name] for p in parameters if values[p.name] != p.default}
+    changed = {}
+    for parameter in parameters:
+        value = getattr(record, parameter.name)
+        if value != parameter.default:
+            changed[parameter.name] = value
+    return changed
 
 
 def unpacked(values: object, parameters: Iterable[Parameter]) -> dict[str, Any]:
@@ -84,8 +89,8 @@ def unpacked(values: object, parameters: Iterable[Parameter]) -> dict[str, Any]:
     """
     if not isinstance(values, Mapping):
         raise ValueError(f"expected names with values, found {type(values).__name__}")  # noqa: TRY004 - a bad link
-    known = {p.name: p for p in parameters}
+    known = {parameter.name: parameter for parameter in parameters}
     for name in values:
         if name not in known:
             raise ValueError(f"unknown name {str(name)[:40]!a}; the known ones are {', '.join(known)}")
-    return {p.name: p.check(values.get(p.name, p.default)) for p in parameters}
+    return {name: parameter.check(values.get(name, parameter.default)) for name, parameter in known.items()}

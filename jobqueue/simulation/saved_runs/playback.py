@@ -43,10 +43,10 @@ class Playback:
 
     def next_at(self) -> int | None:
         """Return the next instant at which something happens by itself or by an intervention; None if never."""
-        own = self.world.next_at()
-        made = [self.ahead[0].at] if self.ahead else []
-        instants = [at for at in (own, *made) if at is not None and at <= LONGEST_STORY_MILLIS]
-        return min(instants, default=None)
+        instants = [self.world.next_at()]
+        if self.ahead:
+            instants.append(self.ahead[0].at)
+        return min((at for at in instants if at is not None and at <= LONGEST_STORY_MILLIS), default=None)
 
     # -- moving ------------------------------------------------------------------------------------------
 
@@ -55,10 +55,10 @@ class Playback:
         at = self.next_at()
         if at is None or not has_room(self.world):
             return False
-        is_by_itself = self.world.next_at() == at
+        has_own_event = self.world.next_at() == at
         advance(self.world, at)
-        if not is_by_itself:
-            self._make_next()
+        if not has_own_event:
+            self._apply_next_intervention()
         return True
 
     def advance_to(self, instant: int) -> None:
@@ -68,7 +68,7 @@ class Playback:
             advance(self.world, self.ahead[0].at)
             if self.world.now() < self.ahead[0].at:
                 return  # there is no room for more
-            self._make_next()
+            self._apply_next_intervention()
         advance(self.world, instant)
 
     def seek(self, instant: int) -> None:
@@ -84,7 +84,7 @@ class Playback:
         # Fewer than the recipe says, where the story had no room left to come to them.
         self._applied = min(recipe.applied, recipe.made_by(self.world.now()))
 
-    def _make_next(self) -> None:
+    def _apply_next_intervention(self) -> None:
         self.ahead[0].apply(self.world)
         self._applied += 1
 

@@ -66,8 +66,12 @@ class Intervention:
     @classmethod
     def of(cls, at: int, verb: str, arguments: Mapping[str, str | int | None]) -> "Intervention":
         """Return an intervention with these arguments of the world's operation, unchecked."""
-        given = [(p.name, arguments.get(p.name, p.default), p.default) for p in VERBS[verb]]
-        return cls(at, verb, tuple((name, value) for name, value, default in given if value != default))
+        changed = []
+        for parameter in VERBS[verb]:
+            value = arguments.get(parameter.name, parameter.default)
+            if value != parameter.default:
+                changed.append((parameter.name, value))
+        return cls(at, verb, tuple(changed))
 
     def apply(self, world: World) -> None:
         """Repeat the action in a world. A refusal is ignored here: it was refused the first time too."""
@@ -104,13 +108,16 @@ class Recipe:
             raise ValueError(f"at: {self.at} is not between 0 and {LONGEST_STORY_MILLIS}")
         if self.seed is not None and not 0 <= self.seed <= SOME_SEED:
             raise ValueError(f"seed: {self.seed} is not between 0 and {SOME_SEED}")
-        if (self.name == FREE) is not (self.free is not None):
+        is_free_lab = self.name == FREE
+        has_lab_settings = self.free is not None
+        if is_free_lab != has_lab_settings:
             raise ValueError("free: is for the free lab, and the free lab needs it")
         if len(self.interventions) > MOST_INTERVENTIONS:
             raise ValueError(f"interventions: more than {MOST_INTERVENTIONS}")
-        if sum(i.verb == "submit" for i in self.interventions) > MOST_JOBS:
+        verbs = [intervention.verb for intervention in self.interventions]
+        if verbs.count("submit") > MOST_JOBS:
             raise ValueError(f"interventions: more than {MOST_JOBS} jobs submitted")
-        instants = [i.at for i in self.interventions]
+        instants = [intervention.at for intervention in self.interventions]
         if instants != sorted(instants):
             raise ValueError("interventions: are not in the order of their instants")
         if not self.made_before(self.at) <= self.applied <= self.made_by(self.at):
@@ -118,11 +125,11 @@ class Recipe:
 
     def made_before(self, instant: int) -> int:
         """Return how many interventions were made earlier than an instant."""
-        return sum(i.at < instant for i in self.interventions)
+        return sum(1 for intervention in self.interventions if intervention.at < instant)
 
     def made_by(self, instant: int) -> int:
         """Return how many interventions were made up to and including an instant."""
-        return sum(i.at <= instant for i in self.interventions)
+        return sum(1 for intervention in self.interventions if intervention.at <= instant)
 
     def scenario(self) -> Scenario:
         """Return the `Scenario` that this recipe plays, with any changed rules.
@@ -169,8 +176,9 @@ def advance(world: World, instant: int) -> None:
 
 def has_room(world: World) -> bool:
     """Return whether a world, and its twin if it has one, have recorded fewer than `MOST_ENTRIES`."""
-    worlds = [world, *([world.twin] if world.twin else [])]
-    return all(len(one.chronicle) < MOST_ENTRIES for one in worlds)
+    if world.twin is not None and not has_room(world.twin):
+        return False
+    return len(world.chronicle) < MOST_ENTRIES
 
 
 @lru_cache(maxsize=256)

@@ -90,10 +90,13 @@ class RuleSettings:
     @classmethod
     def of(cls, scenario: Scenario) -> "RuleSettings":
         """Return the settings that a scenario's queue has."""
-        policy, options = scenario.policy, scenario.options
-        limits, budget, dispatch = options.limits or Limits(), options.retry_budget, options.dispatch_limit
+        policy = scenario.policy
+        options = scenario.options
+        limits = options.limits or Limits()
+        budget = options.retry_budget
+        dispatch = options.dispatch_limit
         bands = limits.max_running_per_band or {}
-        places: dict[str, Any] = {field: bands.get(band) for band, field in _BANDS.items()}
+        band_limits: dict[str, Any] = {field: bands.get(band) for band, field in _BANDS.items()}
         return cls(
             policy.max_attempts,
             policy.base_backoff_millis,
@@ -108,7 +111,7 @@ class RuleSettings:
             max_running_per_tenant=limits.max_running_per_tenant,
             max_queued=limits.max_queued,
             max_queued_per_tenant=limits.max_queued_per_tenant,
-            **places,
+            **band_limits,
             **_turns_of(options.scheduler),
         )
 
@@ -118,7 +121,8 @@ class RuleSettings:
 
     def options(self) -> ScenarioOptions:
         """Return the queue's other options; what isn't set stays off."""
-        budget, ceiling = self.retry_budget_percent, self.dispatch_ceiling
+        budget = self.retry_budget_percent
+        ceiling = self.dispatch_ceiling
         return ScenarioOptions(
             scheduler=self._scheduler(),
             limits=self._limits(),
