@@ -271,7 +271,7 @@ def test_what_reads_or_writes_a_shared_list_is_a_place_to_switch(line: str) -> N
 def test_the_self_test_names_the_access_that_is_no_switch_point(monkeypatch: pytest.MonkeyPatch) -> None:
     """This Python hides nothing. One that hid the reading of items would be noticed."""
     assert blind_spots.__wrapped__() == []
-    counts = Points._counts
+    counts = Points._is_switch_point
     hidden = lambda points, step: "SUBSCR" not in step.opname and step.argrepr != "[]" and counts(points, step)  # noqa: E731
-    monkeypatch.setattr(Points, "_counts", hidden)
+    monkeypatch.setattr(Points, "_is_switch_point", hidden)
     assert "reading an item" in blind_spots.__wrapped__()

@@ -18,11 +18,15 @@ from types import FrameType, ModuleType
 from typing import Any, NoReturn, Protocol
 
 NO_LIMIT = -1.0
-TICK, NANOS = 1 / 64, 1_000_000_000
-_REAL_SLEEP, _REAL_NOW, _REAL_TIME = time.sleep, time.monotonic, time.time
+TICK = 1 / 64
+NANOS = 1_000_000_000
+_REAL_SLEEP = time.sleep
+_REAL_NOW = time.monotonic
+_REAL_TIME = time.time
 _REAL_START = threading.Thread.start
 BUILT_ON_LOCKS = {__name__, "threading", "queue", "contextlib"}
-REAL_KINDS = (type(allocate_lock()), type(threading.RLock()))
+_REAL_RLOCK = type(threading.RLock())
+REAL_KINDS = (type(allocate_lock()), _REAL_RLOCK)
 
 
 class WaitsForEver(BaseException):
@@ -72,7 +76,8 @@ class Control:
         self.threads: dict[int, Waiting] = {}
         self.skipped = 0.0
         self.started = 0
-        self.makes_code = self.timed = False
+        self.makes_code = False
+        self.timed = False
         self.impatient: dict[str, int] = {}
 
     def current(self) -> Waiting | None:
@@ -88,7 +93,9 @@ class Lock:
     """A replacement for `threading.Lock` that records who acquired it, and where, for deadlock reports."""
 
     again = False  # whether the holder may take it once more
-    wakes = False  # whether it is a condition's: then it is no lock that somebody forgot, but a missing notify
+    wakes = (
+        False  # whether it's a condition's: an endless wait then means a missing notify, not a missing release
+    )
 
     def __init__(self) -> None:
         self._reset()
@@ -98,8 +105,9 @@ class Lock:
         self._inner = allocate_lock()
         self._owner: int | None = None
         self._depth = 0
-        self.holder, self.since = "", 0
-        self._taker: FrameType | None = None  # of a single thread: the call of the answer that has it
+        self.holder = ""  # the name of the scheduled thread that holds it
+        self.since = 0  # the line of the answer's code that took it
+        self._taker: FrameType | None = None  # outside the scheduler: the call that took it
 
     def acquire(self, blocking: bool = True, timeout: float = NO_LIMIT) -> bool:  # noqa: FBT001, FBT002  as threading has it
         """Take the lock, as `threading.Lock.acquire` does."""
@@ -109,17 +117,21 @@ class Lock:
             return True
         if not self._inner.acquire(blocking=False) and not self._wait(timeout if blocking else 0.0):
             return False
-        self._owner, self._depth = me, 1
+        self._owner = me
+        self._depth = 1
         thread = CONTROL.current()
         if thread is None:
             self._taker = _caller()
-            self.holder, self.since = "", self._taker.f_lineno if self._taker else 0
+            self.holder = ""
+            self.since = self._taker.f_lineno if self._taker else 0
         else:
-            self.holder, self.since = thread.name, thread.here()
+            self.holder = thread.name
+            self.since = thread.here()
             thread.took(self)
         return True
 
     def _wait(self, seconds: float) -> bool:
+        """Wait for the lock, which was taken a moment ago. Return whether this thread has it now."""
         thread = CONTROL.current()
         if thread is None:
             # A thread that was started counts as running only later, and may be the one to give it back.
@@ -144,6 +156,7 @@ class Lock:
         return True
 
     def _give_up(self) -> NoReturn:
+        """Raise instead of waiting forever, and say whether the call that holds the lock is still running."""
         where = f" in line {self.since}" if self.since else ""
         frame = _caller()
         again = f" in line {frame.f_lineno}" if frame else ""
@@ -161,7 +174,9 @@ class Lock:
         self._depth -= 1
         if self.again and self._depth > 0:
             return
-        self._owner, self.holder, self._taker = None, "", None
+        self._owner = None
+        self.holder = ""
+        self._taker = None
         self._inner.release()
         thread = CONTROL.current()
         if thread is not None:
@@ -173,10 +188,10 @@ class Lock:
 
     def open(self) -> None:
         """Force the lock open for a new run, unless a thread outside the race finder holds it."""
-        if self._inner.locked() and not self._is_of_a_stranger():
+        if self._inner.locked() and not self._is_held_outside():
             self._reset()
 
-    def _is_of_a_stranger(self) -> bool:
+    def _is_held_outside(self) -> bool:
         """Return whether a thread outside the race finder, such as one of Jupyter's, holds the lock."""
         others = (thread for thread in threading.enumerate() if thread.ident != get_ident())
         dummy = threading._DummyThread  # noqa: SLF001  what a run's own threads look like
@@ -192,7 +207,8 @@ class Lock:
         return self._owner == get_ident()
 
     def _release_save(self) -> int:
-        depth, self._depth = self._depth, 1
+        depth = self._depth
+        self._depth = 1
         self.release()
         return depth
 
@@ -247,7 +263,7 @@ def _start(thread: threading.Thread) -> None:
     _REAL_START(thread)
 
 
-def _not_now(_: Any) -> None:
+def _ignore_settrace(_: Any) -> None:
     """Replace `sys.settrace` with a no-op, so that an answer can't turn off the race finder's tracing."""
 
 
@@ -262,7 +278,7 @@ def _ticking(real: Callable[[], float], unit: int = 1) -> Callable[[], Any]:
 
 
 REPLACED: tuple[tuple[ModuleType | type, str, object], ...] = (
-    (sys, "settrace", _not_now),
+    (sys, "settrace", _ignore_settrace),
     (threading.Thread, "start", _start),
     (threading, "Lock", Lock),
     (threading, "RLock", RLock),
@@ -296,7 +312,7 @@ def adopt(namespace: Any) -> None:
     """Replace the real locks in a module or class, and in the classes that it defines, with patched locks."""
     for name, value in list(vars(namespace).items()):
         if isinstance(value, REAL_KINDS):
-            setattr(namespace, name, RLock() if isinstance(value, REAL_KINDS[1]) else Lock())
+            setattr(namespace, name, RLock() if isinstance(value, _REAL_RLOCK) else Lock())
         elif isinstance(value, threading.Condition) and isinstance(value._lock, REAL_KINDS):  # type: ignore[attr-defined]  # noqa: SLF001
             with patched():
                 setattr(namespace, name, threading.Condition())

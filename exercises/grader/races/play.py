@@ -15,16 +15,15 @@ from exercises.grader.races.points import Points
 from exercises.grader.races.scheduler import MADE_CODE, OWN_THREADS, Abort, Deadlock, Run, Undecided
 from exercises.grader.races.schedules import Schedule
 
-BEFORE, AFTER = "before", "after"
+BEFORE = "before"
+AFTER = "after"
 UNFINISHED = {"kind": "unfinished"}
 PASSED_OVER = {"kind": "passed over"}
 MOST_EVENTS = 2_000
+LOST_WAITS = 3  # timeouts forced on each thread; a thread that retries more often gets the lock
 
 Reply = dict[str, Any]
-Story = Mapping[
-    str, Sequence[Mapping[str, Any]]
-]  # calls by thread; a single one makes those of BEFORE and AFTER
-LOST_WAITS = 3  # timeouts forced on each thread; a thread that retries more often gets the lock
+Story = Mapping[str, Sequence[Mapping[str, Any]]]  # the calls by thread; BEFORE and AFTER run alone
 Event = tuple[str, str, Any]  # what happened, to which thread, and a detail
 
 
@@ -105,30 +104,36 @@ class Play:
         """
         for lock in list(LOCKS):
             lock.open()
-        CONTROL.skipped, CONTROL.started, CONTROL.timed = 0.0, 0, False
+        CONTROL.skipped = 0.0
+        CONTROL.started = 0
+        CONTROL.timed = False
         CONTROL.impatient = dict.fromkeys(self.names, LOST_WAITS) if impatient else {}
-        outcome = Outcome(schedule, {name: [] for name in self.story})
-        # A wait in what comes before has no end either, and then no thread takes a step.
+
+        outcome = Outcome(schedule, {name: [] for name in self.story}, impatient=impatient)
+        # These stay empty if a setup call blocks, since then no thread takes a step.
         outcome.trails = {name: [] for name in self.names}
         outcome.sections = {name: [] for name in self.names}
-        telling = _Telling(self, outcome, trails or watch, watch)
+        execution = _Execution(self, outcome, trails=trails or watch, watch=watch)
         try:
             with _printing(shown=watch):
-                telling.run()
+                execution.run()
         except Deadlock as dead:
             outcome.end = {"kind": "deadlock", "waits": dead.waits}
         except Undecided as undecided:
             outcome.end = {"kind": "undecided", "why": str(undecided), "loop": undecided.loop}
-        unseen = OWN_THREADS if CONTROL.started else MADE_CODE if CONTROL.makes_code else ""
-        if unseen:
-            outcome.end = {"kind": "undecided", "why": unseen, "loop": False}
-        outcome.timed, outcome.impatient = CONTROL.timed, impatient
+        if CONTROL.started or CONTROL.makes_code:
+            why = OWN_THREADS if CONTROL.started else MADE_CODE
+            outcome.end = {"kind": "undecided", "why": why, "loop": False}
+        outcome.timed = CONTROL.timed
+
         for name, calls in self.story.items():
-            outcome.calls[name] = [self._plain(one) for one in outcome.calls[name]]
-            outcome.calls[name] += [UNFINISHED] * (len(calls) - len(outcome.calls[name]))
+            replies = [self._plain(reply) for reply in outcome.calls[name]]
+            unfinished = len(calls) - len(replies)
+            outcome.calls[name] = replies + [UNFINISHED] * unfinished
         return outcome
 
     def _plain(self, reply: Reply) -> Reply:
+        """Return a reply as plain values, converting an immutable result that was kept for after the run."""
         return self.value(reply["later"]) if "later" in reply else reply
 
 
@@ -143,17 +148,21 @@ def _printing(*, shown: bool) -> Iterator[None]:
         sys.stdout = before
 
 
-class _Telling:
+class _Execution:
     """The state of one run of a race test: the shared object, and the results of the calls so far."""
 
-    def __init__(self, play: Play, outcome: Outcome, trails: bool, watch: bool) -> None:  # noqa: FBT001
-        self._play, self.outcome, self._trails, self._watch = play, outcome, trails, watch
+    def __init__(self, play: Play, outcome: Outcome, *, trails: bool, watch: bool) -> None:
+        self.outcome = outcome
+        self._play = play
+        self._trails = trails
+        self._watch = watch
         self._shared: Any = None
-        self._raw: dict[tuple[str, int], Any] = {}
+        self._results: dict[tuple[str, int], Any] = {}  # what each call returned, by thread and index
 
     def run(self) -> None:
         """Make the setup calls, run the concurrent threads, then make the final calls."""
-        points, outcome = self._play.points, self.outcome
+        points = self._play.points
+        outcome = self.outcome
         Run({BEFORE: self._prepare}, (), points).alone()
         bodies = {name: self._calls_of(name) for name in outcome.schedule.order}
         watch = self._note if self._watch else None
@@ -163,7 +172,8 @@ class _Telling:
         finally:
             outcome.trails = {thread.name: thread.steps for thread in run.threads}
             outcome.sections = {thread.name: thread.sections for thread in run.threads}
-            outcome.barren, outcome.waited = run.barren, run.waited
+            outcome.barren = run.barren
+            outcome.waited = run.waited
             outcome.schedule = Schedule(outcome.schedule.order, tuple(run.interrupts))
         Run({AFTER: self._calls_of(AFTER)}, (), points).alone()
 
@@ -175,24 +185,24 @@ class _Telling:
         def act() -> None:
             for number, call in enumerate(self._play.story.get(name, ())):
                 self._note("calls", name, number)
-                self.outcome.calls[name].append(self._one(call, (name, number)))
+                self.outcome.calls[name].append(self._make_call(call, (name, number)))
                 self._note("returns", name, number)
 
         return act
 
-    def _one(self, call: Mapping[str, Any], place: tuple[str, int]) -> Reply:
+    def _make_call(self, call: Mapping[str, Any], place: tuple[str, int]) -> Reply:
         try:
             args = [self._resolved(arg) for arg in call["args"]]
         except LookupError:
             return PASSED_OVER
         try:
-            self._raw[place] = value = getattr(self._shared, call["method"])(*args)
+            self._results[place] = value = getattr(self._shared, call["method"])(*args)
         except Abort:
             raise
         except BaseException as error:
-            return self._unseen(self._play.error, error)
+            return self._untraced(self._play.error, error)
         # To describe a value while threads are traced takes most of a run's time.
-        return {"later": value} if self._play.lasts(value) else self._unseen(self._play.value, value)
+        return {"later": value} if self._play.lasts(value) else self._untraced(self._play.value, value)
 
     def _resolved(self, arg: Any) -> Any:
         """Return an argument's value: a plain value as it is, or the named field of an earlier call's result.
@@ -203,13 +213,13 @@ class _Telling:
         if not isinstance(arg, dict):
             return arg
         thread, number, name = arg["take"]
-        value = getattr(self._raw.get((thread, number)), name, None)
+        value = getattr(self._results.get((thread, number)), name, None)
         if value is None:
             raise LookupError(name)
         return value
 
     @staticmethod
-    def _unseen(describe: Callable[[Any], Reply], value: Any) -> Reply:
+    def _untraced(describe: Callable[[Any], Reply], value: Any) -> Reply:
         """Return `describe(value)` with tracing muted, so that the answer's code adds no steps meanwhile."""
         thread = CONTROL.current()
         if thread is None:
@@ -223,5 +233,7 @@ class _Telling:
     def _note(self, what: str, thread: str, detail: Any) -> None:
         """Record an event if this run is watched. The untraced setup and final calls are recorded too."""
         events = self.outcome.events
-        if self._watch and len(events) < MOST_EVENTS and events[-1:] != [(what, thread, detail)]:
-            events.append((what, thread, detail))
+        event = (what, thread, detail)
+        is_repeated = bool(events) and events[-1] == event
+        if self._watch and len(events) < MOST_EVENTS and not is_repeated:
+            events.append(event)

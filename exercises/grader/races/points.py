@@ -30,12 +30,14 @@ LOCAL_WORDS = """
 LOCAL = frozenset(LOCAL_WORDS.split())
 LOOKS_INSIDE = ("_IF_", "UNARY_NOT", "TO_BOOL")
 COMPREHENSIONS = frozenset(("<listcomp>", "<setcomp>", "<dictcomp>"))
-BEHIND_ONES_BACK = frozenset(
+# Code that uses one of these names can change any attribute without a STORE_ATTR.
+INDIRECT_WRITES = frozenset(
     ("setattr", "delattr", "vars", "globals", "exec", "__dict__", "__setattr__", "__set__")
 )
 
 
 def _codes(code: CodeType) -> Iterator[CodeType]:
+    """Yield a code object, and all those that are nested in it."""
     yield code
     inner: Iterable[object] = code.co_consts
     for const in inner:
@@ -48,24 +50,38 @@ def _comprehension_calls(code: CodeType) -> Iterator[int]:
 
     The search samples among the switch points, so one point more would give that Python other verdicts.
     """
-    waiting: list[str] = []
-    for before, step in pairwise(one for one in dis.get_instructions(code) if one.opname != "PRECALL"):
+    instructions = [step for step in dis.get_instructions(code) if step.opname != "PRECALL"]
+    waiting: list[str] = []  # the comprehensions and generators that are loaded, but not called yet
+    for before, step in pairwise(instructions):
         if isinstance(before.argval, CodeType) and before.argval.co_name in COMPREHENSIONS | {"<genexpr>"}:
             waiting.append(before.argval.co_name)
-        if (before.opname, step.opname) == ("GET_ITER", "CALL") and waiting and waiting.pop() in COMPREHENSIONS:
-            yield step.offset // 2
+        if before.opname == "GET_ITER" and step.opname == "CALL" and waiting:
+            called = waiting.pop()
+            if called in COMPREHENSIONS:
+                yield step.offset // 2
 
 
-def _functions(module: ModuleType) -> Iterator[CodeType]:
-    spaces = [vars(module), *(vars(kind) for kind in vars(module).values() if isinstance(kind, type))]
-    for value in (value for space in spaces for value in space.values()):
-        if isinstance(value, FunctionType) and value.__module__ == module.__name__:
-            yield from _codes(value.__code__)
+def _functions(*modules: ModuleType) -> Iterator[CodeType]:
+    """Yield the code of the functions and methods that these modules define."""
+    for module in modules:
+        values = list(vars(module).values())
+        for kind in vars(module).values():
+            if isinstance(kind, type):
+                values += vars(kind).values()
+        for value in values:
+            if isinstance(value, FunctionType) and value.__module__ == module.__name__:
+                yield from _codes(value.__code__)
 
 
 # Python's own code that looks at an object part by part: while it does, others may change what it has not seen.
 MODULES = (copy, dataclasses, collections, _collections_abc)
-PIECE_BY_PIECE = tuple(code for module in MODULES for code in _functions(module))
+PIECE_BY_PIECE = tuple(_functions(*MODULES))
+
+
+def _class_attributes(kind: type) -> set[str]:
+    """Return the attributes that all objects of a class share, so no slots and no dataclass fields."""
+    names = {name for name, value in vars(kind).items() if not isinstance(value, MemberDescriptorType)}
+    return names - set(getattr(kind, "__dataclass_fields__", ()))
 
 
 class Points:
@@ -76,23 +92,25 @@ class Points:
 
     def __init__(self, outermost: Iterable[CodeType]) -> None:
         """Analyse the code objects that will run (modules or functions), and all code nested in them."""
-        codes = [code for one in outermost for code in _codes(one)]
+        codes: list[CodeType] = []
+        for code in outermost:
+            codes += _codes(code)
         self.paths = frozenset(code.co_filename for code in codes)
         self._known: dict[int, tuple[bytes, list[int]] | None] = {}
         self._codes = {id(code): code for code in (*codes, *PIECE_BY_PIECE)}
         TRACING.prepare(self._codes.values())
-        self._anything_changes = any(BEHIND_ONES_BACK & set(code.co_names) for code in codes)
+        self._anything_changes = any(INDIRECT_WRITES & set(code.co_names) for code in codes)
         self._sorts = any("sort" in code.co_names for code in codes)
-        inner = [(code, step) for code in codes for step in dis.get_instructions(code)]
+
         # An attribute that only __init__ sets, and a global that no function sets, never changes.
-        self._changing_attributes = {
-            step.argval
-            for code, step in inner
-            if step.opname in {"STORE_ATTR", "DELETE_ATTR"} and code.co_name != "__init__"
-        }
-        self._changing_globals = {
-            step.argval for _, step in inner if step.opname in {"STORE_GLOBAL", "DELETE_GLOBAL"}
-        }
+        self._changing_attributes: set[str] = set()
+        self._changing_globals: set[str] = set()
+        for code in codes:
+            for step in dis.get_instructions(code):
+                if step.opname in {"STORE_ATTR", "DELETE_ATTR"} and code.co_name != "__init__":
+                    self._changing_attributes.add(step.argval)
+                elif step.opname in {"STORE_GLOBAL", "DELETE_GLOBAL"}:
+                    self._changing_globals.add(step.argval)
 
     def of(self, code: CodeType) -> tuple[bytes, list[int]] | None:
         """Return a switch-point flag and a line number for each instruction of `code`, indexed by offset / 2.
@@ -102,38 +120,39 @@ class Points:
         """
         number = id(code)
         if number not in self._known:
-            self._known[number] = self._look(code) if number in self._codes else None
+            self._known[number] = self._analyse(code) if number in self._codes else None
         return self._known[number]
 
     def rebinds(self, names: Mapping[str, Any]) -> bool:
         """Return whether the code reassigns a global in `names`, or an attribute that a class there defines."""
-        kinds = [value for value in names.values() if isinstance(value, type) and value.__module__ == "answer"]
-        fields = [
-            {name for name, value in vars(kind).items() if not isinstance(value, MemberDescriptorType)}
-            - set(getattr(kind, "__dataclass_fields__", ()))
-            for kind in kinds
-        ]  # what __slots__ makes is a place in each object, and no value that they share
-        attributes = set().union(*fields) & self._changing_attributes
-        return bool(attributes or self._changing_globals & set(names))
+        classes = [
+            value for value in names.values() if isinstance(value, type) and value.__module__ == "answer"
+        ]
+        if any(_class_attributes(kind) & self._changing_attributes for kind in classes):
+            return True
+        return bool(self._changing_globals & set(names))
 
-    def _look(self, code: CodeType) -> tuple[bytes, list[int]]:
+    def _analyse(self, code: CodeType) -> tuple[bytes, list[int]]:
         size = len(code.co_code) // 2
-        counts, lines = bytearray(size), [code.co_firstlineno] * size
-        is_fixed = False  # what was loaded last: an attribute that always has the same value
+        counts = bytearray(size)  # 1 for each switch point
+        lines = [code.co_firstlineno] * size
+        is_fixed = False  # whether the last instruction loaded an attribute that is never reassigned
         for step in dis.get_instructions(code):
             place = step.offset // 2
             # `if self.jobs:` looks into a list all the same, and others may change that.
             looks_inside = is_fixed and any(part in step.opname for part in LOOKS_INSIDE)
-            counts[place] = looks_inside or self._counts(step)
+            counts[place] = looks_inside or self._is_switch_point(step)
             is_fixed = step.opname == "LOAD_ATTR" and not counts[place]
             lines[place] = (step.positions and step.positions.lineno) or 0
         for place in _comprehension_calls(code):
             counts[place] = False
         if self._sorts and code.co_name == "<lambda>":
             counts[1] = True  # while Python asks for its keys, a list that is being sorted looks empty
-        return bytes(counts), lines if code.co_filename in self.paths else [0] * size
+        if code.co_filename not in self.paths:
+            lines = [0] * size
+        return bytes(counts), lines
 
-    def _counts(self, step: dis.Instruction) -> bool:
+    def _is_switch_point(self, step: dis.Instruction) -> bool:
         name = step.opname
         if name == "LOAD_ATTR":
             looks_up_a_method = "NULL|self" in step.argrepr

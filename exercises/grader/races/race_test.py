@@ -41,8 +41,10 @@ class Call:
 
     def packed(self) -> dict[str, Any]:
         """Return the call as JSON values for the answer's process."""
-        taken = [{"take": [a.thread, a.number, a.field]} if isinstance(a, Take) else a for a in self.args]
-        return {"method": self.method, "args": taken}
+        args = [
+            {"take": [arg.thread, arg.number, arg.field]} if isinstance(arg, Take) else arg for arg in self.args
+        ]
+        return {"method": self.method, "args": args}
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,14 +65,17 @@ class Got:
         Raises:
             LookupError, TypeError: The reply is malformed.
         """
-        kind, line = str(reply["kind"]), reply.get("line")
+        kind = str(reply["kind"])
+        line = reply.get("line")
         place = (int(line[0]), str(line[1])) if line else None
         if kind == "value":
             return cls(kind, unpack(reply["value"]), line=place)
         if kind != "raised":
             return cls(kind)
         ancestors = tuple(str(name) for name in reply["ancestors"])
-        return cls(kind, None, str(reply["error"]), str(reply["message"]), ancestors, place)
+        return cls(
+            kind, error=str(reply["error"]), message=str(reply["message"]), ancestors=ancestors, line=place
+        )
 
     def field(self, name: str) -> Any:
         """Return a field of the record that the call returned; None if there is no such field."""
@@ -117,7 +122,7 @@ class RaceTest:
     @property
     def made_with(self) -> list[Any]:
         """The shared object's constructor arguments, as JSON values for the answer's process."""
-        return [asdict(one) if isinstance(one, Library) else one for one in self.make]
+        return [asdict(arg) if isinstance(arg, Library) else arg for arg in self.make]
 
     def packed(self) -> dict[str, Any]:
         """Return all calls by thread name, as JSON values for the answer's process."""
@@ -142,10 +147,14 @@ class Seen:
         Raises:
             LookupError, TypeError, ValueError: The reply is malformed.
         """
-        switches = tuple((str(name), int(step)) for name, step in reply["switches"])
-        calls = {str(name): tuple(map(Got.read, calls)) for name, calls in reply["calls"].items()}
-        number, impatient = int(reply["number"]), reply["impatient"] is True
-        return cls(str(reply["order"]), switches, calls, reply["end"], number, impatient)
+        return cls(
+            order=str(reply["order"]),
+            switches=tuple((str(name), int(step)) for name, step in reply["switches"]),
+            calls={str(name): tuple(map(Got.read, calls)) for name, calls in reply["calls"].items()},
+            end=reply["end"],
+            number=int(reply["number"]),
+            impatient=reply["impatient"] is True,
+        )
 
     def of(self, thread: str) -> tuple[Got, ...]:
         """Return the results of one thread's calls. "before" and "after" count as threads."""

@@ -16,10 +16,10 @@ from exercises.grader.races.points import Points
 from exercises.grader.races.tracer import TRACING
 
 FAIR_WAY = 3_000  # progress before a thread is preempted: its loop may be waiting for another thread
-LONGEST_WAY = 60_000
+LONGEST_WAY = 60_000  # progress after which a thread counts as an endless loop
 FIRST_STEPS = 2  # a thread that waits at its first step hasn't touched anything yet
 STUCK_SECONDS = 0.6  # without a step; only a wait that no patched primitive sees takes so long
-LOOKS = 6
+LOOKS = 6  # how often progress is checked within `STUCK_SECONDS`
 MADE_CODE = "your code makes code out of a text while it runs, and the checker cannot see inside it"
 OWN_THREADS = "your code starts threads of its own, which the checker does not steer"
 Step = tuple[str, int]  # a thread's name, and the number of one of its steps, from 1
@@ -52,26 +52,36 @@ class Thread:
     """The scheduler's record of one thread. `steps` lists the line of each switch point that it has reached.
 
     Steps are recorded while `is_traced`: up to one step past the last planned switch, which shows whether the
-    thread could continue there. `way` measures its progress to the end, to detect endless loops.
+    thread could continue there. `progress` is counted to the end, to detect endless loops.
     """
 
     def __init__(self, run: "Run", name: str, body: Callable[[], None]) -> None:
-        self.run, self.name, self.body = run, name, body
-        self.wakeup = allocate_lock()
+        self.run = run
+        self.name = name
+        self.body = body
+        self.wakeup = allocate_lock()  # the thread sleeps on this until it gets the turn
         self.wakeup.acquire()
+        self.done = False
+
+        self.line = 0
         self.steps: list[int] = []
         self.sections: list[int] = []  # for each step, in which locked section it is; 0 for none
-        self.section = self.locks_held = 0
-        self.plan: list[int] = []
-        self.until = FIRST_STEPS  # how many steps are recorded even without `trails`
+        self.section = 0  # goes up with each acquire and each release
+        self.locks_held = 0
+        self.plan: list[int] = []  # the steps at which it's still to be interrupted, the next one last
+        self.traced_steps = FIRST_STEPS  # how many steps are recorded even without `trails`
         self.is_traced = True
-        self.line, self.way, self.rest = 0, 0, FAIR_WAY
-        self.ticks = 0  # instructions traced; nothing else reveals an endless loop on a single line
         self.muted = False  # the scheduler's own work is no step
-        self.done = self.expired = self.was_refused = False
-        self.waits: Lock | None = None
-        self.wakes_at: float | None = None
+
+        self.progress = 0
+        self.preempt_at = FAIR_WAY
+        self.ticks = 0  # instructions traced; nothing else reveals an endless loop on a single line
+
         self.blocked = False
+        self.waits_for: Lock | None = None  # None while it only sleeps
+        self.wakes_at: float | None = None
+        self.timed_out = False
+        self.was_refused = False  # whether it has asked for a lock without waiting, and not got it
 
     def wait(self, lock: Lock | None, seconds: float) -> bool:
         """Let other threads run until the lock is released or `seconds` pass. Return False on a timeout."""
@@ -128,13 +138,16 @@ class Run:
         self.threads = [Thread(self, name, body) for name, body in bodies.items()]
         for thread in self.threads:
             thread.plan = sorted((step for name, step in switches if name == thread.name), reverse=True)
-            thread.until = max((FIRST_STEPS, *(step + 1 for step in thread.plan)))
-        self.interrupts: list[Step] = []
-        self.barren = self.waited = False
+            thread.traced_steps = max((FIRST_STEPS, *(step + 1 for step in thread.plan)))
+        self.interrupts: list[Step] = []  # the planned switches that really happened
+        self.barren = False  # whether every other thread blocked straight away after the last of them
+        self.waited = False
         self.failed: Exception | None = None
         self.paths = points.paths
-        self._points, self._trails, self._watch = points, trails, watch
-        self._over = allocate_lock()
+        self._points = points
+        self._trails = trails
+        self._watch = watch
+        self._over = allocate_lock()  # the last thread to finish releases it
         self._over.acquire()
         self._active = self.threads[0]
 
@@ -147,7 +160,7 @@ class Run:
         """
         TRACING.begin(self)
         for thread in self.threads:
-            start_new_thread(self._live, (thread,))
+            start_new_thread(self._run_thread, (thread,))
         self.threads[0].wakeup.release()
         self._await_end()
         TRACING.end()
@@ -168,21 +181,30 @@ class Run:
             raise self.failed
 
     def _await_end(self) -> None:
-        seen, looks, looked_at = -1, 0, perf_counter()
-        while not self._over.acquire(timeout=STUCK_SECONDS / LOOKS):
-            moved, before = sum(thread.way for thread in self.threads), looked_at
-            looked_at = perf_counter()
+        """Sleep until the run is over, or until no thread has made progress for `STUCK_SECONDS`."""
+        interval = STUCK_SECONDS / LOOKS
+        last_progress = -1
+        last_look = perf_counter()
+        idle_looks = 0
+        while not self._over.acquire(timeout=interval):
+            progress = sum(thread.progress for thread in self.threads)
+            now = perf_counter()
             # A late wake-up means that the machine is busy, so the running thread may be starved, not stuck.
-            is_late = looked_at - before > 2 * STUCK_SECONDS / LOOKS
-            looks = 0 if moved != seen else looks if is_late else looks + 1
-            seen = moved
-            if looks >= LOOKS:
-                name, line = self._active.name, self._active.line
-                waits = f"thread {name} waits, near line {line}, in something that no checker sees"
-                self.failed = self.failed or Undecided(waits)
+            is_late = now - last_look > 2 * interval
+            if progress != last_progress:
+                idle_looks = 0
+            elif not is_late:
+                idle_looks += 1
+            last_progress = progress
+            last_look = now
+
+            if idle_looks >= LOOKS:
+                stuck = self._active
+                why = f"thread {stuck.name} waits, near line {stuck.line}, in something that no checker sees"
+                self.failed = self.failed or Undecided(why)
                 return
 
-    def _live(self, thread: Thread) -> None:
+    def _run_thread(self, thread: Thread) -> None:
         """Wait for the thread's first turn, run its function with tracing, then pass the turn on."""
         thread.wakeup.acquire()
         CONTROL.threads[get_ident()] = thread
@@ -216,7 +238,7 @@ class Run:
             raise self._endless(line or thread.line)
         if counts:
             self._step(thread, line or thread.line)
-        # Python's own lines are not shown, and the first place belongs to the head.
+        # The standard library's code has line 0, and a function's first instruction belongs to its `def`.
         if self._watch is not None and line and place and self.failed is None:
             self._watch("line", self._active.name, line)
         return self._active.is_traced
@@ -228,18 +250,18 @@ class Run:
         """
         thread = self._active
         thread.line = line or thread.line
-        thread.way += weight
-        if thread.way >= thread.rest:
-            if thread.way >= LONGEST_WAY:
+        thread.progress += weight
+        if thread.progress >= thread.preempt_at:
+            if thread.progress >= LONGEST_WAY:
                 raise self._endless(line)
-            thread.rest += FAIR_WAY
+            thread.preempt_at += FAIR_WAY
             self.interrupt(thread)
         if self.failed is not None:
             raise Abort
 
     def _endless(self, line: int) -> Abort:
         why = f"thread {self._active.name} goes on and on near line {line}: does a loop never end?"
-        return self._ended(Undecided(why, loop=True))
+        return self._stop(Undecided(why, loop=True))
 
     def _step(self, thread: Thread, line: int) -> None:
         """Record that a thread has reached a switch point, and switch threads if the schedule says so."""
@@ -249,70 +271,77 @@ class Run:
         if thread.plan and len(thread.steps) == thread.plan[-1]:
             thread.plan.pop()
             self._switch(thread)
-        thread.is_traced = self._trails or len(thread.steps) < thread.until
+        thread.is_traced = self._trails or len(thread.steps) < thread.traced_steps
 
     def _switch(self, thread: Thread) -> None:
         """Make a planned thread switch, and record whether the other threads all blocked straight away."""
-        if self._next(thread) is thread:
+        if self._next_runnable(thread) is thread:
             return
         self.interrupts.append((thread.name, len(thread.steps)))
-        others = [(one, max(1, len(one.steps))) for one in self.threads if one is not thread and not one.done]
+        others = [other for other in self.threads if other is not thread and not other.done]
+        # At least 1: a thread that hasn't started yet takes a first step before it can block.
+        steps_before = {other: max(1, len(other.steps)) for other in others}
         self.interrupt(thread)
-        self.barren = all(one.blocked and len(one.steps) <= before for one, before in others)
+        self.barren = all(other.blocked and len(other.steps) <= steps_before[other] for other in others)
 
     def interrupt(self, thread: Thread) -> None:
         """Switch to the next runnable thread. If there is none, the current thread continues."""
-        other = self._next(thread)
+        other = self._next_runnable(thread)
         if other is not None and other is not thread:
-            inside = len(thread.steps) > 1 and thread.steps[-2] == thread.line
-            self.tell("interrupted", thread, (thread.line, inside))
-            self._hand(thread, other)
+            is_within_line = len(thread.steps) > 1 and thread.steps[-2] == thread.line
+            self.tell("interrupted", thread, (thread.line, is_within_line))
+            self._pass_turn(thread, other)
 
     def wait(self, thread: Thread, lock: Lock | None, seconds: float) -> bool:
         """Block a thread and run others until the lock is released or `seconds` pass; False on a timeout."""
         if self.failed is not None:
             raise Abort
-        thread.blocked, thread.waits, thread.expired, thread.line = True, lock, False, thread.here()
+        thread.blocked = True
+        thread.waits_for = lock
+        thread.timed_out = False
+        thread.line = thread.here()
         self.waited = True
         thread.wakes_at = None if seconds == NO_LIMIT else CONTROL.skipped + seconds
-        self.tell("waits", thread, self._words_of(thread))
-        other = self._next(thread) or self._wake()
+        self.tell("waits", thread, self._describe_wait(thread))
+        other = self._next_runnable(thread) or self._wake_earliest()
         if other is None:
-            raise self._ended(self._dead_end())
+            raise self._stop(self._dead_end())
         if other is not thread:
-            self._hand(thread, other)
-        return not thread.expired
+            self._pass_turn(thread, other)
+        return not thread.timed_out
 
     def freed(self, lock: Lock) -> None:
         """Unblock the threads that wait for this lock, so that they can try to acquire it again."""
         for thread in self.threads:
-            if thread.blocked and thread.waits is lock:
+            if thread.blocked and thread.waits_for is lock:
                 thread.blocked = False
 
-    def _next(self, thread: Thread) -> Thread | None:
+    def _next_runnable(self, thread: Thread) -> Thread | None:
         """Return the next runnable thread in round-robin order, with `thread` itself last; None if none is."""
         place = self.threads.index(thread)
         around = self.threads[place + 1 :] + self.threads[: place + 1]
-        return next((one for one in around if not one.done and not one.blocked), None)
+        return next((other for other in around if not other.done and not other.blocked), None)
 
-    def _wake(self) -> Thread | None:
+    def _wake_earliest(self) -> Thread | None:
         """Advance the clock to the earliest timeout, and return the thread that wakes; None if none has one."""
-        timed = [one for one in self.threads if one.blocked and one.wakes_at is not None]
+        timed = [thread for thread in self.threads if thread.blocked and thread.wakes_at is not None]
         if not timed:
             return None
-        first = min(timed, key=lambda one: one.wakes_at or 0.0)
+        first = min(timed, key=lambda thread: thread.wakes_at or 0.0)
         CONTROL.skipped = max(CONTROL.skipped, first.wakes_at or 0.0)
-        first.blocked, first.expired = False, True
+        first.blocked = False
+        first.timed_out = True
         return first
 
-    def _hand(self, thread: Thread, other: Thread) -> None:
+    def _pass_turn(self, thread: Thread, other: Thread) -> None:
+        """Give `other` the turn, and sleep until `thread` gets it back."""
         self._active = other
         other.wakeup.release()
         thread.wakeup.acquire()
         if self.failed is not None:
             raise Abort
 
-    def _ended(self, why: Exception) -> Abort:
+    def _stop(self, why: Exception) -> Abort:
         """Record why the run stops early, keeping any earlier reason, and return an `Abort` to raise."""
         if self.failed is None:
             self.failed = why
@@ -320,12 +349,14 @@ class Run:
 
     def _finish(self, thread: Thread) -> None:
         """Mark a thread as done and wake the next, or end the run. After a failure, threads wake to unwind."""
-        thread.done, thread.blocked = True, False
-        other = self._next(thread) or self._wake()
-        if other is None and (left := [one for one in self.threads if not one.done]):
+        thread.done = True
+        thread.blocked = False
+        other = self._next_runnable(thread) or self._wake_earliest()
+        unfinished = [candidate for candidate in self.threads if not candidate.done]
+        if other is None and unfinished:
             if self.failed is None:
                 self.failed = self._dead_end()
-            other = left[0]
+            other = unfinished[0]
         if other is None:
             self._over.release()
         else:
@@ -337,11 +368,11 @@ class Run:
     def _dead_end(self) -> Exception:
         if CONTROL.started:
             return Undecided(OWN_THREADS)
-        return Deadlock([self._words_of(one) for one in self.threads if one.blocked])
+        return Deadlock([self._describe_wait(thread) for thread in self.threads if thread.blocked])
 
     @staticmethod
-    def _words_of(thread: Thread) -> dict[str, Any]:
-        lock = thread.waits
+    def _describe_wait(thread: Thread) -> dict[str, Any]:
+        lock = thread.waits_for
         wait = {"thread": thread.name, "line": thread.line, "holder": "", "since": 0, "for": "time"}
         if lock is not None:
             wait |= {"holder": lock.holder, "since": lock.since, "for": "a notify" if lock.wakes else "a lock"}

@@ -9,11 +9,11 @@ import re
 from collections.abc import Container, Generator, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
-from typing import Protocol, TypeVar
+from typing import NamedTuple, Protocol, TypeVar
 
 from exercises.grader.races.scheduler import Step
 
-LOCATION = re.compile(r"([A-Z])(\d+)(?:x(\d+))?(?:\.(\d+))?")
+LOCATION = re.compile(r"(?P<thread>[A-Z])(?P<line>\d+)(?:x(?P<visit>\d+))?(?:\.(?P<part>\d+))?")
 ID = re.compile(r"([A-Z]+)((?:-[A-Z]\d+(?:x\d+)?(?:\.\d+)?)*)")
 MOST_DRAWN_SWITCHES = 4
 T = TypeVar("T")
@@ -53,17 +53,23 @@ class Location:
     def of(cls, step: Step, lines: Sequence[int]) -> "Location":
         """Return the location of a step, given the line number of each of its thread's steps."""
         thread, number = step
-        line, visit, begin = lines[number - 1], 0, 0
-        for place in range(number):
-            if lines[place] == line and (place == 0 or lines[place - 1] != line):
-                visit, begin = visit + 1, place
-        return cls(thread, line, visit, number - 1 - begin)
+        index = number - 1
+        line = lines[index]
+        arrivals = [place for place in range(number) if lines[place] == line and _starts_line(lines, place)]
+        return cls(thread, line, visit=len(arrivals), part=index - arrivals[-1])
 
     def step(self, lines: Sequence[int]) -> Step | None:
         """Return the step at this location, given the lines of the thread's steps; None if there is none."""
-        numbers = (number for number in range(1, len(lines) + 1) if lines[number - 1] == self.line)
-        found = (n for n in numbers if Location.of((self.thread, n), lines) == self)
-        return next(((self.thread, n) for n in found), None)
+        for number, line in enumerate(lines, 1):
+            step = (self.thread, number)
+            if line == self.line and Location.of(step, lines) == self:
+                return step
+        return None
+
+
+def _starts_line(lines: Sequence[int], place: int) -> bool:
+    """Return whether the step at this index is the first of a visit to its line."""
+    return place == 0 or lines[place - 1] != lines[place]
 
 
 def read_id(text: str) -> tuple[str, list[Location]] | None:
@@ -76,9 +82,12 @@ def read_id(text: str) -> tuple[str, list[Location]] | None:
     match = ID.fullmatch(text)
     if match is None:
         return None
-    found = [LOCATION.fullmatch(part) for part in match[2].split("-")[1:]]
-    places = [Location(one[1], int(one[2]), int(one[3] or 1), int(one[4] or 0)) for one in found if one]
-    return match[1], places
+    order, switches = match.groups()
+    locations = [
+        Location(found["thread"], int(found["line"]), int(found["visit"] or 1), int(found["part"] or 0))
+        for found in LOCATION.finditer(switches)
+    ]
+    return order, locations
 
 
 @dataclass(frozen=True, slots=True)
@@ -128,7 +137,14 @@ class Made(Protocol):
 
 
 Plan = Generator[Schedule, Made, None]
-Section = tuple[str, str, int]  # thread order, thread name, number of the critical section
+
+
+class Section(NamedTuple):
+    """A thread's critical section, in the run with this order of threads. `number` is 0 outside any."""
+
+    order: str
+    thread: str
+    number: int
 
 
 def plan(names: str, bounds: Bounds, tried: Tried) -> Plan:
@@ -137,20 +153,45 @@ def plan(names: str, bounds: Bounds, tried: Tried) -> Plan:
     Switches at the start of a line come first, so the first race found is also the easiest to read. Only a run
     can show whether a thread still reaches a planned step after another thread has run.
     """
-    base: dict[str, Made] = {}
+    base: dict[str, Made] = {}  # the runs without a switch, by their order of threads
     for order in _orders(names):
         base[order] = yield Schedule(order)
         tried.none += 1
-    barren: set[Section] = set()
+
+    single, barren = yield from _with_one(base, bounds, tried)
+
+    pairs = list(_pairs(base, barren))
+    tried.two_in_all = len(pairs)
+    yield from _with_two(_spread(pairs, bounds.two), single, tried)
+
+    for schedule in _drawn(names, base[names], bounds):
+        if len(names) == len("AB") and _nobody_comes_in(schedule, base[schedule.order], barren):
+            continue
+        yield schedule
+        tried.drawn += 1
+
+
+def _with_one(
+    base: Mapping[str, Made], bounds: Bounds, tried: Tried
+) -> Generator[Schedule, Made, tuple[dict[Schedule, Made], set[Section]]]:
+    """Yield the one-switch schedules. Return their runs, and the critical sections that proved barren.
+
+    A section is barren if a switch in it only makes all other threads block. Its other steps are skipped.
+    """
     single: dict[Schedule, Made] = {}
+    barren: set[Section] = set()
     for inside in (False, True):
         for order, made in base.items():
+            # The last thread has nobody left to switch to.
             steps = list(_steps(order[:-1], made, inside=inside))
             if bounds.nested:
-                between = {name: before_another(made.sections[name]) for name in order}
-                steps = [(name, n) for name, n in steps if made.sections[name][n - 1] in between[name]]
+                outer = {name: before_another(made.sections[name]) for name in order}
+                steps = [
+                    (name, number) for name, number in steps if made.sections[name][number - 1] in outer[name]
+                ]
             chosen = _spread(steps, bounds.one)
             tried.left += len(steps) - len(chosen)
+
             for step in chosen:
                 section = _section(order, step, made)
                 if section in barren:
@@ -158,17 +199,10 @@ def plan(names: str, bounds: Bounds, tried: Tried) -> Plan:
                     continue
                 schedule = Schedule(order, (step,))
                 single[schedule] = yield schedule
-                if single[schedule].barren and section[2]:
+                if single[schedule].barren and section.number != 0:
                     barren.add(section)
                 tried.one += 1
-    pairs = list(_pairs(base, barren))
-    tried.two_in_all = len(pairs)
-    yield from _with_two(_spread(pairs, bounds.two), single, tried)
-    for schedule in _drawn(names, base[names], bounds):
-        if len(names) == len("AB") and _nobody_comes_in(schedule, base[schedule.order], barren):
-            continue
-        yield schedule
-        tried.drawn += 1
+    return single, barren
 
 
 def _with_two(pairs: Iterable[Schedule], single: Mapping[Schedule, Made], tried: Tried) -> Plan:
@@ -177,16 +211,21 @@ def _with_two(pairs: Iterable[Schedule], single: Mapping[Schedule, Made], tried:
     The run with only the first switch shows what the second thread does. The second switch has no effect if the
     thread never reaches it, or reaches it in a critical section that blocks all other threads.
     """
-    barren: set[tuple[Schedule, str, int]] = set()
+    barren: set[tuple[Schedule, str, int]] = set()  # the first switch, the second thread, and its section
     for schedule in pairs:
-        first, (name, number) = schedule.without(1), schedule.switches[1]
-        sections = single[first].sections[name] if first in single else None
-        section = (first, name, sections[number - 1]) if sections and number <= len(sections) else None
-        if section in barren or (sections is not None and number > len(sections)):
-            tried.two_in_all -= 1
-            continue
-        if (yield schedule).barren and section and section[2]:
-            barren.add(section)
+        first = schedule.without(1)
+        name, number = schedule.switches[1]
+        section = 0  # also if the first switch wasn't tried alone, so that nothing is known
+        if first in single:
+            sections = single[first].sections[name]
+            is_reached = number <= len(sections)
+            if not is_reached or (first, name, sections[number - 1]) in barren:
+                tried.two_in_all -= 1
+                continue
+            section = sections[number - 1]
+        made = yield schedule
+        if made.barren and section != 0:
+            barren.add((first, name, section))
         tried.two += 1
 
 
@@ -196,13 +235,14 @@ def _nobody_comes_in(schedule: Schedule, made: Made, barren: Container[Section])
     The first thread then finishes as if it ran alone, so the schedule equals one without switches.
     """
     first = schedule.order[0]
-    mine = [step for step in schedule.switches if step[0] == first and step[1] <= len(made.sections[first])]
-    return not made.waited and all(_section(schedule.order, step, made) in barren for step in mine)
+    last_step = len(made.sections[first])
+    steps = [(name, number) for name, number in schedule.switches if name == first and number <= last_step]
+    return not made.waited and all(_section(schedule.order, step, made) in barren for step in steps)
 
 
 def _section(order: str, step: Step, made: Made) -> Section:
     name, number = step
-    return order, name, made.sections[name][number - 1]
+    return Section(order, name, made.sections[name][number - 1])
 
 
 def before_another(sections: Sequence[int]) -> set[int]:
@@ -211,7 +251,7 @@ def before_another(sections: Sequence[int]) -> set[int]:
     >>> before_another([0, 1, 1, 2, 2, 3, 0, 5, 0])
     {1, 2}
     """
-    return {one for one, then in pairwise(sections) if one and then and one != then}
+    return {section for section, following in pairwise(sections) if section and following not in {0, section}}
 
 
 def _orders(names: str) -> list[str]:
@@ -227,8 +267,9 @@ def _steps(threads: Iterable[str], made: Made, *, inside: bool) -> Iterator[Step
     """Yield the threads' steps that are in the middle of a line if `inside`, else those that start a line."""
     for name in threads:
         lines = made.trails[name]
-        for place, line in enumerate(lines):
-            if inside == (place > 0 and lines[place - 1] == line):
+        for place in range(len(lines)):
+            is_inside = not _starts_line(lines, place)
+            if is_inside == inside:
                 yield name, place + 1
 
 
@@ -236,12 +277,12 @@ def _pairs(base: Mapping[str, Made], barren: Container[Section]) -> Iterator[Sch
     """Yield schedules that interrupt the first thread and then another thread, each at the start of a line."""
     first = {order[0]: made for order, made in base.items()}  # each thread as it runs when it begins
     for order, made in base.items():
-        for one in _steps(order[:1], made, inside=False):
-            if _section(order, one, made) in barren:
+        for first_switch in _steps(order[:1], made, inside=False):
+            if _section(order, first_switch, made) in barren:
                 continue
             for name in order[1:]:
-                for other in _steps(name, first[name], inside=False):
-                    yield Schedule(order, (one, other))
+                for second_switch in _steps(name, first[name], inside=False):
+                    yield Schedule(order, (first_switch, second_switch))
 
 
 def _spread(found: Sequence[T], most: int) -> list[T]:
@@ -256,9 +297,14 @@ def _spread(found: Sequence[T], most: int) -> list[T]:
 
 
 def _drawn(names: str, made: Made, bounds: Bounds) -> Iterator[Schedule]:
+    """Yield schedules with a random order of threads and two or more random switches."""
     chance = random.Random(bounds.seed)  # noqa: S311  a search, no secret
-    places = [(name, step) for name in names for step in range(1, len(made.trails[name]) + 1)]
-    for _ in range(bounds.drawn if places else 0):
+    places: list[Step] = []
+    for name in names:
+        places += [(name, number) for number in range(1, len(made.trails[name]) + 1)]
+    if not places:
+        return
+    for _ in range(bounds.drawn):
         order = "".join(chance.sample(names, len(names)))
         count = min(chance.randint(2, MOST_DRAWN_SWITCHES), len(places))
         yield Schedule(order, tuple(sorted(chance.sample(places, count))))

@@ -8,7 +8,7 @@ from exercises.grader.races.play import Outcome, Play
 from exercises.grader.races.schedules import Bounds, Location, Schedule, Tried, before_another, plan
 
 MOST_NEW = 20
-MOST_UNDECIDED = 3  # of runs that go on and on; of others one is enough
+MOST_UNDECIDED = 3  # runs that hit the step limit; any other undecided run ends the search at once
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,21 +43,26 @@ class Exploration:
 
     def more(self, seconds: float) -> Progress:
         """Try more schedules, until `seconds` pass, `MOST_NEW` new outcomes are found or none is left."""
-        until, found = perf_counter() + seconds, list[Outcome]()
+        until = perf_counter() + seconds
+        found: list[Outcome] = []
         while self._next is not None and len(found) < MOST_NEW and perf_counter() < until:
-            outcome = self._play.tell(self._next, trails=len(self._next.switches) < 2)  # noqa: PLR2004  what more of them can change shows there
-            self._nested = self._nested or any(map(before_another, outcome.sections.values()))
-            outcomes = [outcome]
+            # The plan needs every step of the runs with at most one switch, to choose further switches.
+            outcome = self._play.tell(self._next, trails=len(self._next.switches) <= 1)
+            if any(before_another(sections) for sections in outcome.sections.values()):
+                self._nested = True
+            self._keep_if_new(outcome, found)
             if outcome.timed and outcome.end is None and len(outcome.schedule.switches) <= 1:
-                outcomes.append(self._play.tell(outcome.schedule, impatient=True))
-            for one in outcomes:
-                one.number = self._tried.all + 1
-                key = repr((one.calls, one.end))
-                if key not in self._seen:
-                    self._seen.add(key)
-                    found.append(one)
+                self._keep_if_new(self._play.tell(outcome.schedule, impatient=True), found)
             self._next = None if self._hopeless(outcome) else self._after(outcome)
         return Progress(found, asdict(self._tried), self._next is None, self._nested)
+
+    def _keep_if_new(self, outcome: Outcome, found: list[Outcome]) -> None:
+        """Number an outcome, and add it to `found` unless an earlier run had the same results and end."""
+        outcome.number = self._tried.all + 1
+        key = repr((outcome.calls, outcome.end))
+        if key not in self._seen:
+            self._seen.add(key)
+            found.append(outcome)
 
     def _after(self, outcome: Outcome) -> Schedule | None:
         try:
@@ -92,5 +97,6 @@ def found_again(play: Play, order: str, locations: Sequence[Location]) -> Schedu
 
 def id_of(outcome: Outcome) -> str:
     """Name the schedule that an outcome came from, by the lines at which threads were interrupted."""
-    locations = [Location.of(step, outcome.trails[step[0]]) for step in outcome.schedule.switches]
+    switches = outcome.schedule.switches
+    locations = [Location.of((thread, number), outcome.trails[thread]) for thread, number in switches]
     return "-".join([outcome.schedule.order, *map(str, locations)])

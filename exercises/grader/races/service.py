@@ -57,7 +57,9 @@ class Floor:
         error: Converts a call's exception to plain values.
     """
 
-    known: tuple[CodeType, Points] | None = None
+    # The code that was analysed last. One answer is loaded for check after check, so it's analysed once.
+    _code: CodeType | None = None
+    _points: Points
 
     def __init__(
         self,
@@ -66,12 +68,15 @@ class Floor:
         value: Callable[[Any], Reply],
         error: Callable[[BaseException], Reply],
     ) -> None:
-        if Floor.known is None or Floor.known[0] is not code:
-            Floor.known = code, Points([code])  # a text is loaded for check after check
-        self._points = Floor.known[1]
-        self._names, self._value, self._error = names, value, error
+        if Floor._code is not code:
+            Floor._points = Points([code])
+            Floor._code = code
+        self._points = Floor._points
+        self._names = names
+        self._value = value
+        self._error = error
         loaded = names(False)  # noqa: FBT003  not a fresh one
-        self._fresh = self._points.rebinds(loaded) or _keeps_state(loaded)
+        self._needs_fresh_module = self._points.rebinds(loaded) or _keeps_state(loaded)
         self._play: Play | None = None
         self._search: Exploration | None = None
 
@@ -79,11 +84,11 @@ class Floor:
         """Set up a race test for the commands that follow, and start its search if `bounds` are given."""
 
         def make() -> Any:
-            names = self._names(self._fresh)
-            return names[kind](*(_made(arg, names) for arg in args))
+            names = self._names(self._needs_fresh_module)
+            return names[kind](*(_argument(arg, names) for arg in args))
 
         blind = blind_spots()
-        self._play = Play(make, story, self._points, self._value, _lasts, self._error)
+        self._play = Play(make, story, self._points, self._value, _is_immutable, self._error)
         self._search = Exploration(self._play, Bounds(**bounds)) if bounds else None
         return {"kind": "begun", "blind": blind}
 
@@ -91,10 +96,14 @@ class Floor:
         """Search more schedules for up to `seconds`, and return a reply with the new outcomes."""
         if self._search is None:
             raise ValueError("nothing to explore")
-        made = self._search.more(seconds)
-        plain = [_plain(outcome) for outcome in made.outcomes]
-        found = {"outcomes": plain, "tried": made.tried, "finished": made.done, "nested": made.nested}
-        return {"kind": "explored", **found}
+        progress = self._search.more(seconds)
+        return {
+            "kind": "explored",
+            "outcomes": [_as_reply(outcome) for outcome in progress.outcomes],
+            "tried": progress.tried,
+            "finished": progress.done,
+            "nested": progress.nested,
+        }
 
     def retell(self, order: str, switches: list[tuple[str, int]]) -> Reply:
         """Run one schedule with line-by-line recording, and return a reply with its outcome and events."""
@@ -102,23 +111,31 @@ class Floor:
             raise ValueError("no race test")
         steps = tuple((name, step) for name, step in switches)
         outcome = self._play.tell(Schedule(order, steps), watch=True)
-        return {"kind": "retold", "outcome": _plain(outcome), "events": outcome.events, "id": id_of(outcome)}
+        return {"kind": "retold", "outcome": _as_reply(outcome), "events": outcome.events, "id": id_of(outcome)}
 
     def find(self, name: str) -> Reply:
         """Replay the schedule with this id, or reply "lost" if the id doesn't fit the answer's code."""
-        read = read_id(name)
-        if self._play is None or read is None or sorted(read[0]) != sorted(self._play.names):
-            return {"kind": "lost", "place": name}
-        unknown = [place for place in read[1] if place.thread not in self._play.names]
-        if unknown or len(read[1]) > MOST_PLACES:
-            return {"kind": "lost", "place": str(unknown[0]) if unknown else name}
-        found = found_again(self._play, *read)
+        lost = {"kind": "lost", "place": name}
+        parsed = read_id(name)
+        if self._play is None or parsed is None:
+            return lost
+        order, locations = parsed
+        if sorted(order) != sorted(self._play.names):
+            return lost
+        for location in locations:
+            if location.thread not in self._play.names:
+                return {"kind": "lost", "place": str(location)}
+        if len(locations) > MOST_PLACES:
+            return lost
+
+        found = found_again(self._play, order, locations)
         if isinstance(found, Location):
             return {"kind": "lost", "place": str(found)}
         return self.retell(found.order, list(found.switches))
 
 
-def _made(arg: Any, answer: Mapping[str, Any]) -> Any:
+def _argument(arg: Any, answer: Mapping[str, Any]) -> Any:
+    """Return a constructor argument: a plain value as it is, or the new object that a `Library` describes."""
     if not isinstance(arg, dict):
         return arg
     module, _, name = arg["name"].rpartition(".")
@@ -127,7 +144,7 @@ def _made(arg: Any, answer: Mapping[str, Any]) -> Any:
     return getattr(import_module(module) if module else jobqueue, name)(*arg["args"])
 
 
-def _plain(outcome: Outcome) -> Reply:
+def _as_reply(outcome: Outcome) -> Reply:
     schedule = outcome.schedule
     return {
         "order": schedule.order,
@@ -139,13 +156,15 @@ def _plain(outcome: Outcome) -> Reply:
     }
 
 
-def _lasts(value: Any) -> bool:
+def _is_immutable(value: Any) -> bool:
     """Whether a value can never change: plain, or a frozen record of plain parts."""
     kind = type(value)
     if kind in PLAIN:
         return True
-    params, fields = getattr(kind, "__dataclass_params__", None), getattr(kind, "__dataclass_fields__", ())
-    return bool(params and params.frozen) and all(type(getattr(value, name)) in PLAIN for name in fields)
+    params = getattr(kind, "__dataclass_params__", None)
+    if params is None or not params.frozen:
+        return False
+    return all(type(getattr(value, name)) in PLAIN for name in kind.__dataclass_fields__)
 
 
 def _keeps_state(names: Mapping[str, Any]) -> bool:

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
     from types import CodeType, FrameType
 
-LINE_WEIGHT = 10
+LINE_WEIGHT = 10  # the progress that a line counts for; an instruction counts for 1
 TOOL = 4  # one of the numbers that sys.monitoring leaves to anybody
 NAME = "jobkit"
 
@@ -34,7 +34,10 @@ class Traced(Protocol):
         """
 
     def arrives(self, counts: int, line: int, place: int) -> bool:
-        """Report that the thread is about to run an instruction. Return whether to report further ones."""
+        """Report that the thread is about to run an instruction. Return whether to report further ones.
+
+        `counts` is 1 if the instruction is a switch point, and `place` is its index in its code.
+        """
 
     def goes_on(self, weight: int, line: int) -> None:
         """Report that the thread has made `weight` units of progress. The total reveals endless loops."""
@@ -69,15 +72,16 @@ class BySettrace:
         return self._tracer(*known)
 
     def _tracer(self, counts: bytes, lines: list[int]) -> Callable[..., Any]:
-        arrives, goes_on = self._run.arrives, self._run.goes_on
-        own = any(lines)  # else it is Python's, and a part of the line that called it
+        arrives = self._run.arrives
+        goes_on = self._run.goes_on
+        is_answers_code = any(lines)  # the standard library's code counts as part of the line that called it
 
         def trace(frame: FrameType, event: str, _: Any) -> Callable[..., Any]:
             if event == "opcode":
-                place = frame.f_lasti >> 1
+                place = frame.f_lasti // 2  # an instruction has two bytes
                 frame.f_trace_opcodes = arrives(counts[place], lines[place], place)
             elif event == "line":
-                goes_on(LINE_WEIGHT, frame.f_lineno if own else 0)
+                goes_on(LINE_WEIGHT, frame.f_lineno if is_answers_code else 0)
             return trace
 
         return trace
@@ -120,7 +124,7 @@ class ByMonitoring:
         run = self._run
         if run is None or (known := run.knows(code)) is None:
             return
-        place = offset >> 1
+        place = offset // 2  # an instruction has two bytes
         counts, lines = known
         run.goes_on(1, lines[place])
         if run.is_traced:

@@ -10,7 +10,8 @@ from exercises.grader.races.race_test import RaceTest, Seen
 
 WIDTH = 94
 WITH = ("with ", "with(")
-HEAD, TAIL = 2, 3  # source lines shown at the start and the end of a long run without a switch
+HEAD = 2  # source lines shown at the start of a long run without a switch
+TAIL = 3  # and at its end
 Event = Sequence[Any]
 Made = tuple[str, int]  # a call: its thread's name, and its index among that thread's calls
 
@@ -35,18 +36,20 @@ class _TwoColumns:
     """Builds a trace with a column for each thread, buffering a thread's rows until another thread runs."""
 
     def __init__(self, story: RaceTest, seen: Seen, source: Sequence[str]) -> None:
-        self._story, self._seen, self._source = story, seen, source
+        self._story = story
+        self._seen = seen
+        self._source = source
         self._names = sorted(story.threads)
         self._width = WIDTH // max(len(self._names), 1)
-        self._who = ""
-        self._stretch: list[Row] = []
-        self._shown: dict[str, int] = {}  # the line that each thread came to last
+        self._who = ""  # the thread that is running
+        self._stretch: list[Row] = []  # its rows that aren't yielded yet
+        self._last_line: dict[str, int] = {}  # the line that each thread came to last
         self._within: dict[str, list[int]] = {name: [] for name in self._names}  # the `with`s it is in
         self._leaves: set[str] = set()  # who has come to its `with` a second time: there the lock is given back
 
     def rows(self, events: Sequence[Event]) -> Iterator[Row]:
         """Yield all rows of the trace: the setup calls, the threads' columns, then the final calls."""
-        yield from self._single(BEFORE)
+        yield from self._rows_alone(BEFORE)
         yield Row("".join(f"worker {name}".ljust(self._width) for name in self._names).rstrip())
         for what, name, detail in events:
             if name not in self._names:
@@ -56,10 +59,13 @@ class _TwoColumns:
                 self._who = name
             yield from self._event(what, name, detail)
         yield from self._flush()
-        if all(got.kind != "unfinished" for name in self._names for got in self._seen.of(name)):
-            yield from self._single(AFTER)
+        if all(self._has_finished(name) for name in self._names):
+            yield from self._rows_alone(AFTER)
 
-    def _single(self, name: str) -> Iterator[Row]:
+    def _has_finished(self, name: str) -> bool:
+        return all(got.kind != "unfinished" for got in self._seen.of(name))
+
+    def _rows_alone(self, name: str) -> Iterator[Row]:
         """Yield a row with the result of each setup or final call. These calls show no source lines."""
         for number, (call, got) in enumerate(zip(self._story.all[name], self._seen.of(name), strict=False)):
             if got.kind == "passed over":
@@ -78,22 +84,27 @@ class _TwoColumns:
                 came_back = f"-> {self._story.tell(self._seen.of(name)[detail])}"
                 self._stretch.append(Row(came_back, (name, detail)))
             case "line":
-                if self._shown.get(name) != detail:
-                    self._arrive(name, detail)
-                if self._shown.get(name) != detail or not self._stretch:
-                    self._stretch.append(Row(f"{detail:>4}  {self._words(name, detail)}", step=True))
-                self._shown[name] = detail
+                self._add_line(name, detail)
             case "interrupted":
                 number, inside = detail
-                if not inside and self._shown.get(name) == number and self._stretch:
-                    self._stretch.pop()  # what was done of the line so far is only its own
+                if not inside and self._last_line.get(name) == number and self._stretch:
+                    self._stretch.pop()  # the line has touched nothing shared yet, so it's shown later
                 yield from self._flush()
-                yield _rule(f"{name} is interrupted {'within' if inside else 'before'} line {number}")
+                yield _divider(f"{name} is interrupted {'within' if inside else 'before'} line {number}")
             case "waits":
                 yield from self._flush()
-                yield _rule(f"{name} waits {reason(detail)}")
+                yield _divider(f"{name} waits {reason(detail)}")
 
-    def _arrive(self, name: str, number: int) -> None:
+    def _add_line(self, name: str, number: int) -> None:
+        """Add a row for a source line when a thread comes to it, or goes on with it after a switch."""
+        is_new_line = self._last_line.get(name) != number
+        if is_new_line:
+            self._track_with_blocks(name, number)
+        if is_new_line or not self._stretch:
+            self._stretch.append(Row(f"{number:>4}  {self._words(name, number)}", step=True))
+        self._last_line[name] = number
+
+    def _track_with_blocks(self, name: str, number: int) -> None:
         """Track whether a thread enters or leaves a `with` block: Python reports the same line for both."""
         within = self._within[name]
         self._leaves.discard(name)
@@ -111,11 +122,14 @@ class _TwoColumns:
         return self._source[number - 1].strip() if 1 <= number <= len(self._source) else ""
 
     def _flush(self) -> Iterator[Row]:
-        place = self._names.index(self._who) if self._who else 0
+        """Yield the buffered rows, indented to the running thread's column and cut to its width."""
+        column = self._names.index(self._who) if self._who else 0
+        indent = column * self._width
+        is_last_column = column == len(self._names) - 1
+        room = WIDTH - indent if is_last_column else self._width - 2
         for row in _shortened(self._stretch):
-            most = WIDTH - place * self._width if place == len(self._names) - 1 else self._width - 2
-            cut = row.text if len(row.text) <= most else f"{row.text[: most - 3]}..."
-            yield replace(row, text=" " * (place * self._width) + cut)
+            text = row.text if len(row.text) <= room else f"{row.text[: room - 3]}..."
+            yield replace(row, text=" " * indent + text)
         self._stretch = []
 
 
@@ -132,7 +146,7 @@ def _shortened(stretch: Sequence[Row]) -> Iterator[Row]:
         yield from rows[-TAIL:]
 
 
-def _rule(words: str) -> Row:
+def _divider(words: str) -> Row:
     return Row(f"- - {words} - -")
 
 

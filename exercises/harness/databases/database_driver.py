@@ -59,24 +59,30 @@ class DatabaseDriver(Driver):
 
     def restart(self) -> None:
         """Simulate a clean restart: close all connections, so that the next call opens a new one."""
-        self._tell("all connections are closed and opened again", "close")
+        self._disconnect("all connections are closed and opened again", "close")
 
     def cut_power(self) -> None:
         """Simulate a power cut: close all connections, which loses whatever wasn't committed."""
-        self._tell("the power fails, and comes back", "close")
+        self._disconnect("the power fails, and comes back", "close")
 
-    def _tell(self, words: str, method: str) -> None:
+    def _disconnect(self, words: str, method: str) -> None:
+        """Call a method of the database that closes all connections, and forget the queues that used them."""
         self.call(words, method, tell=lambda _: "what was committed is there")
         self._queues.clear()
 
     def queue(self, name: str) -> Handle:
         """Return the named client's queue object, and create it with its own connection on first use."""
         if name not in self._queues:
-            opened: dict[str, Any] = {"library": True, "called": f"connection of {name}"}
             with self._still_open():
-                connection = self.case.make(f"{self._module}.open_connection", self.object, name, **opened)
-            made = (connection, self._clock) if self._clock else (connection,)
-            self._queues[name] = self.case.make(self.declared.name, *made, called=f"queue of {name}")
+                connection = self.case.make(
+                    f"{self._module}.open_connection",
+                    self.object,
+                    name,
+                    library=True,
+                    called=f"connection of {name}",
+                )
+            args = (connection, self._clock) if self._clock else (connection,)
+            self._queues[name] = self.case.make(self.declared.name, *args, called=f"queue of {name}")
         return self._queues[name]
 
     # -- one call ---------------------------------------------------------------------------------------
@@ -84,10 +90,9 @@ class DatabaseDriver(Driver):
     def submit(self, type: str = "mail", payload: str = "", *, gives: Any, by: str = "A") -> None:
         """Submit one job for each id in `gives`, and require the queue to return those ids."""
         for name in several(gives):
-            args = (type, payload) if payload else (type,)  # then the default has to do
+            args = (type, payload) if payload else (type,)  # without a payload, the answer's default is tested
             got = self._call(by, f"{by} submits {type}", "submit", *args, expected=f"the id {name}")
-            number = int("0" + "".join(filter(str.isdigit, got))) if isinstance(got, str) else None
-            if got != name and number is not None and number < int(name[1:]):
+            if isinstance(got, str) and _number_in(got) < _number_in(name):
                 self.case.broken(f"the id {name}", f"{got}, which was given before", ONE_ID)
             self.case.same("job id", name, got)
             self.jobs[name] = {"type": type, "payload": payload}
@@ -98,10 +103,12 @@ class DatabaseDriver(Driver):
         """Claim once for each id in `gives`, and require that job (None: nothing). Return the last lease."""
         for name in several(gives):
             claim = partial(self.claimed, worker_id, lease_millis, again=again)
-            got, held = handed_out(self.case, worker_id, name, claim, lease_words), HeldLease("", 0, worker_id)
+            got = handed_out(self.case, worker_id, name, claim, lease_words)
+            held = HeldLease("", 0, worker_id)
             if name is not None:
                 self.case.same("job id", name, self.case.field(got, "job_id"))
-                self.leases[worker_id] = held = self.held_lease(worker_id, got)
+                held = self.held_lease(worker_id, got)
+                self.leases[worker_id] = held
                 self.has(got, {**fields, **self.jobs.get(name, {}), "worker_id": worker_id})
         return held
 
@@ -114,9 +121,11 @@ class DatabaseDriver(Driver):
         expected: str = "a lease, or nothing",
     ) -> Any:
         """Claim a job as this worker, and return the result unchecked."""
-        args, more = (worker_id, lease_millis), " again" if again else ""
-        words = f"{worker_id} claims{more}, lease {lease_millis / 1_000:g} s"
-        return self._call(worker_id, words, "claim", *args, expected=expected, tell=lease_words)
+        verb = "claims again" if again else "claims"
+        words = f"{worker_id} {verb}, lease {lease_millis / 1_000:g} s"
+        return self._call(
+            worker_id, words, "claim", worker_id, lease_millis, expected=expected, tell=lease_words
+        )
 
     def one_each(self, mine: Any, theirs: Any, *, jobs: int) -> None:
         """Require that two concurrent claims got different jobs, and `jobs` of them in total."""
@@ -140,7 +149,9 @@ class DatabaseDriver(Driver):
 
     def reports(self, held: HeldLease, method: str = "complete") -> bool:
         """Let the holder complete or fail its job; return whether that was accepted."""
-        args = (held.job_id, held.token, *(() if method == "complete" else (TOO_LATE,)))
+        args = [held.job_id, held.token]
+        if method != "complete":
+            args.append(TOO_LATE)
         words = complete_words(held).replace("completes", f"{method}s")
         try:
             self._call(held.worker_id, words, method, *args, **ACCEPTED)
@@ -152,26 +163,28 @@ class DatabaseDriver(Driver):
 
     def held_lease(self, worker_id: str, lease: Any) -> HeldLease:
         """Convert the answer's lease record to a `HeldLease`, and require its generation to be an int."""
-        job_id, generation = self.case.field(lease, "job_id"), self.case.field(lease, "generation")
+        job_id = self.case.field(lease, "job_id")
+        generation = self.case.field(lease, "generation")
         if not isinstance(generation, int):
             self.case.broken("a generation that is an int", f"generation {generation!r}", "wrong generation")
         return HeldLease(job_id, generation, worker_id, lease)
 
     def complete(self, held: str | HeldLease, *, ahead: int = 0, gives: Any = "accepted") -> None:
         """Complete a job with a lease's generation plus `ahead`, and require `gives`: accepted or refused."""
-        held = self._shown(held, ahead)
-        args = ("complete", held.job_id, held.token)
+        held = self._lease_to_report(held, ahead)
+        args = (held.job_id, held.token)
         if gives == "accepted":
-            self._call(held.worker_id, complete_words(held), *args, **ACCEPTED)
+            self._call(held.worker_id, complete_words(held), "complete", *args, **ACCEPTED)
         else:
-            becomes = "SUCCEEDED" if "SUCCEEDED" not in gives else ""
-            self._refuses(held.worker_id, complete_words(held), args[0], args[1:], becomes)
+            # If the job has succeeded already, its status can't show that this report took effect.
+            becomes = "" if "SUCCEEDED" in gives else "SUCCEEDED"
+            self._refuses(held.worker_id, complete_words(held), "complete", args, becomes)
 
     def fail(
         self, held: str | HeldLease, error: str = "disk full", *, ahead: int = 0, gives: Any = "accepted"
     ) -> None:
         """Fail a job with a lease's generation plus `ahead`, and require `gives`: accepted or refused."""
-        held = self._shown(held, ahead)
+        held = self._lease_to_report(held, ahead)
         error = error if gives == "accepted" else TOO_LATE
         words = f"{held.worker_id} fails {held.job_id}, generation {held.token}, error {error!r}"
         args = (held.job_id, held.token, error)
@@ -180,19 +193,24 @@ class DatabaseDriver(Driver):
         else:
             self._refuses(held.worker_id, words, "fail", args, "PENDING")
 
-    def _shown(self, held: str | HeldLease, ahead: int) -> HeldLease:
+    def _lease_to_report(self, held: str | HeldLease, ahead: int) -> HeldLease:
+        """Return a lease, or the latest lease of the named worker, with `ahead` added to its generation."""
         held = self.leases[held] if isinstance(held, str) else held
         return replace(held, token=held.token + ahead) if ahead else held
 
     def _refuses(self, by: str, words: str, method: str, args: tuple[Any, ...], becomes: str) -> None:
+        """Require that a report is refused. `becomes` is the job's status if the report took effect instead."""
         queue = self.queue(by)
+        job_id = args[0]
 
         def effect() -> How:
-            seen = self._glance(args[0], by)
-            changed = seen.get("status") == becomes and (
-                becomes != "PENDING" or seen.get("last_error") == TOO_LATE
-            )
-            return How.ACCEPTED if changed else How.SILENT
+            job = self._glance(job_id, by)
+            if job.get("status") != becomes:
+                return How.SILENT
+            # An expiry makes a job PENDING too, so only the error shows that this report did it.
+            if becomes == "PENDING" and job.get("last_error") != TOO_LATE:
+                return How.SILENT
+            return How.ACCEPTED
 
         words = self.words(words)
         with self._without_lock(f"refused with {self.declared.error}"):
@@ -264,8 +282,8 @@ class DatabaseDriver(Driver):
 
     def failing_at_once(self, worker_id: str, error: str) -> Action:
         """Return an `Action` in which a worker claims a job and fails it at once."""
-        words, queue = f"{worker_id} claims, and fails the job at once", self.queue(worker_id)
-        args = (queue, worker_id, 10_000, error)
+        words = f"{worker_id} claims, and fails the job at once"
+        args = (self.queue(worker_id), worker_id, 10_000, error)
         return Action(words, self.object, "claim_and_fail", args, lease_words)
 
     def submitting(self, by: str, type: str = "mail") -> Action:
@@ -294,20 +312,22 @@ class DatabaseDriver(Driver):
         Returns:
             Whether the call reached that statement, and each action's result: a value, or WAITS.
         """
-        self.queue(by)
-        begin, self.after = len(self.case.trace), []
+        self.queue(by)  # created now, so that its constructor's statements aren't counted
+        begin = len(self.case.trace)
+        self.after = []
         self.case.glance(self.object, "arm", by, place)
         for action in actions:
             self.case.glance(self.object, "then", action.target, action.method, *action.args)
         try:
             call()
         except Broken:
-            self._list(by, begin, actions)
+            self._trace_statements(by, begin, actions)
             raise
-        reached = self._list(by, begin, actions)
-        return reached, [self._outcome(number, action) for number, action in enumerate(actions) if reached]
+        if not self._trace_statements(by, begin, actions):
+            return False, []
+        return True, [self._outcome(number, action) for number, action in enumerate(actions)]
 
-    def _list(self, by: str, begin: int, actions: Sequence[Action]) -> bool:
+    def _trace_statements(self, by: str, begin: int, actions: Sequence[Action]) -> bool:
         """Insert a call's SQL statements and the actions into the trace. Return whether those ran."""
         reached, before, after = self.case.glance(self.object, "disarm") or (False, [], [])
         self.after = after
@@ -315,7 +335,7 @@ class DatabaseDriver(Driver):
         if reached:
             for number, action in enumerate(actions):
                 result = action.tell(self.case.glance(self.object, "outcome", number))
-                lines.append(f"  {action.words}{f' -> {result}' if result else ''}")
+                lines.append(f"  {action.words} -> {result}" if result else f"  {action.words}")
             lines += [f"{by}: {text}" for text in after]
         trace = self.case.trace
         self.case.retell((*trace[:begin], *(f"             {text}" for text in lines), *trace[begin:]))
@@ -323,7 +343,9 @@ class DatabaseDriver(Driver):
 
     def _outcome(self, number: int, action: Action) -> Any:
         """Return an action's result, or fail the check if the action raised an unexpected error."""
-        line, trace = self.case.line, self.case.trace
+        # The action is in the trace already, so this call must leave no mark.
+        line = self.case.line
+        trace = self.case.trace
         got = self.call(action.words, "outcome", number)
         self.case.line = line
         self.case.retell(trace)
@@ -331,7 +353,13 @@ class DatabaseDriver(Driver):
 
     def power_comes_back(self) -> None:
         """Continue with the data that was committed when the `cutting` action ran."""
-        self._tell("the power comes back", "go_on_with_what_was_kept")
+        self._disconnect("the power comes back", "go_on_with_what_was_kept")
+
+
+def _number_in(job_id: str) -> int:
+    """Return the number that an id's digits make, such as 12 for "J12"; 0 if it has none."""
+    digits = "".join(filter(str.isdigit, job_id))
+    return int(digits or 0)
 
 
 def sqlite_queue(case: Case) -> DatabaseDriver:

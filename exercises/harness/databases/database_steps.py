@@ -11,7 +11,7 @@ from exercises.harness.driver import HeldLease
 from exercises.harness.interleaving import WAITS
 from exercises.harness.queues.queue_driver import TOKEN_AGAIN
 
-MOST_PLACES = 12  # a call with more statements is not looked at behind them
+MOST_PLACES = 12  # other clients act only before a call's first so many statements
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,11 +42,13 @@ def expires_in_its_claim(case: Case, make: Callable[[Case], Any]) -> None:
     """Require different generations if A's lease expires in the middle of its claim, and B claims the job."""
 
     def tell(place: int) -> bool:
-        queue, got = make(case), list[Any]()
+        queue = make(case)
         queue.submit(gives="J1")
-        act = (queue.passing(60_000), queue.claiming("B"))
-        reached, others = queue.meets("A", place, lambda: got.append(queue.claimed("A")), *act)
-        leases = [one for one in (*got, *others[1:]) if one is not None and one != WAITS]
+        results: list[Any] = []
+        meanwhile = (queue.passing(60_000), queue.claiming("B"))
+        reached, others = queue.meets("A", place, lambda: results.append(queue.claimed("A")), *meanwhile)
+        results += others[1:]  # B's claim; the first is only the time that passes
+        leases = [result for result in results if result is not None and result != WAITS]
         if len(leases) == 2:  # noqa: PLR2004  A's and B's
             mine, theirs = (queue.held_lease("", lease).token for lease in leases)
             if mine == theirs:

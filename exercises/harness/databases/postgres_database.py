@@ -107,15 +107,17 @@ class Database(Interleaving):
 
     def __init__(self, url: str, schema: str) -> None:
         super().__init__()
-        self._url, self._schema = url, schema
+        self._url = url
+        self._schema = schema
         for connection in _opened.values():
             if not connection.closed:
                 with suppress(psycopg.Error):
                     connection.rollback()
         self._admin = _admins.get(schema) or self._first_admin()
-        self._held_before: set[int] = set()
-        self._held: list[str] = []
-        self._has_waited = self._writes = False
+        self._held_before: set[int] = set()  # the rows that were locked before the other clients acted
+        self._held: list[str] = []  # the jobs that those clients have locked since
+        self._has_waited = False
+        self._writes = False
         self._run(EMPTY)
 
     def connection(self, name: str) -> Watched:
@@ -124,7 +126,8 @@ class Database(Interleaving):
         if found is None or found.closed or not found.autocommit:
             found = _opened[name] = self._connect(Watched)
             found.cursor_factory = WatchedCursor
-        found.database, found.name = self, name
+        found.database = self
+        found.name = name
         return found
 
     def submit(self, type: str, payload: str, due_millis: int) -> str:
@@ -174,8 +177,10 @@ class Database(Interleaving):
         """Cut a connection: what it did not commit is undone."""
         pid = _opened[name].info.backend_pid
         _opened.pop(name).close()
-        gone = "SELECT count(*) FROM pg_stat_activity WHERE pid = %s"
-        while self._run(gone, (pid,))[0][0]:  # the server notices; the call's time bounds it
+        count_sessions = "SELECT count(*) FROM pg_stat_activity WHERE pid = %s"
+        while self._run(count_sessions, (pid,)) != [
+            (0,)
+        ]:  # until the server notices; the call's time limit bounds this
             continue
 
     def writes_after(self) -> bool:
@@ -195,7 +200,9 @@ class Database(Interleaving):
         if self._acting and not self._has_waited:
             self._held = [f"J{number}" for number in sorted(self._locked() - self._held_before)]
         if self._is_next(caller):
-            self._held_before, self._held, self._has_waited = self._locked(), [], False
+            self._held_before = self._locked()
+            self._held = []
+            self._has_waited = False
             self._writes = False
         super().statement(caller, text)
         if caller == self._caller and self._number >= self._place and WRITES.search(text):
@@ -206,8 +213,10 @@ class Database(Interleaving):
         return isinstance(error, LockNotAvailable)
 
     def _locked(self) -> set[int]:
-        every = {number for (number,) in self._run("SELECT number FROM jobs")}
-        return every - {number for (number,) in self._run("SELECT number FROM jobs FOR UPDATE SKIP LOCKED")}
+        """Return the numbers of the jobs whose rows are locked."""
+        all_jobs = {number for (number,) in self._run("SELECT number FROM jobs")}
+        unlocked = {number for (number,) in self._run("SELECT number FROM jobs FOR UPDATE SKIP LOCKED")}
+        return all_jobs - unlocked
 
     def _run(self, statement: str, values: Any = None) -> list[Any]:
         cursor = self._admin.execute(statement, values)

@@ -40,7 +40,11 @@ class ServerDriver(DatabaseDriver):
         self, type: str = "mail", payload: str = "", *, due: int = 0, gives: Any, by: str = "somebody"
     ) -> None:
         """Insert a job for each id in `gives` directly into the table, ready in `due` milliseconds."""
-        when = f", ready since {seconds(-due)} s" if due < 0 else f", ready in {seconds(due)} s" if due else ""
+        when = ""
+        if due < 0:
+            when = f", ready since {seconds(-due)} s"
+        elif due > 0:
+            when = f", ready in {seconds(due)} s"
         for name in several(gives):
             self._do(f"{by} submits {type}{when}", "submit", type, payload, due)
             self.jobs[name] = {"type": type, "payload": payload}
@@ -55,7 +59,8 @@ class ServerDriver(DatabaseDriver):
         """Read a job's committed row."""
 
         def tell(row: Any) -> str:
-            return ", ".join(f"{name} {dict(zip(FIELDS, row, strict=True))[name]!r}" for name in names)
+            values = dict(zip(FIELDS, row, strict=True))
+            return ", ".join(f"{name} {values[name]!r}" for name in names)
 
         row = self._do(f"look at {job_id} in the table", "look", job_id, tell=tell)
         return dict(zip(FIELDS, row, strict=True))
@@ -122,7 +127,8 @@ class ServerDriver(DatabaseDriver):
         return self._call(by, f"{by} cancels {', '.join(job_ids)}", "cancel", job_ids, expected=wanted)
 
     def _do(self, words: str, method: str, *args: Any, tell: Callable[[Any], str] = str) -> Any:
-        line = self.case.line  # what others do is no line of the answer's
+        """Call a method of the kit's database. The report keeps pointing at the answer's last line."""
+        line = self.case.line
         got = self.call(words, method, *args, tell=tell)
         self.case.line = line
         return got

@@ -16,10 +16,14 @@ FILE = "queue.db"
 COPY = "left_by_the_power_cut.db"
 NO_PATIENCE = 0  # the holder of the lock continues only after us, so waiting is useless
 LOCKED = "locked"
-# In WAL mode, in which the file is, NORMAL leaves the last commits to chance, too.
 CARELESS = re.compile(
-    r"pragma\s+(\w+\.)?(synchronous\s*[=(]\s*\W?(off|0|normal|1)|journal_mode\s*[=(]\s*\W?(off|memory))",
-    re.IGNORECASE,
+    r"""
+    pragma \s+ (\w+\.)?                                  # perhaps with a schema, as in "main."
+    (   synchronous  \s*[=(]\s*\W? (off|0|normal|1)      # in WAL mode, NORMAL can lose the last commits too
+    |   journal_mode \s*[=(]\s*\W? (off|memory)
+    )
+    """,
+    re.IGNORECASE | re.VERBOSE,
 )
 
 _opened: list[sqlite3.Connection] = []
@@ -58,10 +62,8 @@ class Database(Interleaving):
 
     def keep_what_is_written(self) -> None:
         """Save a copy of the committed data, which is what a power cut now would leave."""
-        source, target = _connect(self._path), _connect(COPY)
-        source.backup(target)
-        source.close()
-        target.close()
+        with closing(_connect(self._path)) as source, closing(_connect(COPY)) as target:
+            source.backup(target)
 
     def go_on_with_what_was_kept(self) -> None:
         """Close all connections, and continue with the copy that `keep_what_is_written` saved."""
@@ -101,14 +103,9 @@ def _empty(path: str) -> None:
 
 
 def _drop_all(path: str) -> None:
-    opened = _connect(path)
-    try:
+    query = "SELECT type, name FROM sqlite_master WHERE name NOT LIKE 'sqlite_%' AND type IN ('table', 'view')"
+    with closing(_connect(path)) as opened:
         opened.execute("PRAGMA journal_mode = WAL")
         opened.execute("PRAGMA foreign_keys = OFF")
-        made = (
-            "SELECT type, name FROM sqlite_master WHERE name NOT LIKE 'sqlite_%' AND type IN ('table', 'view')"
-        )
-        for kind, name in opened.execute(made).fetchall():
+        for kind, name in opened.execute(query).fetchall():
             opened.execute(f'DROP {kind} "{name}"')
-    finally:
-        opened.close()

@@ -3,7 +3,7 @@
 from collections import Counter
 from dataclasses import dataclass
 from functools import partial
-from typing import Any
+from typing import Any, NamedTuple
 
 from exercises.grader.judging.records import PAID_TWICE
 from exercises.harness.jobs.world import Database, Harm, Work, World
@@ -26,21 +26,37 @@ class Order:
     cents: int
 
 
+class Charge(NamedTuple):
+    """A charge that the bank has made. `key` is its idempotency key, if it had one."""
+
+    customer: str
+    cents: int
+    key: str | None
+
+
+class Receipt(NamedTuple):
+    """A receipt that was mailed. `is_booked` says whether its payment was committed by then."""
+
+    customer: str
+    charge_id: str
+    is_booked: bool
+
+
 class Bank:
-    """A fake payment service. `charges` maps each charge's id to its customer, cents and idempotency key."""
+    """A fake payment service. `charges` has each charge by its id."""
 
     def __init__(self, first_id: int) -> None:
-        self.charges: dict[str, tuple[str, int, str | None]] = {}
+        self.charges: dict[str, Charge] = {}
         self._first_id = first_id
 
     def charge(self, customer: str, cents: int, key: object = None) -> str:
         """Charge a card and return the charge's id. A repeated key charges nothing and returns the same id."""
         text = None if key is None else str(key)
-        for charge_id, (*_, known) in self.charges.items():
-            if text is not None and text == known:
+        for charge_id, earlier in self.charges.items():
+            if text is not None and text == earlier.key:
                 return charge_id
         charge_id = f"ch_{self._first_id + len(self.charges)}"
-        self.charges[charge_id] = customer, cents, text
+        self.charges[charge_id] = Charge(customer, cents, text)
         return charge_id
 
 
@@ -53,21 +69,21 @@ class Shop(World):
         super().__init__(trial, inputs)
         self._orders = [Order(*order) for order in inputs]
         self._bank = Bank(first_id=self._orders[0].id * 3)
-        names = ", ".join(f"('{name}', 0)" for name in {order.customer for order in self._orders} | {"zoe"})
+        # zoe orders nothing: an UPDATE without a WHERE shows in her total.
+        customers = {order.customer for order in self._orders} | {"zoe"}
+        names = ", ".join(f"('{name}', 0)" for name in customers)
         self._db = Database(trial, f"{SCHEMA}; INSERT INTO customers VALUES {names}")  # noqa: S608 - our own names
-        self._receipts: list[tuple[str, str, bool]] = []
+        self._receipts: list[Receipt] = []
 
     def jobs(self, work: Work) -> list[object]:
         """Return a job for each order."""
 
         def send(customer: str, charge_id: str) -> None:
             is_booked = (charge_id,) in self._db.committed("SELECT charge_id FROM payments")
-            self._receipts.append((customer, charge_id, is_booked))
+            self._receipts.append(Receipt(customer, charge_id, is_booked))
 
-        bank, mail = (
-            self.client("bank", self.with_outages(self._bank.charge)),
-            self.client("mail", self.with_outages(send)),
-        )
+        bank = self.client("bank", self.with_outages(self._bank.charge))
+        mail = self.client("mail", self.with_outages(send))
 
         def attempt(order: Order) -> object:
             return work(order, bank, self._db.connect(), mail)
@@ -77,37 +93,51 @@ class Shop(World):
     def charged_once(self) -> None:
         """Require that each order was charged exactly once."""
         wanted = [(order.customer, order.cents) for order in self._orders]
-        made = [charge[:2] for charge in self._bank.charges.values()]
+        charges = self._bank.charges.values()
+        made = [(charge.customer, charge.cents) for charge in charges]
         if Counter(made) == Counter(wanted):
             return
         if not {*made} <= {*wanted}:
             how = "wrong charge"
         elif len(made) < len(wanted):
             how = "not charged"
+        elif all(charge.key is not None for charge in charges):
+            how = "new key"
         else:
-            how = "new key" if all(key is not None for *_, key in self._bank.charges.values()) else PAID_TWICE
+            how = PAID_TWICE
         raise Harm(how, _charges(wanted), _charges(made), r"bank\.charge")
 
     def booked_once(self) -> None:
         """Require that each order has its charge in `payments`, and is added once to its customer's total."""
         self.charged_once()
-        payments = dict(self._db.committed("SELECT order_id, charge_id FROM payments"))
-        charged = {key: self._bank.charges.get(value, ())[:2] for key, value in payments.items()}
-        wanted = {order.id: (order.customer, order.cents) for order in self._orders}
-        if charged != wanted or len({*payments.values()}) < len(payments):
-            how = "wrong payment" if payments else "not committed" if self._db.was_written else "not booked"
-            got = f"payments holds {sorted(payments.items())}" if payments else "payments is empty"
-            raise Harm(how, "a committed row in payments for each order, with its charge's id", got)
+        self._has_payments()
         for name, spent in self._db.committed("SELECT name, spent FROM customers ORDER BY name"):
             due = sum(order.cents for order in self._orders if order.customer == name)
             if spent != due:
                 how = "counted twice" if isinstance(spent, int) and spent > due else "not counted"
                 raise Harm(how, f"{name} has spent {due}", f"{name} has spent {spent}", r"(?i)\bupdate\b")
 
+    def _has_payments(self) -> None:
+        """Require a committed payment for each order, with the id of a charge that is this order's alone."""
+        expected = "a committed row in payments for each order, with its charge's id"
+        payments = dict(self._db.committed("SELECT order_id, charge_id FROM payments"))
+        if not payments:
+            how = "not committed" if self._db.was_written else "not booked"
+            raise Harm(how, expected, "payments is empty")
+
+        charges = {
+            charge_id: (charge.customer, charge.cents) for charge_id, charge in self._bank.charges.items()
+        }
+        booked = {order_id: charges.get(charge_id) for order_id, charge_id in payments.items()}
+        wanted = {order.id: (order.customer, order.cents) for order in self._orders}
+        shares_a_charge = len(set(payments.values())) < len(payments)
+        if booked != wanted or shares_a_charge:
+            raise Harm("wrong payment", expected, f"payments holds {sorted(payments.items())}")
+
     def receipt_sent(self) -> None:
         """Require a receipt for each charge, and that none was sent before its payment was committed."""
         self.booked_once()
-        wanted = {(customer, charge_id) for charge_id, (customer, *_) in self._bank.charges.items()}
+        wanted = {(charge.customer, charge_id) for charge_id, charge in self._bank.charges.items()}
         for customer, charge_id, is_booked in self._receipts:
             if (customer, charge_id) not in wanted:
                 got = f"a receipt to {customer!r} for {charge_id!r}"
@@ -116,7 +146,9 @@ class Shop(World):
                 raise Harm(
                     "receipt too early", "a receipt after the commit", "the receipt goes out before it", SEND
                 )
-        for customer, charge_id in sorted(wanted - {receipt[:2] for receipt in self._receipts}):
+        unsent = wanted - {(receipt.customer, receipt.charge_id) for receipt in self._receipts}
+        if unsent:
+            customer, charge_id = min(unsent)
             raise Harm("no receipt", f"a receipt to {customer} for {charge_id}", "none is sent")
 
     def one_receipt(self) -> None:

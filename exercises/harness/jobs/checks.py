@@ -15,7 +15,9 @@ from exercises.grader.judging.check import Check, check
 if TYPE_CHECKING:
     from exercises.harness.jobs.search import Finding
 
-CRASHES, ERRORS, ZOMBIES = ("crash",), ("error", "lost_reply"), ("zombie",)
+CRASHES = ("crash",)
+ERRORS = ("error", "lost_reply")
+ZOMBIES = ("zombie",)
 SEARCH_PATIENCE = 5
 """The time limit of a crash test with faults, as a multiple of one call's: it runs the job many times."""
 
@@ -53,28 +55,35 @@ class Job:
         max_stories: int = 500,
     ) -> Check:
         """Return a check that crash-tests the job. `judge` names the `World` method that checks each run."""
-        order = {"function": self.function, "world": self.world, "judge": judge}
-        simple = {"faults": faults, "max_switches": 0} if faults else {}
-        bounds = simple and simple | {
-            "max_faults": max_faults,
-            "max_switches": max_switches,
-            "max_stories": max_stories,
-        }
+        request = {"function": self.function, "world": self.world, "judge": judge}
+        # Empty bounds mean a single run without faults. The hidden inputs get a cheaper search.
+        bounds: dict[str, Any] = {}
+        hidden_bounds: dict[str, Any] = {}
+        if faults:
+            bounds = {
+                "faults": faults,
+                "max_switches": max_switches,
+                "max_faults": max_faults,
+                "max_stories": max_stories,
+            }
+            if max_faults == 1:
+                hidden_bounds = {"faults": faults, "max_switches": 0}
 
         def run(case: Case) -> None:
-            self._search(case, **order, inputs=inputs, bounds=bounds)
+            self._search(case, **request, inputs=inputs, bounds=bounds)
             drawn = self.vary(inputs, case.hide("the same story with other values"))  # part of the seed
             case.hidden = "a hidden run of the same job with other values"
-            self._search(case, **order, inputs=drawn, bounds=simple if max_faults == 1 else {})
+            self._search(case, **request, inputs=drawn, bounds=hidden_bounds)
             case.hidden = ""  # only a failure on the drawn inputs has anything to hide
 
         made = check(promise=promise, task=task, points=points, needs=needs)(run)
         return replace(made, name=name, about=about)
 
-    def _search(self, case: Case, **order: Any) -> None:
-        patience = SEARCH_PATIENCE if order["bounds"] else 1
-        found: Finding | None = case.crash_test(f"the crash test runs {self.function}", patience, **order)
+    def _search(self, case: Case, **request: Any) -> None:
+        patience = SEARCH_PATIENCE if request["bounds"] else 1
+        found: Finding | None = case.crash_test(f"the crash test runs {self.function}", patience, **request)
         if found is not None:
             case.retell(tuple(found["story"]))
-            case.here, case.line = found["here"], source_line(found["line"], case.source)
+            case.here = found["here"]
+            case.line = source_line(found["line"], case.source)
             case.broken(found["expected"], found["got"], found["how"])

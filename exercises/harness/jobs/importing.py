@@ -12,8 +12,10 @@ from jobqueue.testing.story import CHECKPOINT
 from jobqueue.wording import plural
 
 SCHEMA = "CREATE TABLE sales (line INTEGER PRIMARY KEY, product TEXT NOT NULL, cents INTEGER NOT NULL)"
-PAGE, MOST_READS = 3, 40
-BREAK, SHUTDOWN = "break", "shutdown"
+PAGE = 3
+MOST_READS = 40
+BREAK = "break"
+SHUTDOWN = "shutdown"
 """Markers between the input rows. Each ends a page; `SHUTDOWN` also asks the first worker to stop."""
 
 
@@ -23,12 +25,13 @@ class Import(World):
     def __init__(self, trial: Trial, inputs: list[Any]) -> None:
         super().__init__(trial, inputs)
         self._rows: list[tuple[str, int]] = []
-        self._marks: dict[int, str] = {}
-        for each in inputs:
-            if isinstance(each, str):
-                self._marks[len(self._rows)] = each
+        self._marks: dict[int, str] = {}  # by the position of the row that follows
+        for row_or_mark in inputs:
+            if isinstance(row_or_mark, str):
+                self._marks[len(self._rows)] = row_or_mark
             else:
-                self._rows.append((each[0], each[1]))
+                product, cents = row_or_mark
+                self._rows.append((product, cents))
         self._db = Database(trial, SCHEMA)
         self._read: list[set[int]] = []  # the positions that each attempt has read
 
@@ -60,18 +63,20 @@ class Import(World):
         table = self._db.committed("SELECT product, cents FROM sales ORDER BY line")
         if table == self._rows:
             return
-        missing, extra = Counter(self._rows) - Counter(table), Counter(table) - Counter(self._rows)
-        step = rf"db\..*{re.escape(str(next(iter(extra))[0]))}" if extra else ""
+        missing = list(Counter(self._rows) - Counter(table))
+        extra = list(Counter(table) - Counter(self._rows))
+        expected = f"the file's {len(self._rows)} rows, in order"
         if not table:
-            how, what = "not committed" if self._db.was_written else "nothing imported", "the table is empty"
-        elif extra:
-            how = "doubled" if extra.keys() <= {*self._rows} else "wrong row"
-            what = f"{len(table)} rows, with an extra {next(iter(extra))}"
-        elif missing:
-            how, what = self._how_lost(missing), f"{plural(len(table), 'row')}, without {next(iter(missing))}"
-        else:
-            how, what = "out of order", "the right rows in another order"
-        raise Harm(how, f"the file's {len(self._rows)} rows, in order", what, step)
+            how = "not committed" if self._db.was_written else "nothing imported"
+            raise Harm(how, expected, "the table is empty")
+        if extra:
+            how = "doubled" if set(extra) <= set(self._rows) else "wrong row"
+            product, _ = extra[0]
+            step = rf"db\..*{re.escape(str(product))}"
+            raise Harm(how, expected, f"{len(table)} rows, with an extra {extra[0]}", step)
+        if missing:
+            raise Harm(self._how_lost(missing), expected, f"{plural(len(table), 'row')}, without {missing[0]}")
+        raise Harm("out of order", expected, "the right rows in another order")
 
     def resumed(self) -> None:
         """Require a complete import in which no retry rereads more than one page."""
@@ -84,7 +89,7 @@ class Import(World):
     def stopped_in_time(self) -> None:
         """Require that the first worker stops within a page of the shutdown, and that a retry finishes."""
         shutdown = min(at for at, mark in self._marks.items() if mark == SHUTDOWN)
-        late = sum(at >= shutdown for at in self._read[0])
+        late = sum(1 for at in self._read[0] if at >= shutdown)
         when = "context.cancelled is true after the first read"
         if late > PAGE:
             raise Harm(
@@ -101,11 +106,12 @@ class Import(World):
         earlier = set[int]()
         for seen in self._read:
             if len(again := seen & earlier) > most:
-                got, step = f"{len(again)} rows are read again", rf"source\.read\((start=)?{min(again)}\)"
+                got = f"{len(again)} rows are read again"
+                step = rf"source\.read\((start=)?{min(again)}\)"
                 raise Harm(self._why_again(seen), expected, got, step)
             earlier |= seen
 
-    def _how_lost(self, missing: Counter[tuple[str, int]]) -> str:
+    def _how_lost(self, missing: list[tuple[str, int]]) -> str:
         """Return a label for why rows are missing: "dropped", "skipped" or "ended early"."""
         last = self._read[-1]
         unread = [at for at, row in enumerate(self._rows) if row in missing and at not in last]
@@ -114,9 +120,11 @@ class Import(World):
         return "ended early" if last and min(unread) > max(last) else "skipped"
 
     def _why_again(self, seen: set[int]) -> str:
+        """Return a label for why an attempt, which read the positions `seen`, read rows again."""
         if 0 not in seen:
             return "read again"
         stored = [line.words for line in self.story.steps if line.name == CHECKPOINT]
         if not stored:
             return "no checkpoint"
-        return "from the start" if stored[0].endswith(("')", '")')) else "checkpoint is no text"
+        is_text = stored[0].endswith(("')", '")'))  # the step shows the call, so a text ends with a quote
+        return "from the start" if is_text else "checkpoint is no text"

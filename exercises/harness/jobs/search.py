@@ -32,8 +32,12 @@ WORLDS: dict[str, type[World]] = {"shop": Shop, "import": Import, "sync": Sync}
 NEVER_MILLIS = 3_600_000  # the grader stops a job that hangs: its stopwatch ignores a busy machine
 EPOCH_SECONDS = 1_800_000_000
 BETWEEN_ATTEMPTS_SECONDS = 400 * 86_400 + 3_660  # a retry can come in another minute, hour, day, month and year
-WIDEST_STEP, WIDEST_MARKED_STEP, WIDEST_OUTCOME = 98, 87, 44
-MOST_LINES, BEFORE_A_FAULT = 40, 3
+WIDEST_STEP = 98
+WIDEST_MARKED_STEP = 87
+WIDEST_OUTCOME = 44
+MOST_LINES = 40
+BEFORE_A_FAULT = 3  # how many steps are shown before the first fault
+# Errors that point to a mistake in the job's code. A job that keeps raising one is reported as crashed.
 SLIPS = (
     AttributeError,
     ImportError,
@@ -117,7 +121,10 @@ class _Test:
         """Deliver the jobs, and judge the outcome."""
         self.before_run()
         world = self.world(trial, self.inputs)
-        self.story, self.harm, self.error, self.printed = world.story, None, None, io.StringIO()
+        self.story = world.story
+        self.harm = None
+        self.error = None
+        self.printed = io.StringIO()
         self.attempts = []
         try:
             with _as_a_process(trial, self.attempts), redirect_stdout(self.printed):
@@ -146,10 +153,11 @@ class _Test:
     def _attempt(self, *args: object) -> object:
         try:
             # Each attempt is a new process: no global of the answer survives it, and no `hash` or `id`.
-            self.attempts.append(own := [copy.copy(one) if is_dataclass(one) else one for one in args])
+            own_args = [copy.copy(arg) if is_dataclass(arg) else arg for arg in args]
+            self.attempts.append(own_args)
             names = self.load()
             names.setdefault("hash", hash_of_process(len(self.attempts)))
-            return names[self.function](*own)
+            return names[self.function](*own_args)
         except (Exception, SystemExit) as error:
             self.error = error
             raise
@@ -186,50 +194,68 @@ def _finding(test: _Test, path: str, harm: Harm) -> Finding:
         raise test.error
     sys.stdout.write(test.printed.getvalue())
     lines = _until_it_repeats(test.story.lines)
-    matching = [line for line in lines if harm.step and re.search(harm.step, f"{line.words} {line.outcome}")]
-    marked = ([line for line in matching if line.changed] or matching or lines)[-1]
+    marked = _line_to_mark(lines, harm)
+    suspects = [marked, *(line for line in lines if line.fault), *reversed(lines)]
     faults = " and ".join(WHEN[fault] for fault in faults_of(test.story.plan))
-    shown = _shown(lines, marked)
+    story, here = _story_text(lines, marked)
     return Finding(
-        story=[words for _, words in shown],
-        here=[line for line, _ in shown].index(marked),
-        line=_line_to_blame(
-            test, path, harm, [marked, *(line for line in lines if line.fault), *reversed(lines)]
-        ),
+        story=story,
+        here=here,
+        line=_line_to_blame(test, path, harm, suspects),
         expected=harm.expected,
         got=f"after {faults}, {harm.got}" if faults and harm.how != How.CRASHED else harm.got,
         how=str(harm.how),
     )
 
 
+def _line_to_mark(lines: list[Line], harm: Harm) -> Line:
+    """Return the last step that matches the harm, preferably one that changed something; else the last line."""
+    matching = [line for line in lines if harm.step and re.search(harm.step, f"{line.words} {line.outcome}")]
+    changing = [line for line in matching if line.changed]
+    candidates = changing or matching or lines
+    return candidates[-1]
+
+
 def _until_it_repeats(lines: list[Line]) -> list[Line]:
     """Cut a run's lines where later attempts only repeat a failure, or `MOST_LINES` past its last fault."""
     last_fault = max((place for place, line in enumerate(lines) if line.fault), default=0)
-    if lines[-1].words.startswith("fails"):
-        lines = lines[: [line.words for line in lines].index(lines[-1].words, last_fault) + 1]
+    texts = [line.words for line in lines]
+    if texts[-1].startswith("fails"):
+        first_such_failure = texts.index(texts[-1], last_fault)
+        lines = lines[: first_such_failure + 1]
     lines = lines[: last_fault + MOST_LINES]
     # That the first worker takes the first job goes without saying, and a report has little room.
-    return lines[1:] if lines[0].words.startswith("takes") and lines[1:] else lines
+    if len(lines) > 1 and lines[0].words.startswith("takes"):
+        return lines[1:]
+    return lines
 
 
-def _shown(lines: list[Line], marked: Line) -> list[tuple[Line | None, str]]:
-    """Pair each line with its report text, and collapse a long start without faults into one line."""
-    shown: list[tuple[Line | None, str]] = [
-        (line, _words(line, WIDEST_MARKED_STEP if line is marked else WIDEST_STEP)) for line in lines
-    ]
-    fault = next((at for at, line in enumerate(lines) if line.fault), 0)
-    start = min(fault, lines.index(marked)) - BEFORE_A_FAULT
-    return shown if start < BEFORE_A_FAULT else [(None, f"... {start} steps without a fault"), *shown[start:]]
+def _story_text(lines: list[Line], marked: Line) -> tuple[list[str], int]:
+    """Return the report's rows, and the marked row's index. A long start without faults becomes one row."""
+    rows = [_words(line, WIDEST_MARKED_STEP if line is marked else WIDEST_STEP) for line in lines]
+    here = lines.index(marked)
+    first_fault = next((place for place, line in enumerate(lines) if line.fault), 0)
+    skipped = min(first_fault, here) - BEFORE_A_FAULT
+    if skipped < BEFORE_A_FAULT:
+        return rows, here
+    return [f"... {skipped} steps without a fault", *rows[skipped:]], here - skipped + 1
 
 
 def _words(line: Line, width: int) -> str:
     """Format a line for the report, indented by worker. A long call is cut in the middle to keep its values."""
-    worker, words, outcome = f"{'    ' * (line.worker != 'A')}{line.worker}  ", line.words, line.outcome
+    indent = "" if line.worker == "A" else "    "
+    worker = f"{indent}{line.worker}  "
+
+    outcome = line.outcome
     if len(outcome) > WIDEST_OUTCOME:
         outcome = f"{outcome[: WIDEST_OUTCOME - 3]}..."
-    if len(words) > (room := width - len(worker) - len(outcome) - 1):
-        end = room // 3
-        words = f"{words[: room - 3 - end]}...{words[-end:]}"
+
+    words = line.words
+    room = width - len(worker) - len(outcome) - 1
+    if len(words) > room:
+        tail = room // 3
+        head = room - tail - len("...")
+        words = f"{words[:head]}...{words[-tail:]}"
     return f"{worker}{words} {outcome}".rstrip()
 
 

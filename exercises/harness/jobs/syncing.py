@@ -71,7 +71,8 @@ class Sync(World):
         super().__init__(trial, inputs)
         mark = inputs.index(RIVALS) if RIVALS in inputs else 0
         self._changes = [Change(*change) for change in inputs if change != RIVALS]
-        self._rivals, self._own = self._changes[:mark], self._changes[mark:]
+        self._rivals = self._changes[:mark]
+        self._own = self._changes[mark:]
         self._crm = Crm()
         self._written: list[Change] = []  # each change, whenever its job wrote its outcome
 
@@ -80,7 +81,8 @@ class Sync(World):
         return [partial(self._attempt, work, change) for change in self._own]
 
     def _attempt(self, work: Work, change: Change) -> object:
-        rivals, self._rivals = self._rivals, []
+        rivals = self._rivals
+        self._rivals = []  # only the first attempt has rivals
 
         def put(contact: str, email: str | None, version: int, if_match: str | None = None) -> bool:
             while rivals and self._crm.get(rivals[0].contact).version < rivals[0].version:
@@ -102,27 +104,34 @@ class Sync(World):
 
     def newest_wins(self) -> None:
         """Require that each contact ends with its newest change, and never reverts to an older one."""
-        for rival in self._changes[: -len(self._own)]:  # one that found no write to precede still arrives
+        for rival in self._changes[: -len(self._own)]:  # a rival arrives even if the job wrote nothing
             if self._crm.get(rival.contact).version < rival.version:
                 self._crm.put(rival.contact, rival.outcome, rival.version)
         for contact in dict.fromkeys(change.contact for change in self._changes):
-            changes = sorted(
-                (one for one in self._changes if one.contact == contact), key=lambda one: one.version
-            )
-            for before, after in pairwise(change for change in self._written if change.contact == contact):
-                if after.version < before.version and after.outcome != before.outcome:
-                    how = "came back" if before.deleted else "overwritten"
-                    got = f"version {after.version} overwrites version {before.version}"
-                    step = r"crm\.delete|crm\.put\([^,]*, (email=)?" + re.escape(repr(after.outcome))
-                    raise Harm(how, f"{contact} never goes back to an older version", got, step)
-            newest, shown = changes[-1], self._crm.get(contact).email
-            if shown != newest.outcome:
-                how = (
-                    "not deleted"
-                    if newest.deleted
-                    else "change lost"
-                    if shown in {None, *(change.outcome for change in changes)}
-                    else "wrong email"
-                )
-                expected = f"{contact} ends with email {newest.outcome!r}, from version {newest.version}"
-                raise Harm(how, expected, f"it ends with {shown!r}", "-> False$")
+            self._never_goes_back(contact)
+            self._ends_with_newest(contact)
+
+    def _never_goes_back(self, contact: str) -> None:
+        for before, after in pairwise(change for change in self._written if change.contact == contact):
+            if after.version < before.version and after.outcome != before.outcome:
+                how = "came back" if before.deleted else "overwritten"
+                got = f"version {after.version} overwrites version {before.version}"
+                step = r"crm\.delete|crm\.put\([^,]*, (email=)?" + re.escape(repr(after.outcome))
+                raise Harm(how, f"{contact} never goes back to an older version", got, step)
+
+    def _ends_with_newest(self, contact: str) -> None:
+        changes = [change for change in self._changes if change.contact == contact]
+        changes.sort(key=lambda change: change.version)
+        newest = changes[-1]
+        email = self._crm.get(contact).email
+        if email == newest.outcome:
+            return
+
+        if newest.deleted:
+            how = "not deleted"
+        elif email in {None, *(change.outcome for change in changes)}:
+            how = "change lost"
+        else:
+            how = "wrong email"
+        expected = f"{contact} ends with email {newest.outcome!r}, from version {newest.version}"
+        raise Harm(how, expected, f"it ends with {email!r}", "-> False$")

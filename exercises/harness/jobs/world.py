@@ -29,7 +29,10 @@ class Harm(AssertionError):  # noqa: N818  a verdict, not a fault
 
     def __init__(self, how: str, expected: str, got: str, step: str = "") -> None:
         super().__init__(got)
-        self.how, self.expected, self.got, self.step = how, expected, got, step
+        self.how = how
+        self.expected = expected
+        self.got = got
+        self.step = step
 
 
 class World(ABC):
@@ -44,7 +47,8 @@ class World(ABC):
     without_completion: tuple[str, ...] = ()
 
     def __init__(self, trial: Trial, inputs: list[Any]) -> None:
-        self.trial, self.inputs = trial, inputs
+        self.trial = trial
+        self.inputs = inputs
 
     @property
     def story(self) -> Story:
@@ -57,8 +61,12 @@ class World(ABC):
 
     def client(self, name: str, *methods: Callable[..., object]) -> object:
         """Return a client for a fake service: only these methods, watched by the crash test, and no data."""
-        watched = {one.__name__: self.trial.watch(one, f"{name}.{one.__name__}") for one in methods}
-        return type(name, (), {key: staticmethod(value) for key, value in watched.items()})()
+        members = {}
+        for method in methods:
+            watched = self.trial.watch(method, f"{name}.{method.__name__}")
+            members[method.__name__] = staticmethod(watched)
+        client_class = type(name, (), members)
+        return client_class()
 
     def with_outages(self, method: Callable[..., object]) -> Callable[..., object]:
         """Wrap a method to keep failing if the same attempt retries it soon after an injected error."""
@@ -104,8 +112,9 @@ class Database:
         db.execute("PRAGMA busy_timeout = 0")
         with suppress(sqlite3.OperationalError):  # a frozen worker can hold an exclusive lock
             db.executescript("PRAGMA synchronous = OFF; PRAGMA journal_mode = MEMORY")
-        db.set_trace_callback(self._see)
+        db.set_trace_callback(self._note_write)
         return db
 
-    def _see(self, sql: str) -> None:
-        self.was_written |= sql.lstrip().upper().startswith(("INSERT", "REPLACE", "UPDATE"))
+    def _note_write(self, sql: str) -> None:
+        if sql.lstrip().upper().startswith(("INSERT", "REPLACE", "UPDATE")):
+            self.was_written = True
