@@ -113,5 +113,5 @@ def _friendly(error: HTTPException) -> Response:
         return api.problem_of(error)
     answer = problem(error.code or 500, *words_of(error))
     # What the error itself has to say, such as which methods are allowed.
-    answer.headers.extend(kept for kept in error.get_headers() if kept[0] != "Content-Type")
+    answer.headers.extend((name, value) for name, value in error.get_headers() if name != "Content-Type")
     return answer

@@ -8,6 +8,7 @@ shown once, to the person who made it.
 import hmac
 import json
 import os
+import re
 import secrets
 import tomllib
 from collections.abc import Iterable, Mapping, Sequence
@@ -75,7 +76,8 @@ class Access:
 
     def find(self, token: str) -> Grant | None:
         """Return the token's grant, or None if the token is unknown."""
-        asked, found = hash_of(token), None
+        asked = hash_of(token)
+        found = None
         for digest, grant in self._grants:
             # All of them are compared, each in constant time: how long it takes tells nothing.
             if hmac.compare_digest(digest, asked):
@@ -180,7 +182,7 @@ def _entry(path: Path, place: int, entry: Any) -> tuple[str, Grant]:
     except (TypeError, ValueError) as error:
         raise TokenFileError(f"{where}: {error}") from error
     digest = str(entry["sha256"]).lower()
-    if len(digest) != len(hash_of("")) or set(digest) - set("0123456789abcdef"):
+    if not re.fullmatch("[0-9a-f]{64}", digest):
         raise TokenFileError(f"{where}: sha256: expected 64 hexadecimal digits, as `jobkit token` prints them")
     return digest, Grant(name, role, tenants)
 

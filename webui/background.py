@@ -53,7 +53,9 @@ class Background(Generic[K, V]):
         at_once: int = 0,
         most_cached: int = MOST_CACHED,
     ) -> None:
-        self._compute, self._stored, self._most_cached = compute, stored, most_cached
+        self._compute = compute
+        self._stored = stored
+        self._most_cached = most_cached
         self._cache: OrderedDict[K, Future[V]] = OrderedDict()
         self._lock = Lock()
         self._processors = BoundedSemaphore(at_once or max(1, (os.cpu_count() or 1) - 1))
@@ -62,10 +64,12 @@ class Background(Generic[K, V]):
         """Return the keys' results, computing missing ones; None if they aren't ready within a few seconds."""
         with self._lock:
             futures = [future for key in keys if (future := self._start(key))]
-        for key, future in zip(keys, futures, strict=True) if IN_BROWSER else ():
-            if not future.done():
-                self._run(key, future)
-        if len(futures) < len(keys) or wait(futures, PATIENCE_SECONDS).not_done:
+        if IN_BROWSER:
+            for key, future in zip(keys, futures, strict=True):
+                if not future.done():
+                    self._run(key, future)
+        is_overloaded = len(futures) < len(keys)
+        if is_overloaded or wait(futures, PATIENCE_SECONDS).not_done:
             return None
         with self._lock:
             for key, future in zip(keys, futures, strict=True):
@@ -92,11 +96,12 @@ class Background(Generic[K, V]):
             self._cache.pop(key, None)
 
     def _start(self, key: K) -> Future[V] | None:
+        """Return a key's future, and start to compute it if it's new; None if too many are waiting already."""
         if key not in self._cache:
             future: Future[V] = Future()
             if (stored := self._stored(key)) is not None:
                 future.set_result(stored)
-            elif sum(not each.done() for each in self._cache.values()) >= MOST_WAITING:
+            elif sum(1 for cached in self._cache.values() if not cached.done()) >= MOST_WAITING:
                 return None
             elif not IN_BROWSER:  # a daemon: a board that is told to stop waits for no result
                 Thread(target=self._run, args=(key, future), daemon=True).start()

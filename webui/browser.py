@@ -41,7 +41,8 @@ def opening_secretly(address: str, folder: Path) -> Iterator[None]:
     The file is in `folder` until the end of the block. A browser in a sandbox may not see the temporary folder.
     """
     handle, name = tempfile.mkstemp(prefix=".open-", suffix=".html", dir=folder)
-    file, link = Path(name), escape(address)
+    file = Path(name)
+    link = escape(address)
     try:
         with os.fdopen(handle, "w", encoding="utf-8") as page:
             page.write(

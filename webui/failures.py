@@ -39,7 +39,8 @@ def words_of(error: HTTPException) -> tuple[str, str]:
     if isinstance(error, MethodNotAllowed) and error.valid_methods:
         text = f"It answers to {' and '.join(sorted(error.valid_methods))} only. {text}"
     # The framework's description is on the class; one given at the raise is on the error alone.
-    return title, error.description if "description" in vars(error) and error.description else text
+    own_description = vars(error).get("description")
+    return title, own_description or text
 
 
 def problem(code: int, title: str, text: str, suggested: dict[str, str] | None = None) -> Response:

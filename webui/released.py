@@ -17,6 +17,8 @@ from webui.reading.source import source_files
 
 _old = Blueprint("released", __name__)
 
+_FILES = frozenset({"test.py", "story.json", "timeline.svg", "timeline.txt"})
+
 
 def register(app: Flask) -> None:
     """Register the routes of earlier releases; those of the live pages only if the app has a live queue."""
@@ -35,12 +37,11 @@ def _lab(lab_id: str, part: str = "") -> Response | BaseResponse:  # noqa: ARG00
         words = "This address names a simulation that a server kept in memory. Open it again from the stories."
         return problem(410, "This simulation is no longer here", words)
     board = url_for("pages.board", code=encode(decode(state)))
-    if part in VERBS if request.method == "POST" else part in _FILES or part.startswith("chart-"):
+    is_action = request.method == "POST" and part in VERBS
+    is_download = request.method != "POST" and (part in _FILES or part.startswith("chart-"))
+    if is_action or is_download:
         return redirect(f"{board}/{part}", 307)
     return redirect(board, 303)
-
-
-_FILES = frozenset({"test.py", "story.json", "timeline.svg", "timeline.txt"})
 
 
 @_old.post("/scenarios/<name>/labs")
@@ -71,9 +72,12 @@ def _moved_code() -> BaseResponse | None:
     name = (request.view_args or {}).get("name", "")
     if request.endpoint != "pages.code" or name in source_files():
         return None
-    today = MOVED.get(f"jobqueue.{name.removesuffix('.py').replace('/', '.')}", "")
-    name = f"{today.removeprefix('jobqueue.').replace('.', '/')}.py"
-    return redirect(url_for("pages.code", name=name), 301) if name in source_files() else None
+    old_module = "jobqueue." + name.removesuffix(".py").replace("/", ".")
+    new_module = MOVED.get(old_module, "")
+    new_name = new_module.removeprefix("jobqueue.").replace(".", "/") + ".py"
+    if new_name not in source_files():
+        return None
+    return redirect(url_for("pages.code", name=new_name), 301)
 
 
 def _paused(type: str, verb: str) -> BaseResponse:

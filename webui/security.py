@@ -3,6 +3,7 @@
 import gzip
 from collections.abc import Iterable
 from functools import lru_cache
+from http import HTTPStatus
 from typing import TYPE_CHECKING
 from urllib.parse import urlsplit
 
@@ -113,10 +114,10 @@ class Prefix:
 
 
 _LEAST_BYTES = 1400  # less fits into one packet anyway
-_KINDS = frozenset(
+_TEXT_TYPES = frozenset(
     {"text/html", "text/css", "text/javascript", "application/json", "application/javascript", "image/svg+xml"}
 )
-_OPEN = frozenset(
+_WITHOUT_SECRETS = frozenset(
     {
         "front",
         "manual",
@@ -140,12 +141,10 @@ The compressed size of a page that has both a secret and a visitor's input would
 def compress(response: Response) -> Response:
     """Gzip a response if the browser accepts that; streams and partial responses stay unchanged."""
     is_static = request.endpoint == "static"
-    if (
-        response.status_code != 200  # noqa: PLR2004 - whole answers only
-        or response.mimetype not in _KINDS
-        or not (is_static or request.blueprint in _OPEN)
-        or not request.accept_encodings.quality("gzip")
-    ):
+    is_whole = response.status_code == HTTPStatus.OK
+    has_no_secrets = is_static or request.blueprint in _WITHOUT_SECRETS
+    is_compressible = is_whole and has_no_secrets and response.mimetype in _TEXT_TYPES
+    if not is_compressible or not request.accept_encodings.quality("gzip"):
         return response
     response.direct_passthrough = False
     content = response.get_data()

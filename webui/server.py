@@ -35,7 +35,8 @@ def listen(host: str, port: int | None, *, defaults: Sequence[int] = DEFAULT_POR
     """
     family = socket.AF_INET6 if ":" in host else socket.AF_INET
     failure: Exception
-    for candidate in [port] if port is not None else [*defaults, 0]:
+    candidates = [*defaults, 0] if port is None else [port]  # with 0, the system chooses a free port
+    for candidate in candidates:
         sock = socket.socket(family, socket.SOCK_STREAM)
         # SO_REUSEADDR gives a restarted board its port at once. On Windows it lets two boards share one.
         sock.setsockopt(socket.SOL_SOCKET, getattr(socket, "SO_EXCLUSIVEADDRUSE", socket.SO_REUSEADDR), 1)

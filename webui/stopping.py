@@ -7,9 +7,11 @@ from types import FrameType
 
 def stop_signals() -> list[signal.Signals]:
     """Return the signals that stop a command. Under `nohup`, a closed terminal isn't one of them."""
+    signals = [signal.SIGINT, signal.SIGTERM]
     hang_up = getattr(signal, "SIGHUP", None)  # Windows has none
-    stops_too = [hang_up] if hang_up and signal.getsignal(hang_up) != signal.SIG_IGN else []
-    return [signal.SIGINT, signal.SIGTERM, *stops_too]
+    if hang_up and signal.getsignal(hang_up) != signal.SIG_IGN:
+        signals.append(hang_up)
+    return signals
 
 
 def stop_politely() -> None:

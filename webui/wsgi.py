@@ -36,13 +36,14 @@ def from_environment() -> WSGIApplication:
     access = read_tokens(Path(os.environ["JOBKIT_TOKEN_FILE"]))
     service = Service(open_shared(url, _rules()), access)
     app = create_app({"PREFIX": os.environ.get("JOBKIT_PREFIX", ""), "ALLOWED_HOSTS": None}, service)
-    sweeps_in, lock = set[int](), threading.Lock()
+    sweeping_pids: set[int] = set()
+    lock = threading.Lock()
 
     def serve(environ: WSGIEnvironment, start_response: StartResponse) -> Iterable[bytes]:
         # At a process's first request: a server can fork after loading this, and threads don't survive that.
         with lock:
-            if os.getpid() not in sweeps_in:
-                sweeps_in.add(os.getpid())
+            if os.getpid() not in sweeping_pids:
+                sweeping_pids.add(os.getpid())
                 service.health.sweep()
                 service.health.start()
         return app(environ, start_response)
@@ -52,6 +53,7 @@ def from_environment() -> WSGIApplication:
 
 def _rules() -> Rules:
     """Return the queue's rules from the JOBKIT_* environment variables, validated like the flags."""
+    # A command that only returns its rules, run without arguments: click then reads the flags' variables.
     command = click.command()(rule_flags(lambda rules: rules))
     try:
         rules: Rules = command.main([], standalone_mode=False)

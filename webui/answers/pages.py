@@ -112,8 +112,7 @@ def play(name: str) -> Response | BaseResponse:
     finally:
         running.release()
     story = story_of_recording(recording)
-    broken = (number for number, (beat,) in enumerate(story.steps) if beat is not None and beat.broken)
-    position = len(story.steps) - 1 if is_check else next(broken, 0)
+    position = len(story.steps) - 1 if is_check else _first_broken_step(story)
     run_id = _recordings().keep(Run(story, exercise.short, recording.printed))
     return redirect(url_for("answers.run", run_id=run_id, position=max(position, 0)), 303)
 
@@ -144,7 +143,16 @@ def drawer(run_id: str, name: str) -> str:
     return render_story_drawer(found.story, url_for("answers.run", run_id=run_id), name)
 
 
+def _first_broken_step(story: Animation) -> int:
+    """Return the index of the first step that breaks a guarantee; 0 if none does."""
+    for number, (beat,) in enumerate(story.steps):
+        if beat is not None and beat.broken:
+            return number
+    return 0
+
+
 def _play(exercise: Exercise, source: str) -> tuple[Recording, bool]:
+    """Play the check or the story that the form names. Return the recording, and whether it's a check's."""
     if check := request.form.get("check"):
         return play_check(exercise, source, check), True
     return play_scenario(exercise, source, request.form.get("story", "")), False

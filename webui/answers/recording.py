@@ -31,14 +31,14 @@ def story_of_recording(recording: Recording) -> Animation:
     writer = BeatWriter(source)
     for frame in recording.frames:
         is_quiet = frame.entries == source.frame.entries
-        source.frame, before = frame, len(writer.beats)
+        before = len(writer.beats)
+        source.frame = frame
         writer.look()
         if frame.words and is_quiet and len(writer.beats) == before:
             writer.beats.append(Beat(frame.at, 0, (), frame.words))
     steps = tuple((beat,) for beat in writer.beats)
-    return Animation(
-        scenario, ("Your queue",), steps, None, {}, recording.ending or "The story is over.", EventLog()
-    )
+    ending = recording.ending or "The story is over."
+    return Animation(scenario, ("Your queue",), steps, None, {}, ending, EventLog())
 
 
 def _workers(recording: Recording) -> tuple[str, ...]:

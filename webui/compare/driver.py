@@ -11,7 +11,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from importlib.metadata import PackageNotFoundError, version
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from jobqueue.installation import install_command, module_command
 from webui.compare.job import AT_THE_EFFECT, JOURNAL
@@ -29,6 +29,15 @@ _ENVIRONMENT = ("PATH", "PYTHONPATH", "PYTHONHOME", "LANG", "LC_ALL", "LD_LIBRAR
 """The only environment variables that the processes inherit: CELERY_BROKER_URL could point to production."""
 
 Progress = Callable[[str], None]
+
+
+class _JournalEntry(NamedTuple):
+    """A line of the journal as a process wrote it. `at` is in seconds since the epoch."""
+
+    at: float
+    who: str
+    kind: str
+    detail: Any
 
 
 class RunFailedError(Exception):
@@ -67,7 +76,10 @@ class Driver:
 
     def __init__(self, folder: Path, system: str, story: str, settings: Settings) -> None:
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
-        self._folder, self._system, self._story, self._settings = folder, system, story, settings
+        self._folder = folder
+        self._system = system
+        self._story = story
+        self._settings = settings
         self._broker = ""
         self._versions = [f"{package} {version(package)}" for package in SYSTEMS[system].packages]
 
@@ -76,7 +88,8 @@ class Driver:
         if broker := SYSTEMS[self._system].broker:
             self._spawn("broker", "broker", broker)
             self._broker, server = self._await("broker", "ready")
-            self._versions += [server] if server else []
+            if server:
+                self._versions.append(server)
         for who, role in {"producer": "producer", "A": "worker", "B": "worker"}.items():
             self._spawn(who, role, self._system)
         for who in ("producer", "A", "B"):
@@ -86,12 +99,12 @@ class Driver:
 
     def watch(self, progress: Progress) -> Run:
         """Inject the experiment's faults and report each event to `progress`. Return the run when it's over."""
-        told = 0
+        reported = 0
         while True:
             run = self._run()
-            for line in run.lines[told:]:
+            for line in run.lines[reported:]:
                 progress(run.sentence(line))
-            told = len(run.lines)
+            reported = len(run.lines)
             if self._is_over(run):
                 return run
             self._supervise()
@@ -103,7 +116,8 @@ class Driver:
         starts = run.of_kind("start")
         if not starts:
             return
-        victim, frozen = starts[0].who, run.of_kind("frozen")
+        victim = starts[0].who
+        frozen = run.of_kind("frozen")
         if self._story == "crash" and not run.of_kind("killed") and run.millis >= starts[0].at + 300:
             self._strike(victim, signal.SIGKILL, "killed")
         elif not frozen and (self._folder / AT_THE_EFFECT).exists():
@@ -116,7 +130,8 @@ class Driver:
 
     def _supervise(self) -> None:
         """Restart the workers that the poison job killed. Raise `RunFailedError` if another process exits."""
-        for who in [who for who, process in self.processes.items() if process.poll() is not None]:
+        ended = [who for who, process in self.processes.items() if process.poll() is not None]
+        for who in ended:
             own = {line.kind for line in self._run().lines if line.who == who}
             if "killed" in own:
                 continue
@@ -128,7 +143,7 @@ class Driver:
             self._await(who, "ready", after=seen)  # a busy machine takes long, and that isn't the story's time
 
     def _is_over(self, run: Run) -> bool:
-        since = max(at for at, _, kind, _ in self._journal() if kind in {"submit", "dies", "ready"})
+        since = max(entry.at for entry in self._journal() if entry.kind in {"submit", "dies", "ready"})
         if time.time() > since + WATCH_SECONDS or len(run.of_kind("dies")) > ATTEMPTS + 1:
             return True
         has_ended = (run.status.is_failed or run.of_kind("effect")) and not run.status.is_kept
@@ -137,16 +152,20 @@ class Driver:
 
     def _run(self) -> Run:
         """Return the run so far, with times counted from the submit."""
-        rows = sorted((row for row in self._journal() if row[2] != "ready"), key=lambda row: row[0])
-        begin = rows[0][0]
-        lines = tuple(Line(round((at - begin) * 1000), *rest) for at, *rest in rows)
+        entries = [entry for entry in self._journal() if entry.kind != "ready"]
+        entries.sort(key=lambda entry: entry.at)
+        begin = entries[0].at
+        lines = tuple(Line(round((at - begin) * 1000), who, kind, detail) for at, who, kind, detail in entries)
         millis = round((time.time() - begin) * 1000)
         return Run(self._system, self._story, self._settings, ", ".join(self._versions), millis, lines)
 
-    def _journal(self) -> list[Any]:
-        with suppress(FileNotFoundError):
-            return [json.loads(row) for row in (self._folder / JOURNAL).read_bytes().split(b"\n")[:-1]]
-        return []
+    def _journal(self) -> list[_JournalEntry]:
+        try:
+            content = (self._folder / JOURNAL).read_bytes()
+        except FileNotFoundError:
+            return []
+        *whole_lines, _unfinished = content.split(b"\n")  # a process may be writing the last one
+        return [_JournalEntry(*json.loads(line)) for line in whole_lines]
 
     # -- processes ---------------------------------------------------------------------------------------
 
@@ -173,11 +192,13 @@ class Driver:
     def _await(self, who: str, kind: str, after: int = 0) -> Any:
         """Wait for a process's line in the journal, beyond the first `after` lines, and return its detail."""
         until = time.monotonic() + _START_SECONDS
-        while not (found := [row for row in self._journal()[after:] if row[1:3] == [who, kind]]):
+        while True:
+            for entry in self._journal()[after:]:
+                if entry.who == who and entry.kind == kind:
+                    return entry.detail
             if self.processes[who].poll() is not None or time.monotonic() > until:
                 raise self._failure(who, "didn't start")
             time.sleep(0.05)
-        return found[0][3]
 
     def _failure(self, who: str, what: str) -> RunFailedError:
         log = (self._folder / f"{who}.log").read_text(encoding="utf-8", errors="replace").strip()
@@ -193,7 +214,8 @@ class Driver:
         """Send a signal to all processes of a worker. RQ runs each job in a process group of its own."""
         import psutil  # noqa: PLC0415 - it comes with the extra
 
-        process, descendants = self.processes[who], []
+        process = self.processes[who]
+        descendants = []
         if process.returncode is None:
             with suppress(psutil.Error):
                 descendants = psutil.Process(process.pid).children(recursive=True)

@@ -8,8 +8,13 @@ from jobqueue.wording import plural
 from webui.compare.job import Status
 from webui.compare.systems import ATTEMPTS, SYSTEMS, Settings
 
-ONCE, REPEATED, LOST, FAILED = "done once", "done again", "lost", "failed"
-STUCK, LOOPS, NEVER = "stuck", "loops", "never starts"
+ONCE = "done once"
+REPEATED = "done again"
+LOST = "lost"
+FAILED = "failed"
+STUCK = "stuck"
+LOOPS = "loops"
+NEVER = "never starts"
 OUTCOMES = {
     ONCE: "the effect happens once",
     REPEATED: "the effect happens more than once",
@@ -73,17 +78,21 @@ class Run:
     @property
     def outcome(self) -> str:
         """How the experiment ended, such as "lost" or "done once": a key of `OUTCOMES`."""
-        starts, effects = len(self.of_kind("start")), len(self.of_kind("effect"))
+        starts = len(self.of_kind("start"))
+        effects = len(self.of_kind("effect"))
         if effects:
             return ONCE if effects == 1 else REPEATED
         if not self.status.is_kept:
             return FAILED if self.status.is_failed else LOST
-        return LOOPS if starts > ATTEMPTS else STUCK if starts else NEVER
+        if starts > ATTEMPTS:
+            return LOOPS
+        return STUCK if starts else NEVER
 
     @property
     def kept_result(self) -> str:
         """Whose result the system kept after a zombie and a new holder both ran; else an empty string."""
-        frozen, workers = self.of_kind("frozen"), {line.who for line in self.of_kind("start")}
+        frozen = self.of_kind("frozen")
+        workers = {line.who for line in self.of_kind("start")}
         if not frozen or len(workers) == 1 or self.status.result is None:
             return ""
         return "the zombie's" if self.status.result == frozen[0].who else "the new holder's"
@@ -91,7 +100,7 @@ class Run:
     @property
     def brief(self) -> str:
         """The outcome for a table, with a star if the system kept the zombie's result."""
-        return self.outcome + " *" * (self.kept_result == "the zombie's")
+        return f"{self.outcome} *" if self.kept_result == "the zombie's" else self.outcome
 
     @property
     def title(self) -> str:
@@ -108,7 +117,8 @@ class Run:
 
     def summary(self) -> str:
         """Return the outcome with its counts."""
-        starts, effects = (len(self.of_kind(kind)) for kind in ("start", "effect"))
+        starts = len(self.of_kind("start"))
+        effects = len(self.of_kind("effect"))
         counts = f"{plural(starts, 'start')} and {plural(effects, 'effect')}"
         kept = f" It keeps {self.kept_result} result." if self.kept_result else ""
         return (
@@ -130,10 +140,14 @@ class Run:
     def timeline(self) -> Timeline:
         """Return each start as a bar on its worker's lane. A bar is the work, not a lease."""
         bars: list[Bar] = []
-        marks, rests = [], []
+        marks: list[Mark] = []
+        rests: list[Rest] = []
         for at, who, kind, _ in self.lines:
             if kind == "start":
-                bars.append(Bar(who, "job", len(bars) + 1, "", at, self.millis, self.millis))
+                attempt = len(bars) + 1
+                bars.append(
+                    Bar(who, "job", attempt, token="", start=at, lease_until=self.millis, end=self.millis)
+                )
             elif kind == "frozen":
                 thawed = next((line.at for line in self.of_kind("thawed")), self.millis)
                 rests.append(Rest(who, at, thawed, "frozen"))
@@ -142,4 +156,6 @@ class Run:
                 bars[last] = replace(bars[last], end=at, outcome=_ENDINGS[kind])
                 if kind != "stops":
                     marks.append(Mark(who, at, "effect" if kind == "effect" else "crashed", "job"))
-        return Timeline(("A", "B"), tuple(bars), tuple(marks), tuple(rests), self.millis, 0, self.millis)
+        return Timeline(
+            ("A", "B"), tuple(bars), tuple(marks), tuple(rests), now=self.millis, begin=0, end=self.millis
+        )

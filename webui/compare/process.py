@@ -45,10 +45,13 @@ def produce(adapter: Any) -> None:
     job.note("ready")
     signal.sigwait({signal.SIGUSR1})
     job.note("submit")
-    handle, before = adapter.submit(LONG_SECONDS if job.STORY == "delayed" else 0), None
+    handle = adapter.submit(LONG_SECONDS if job.STORY == "delayed" else 0)
+    last_status = None
     while True:
-        if (status := adapter.look(handle)) != before:
-            job.note("status", before := status)
+        status = adapter.look(handle)
+        if status != last_status:
+            job.note("status", status)
+            last_status = status
         time.sleep(0.25)
 
 

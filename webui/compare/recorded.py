@@ -2,7 +2,7 @@
 
 import json
 from collections.abc import Iterable
-from dataclasses import astuple, replace
+from dataclasses import replace
 from functools import cache
 from pathlib import Path
 
@@ -21,13 +21,19 @@ class NotRecordedError(ValueError):
 @cache
 def recorded_runs() -> tuple[Run, ...]:
     """Return all recorded runs."""
-    rows = map(json.loads, RECORDED.read_text(encoding="utf-8").splitlines())
-    return tuple(Run(*row[:-1], lines=tuple(Line(*line) for line in row[-1])) for row in rows)  # type: ignore[misc]
+    runs = []
+    for row in RECORDED.read_text(encoding="utf-8").splitlines():
+        system, story, settings, versions, millis, lines = json.loads(row)
+        runs.append(Run(system, story, settings, versions, millis, tuple(Line(*line) for line in lines)))
+    return tuple(runs)
 
 
 def save(runs: Iterable[Run]) -> None:
     """Replace the recorded runs."""
-    rows = [json.dumps(astuple(run)[:-1], separators=(",", ":")) + "\n" for run in runs]
+    rows = []
+    for run in runs:
+        values = [run.system, run.story, run.settings, run.versions, run.millis, run.lines]
+        rows.append(json.dumps(values, separators=(",", ":")) + "\n")
     RECORDED.write_text("".join(rows), encoding="utf-8")
     recorded_runs.cache_clear()
 
@@ -55,10 +61,10 @@ def live_or_recorded(system: str, story: str, changes: Settings, *, safer: bool,
 
 def table() -> dict[str, list[Run]]:
     """Return the comparison table's recorded runs: a row per system and settings, a run per experiment."""
-    return {
-        f"{system.title}{', safer' * safer}": [
-            recorded(name, story, system.settings({}, safer=safer)) for story in STORIES
-        ]
-        for name, system in SYSTEMS.items()
-        for safer in (False, True)
-    }
+    rows = {}
+    for name, system in SYSTEMS.items():
+        for safer in (False, True):
+            title = f"{system.title}, safer" if safer else system.title
+            settings = system.settings({}, safer=safer)
+            rows[title] = [recorded(name, story, settings) for story in STORIES]
+    return rows

@@ -47,11 +47,14 @@ class System:
     def settings(self, changes: Settings, *, safer: bool) -> Settings:
         """Return all settings of a run. Raise `ValueError` for an unknown setting or a wrong value."""
         for name, value in changes.items():
-            is_switch = isinstance(find("setting", name, self.default), bool)
-            least = int(not is_switch and self.default[name] > 0)  # 0 means "off" only where it's the default
-            if type(value) is not (bool if is_switch else int) or not least <= value <= 10**6:
-                expected = "true or false" if is_switch else f"a whole number from {least} to 1,000,000"
-                raise ValueError(f"{name} must be {expected}, not {value!r}.")
+            default = find("setting", name, self.default)
+            if isinstance(default, bool):
+                if not isinstance(value, bool):
+                    raise ValueError(f"{name} must be true or false, not {value!r}.")  # noqa: TRY004 - user input
+                continue
+            least = 1 if default > 0 else 0  # 0 means "off" only where it's the default
+            if type(value) is not int or not least <= value <= 10**6:  # `isinstance` would let True pass
+                raise ValueError(f"{name} must be a whole number from {least} to 1,000,000, not {value!r}.")
         return {**self.default, **(self.safer if safer else {}), **changes}
 
 
@@ -129,6 +132,7 @@ SYSTEMS = {
 def find(kind: str, name: str, known: Mapping[str, T]) -> T:
     """Return an experiment, system or setting by name, or raise a `ValueError` that lists the names."""
     if name not in known:
-        near = "".join(f" Did you mean {one}?" for one in get_close_matches(str(name).lower(), known, n=1))
+        close = get_close_matches(str(name).lower(), known, n=1)
+        near = f" Did you mean {close[0]}?" if close else ""
         raise ValueError(f"There is no {kind} {name!r}.{near} Choose from: {', '.join(known)}.")
     return known[name]

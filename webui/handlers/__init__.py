@@ -47,7 +47,8 @@ def _in_folder(handler: Callable[[Context, Path], str], folder: Path) -> Handler
 
 def mail(context: Context, folder: Path) -> str:
     """Write a mail as an .eml file; the payload is {"to": ..., "subject": ..., "text": ...} or plain text."""
-    job, asked = context.lease, _payload(context, "text")
+    job = context.lease
+    asked = _payload(context, "text")
     to = str(asked.get("to", "somebody@example.org"))
     if not _ADDRESS.fullmatch(to):
         raise PermanentError(f"{to[:80]!a} is no mail address")
@@ -58,12 +59,13 @@ def mail(context: Context, folder: Path) -> str:
     message["Subject"] = " ".join(str(asked.get("subject", f"Job {job.job_id}")).split())
     message["Message-ID"] = f"<{job.job_id}@jobkit.example>"  # the same, however often it is sent
     message.set_content(str(asked.get("text", "")))
-    return _written(folder / f"mail-{job.job_id}.eml", message.as_bytes())
+    return _write_atomically(folder / f"mail-{job.job_id}.eml", message.as_bytes())
 
 
 def invoice(context: Context, folder: Path) -> str:
     """Write an invoice as a page; the payload is {"customer": ..., "lines": [[what, cents], ...]}."""
-    job, asked = context.lease, _payload(context, "customer")
+    job = context.lease
+    asked = _payload(context, "customer")
     rows = asked.get("lines", [["Service", 1000]])
     try:
         lines = [(str(what), int(cents)) for what, cents in rows]
@@ -77,16 +79,17 @@ def invoice(context: Context, folder: Path) -> str:
         f"<h1>Invoice {job.job_id}</h1><p>{escape(str(asked.get('customer', '')))}</p>"
         f"<table>{body}<tr><th>Total<th>{total:.2f}</table>\n"
     )
-    return _written(folder / f"invoice-{job.job_id}.html", page.encode())
+    return _write_atomically(folder / f"invoice-{job.job_id}.html", page.encode())
 
 
 def resize(context: Context, folder: Path) -> str:
     """Draw a picture and make it smaller; the payload is {"width": ..., "height": ...}."""
     try:
-        image = import_module("PIL.Image")  # only who resizes needs it
+        image = import_module("PIL.Image")  # only this handler needs Pillow
     except ImportError as error:
         raise PermanentError(f"resizing needs Pillow: {install_command('demo')}") from error
-    job, asked = context.lease, _payload(context, "name")
+    job = context.lease
+    asked = _payload(context, "name")
     try:
         size = int(asked.get("width", 320)), int(asked.get("height", 200))
     except (TypeError, ValueError) as error:
@@ -97,7 +100,7 @@ def resize(context: Context, folder: Path) -> str:
     path = folder / f"resize-{job.job_id}.png"
     png = BytesIO()
     picture.save(png, "PNG")
-    return _written(path, png.getvalue())
+    return _write_atomically(path, png.getvalue())
 
 
 def _call(service: str, context: Context, asked: dict[str, Any]) -> None:
@@ -116,7 +119,7 @@ def _payload(context: Context, plain: str) -> dict[str, Any]:
     return fields if isinstance(fields, dict) else {plain: context.lease.payload}
 
 
-def _written(path: Path, content: bytes) -> str:
+def _write_atomically(path: Path, content: bytes) -> str:
     """Write a file atomically and return its path. A killed process leaves the old file, or none."""
     path.parent.mkdir(parents=True, exist_ok=True)
     part = path.with_suffix(f".{os.getpid()}.part")
@@ -153,6 +156,7 @@ def own_handlers(module: str) -> dict[str, Handler]:
         with recording_marks() as marks:
             names = vars(import_module(module))
     except ModuleNotFoundError as error:
+        # What is missing can be the module or a package above it, or else something that it imports.
         if error.name and f"{module}.".startswith(f"{error.name}."):
             raise HandlersError(f"no module {error.name!a} in {folder} or among what is installed") from error
         raise HandlersError(

@@ -1,7 +1,8 @@
 """Workers that misbehave on purpose, so you can watch how the queue responds."""
 
 import os
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
+from itertools import count
 from threading import Event
 from typing import Any
 
@@ -35,13 +36,13 @@ def misbehaving(
         case "crash":
             return {name: _crashing(say) for name in handlers}, queue
         case "freeze":
-            frozen = _Frozen(queue)
-            return {name: _freezing(one, queue, lease_millis, say) for name, one in handlers.items()}, frozen
+            freezing = {name: _freezing(inner, queue, lease_millis, say) for name, inner in handlers.items()}
+            return freezing, _Frozen(queue)
         case "slow":
-            return {name: _slow(one, lease_millis * SLOW_LEASES) for name, one in handlers.items()}, queue
+            return {name: _slow(inner, lease_millis * SLOW_LEASES) for name, inner in handlers.items()}, queue
         case "flaky":
-            count = iter(range(1, 10**9))
-            return {name: _flaky(one, count) for name, one in handlers.items()}, queue
+            job_numbers = count(1)  # shared, so that every third job fails, whatever its type
+            return {name: _flaky(inner, job_numbers) for name, inner in handlers.items()}, queue
     return dict(handlers), queue
 
 
@@ -89,9 +90,9 @@ def _slow(inner: Handler, millis: int) -> Handler:
     return handler
 
 
-def _flaky(inner: Handler, count: Any) -> Handler:
+def _flaky(inner: Handler, job_numbers: Iterator[int]) -> Handler:
     def handler(context: Context) -> object:
-        if next(count) % FLAKY_EVERY == 0:
+        if next(job_numbers) % FLAKY_EVERY == 0:
             raise ConnectionError("the line went dead")
         return inner(context)
 
@@ -99,7 +100,7 @@ def _flaky(inner: Handler, count: Any) -> Handler:
 
 
 def _sleep(millis: int) -> None:
-    Event().wait(millis / 1000)  # and not the worker's own: who is frozen does not hear that it should stop
+    Event().wait(millis / 1000)  # not `context.wait`: a frozen worker doesn't notice that it should stop
 
 
 class _Frozen:

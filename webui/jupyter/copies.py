@@ -22,7 +22,8 @@ import sys
 
 # While the kit is imported, this folder is off the path: a queue.py in it would replace Python's own.
 _path = sys.path[:]
-sys.path[:] = [one for one in _path if os.path.realpath(one) != os.path.dirname(os.path.realpath(__file__))]
+_here = os.path.dirname(os.path.realpath(__file__))
+sys.path[:] = [folder for folder in _path if os.path.realpath(folder) != _here]
 try:
     try:
         from webui.jupyter.copies import NOTEBOOKS
@@ -62,14 +63,16 @@ def copy_lessons(folder: Path) -> list[str]:
     copied_from = _noted(notes)
     outdated = [name for name in copied_from if not (NOTEBOOKS / name).exists() and (folder / name).exists()]
     for original in sorted(NOTEBOOKS.glob("*.ipynb")):
-        copy, now = folder / original.name, sha256(original.read_bytes()).hexdigest()
+        copy = folder / original.name
+        original_hash = sha256(original.read_bytes()).hexdigest()
         if not copy.exists():
             write_new(copy, _with_tooltips(original))
-            copied_from[copy.name] = now
+            copied_from[copy.name] = original_hash
             continue
-        mine, is_older = _sources(copy), copied_from.get(copy.name) != now
-        # What the learner has changed is no matter; that the kit has a newer lesson is.
-        if mine is None or (is_older and mine != _sources(original)):
+        # The learner's own edits don't make a copy outdated; only a newer lesson in the kit does.
+        sources = _sources(copy)
+        has_newer_original = copied_from.get(copy.name) != original_hash
+        if sources is None or (has_newer_original and sources != _sources(original)):
             outdated.append(copy.name)
     write_whole(notes, json.dumps(copied_from))
     return outdated

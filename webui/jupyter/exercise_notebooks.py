@@ -32,7 +32,8 @@ def write_exercise_notebooks(lessons: Path) -> None:
 
 
 def _notebook(folder: Path) -> dict[str, object]:
-    task, starter = ((folder / name).read_text(encoding="utf-8").rstrip() for name in ("task.md", "starter.py"))
+    task = (folder / "task.md").read_text(encoding="utf-8").rstrip()
+    starter = (folder / "starter.py").read_text(encoding="utf-8").rstrip()
     short = folder.name.partition("_")[0]
     text: dict[str, object] = {"cell_type": "markdown", "metadata": {}}
     code = text | {"cell_type": "code", "execution_count": None, "outputs": []}

@@ -78,37 +78,54 @@ def jupyter(
     root = lessons if lessons == work else work / FOLDER  # answers are edited here, too
     place = "".join(f"{part}/" for part in lessons.relative_to(root).parts)
     token = secrets.token_hex(16)
-    command = [sys.executable, "-P", "-c", _CHILD, "--no-browser", "--allow-root", "--ip=127.0.0.1"]
-    command += [f"--port={port or FIRST_PORT}", f"--ServerApp.port_retries={0 if port else 100}"]
-    command += [f"--ServerApp.root_dir={root}", "--ServerApp.jpserver_extensions=webui.jupyter.sign_in=True"]
-    path = os.pathsep.join(filter(None, [str(NOTEBOOKS), os.environ.get("PYTHONPATH")]))
-    environment = os.environ | settings(scratch / "settings", work)
-    environment |= {ADDRESS_VARIABLE: board_url, "JUPYTER_TOKEN": token, "PYTHONPATH": path}
-    environment |= {
+    command = [
+        *(sys.executable, "-P", "-c", _CHILD),
+        "--no-browser",
+        "--allow-root",
+        "--ip=127.0.0.1",
+        f"--port={port or FIRST_PORT}",
+        f"--ServerApp.port_retries={0 if port else 100}",
+        f"--ServerApp.root_dir={root}",
+        "--ServerApp.jpserver_extensions=webui.jupyter.sign_in=True",
+    ]
+    environment = {
+        **os.environ,
+        **settings(scratch / "settings", work),
+        ADDRESS_VARIABLE: board_url,
+        "JUPYTER_TOKEN": token,
+        "PYTHONPATH": _in_front(NOTEBOOKS, "PYTHONPATH"),
         "JUPYTER_RUNTIME_DIR": str(scratch),
         "JUPYTERLAB_WORKSPACES_DIR": str(lay_out(lessons, place, board_url)),
     }
     environment.setdefault("PYTHONSTARTUP", str(NOTEBOOKS / "lesson" / "startup.py"))
+
     log = scratch / "jupyter.log"
-    with log.open("wb") as words:
+    with log.open("wb") as output:
         # A session of its own: Ctrl-C in the terminal reaches this program alone, which stops both in order.
         process = subprocess.Popen(  # noqa: S603 - our own interpreter, no shell, no foreign text
             command,
             cwd=root,
             env=environment,
             stdin=subprocess.PIPE,
-            stdout=words,
-            stderr=words,
+            stdout=output,
+            stderr=output,
             start_new_session=True,
         )
         try:
             port = _wait_until_it_answers(process, scratch, token, log)
-            # The board of this very process leads from a scenario to its lesson.
-            os.environ[LESSONS_VARIABLE] = f"http://127.0.0.1:{port}/lab/tree/{place}"
-            yield Links(*(f"http://127.0.0.1:{port}/{page}?token={token}" for page in (SIGN_IN_PATH, "lab")))
+            base = f"http://127.0.0.1:{port}"
+            # The board runs in this process, and reads the variable to link a story to its lesson.
+            os.environ[LESSONS_VARIABLE] = f"{base}/lab/tree/{place}"
+            yield Links(front_page=f"{base}/{SIGN_IN_PATH}?token={token}", lessons=f"{base}/lab?token={token}")
         finally:
             os.environ.pop(LESSONS_VARIABLE, None)
             _stop(process)
+
+
+def _in_front(folder: Path, variable: str) -> str:
+    """Return the search path in an environment variable, with this folder in front of it."""
+    others = os.environ.get(variable)
+    return f"{folder}{os.pathsep}{others}" if others else str(folder)
 
 
 def _wait_until_it_answers(process: "subprocess.Popen[bytes]", scratch: Path, token: str, log: Path) -> int:
@@ -160,23 +177,21 @@ def settings(folder: Path, work: Path) -> dict[str, str]:
         folder: where to write them.
         work: where terminals open.
     """
-    (folder / "labconfig").mkdir(parents=True)
+    lab_config = folder / "labconfig"
+    lab_config.mkdir(parents=True)
     no_news = {"disabledExtensions": {"@jupyterlab/apputils-extension:announcements": True}}
-    (folder / "labconfig" / "page_config.json").write_text(json.dumps(no_news), encoding="utf-8")
-    as_the_board = {
-        "@jupyterlab/apputils-extension:themes": {"adaptive-theme": True}
-    }  # dark where the system is
-    (folder / "labconfig" / "default_setting_overrides.json").write_text(
-        json.dumps(as_the_board), encoding="utf-8"
-    )
+    (lab_config / "page_config.json").write_text(json.dumps(no_news), encoding="utf-8")
+    # Dark where the system is, like the board.
+    theme = {"@jupyterlab/apputils-extension:themes": {"adaptive-theme": True}}
+    (lab_config / "default_setting_overrides.json").write_text(json.dumps(theme), encoding="utf-8")
+
     programs = str(Path(sys.executable).parent)
     if os.name == "posix":
         shell = ["/bin/sh", "-c", _TERMINAL, "terminal", str(work), programs]
         server = {"ServerApp": {"terminado_settings": {"shell_command": shell}}}
         (folder / "jupyter_server_config.json").write_text(json.dumps(server), encoding="utf-8")
-    found = [str(folder), os.environ.get("JUPYTER_CONFIG_PATH", "")]
     return {
-        "JUPYTER_CONFIG_PATH": os.pathsep.join(filter(None, found)),
+        "JUPYTER_CONFIG_PATH": _in_front(folder, "JUPYTER_CONFIG_PATH"),
         "PATH": os.pathsep.join([programs, os.environ.get("PATH", "")]),
     }
 
@@ -193,15 +208,15 @@ def lay_out(lessons: Path, place: str, board_url: str) -> Path:
     folder.mkdir(parents=True, exist_ok=True)
     file = folder / _FILE
     try:
-        space = json.loads(file.read_text(encoding="utf-8"))
-        data = space["data"]
+        workspace = json.loads(file.read_text(encoding="utf-8"))
+        data = workspace["data"]
     except (OSError, ValueError, KeyError, TypeError):
         data = _first_visit(place)
-        space = {"data": data, "metadata": {"id": "default"}}
+        workspace = {"data": data, "metadata": {"id": "default"}}
     if _BOARD in data:  # it can be at another port today
         board = {"id": f"server-proxy:{NAME}", "title": "Queue board", "url": board_url, "newBrowserTab": False}
         data[_BOARD] = {"data": board}
-    file.write_text(json.dumps(space), encoding="utf-8")
+    file.write_text(json.dumps(workspace), encoding="utf-8")
     return folder
 
 

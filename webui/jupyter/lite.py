@@ -34,13 +34,14 @@ NEEDS = {
 _RUNTIME = ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "python_stdlib.zip")
 _LOCK = "pyodide-lock.json"
 _KERNEL_NEEDS = ("micropip", "packaging", "ipython", "jedi")
-_WIDGETS = ("ipywidgets==8.1.9", "comm==0.2.3", "jupyterlab_widgets==3.0.17")
+_WIDGETS_EXTENSION = "jupyterlab_widgets==3.0.17"
+_WIDGETS = ("ipywidgets==8.1.9", "comm==0.2.3", _WIDGETS_EXTENSION)
 _SIMPY = "simpy==4.1.2"
 _MADE_WITH = (
     "jupyterlite-core==0.8.6",
     "jupyterlite-pyodide-kernel==0.8.6",
     "jupyter-server>=2.21",
-    _WIDGETS[2],
+    _WIDGETS_EXTENSION,
 )
 """The build tools. They get their own environment, or JupyterLab would load the browser-only extension."""
 
@@ -62,19 +63,24 @@ def build(site: Path) -> None:
     if npm is None:
         raise LiteFailedError("Python for browsers comes from npm, which is not installed. It is needed once.")
     with tempfile.TemporaryDirectory(prefix="jobkit-lite-") as scratch:
-        source, made, tools = Path(scratch, "source"), Path(scratch, "site"), Path(scratch, "tools")
+        source = Path(scratch, "source")
+        made = Path(scratch, "site")
+        tools = Path(scratch, "tools")
         _write_lessons(source / "files")
         (source / "jupyter-lite.json").write_text(json.dumps(_settings()), encoding="utf-8")
+
         _run([sys.executable, "-m", "venv", str(tools)], source)
         python = str(tools / ("bin/python" if os.name == "posix" else "Scripts/python.exe"))
         _run([python, "-m", "pip", "install", "--quiet", *_MADE_WITH], source)
         options = ["--lite-dir", str(source), "--output-dir", str(made), "--apps", "lab", "--no-sourcemaps"]
         _run([python, "-m", "jupyterlite_core", "build", *options, "--contents", "files"], source)
-        asked = "from jupyterlite_pyodide_kernel.constants import PYODIDE_VERSION as it; print(it)"
-        _run([npm, "pack", "--silent", f"pyodide@{_run([python, '-c', asked], source).strip()}"], source)
+
+        print_version = "from jupyterlite_pyodide_kernel.constants import PYODIDE_VERSION as it; print(it)"
+        pyodide_version = _run([python, "-c", print_version], source).strip()
+        _run([npm, "pack", "--silent", f"pyodide@{pyodide_version}"], source)
         _write_python(made / "static" / "pyodide", next(source.glob("pyodide-*.tgz")))
         site.parent.mkdir(parents=True, exist_ok=True)
-        shutil.move(made, site)  # only now: half a site is none
+        shutil.move(made, site)  # last, so that a failed build leaves no half-made site
 
 
 def _settings() -> dict[str, Any]:
@@ -112,12 +118,14 @@ def _replaying(cells: list[dict[str, Any]]) -> Iterator[dict[str, Any]]:
         if cell["id"] not in recorded:
             yield cell
             continue
-        source = title = recorded[cell["id"]]["source"]
+        recording = recorded[cell["id"]]
+        source = recording["source"]
+        title = source
         if not cell["metadata"]:
             listing = f"```python\n{source.replace('%%writefile', '#')}\n```"
             yield {"cell_type": "markdown", "id": f"{cell['id']}-code", "metadata": {}, "source": listing}
             title = "# Show the result."
-        if recorded[cell["id"]]["outputs"]:
+        if recording["outputs"]:
             replay = f'{title.splitlines()[0]}\nlesson.replay("{cell["id"]}")'
             yield cell | {"source": replay, "metadata": {"jupyter": {"source_hidden": True}}}
 
@@ -131,30 +139,26 @@ def _write_python(folder: Path, npm_package: Path) -> None:
             assert file is not None  # noqa: S101 - a regular file; for the type checker
             (folder / name).write_bytes(file.read())
     lock = json.loads((folder / _LOCK).read_text(encoding="utf-8"))
-    known = _closure(lock["packages"])
-    wanted = [f"{one['name']}=={one['version']}" for one in known.values()]
-    pure = [
-        "--no-deps",
-        "--only-binary=:all:",
-        "--python-version",
-        ".".join(lock["info"]["python"].split(".")[:2]),
-    ]
-    pure += ["--implementation", "py", "--abi", "none", "--platform", "any", "--dest", str(folder)]
-    _run([sys.executable, "-m", "pip", "download", "--quiet", *pure, *wanted, *_WIDGETS, _SIMPY], folder)
+    known = _kernel_packages(lock["packages"])
+    wanted = [f"{entry['name']}=={entry['version']}" for entry in known.values()]
+    major, minor, *_ = lock["info"]["python"].split(".")
+    only_pure_python = ["--only-binary=:all:", "--implementation", "py", "--abi", "none", "--platform", "any"]
+    options = ["--no-deps", *only_pure_python, "--python-version", f"{major}.{minor}", "--dest", str(folder)]
+    _run([sys.executable, "-m", "pip", "download", "--quiet", *options, *wanted, *_WIDGETS, _SIMPY], folder)
     _write_kit(folder)
-    lock["packages"] = dict(_listed(folder, known))
+    lock["packages"] = dict(_lock_entries(folder, known))
     (folder / _LOCK).write_text(json.dumps(lock), encoding="utf-8")
 
 
-def _closure(packages: dict[str, Any]) -> dict[str, Any]:
+def _kernel_packages(packages: dict[str, Any]) -> dict[str, Any]:
     """Return the Pyodide packages that the kernel needs, with all their dependencies, by file name."""
     found: dict[str, Any] = {}
-    open_ones = list(_KERNEL_NEEDS)
-    while open_ones:
-        package = packages[open_ones.pop().lower().replace("_", "-")]
+    unvisited = list(_KERNEL_NEEDS)
+    while unvisited:
+        package = packages[unvisited.pop().lower().replace("_", "-")]
         if package["file_name"] not in found:
             found[package["file_name"]] = package
-            open_ones += package["depends"]
+            unvisited += package["depends"]
     return found
 
 
@@ -182,16 +186,24 @@ def _is_of_the_kit(path: Path) -> bool:
     return path.parts[1] in {"feedback", "lesson", "lesson_exercise.py", "recorded"}
 
 
-def _listed(folder: Path, known: dict[str, Any]) -> Iterator[tuple[str, Any]]:
+def _lock_entries(folder: Path, known: dict[str, Any]) -> Iterator[tuple[str, Any]]:
     """Yield each wheel's package name and its entry for Pyodide's lock file."""
     needs = {"jobkit": ["ipywidgets", "simpy"], "ipywidgets": ["comm", "jupyterlab-widgets", "ipython"]}
     for path in sorted(folder.glob("*.whl")):
         module, number = path.name.split("-")[:2]
         name = module.replace("_", "-")
-        ours: dict[str, Any] = {"name": name, "version": number, "file_name": path.name, "imports": [module]}
-        ours |= {"install_dir": "site", "package_type": "package", "unvendored_tests": False}
-        ours["depends"] = needs.get(name, [])
-        yield name, known.get(path.name, ours) | {"sha256": sha256(path.read_bytes()).hexdigest()}
+        own_entry = {
+            "name": name,
+            "version": number,
+            "file_name": path.name,
+            "imports": [module],
+            "install_dir": "site",
+            "package_type": "package",
+            "unvendored_tests": False,
+            "depends": needs.get(name, []),
+        }
+        entry = known.get(path.name, own_entry)
+        yield name, entry | {"sha256": sha256(path.read_bytes()).hexdigest()}
 
 
 def _run(command: list[str], folder: Path) -> str:

@@ -26,7 +26,7 @@ def server() -> dict[str, Any]:
     """
     command = [sys.executable, "-P", "-m", "webui.cli", "board"]
     command += ["--port", "{port}", "--prefix", f"{{base_url}}{NAME}"]
-    folder = next((one for one in _USUAL_FOLDERS if Path(one, FIRST_LESSON).is_file()), None)
+    folder = next((usual for usual in _USUAL_FOLDERS if Path(usual, FIRST_LESSON).is_file()), None)
     icon = Path(__file__).parent.parent / "static" / "img" / "icon.svg"
     return {
         "command": command,

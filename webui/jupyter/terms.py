@@ -51,13 +51,20 @@ def with_terms_marked(cells: list[Cell], lesson: str, mark: Mark) -> list[Cell]:
     seen: set[str] = set()
 
     def mark_if_first(found: re.Match[str]) -> str:
-        if found.lastindex is None or (term := terms[found.lastindex - 1]) in seen:
+        # Each term has a group of its own, in the order of `terms`. Skipped text matches without a group.
+        if found.lastindex is None:
+            return found[0]
+        term = terms[found.lastindex - 1]
+        if term in seen:
             return found[0]
         seen.add(term)
         return mark(term, found[0])
 
-    marked, tasks = list(cells), [task for task, _ in with_tasks(cells)]
-    for index in sorted(range(len(cells)), key=lambda index: bool(tasks[index])):
+    tasks = [task for task, _ in with_tasks(cells)]
+    main_text = [index for index, task in enumerate(tasks) if not task]
+    optional = [index for index, task in enumerate(tasks) if task]
+    marked = list(cells)
+    for index in main_text + optional:
         if cells[index]["cell_type"] == "markdown":
             text = pattern.sub(mark_if_first, "".join(cells[index]["source"]))
             marked[index] = {**cells[index], "source": text.splitlines(keepends=True)}

@@ -46,7 +46,9 @@ def _file(name: str) -> Path:
     folder = manual_folder()
     if folder is None:
         abort(404, "This installation has no manual. A clone has it, in README.md and docs/.")
-    known = {path.relative_to(folder).as_posix(): path for pattern in _FILES for path in folder.glob(pattern)}
+    known: dict[str, Path] = {}
+    for pattern in _FILES:
+        known |= {path.relative_to(folder).as_posix(): path for path in folder.glob(pattern)}
     if name not in known:
         abort(404, "The manual has no such page.")
     return known[name]
@@ -61,7 +63,11 @@ def contents() -> str:
 @manual.get("/manual/search.json")
 def search_index() -> Response:
     """Return the search index as JSON: every passage of the manual, lessons, stories and exercises."""
-    return jsonify(list(passages((entry, _read(entry.name)[1]) for entry in _entries())))
+    pages = []
+    for entry in _entries():
+        _title, text = _read(entry.name)
+        pages.append((entry, text))
+    return jsonify(list(passages(pages)))
 
 
 @manual.get("/manual/<path:name>")

@@ -49,11 +49,16 @@ def lesson(name: str) -> Response:
     """Show a lesson with its outputs. While they're being computed, show its text."""
     if name not in _LESSONS:
         abort(404, "There is no such lesson.")
-    idea, standing, failure = _LESSONS[name], learner.progress().course, ""
+    idea = _LESSONS[name]
+    standing = learner.progress().course
+    failure = ""
     try:
-        (outputs,) = current_app.extensions["lesson_outputs"].find(name) or [None]
+        results = current_app.extensions["lesson_outputs"].find(name)
+        outputs = results[0] if results else None  # None while the lesson is still running
     except LessonFailedError as error:
-        outputs, failure = {}, str(error)
+        outputs = {}
+        failure = str(error)
+
     cells = json.loads((NOTEBOOKS / f"{name}.ipynb").read_text(encoding="utf-8"))["cells"]
     written = with_terms_marked(cells, idea.number, as_link)
     title, first = split_title(without_jupyter("".join(written[0]["source"])))

@@ -35,6 +35,12 @@ _FLAG_OR_MARKUP = re.compile(r"<pre.*?</pre>|<[^>]*>|(?<![\w-])(--?[A-Za-z][\w-]
 """Matches a command-line flag, to keep it on one line. Listings and tags are matched only to skip them."""
 
 
+_TEXT_AFTER = {"paragraph_close": "\n", "tr_close": "\n", "td_close": " · ", "th_close": " · "}
+"""What these tokens add to a section's plain text, in which a paragraph or a table's row is one line."""
+
+_NEGATION = re.compile(r"\bnot\b|n't", re.IGNORECASE)
+
+
 class Section(NamedTuple):
     """A heading, and the plain text up to the next one. The text before the first heading has level 0."""
 
@@ -67,8 +73,8 @@ def prose(text: str, resolve: LinkResolver = lambda _: None, *, has_anchors: boo
     GitHub gives them, so the same links work in both places.
     """
     tokens = _reader().parse(text.replace("<small>", "").replace("</small>", ""))  # a notebook's fine print
-    for token in _all(tokens):
-        _fit(token, resolve)
+    for token in _walk(tokens):
+        _adapt_to_site(token, resolve)
     if has_anchors:
         _add_anchors(tokens)
     html = _reader().renderer.render(tokens, _reader().options, {})
@@ -80,13 +86,13 @@ def prose(text: str, resolve: LinkResolver = lambda _: None, *, has_anchors: boo
     return Markup(html.replace("<pre>", '<pre tabindex="0">'))  # noqa: S704 - html is off: all is escaped
 
 
-def _all(tokens: list[Token]) -> Iterator[Token]:
+def _walk(tokens: list[Token]) -> Iterator[Token]:
     for token in tokens:
         yield token
-        yield from _all(token.children or [])
+        yield from _walk(token.children or [])
 
 
-def _fit(token: Token, resolve: LinkResolver) -> None:
+def _adapt_to_site(token: Token, resolve: LinkResolver) -> None:
     token.attrs.pop("style", None)
     if token.type in {"heading_open", "heading_close"}:
         token.tag = f"h{max(int(token.tag[1:]), HIGHEST_HEADING)}"
@@ -122,26 +128,32 @@ def sections(text: str) -> tuple[Section, ...]:
     """
     tokens = _reader().parse(text)
     _add_anchors(tokens)
-    found, before = [Section(0, "", "", "")], Token("", "", 0)
+    found = [Section(level=0, anchor="", heading="", text="")]
     titles = deque[str]()  # of the current table's columns, the next cell's first
-    for token in tokens:
-        words = "".join(" " if one.type == "softbreak" else one.content for one in token.children or [])
+    for before, token in pairwise([Token("", "", 0), *tokens]):
+        words = _plain_text(token)
         if token.type == "table_open":
             titles.clear()
         elif before.type == "th_open":
             titles.append(words)
         elif before.type == "td_open":
-            words = f"{titles[0]}: {words}" if re.search(r"(?i)\bnot\b|n't", titles[0]) else words
+            if _NEGATION.search(titles[0]):
+                words = f"{titles[0]}: {words}"
             titles.rotate(-1)
+
         if before.type == "heading_open":
-            found.append(Section(int(before.tag[1:]), str(before.attrs["id"]), words, ""))
-        elif token.info != "mermaid":  # a paragraph, a listing's line or a table's row is one line
-            ending = {"paragraph_close": "\n", "tr_close": "\n", "td_close": " · ", "th_close": " · "}.get(
-                token.type, ""
-            )
-            found[-1] = found[-1]._replace(text=found[-1].text + (words or token.content) + ending)
-        before = token
-    return tuple(one._replace(text=one.text.replace(" · \n", "\n").strip()) for one in found)
+            level = int(before.tag.removeprefix("h"))
+            found.append(Section(level, anchor=str(before.attrs["id"]), heading=words, text=""))
+        elif token.info != "mermaid":
+            addition = (words or token.content) + _TEXT_AFTER.get(token.type, "")
+            found[-1] = found[-1]._replace(text=found[-1].text + addition)
+    # A row's last cell needs no separator.
+    return tuple(section._replace(text=section.text.replace(" · \n", "\n").strip()) for section in found)
+
+
+def _plain_text(token: Token) -> str:
+    """Return the text inside an inline token, without its markup and on one line; "" for any other token."""
+    return "".join(" " if child.type == "softbreak" else child.content for child in token.children or [])
 
 
 def first_words(html: Markup) -> str:

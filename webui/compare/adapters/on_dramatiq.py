@@ -46,5 +46,7 @@ def look(message: Any) -> Status:
     result = None
     with suppress(ResultError):
         result = message.get_result()
-    word = "dead letter" if dead else "unacknowledged" if queued or delayed else "acknowledged"
-    return Status(word, bool(queued or delayed), bool(dead), result)
+    is_kept = bool(queued or delayed)
+    if dead:
+        return Status("dead letter", is_kept, is_failed=True, result=result)
+    return Status("unacknowledged" if is_kept else "acknowledged", is_kept, result=result)

@@ -48,8 +48,10 @@ def submit(delay_seconds: int) -> Any:
 
 def look(_message: Any) -> Status:
     """Return where the message is. SQS stores no state and no result, so count the messages."""
-    is_kept, is_dead = _has_messages(queue), _has_messages(dead_letters)
-    return Status("dead letter" if is_dead else "in the queue" if is_kept else "deleted", is_kept, is_dead)
+    is_kept = _has_messages(queue)
+    if _has_messages(dead_letters):
+        return Status("dead letter", is_kept, is_failed=True)
+    return Status("in the queue" if is_kept else "deleted", is_kept)
 
 
 def _has_messages(url: str) -> bool:
