@@ -364,3 +364,7 @@ def test_a_token_file_holds_any_name(tmp_path: Path) -> None:
     assert_plain(path.read_text())
     found = read_tokens(path).find("token")
     assert (found.name, found.tenants) == (HOSTILE, {HOSTILE})  # type: ignore[union-attr]
+
+
+def test_the_command_alone_prints_its_help():
+    assert _call().output == _call("--help").output

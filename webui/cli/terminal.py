@@ -89,6 +89,8 @@ class PlainGroup(click.Group):
 def _plain_errors() -> Iterator[None]:
     try:
         yield
+    except click.exceptions.NoArgsIsHelpError:
+        raise  # its message is our own help, which has many lines
     except click.ClickException as error:
         # The attribute is final for its type.
         vars(error)["message"] = plain_text(_without_password(error.message), LONGEST_ERROR)
