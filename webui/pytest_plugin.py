@@ -8,7 +8,7 @@ import os
 import sys
 from collections.abc import Callable, Generator, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from pathlib import Path
 from typing import Any
@@ -67,8 +67,18 @@ def pytest_collect_file(
 @pytest.hookimpl(tryfirst=True)  # before pytest looks for skip marks
 def pytest_runtest_setup(item: pytest.Item) -> None:
     """Skip a check that waits for an earlier one. With a mark, pytest names the answer's file and not ours."""
-    if isinstance(item, CheckItem) and item.result.verdict is Verdict.SKIPPED:
+    if not isinstance(item, CheckItem):
+        return
+    is_repetition = item.parent.has_reported and _cannot_load(item.parent.checked.result)
+    if is_repetition or item.result.verdict is Verdict.SKIPPED:
         item.add_marker(pytest.mark.skip(reason=item.result.reason))
+
+
+def _cannot_load(result: Result) -> bool:
+    """Return whether all checks fail for one reason before their first call, as after a syntax error."""
+    first = result.checks[0]
+    is_same_everywhere = all(check.reason == first.reason and not check.trace for check in result.checks)
+    return first.verdict is Verdict.FAIL and bool(first.reason) and is_same_everywhere
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
@@ -93,6 +103,8 @@ def make_queue() -> Callable[..., tuple[Any, ...]]:
 
 class Answer(pytest.Module):
     """A learner's answer to one exercise. If the answer consists of tests, those are collected too."""
+
+    has_reported = False  # whether one of its checks has failed in this run
 
     @cached_property
     def exercise(self) -> Exercise:
@@ -159,10 +171,17 @@ class CheckItem(pytest.Item):
         wants_post_mortem = self.config.getoption("usepdb", default=False) and not has_passed
         if wants_post_mortem or self.config.getoption("trace", default=False) or has_editor_debugger():
             self._debug(lines)
-        elif self.result.verdict is Verdict.FAIL and self.result.trace:
+        elif self._can_step_through():
             lines.append(Line("To step through it, run pytest again with --pdb."))
         if not has_passed:
+            self.parent.has_reported = True
             raise _CheckFailedError("\n".join(line.text for line in lines))
+
+    def _can_step_through(self) -> bool:
+        """Return whether this check has failed in a way that a debugger can show."""
+        if self.parent.exercise.kind == "tests" or self.result.hidden or self.result.schedule:
+            return False
+        return self.result.verdict is Verdict.FAIL and bool(self.result.trace)
 
     def _debug(self, report_lines: list[Line]) -> None:
         """Show the report, and run this check again with the answer in this process."""
@@ -177,14 +196,16 @@ class CheckItem(pytest.Item):
                 show(wrapped(str(refusal), "strong"))
                 return
             if not debug_check(session, plan):
-                pytest.exit("Quitting debugger")
+                # `pytest.exit` would drop this check's verdict, and the run would end with "16 passed".
+                self.session.shouldstop = "Quitting debugger"
 
     def repr_failure(self, excinfo: pytest.ExceptionInfo[BaseException], style: Any = None) -> Any:
         """Show the report alone. pytest's closing list gets the broken promise, and not the report's title."""
         failure = super().repr_failure(excinfo, style)
         crash = getattr(failure, "reprcrash", None)
         if crash is not None and excinfo.errisinstance(pytest.fail.Exception):
-            crash.message = plain_text(self.result.reason or self.result.cause or self.result.promise)
+            promise = _broken_promise(self.parent.exercise, self.result)
+            crash.message = plain_text(self.result.reason or self.result.cause or promise)
             crash.path, crash.lineno = str(self.path), self.result.line.number if self.result.line else 1
         return failure
 
@@ -218,13 +239,19 @@ class _AboutOneCheck(Result):
         return self.chosen
 
 
+def _broken_promise(exercise: Exercise, check: CheckResult) -> str:
+    """Return a failed check's promise. "One of your tests fails on ..." would read as what has happened."""
+    return f"Not true yet: {check.promise}" if exercise.kind == "tests" else check.promise
+
+
 def _report(checked: Checked, check: CheckResult) -> list[Line]:
     """Return the report of `jobkit check`. Any check but the one that it's about refers to that one."""
     result = checked.result
     first = result.reported_check
     if first is None or first.name == check.name:
         return checked.report()
-    about_this = _AboutOneCheck(result.exercise, result.path, result.checks, chosen=check)
+    chosen = replace(check, promise=_broken_promise(checked.exercise, check))
+    about_this = _AboutOneCheck(result.exercise, result.path, result.checks, chosen=chosen)
     lines = report.lines(about_this, checked.exercise, hints=False, commands=False)
     advice = f"Start with the check {first.name}."
     if result.diagnosis and not result.diagnosis.rivals:

@@ -66,6 +66,7 @@ def test_a_failure_shows_the_report_of_jobkit_check_and_no_traceback():
     assert done.returncode == 1
     assert jobkit("check", "ex03") in done.stdout
     assert "pytest_plugin" not in done.stdout
+    assert "run pytest again with --pdb" in done.stdout
     assert "ex03_tokens.py: It waits for zombie_fails.\n" in done.stdout
     assert "::made_up_token - Complete with a made-up token is refused." in done.stdout
     assert "Start with the check zombie_completes. It shows the mistake: Somebody is running it" in done.stdout
@@ -109,6 +110,22 @@ def test_an_unchanged_answer_doesnt_become_the_one_worked_on_last():
 def test_an_answer_that_cant_be_read_is_explained():
     start(OWN_ANSWER + "def (")
     assert "Python cannot read the file: SyntaxError" in run_pytest("answers", "-x").stdout
+
+
+def test_a_syntax_error_fails_only_the_first_chosen_check():
+    start(OWN_ANSWER + "def (")
+    assert list(outcomes("answers", "-k", "task3").values()) == ["failure", *["skipped"] * 13]
+
+
+def test_a_flaw_that_ex13s_tests_miss_doesnt_read_as_caught():
+    jobkit("start", "ex13")
+    Path("answers/ex13_break_the_queue.py").write_text(
+        "def test_id(make_queue): assert make_queue()[0].submit('mail') == 'J1'\n", encoding="utf-8"
+    )
+    said = run_pytest("answers", "-k", "tokens_1 or never_doubles").stdout
+    assert "::tokens_1 - Not true yet: One of your tests fails" in said
+    assert "\nNot true yet: One of your tests fails on a queue that is wrong about tokens." in said
+    assert "--pdb" not in said  # it would refuse
 
 
 @pytest.mark.parametrize(
@@ -180,6 +197,14 @@ def test_pdb_stops_in_the_answer_and_not_in_the_grader():
     assert "(Pdb) 'J1:1'" in done.stdout
     assert done.stdout.count("(Pdb) ") == 2
     assert "1 failed" in done.stdout
+
+
+def test_quitting_the_debugger_ends_the_run_and_keeps_the_failure():
+    start(TRUSTS_ZOMBIES)
+    done = run_pytest("answers", "--pdb", typed="quit\n")
+    assert done.returncode == pytest.ExitCode.INTERRUPTED
+    assert "1 failed" in done.stdout
+    assert done.stdout.count("(Pdb) ") == 1
 
 
 def test_a_learners_queue_py_doesnt_hide_pythons():
