@@ -30,6 +30,7 @@ from exercises.grader.classroom.notebook import (
 from exercises.grader.classroom.record import CheckMark, Course, Grade, Record, graded
 from exercises.grader.classroom.similarity import Group
 from exercises.grader.judging.catalogue import Exercise, catalogue
+from exercises.grader.judging.provenance import shape_of
 from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Verdict
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
 from webui.cli.classroom import notebook as command
@@ -250,10 +251,19 @@ def test_the_answer_is_found_by_what_it_defines(exercise: Exercise) -> None:
     assert newest_answer(exercise, ["", "x = 1"]) is None
 
 
+@pytest.mark.parametrize("exercise", EXERCISES, ids=lambda exercise: exercise.short)
+def test_the_notebooks_starter_names_no_command_or_file_and_counts_as_untouched(exercise: Exercise) -> None:
+    starter = "".join(notebook(exercise)["cells"][2]["source"])
+    assert "run the last cell" in starter
+    assert "jobkit check" not in starter
+    assert f"{exercise.id}.md" not in starter
+    assert shape_of(starter) == shape_of(exercise.text("starter.py"))
+
+
 def test_the_answer_is_taken_out_of_a_notebook_that_was_handed_in() -> None:
     """Also from a cell that was edited by hand into a single text; the last one counts."""
     made = notebook(EXERCISE)
-    assert answer_in(EXERCISE, json.dumps(made).encode()) == EXERCISE.text("starter.py").rstrip("\n")
+    assert answer_in(EXERCISE, json.dumps(made).encode()) == "".join(made["cells"][2]["source"])
     made["cells"].append({"cell_type": "code", "source": OWN_ANSWER})
     assert answer_in(EXERCISE, json.dumps(made).encode()) == OWN_ANSWER
     lines = "%load_ext webui.jupyter\n%time 1 + 1\nfiles = !ls\n"
@@ -291,6 +301,7 @@ def test_an_answer_that_python_cannot_read_is_told_like_on_the_command_line(
     assert points("ex03", ["class TokenQueue:\n    def submit(self:\n"]) == 0
     said = capfd.readouterr()
     assert said.out.splitlines()[2].startswith("Python cannot read the file: SyntaxError")
+    assert "jobkit check" not in said.out
     assert said.err == ""
 
 

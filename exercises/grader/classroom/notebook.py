@@ -42,7 +42,7 @@ def notebook(exercise: Exercise, *, source: bool = False) -> dict[str, Any]:
         source: Whether nbgrader's marks stand around each hole, for `nbgrader generate_assignment`. Without
             them it is what learners get.
     """
-    starter = exercise.text("starter.py").rstrip("\n")
+    starter = _starter(exercise)
     cells = [
         _cell("task", exercise.text("task.md").rstrip("\n"), "markdown", locked=True),
         _cell("how", HOW, "markdown", locked=True),
@@ -54,6 +54,14 @@ def notebook(exercise: Exercise, *, source: bool = False) -> dict[str, Any]:
     kernel = {"name": "python3", "display_name": "Python 3", "language": "python"}
     metadata = {"kernelspec": kernel, "language_info": {"name": "python"}}
     return {"cells": cells, "metadata": metadata, "nbformat": 4, "nbformat_minor": 5}
+
+
+def _starter(exercise: Exercise) -> str:
+    """Return the starter for a notebook, which has no terminal and no file with the task beside it."""
+    starter = exercise.text("starter.py").rstrip("\n")
+    starter = re.sub(rf" +jobkit check {re.escape(exercise.short)}(?![\w ])", " run the last cell", starter)
+    task_file = rf"(?:in )?{re.escape(exercise.id)}\.md(?:, beside (?:this file|it))?"
+    return re.sub(task_file, "in the task above", starter)
 
 
 def with_marks(starter: str) -> str:
@@ -127,7 +135,8 @@ def points(name: str, cells: Sequence[str] | None = None) -> int:
         print(f"No cell that was run defines {what_to_define(exercise)}. Run the cell with your answer first.")
         return 0
     result = runner.run(patient(exercise, PATIENCE), answer.encode(), Path(f"{exercise.id}.py"))
-    print(report.plain(result, exercise))
+    for line in report.lines(result, exercise, commands=False):
+        print(line.text)
     return result.points
 
 
