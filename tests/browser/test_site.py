@@ -88,6 +88,8 @@ def test_the_manual_is_searched_by_keyboard_and_its_contents_fold_on_a_phone(pag
     expect(page.get_by_role("status")).to_contain_text("Nothing")
     page.get_by_role("combobox").fill("is there a way to detect cheating?")  # a word that the manual lacks
     expect(page.get_by_role("listbox")).to_contain_text("Copies")
+    page.get_by_role("combobox").fill("another computer")
+    expect(page.get_by_role("listbox")).to_contain_text("Your progress")
     page.get_by_role("combobox").fill("what happens when a worker dies?")
     expect(page.get_by_role("listbox")).to_contain_text("When a worker crashes")
     page.get_by_role("combobox").fill("--max-backoff")

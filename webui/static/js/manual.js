@@ -22,6 +22,7 @@ const OTHER_WORDS = {
   isolation: "sandbox untrusted malicious",
   learner: "student pupil",
   limit: "maximum largest size",
+  machine: "computer laptop",
   performance: "fast speed throughput",
   plan: "syllabus curriculum semester",
   priority: "urgent",
