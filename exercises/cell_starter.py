@@ -6,11 +6,11 @@ _WHERE_THE_RULES_ARE = re.compile(r"(?<=\. )[A-Z][^.\n]*\bex\d\d_\w+\.md[^.\n]*\
 _COMMAND = re.compile(r" +jobkit check ex\d\d\.?")
 
 
-def for_a_cell(starter: str) -> str:
+def for_a_cell(starter: str, checking_cell: str = "this cell") -> str:
     """Return a starter without its mentions of the task's file and of `jobkit check`.
 
     >>> for_a_cell("Your answer. Rules: ex03_tokens.md, beside this file. Then: jobkit check ex03")
     'Your answer. The rules are in the task. Then: run this cell.'
     """
     text = _WHERE_THE_RULES_ARE.sub("The rules are in the task.", starter, count=1)
-    return _COMMAND.sub(" run this cell.", text, count=1)
+    return _COMMAND.sub(f" run {checking_cell}.", text, count=1)

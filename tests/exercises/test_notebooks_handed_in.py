@@ -12,6 +12,7 @@ from exercises.grader.classroom.notebook import notebook
 from exercises.grader.classroom.single import grade
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import catalogue, find
+from exercises.grader.judging.provenance import shape_of
 from exercises.grader.reports import report
 from tests.exercises.classes import EX01, RIGHT, STARTER, WRONG, sorted_out
 from webui.jupyter.exercise_notebooks import write_exercise_notebooks
@@ -152,9 +153,10 @@ def test_a_markdown_answer_is_named_beside_the_starter_and_in_a_notebook_without
 def test_no_notebook_that_the_kit_hands_out_looks_like_work(tmp_path):
     write_exercise_notebooks(tmp_path)
     for exercise in catalogue():
+        starter_shape = shape_of(exercise.text("starter.py"))
         for content in ((tmp_path / f"{exercise.id}.ipynb").read_bytes(), json.dumps(notebook(exercise))):
             found = Notebook(exercise, content)
-            assert [one.source.strip() for one in found.answers] == [exercise.text("starter.py").strip()]
+            assert [shape_of(answer.source) for answer in found.answers] == [starter_shape]
             assert (found.stray_work(), found.continued(found.answers[0])) == (None, None), exercise.id
 
 

@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
+from exercises.cell_starter import for_a_cell
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.answer_cells import newest_answer, what_to_define
 from exercises.grader.judging import runner
@@ -42,7 +43,7 @@ def notebook(exercise: Exercise, *, source: bool = False) -> dict[str, Any]:
         source: Whether nbgrader's marks stand around each hole, for `nbgrader generate_assignment`. Without
             them it is what learners get.
     """
-    starter = _starter(exercise)
+    starter = for_a_cell(exercise.text("starter.py"), "the last cell").rstrip("\n")
     cells = [
         _cell("task", exercise.text("task.md").rstrip("\n"), "markdown", locked=True),
         _cell("how", HOW, "markdown", locked=True),
@@ -54,14 +55,6 @@ def notebook(exercise: Exercise, *, source: bool = False) -> dict[str, Any]:
     kernel = {"name": "python3", "display_name": "Python 3", "language": "python"}
     metadata = {"kernelspec": kernel, "language_info": {"name": "python"}}
     return {"cells": cells, "metadata": metadata, "nbformat": 4, "nbformat_minor": 5}
-
-
-def _starter(exercise: Exercise) -> str:
-    """Return the starter for a notebook, which has no terminal and no file with the task beside it."""
-    starter = exercise.text("starter.py").rstrip("\n")
-    starter = re.sub(rf" +jobkit check {re.escape(exercise.short)}(?![\w ])", " run the last cell", starter)
-    task_file = rf"(?:in )?{re.escape(exercise.id)}\.md(?:, beside (?:this file|it))?"
-    return re.sub(task_file, "in the task above", starter)
 
 
 def with_marks(starter: str) -> str:
