@@ -117,6 +117,20 @@ def test_a_permanent_error_fails_at_once(app):
     assert app.client.get(f"{status}/file").status_code == 404
 
 
+def test_a_report_keeps_its_state_when_its_job_is_pruned(app):
+    statuses = [click(app), click(app, year=1999)]
+    for _ in statuses:
+        app.worker.run_once()
+    assert app.queue.prune(keep=0, dead=True) == 2
+    assert [app.client.get(status).json["state"] for status in statuses] == ["done", "failed"]
+
+
+def test_a_users_id_can_be_a_number(app):
+    app.user = lambda: 17
+    assert [click(app), click(app)] == ["/reports/J1"] * 2
+    assert app.client.get("/reports/J1").json == {"state": "waiting", "percent": 0}
+
+
 def test_crashes_in_every_attempt_end_as_failed(app, clock):
     status, states = click(app), []
     while app.queue.poll("crashes", 30_000):
