@@ -118,6 +118,15 @@ def test_the_defaults_below_the_table_are_the_libraries():
 
 
 @pytest.mark.slow
+def test_the_limits_that_end_a_job_are_the_libraries():
+    job_timeout = need_library("rq").Queue.DEFAULT_TIMEOUT
+    time_limit = need_library("dramatiq.middleware").TimeLimit().time_limit
+    dead_millis = need_library("dramatiq.brokers.redis").DEFAULT_DEAD_MESSAGE_TTL
+    assert f"(by default {job_timeout} s) or `time_limit` ({time_limit // 60_000} minutes)" in PAGE
+    assert f"a dead letter for {dead_millis // 86_400_000} days" in PAGE
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize(("is_switched_first", "left"), [(True, 1), (False, 0)])
 def test_appendonly_empties_redis_unless_it_is_switched_first(processes, is_switched_first, left):
     (port,) = free_ports(1)
