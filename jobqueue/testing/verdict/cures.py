@@ -205,7 +205,8 @@ def _cure_for_repeat(step: Line, first: Line, difference: Difference) -> str:
         )
     elif step.subject == MAIL:
         cure = (
-            f"{start}. {mails.RECORD_IT} Then a fault repeats only the one in flight. "
+            f"{start}. {mails.RECORD_IT} Read each record right before its mail, because a zombie's list of "
+            "recipients is out of date. Then a fault repeats only the one in flight. "
             "If two such jobs can overlap, they need a lock too: pass both to trial.run."
         )
     elif "INSERT" in step.tags and difference.how == "extra":

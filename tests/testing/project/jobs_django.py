@@ -400,6 +400,12 @@ def test_two_jobs_that_overlap_both_mail(names, expect):
     expect(lambda trial: trial.run(greet_new_accounts, greet_new_accounts))()
 
 
+@unsafe(r"when a worker freezes.*extra: mail.*Read each record right before its mail")
+def test_a_zombie_mails_everybody_on_its_old_list(trial):
+    account(name="ada"), account(name="bob")
+    trial.run(greet_new_accounts)
+
+
 @transaction.atomic
 def greet_under_a_row_lock():
     greet_new_accounts(Account.objects.select_for_update())
