@@ -1,6 +1,7 @@
 """A story's last picture marks the story's answer, where the run has it."""
 
 import re
+from itertools import pairwise
 from xml.etree import ElementTree as ET
 
 import pytest
@@ -8,12 +9,15 @@ import pytest
 from jobqueue.simulation.animation.placed_captions import original_run, placed_guide_of
 from jobqueue.simulation.animation.whole_run import runs_of
 from jobqueue.simulation.captions.measures import Between, When, Which
-from jobqueue.simulation.drawing.rows import FAILED
+from jobqueue.simulation.drawing.labels import Labels
+from jobqueue.simulation.drawing.rows import FAILED, LANE, Flag, Lane, Pin, Row, Span, width_of
 from jobqueue.simulation.drawing.time_axis import WIDTHS, TimeAxis
 from jobqueue.simulation.scenarios import GUIDES
 from tests.simulation.test_guides import TOLD
 
 TIMES = "\N{MULTIPLICATION SIGN}"
+SVG = "{http://www.w3.org/2000/svg}"
+FIRST_LINE = {"26", "32.0"}  # the heights of the words below a sign, and below an enlarged one
 ANSWERS = {
     "life_of_a_job": ["J3 is done first"],
     "redrive": ["token J1:4"],
@@ -34,9 +38,20 @@ def first_row(name):
     return runs_of(name)[0]
 
 
+def parsed(row, width):
+    return ET.fromstring(TimeAxis([row]).svg(row, "", width, standalone=False))  # noqa: S314 - our own
+
+
 def written(row, width):
-    svg = TimeAxis([row]).svg(row, "", width, standalone=False)
-    return [one.text for one in ET.fromstring(svg).iter("{http://www.w3.org/2000/svg}text")]  # noqa: S314 - our own
+    return [text.text for text in parsed(row, width).iter(f"{SVG}text")]
+
+
+def placed_texts(row, width):
+    """Yield each text that belongs to a pin, with the pixel of its middle."""
+    _, plot = parsed(row, width).iterfind(".//*[@class='tl-plot']")
+    for pin in plot.iterfind(f"{SVG}svg[@x]"):
+        origin = float(pin.get("x").removesuffix("%")) / 100 * float(plot.get("width"))
+        yield from ((origin + float(text.get("x")), text) for text in pin.iterfind(f"{SVG}text"))
 
 
 @pytest.mark.parametrize("is_alone", [True, False])
@@ -55,10 +70,10 @@ def test_the_mark_is_the_answer(name, is_alone):
     discs = [pin.number for pin in pins if pin.number]
     tags = [pin for pin in pins if pin.look == "mark" and pin.sign.startswith("J")]
     bars = [span for lane in row.lanes for span in lane.spans if span.look == "mark"]
-    assert len(discs) + len(tags) + len(bars) == value
+    piles = [pin.pile for pin in pins if pin.look == "mark" and pin.pile]
+    assert len(discs) + len(tags) + len(bars) + sum(piles) == value
     badges = [int(pin.sign[1:]) for pin in pins if pin.look == "mark" and pin.sign.startswith(TIMES)]
-    badges += [pin.pile for pin in pins if pin.look == "mark" and pin.pile]
-    assert not badges or sum(badges) == value
+    assert not badges or sum(badges) + sum(piles) == value
     assert discs == list(range(1, len(discs) + 1))
     assert not discs or all(number in written(row, width) for width in WIDTHS)
 
@@ -90,6 +105,8 @@ def test_a_question_about_an_order_numbers_the_jobs_as_they_finish(name, places)
     [
         ("life_of_a_job", {"mail J1", "mail J2", "invoice J3"}),
         ("zombie", {"refused", "accepted"}),
+        ("effect_then_crash", {"A sends the mail", "A crashes"}),
+        ("lost_acknowledgement", {"A charges the card", "is lost"}),
         ("retry_storm", {"10 old", "8 new", "payments"}),
         ("hhhnnl", {"high:", "normal:", "low: reports"}),
     ],
@@ -109,6 +126,39 @@ def test_thumbnails_too_short_to_draw_are_piles():
         [(pin.pile, pin.look) for lane in run.row.lanes for pin in lane.pins] for run in runs_of("long_jobs")
     ]
     assert piles == [[(1, "mark"), (1, "mark"), (38, "run")], [(30, "mark"), (10, "mark")]]
+
+
+def test_a_pile_stands_in_place_of_its_bars():
+    _, thumbnails = first_row("long_jobs").row.lanes
+    assert {span.look for span in thumbnails.spans} == {"ready"}
+
+
+@pytest.mark.parametrize("width", WIDTHS)
+@pytest.mark.parametrize("name", ["effect_then_crash", "lost_acknowledgement", "zombie"])
+def test_the_words_of_neighbouring_signs_stay_apart(name, width):
+    texts = placed_texts(first_row(name).row, width)
+    below_signs = sorted((middle, width_of(text.text)) for middle, text in texts if text.get("y") in FIRST_LINE)
+    gaps = [right - left - (first + second) / 2 for (left, first), (right, second) in pairwise(below_signs)]
+    assert min(gaps) >= 13  # 14, less a pixel of rounding
+
+
+def test_a_cross_is_centred_on_a_bar_that_is_narrower_than_it():
+    row = Row([Lane(spans=[Span("run", 1000, 1100)], pins=[Pin(1100, "dead", FAILED, side=-1, is_minor=True)])])
+    (cross,) = Labels(row, lambda at: at / 10_000, gutter=20, plot=300)
+    assert 'x="10.5%"' in cross
+
+
+def test_numbers_that_touch_give_way_to_both_sides():
+    discs = [Pin(at, "mark", number=number) for number, at in enumerate([4000, 4500, 5000], 1)]
+    labels = Labels(Row([Lane(pins=discs)]), lambda at: at / 10_000, gutter=20, plot=300)
+    shifts = {text.text: int(text.get("x")) for label in labels for text in ET.fromstring(label).iter("text")}  # noqa: S314 - our own
+    assert shifts == {"1": -5, "2": 0, "3": 5}
+
+
+def test_a_bracket_ends_at_the_wait_that_it_measures():
+    row = Row([Lane(spans=[Span("marked", 0, 1000)]), Lane()], flags=[Flag(0, 1000, ("1 s",))])
+    sides = [line for line in parsed(row, 940).iter(f"{SVG}line") if line.get("class") == "tl-rule tl-mark"]
+    assert [float(side.get("y2")) for side in sides] == [row.top + LANE / 2] * 2
 
 
 def test_a_tenant_waits_on_its_lane_until_its_job_starts():

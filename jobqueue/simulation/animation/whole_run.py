@@ -287,6 +287,9 @@ class _Marker:
             count = f"\N{MULTIPLICATION SIGN}{len(bars)}"
             if (end - start) * _SPECK < timeline.now * len(bars):
                 lane.pins.append(Pin(start, look, words=(count,), side=1, pile=len(bars)))
+                # Their own bars would be a smudge beside the pile.
+                starts = {bar.start for bar in bars}
+                lane.spans[:] = [span for span in lane.spans if span.is_line or span.start not in starts]
             elif is_counted or (is_sliver and len(bars) > 1):
                 lane.pins.append(Pin((start + end) // 2, look, count))
 

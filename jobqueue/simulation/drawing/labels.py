@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
+from math import inf
 
 from jobqueue.simulation.drawing import signs
 from jobqueue.simulation.drawing.icons import SYMBOLS
@@ -29,6 +30,7 @@ WIDEST_GUTTER = 128
 _TWO_LINES = 26  # the height that a name of two lines needs
 _ENLARGED, _ROOMY_PLOT = 1.5, 500  # a tall lane's pins grow by so much on an axis of so many pixels
 _LEFTMOST = -9  # for a pin, which has to stay clear of the lane's name
+_WORDS_APART = 14  # between the words below two pins; any closer, they read as one sentence
 
 
 class Room:
@@ -202,10 +204,19 @@ class Labels:
     def _pins(self, lane: Lane, room: Room, y: float) -> Iterator[str]:
         """Yield a lane's pins, with their words beside them."""
         halo = "tl-halo tl-light" if lane.is_outside else "tl-halo"
-        for pin, left in self._placed(lane.pins, room):
+        pins = [self._within_its_bar(pin, lane) for pin in lane.pins]
+        for pin, left in self._placed(pins, room):
             x = self._pixel(pin.at)
             words = _beside(pin.words, f"{halo} tl-{pin.look}", room, (left, left + pin.width), x)
             yield self._anchored(pin.at, y, signs.sign_of(pin, left - x) + words)
+
+    def _within_its_bar(self, pin: Pin, lane: Lane) -> Pin:
+        """Return a pin, centred on the bar that it ends if it would stick out before that bar's start."""
+        for span in lane.spans:
+            is_its_bar = pin.side < 0 and not span.is_line and span.end == pin.at
+            if is_its_bar and self._left_of(pin) < self._pixel(span.start):
+                return replace(pin, at=(span.start + span.end) // 2, side=0)
+        return pin
 
     def _pins_over_words(self, lane: Lane, room: Room, y: float) -> Iterator[str]:
         """Yield a tall lane's pins, with their words below them."""
@@ -214,16 +225,19 @@ class Labels:
         middles = [left + pin.width - pin.sign_width * scale / 2 for pin, left in placed]
         effects = [index for index, (pin, _) in enumerate(placed) if pin.sign.startswith("icon")]
 
-        below = self._full_room()
+        overhang = _WORDS_APART / 2 - 4  # the picture's edge needs less distance than other words
+        left_edge, right_edge = -self._gutter - overhang, self._plot + RIGHT_MARGIN + overhang
+        below = Room(left_edge, right_edge)
         for index, (pin, left) in enumerate(placed):
             x, middle = self._pixel(pin.at), middles[index]
             # Its words stay out from under the effects that are still to be labelled, which matter most.
             waiting = [middles[later] for later in effects if later > index]
-            low = max((other + 12 for other in waiting if other < middle), default=-self._gutter)
-            high = min((other - 12 for other in waiting if other > middle), default=self._plot + RIGHT_MARGIN)
+            low = max((other + _WORDS_APART / 2 for other in waiting if other < middle), default=left_edge)
+            high = min((other - _WORDS_APART / 2 for other in waiting if other > middle), default=right_edge)
+            neighbours = [middles[later] for later in range(index + 1, len(placed)) if placed[later][0].words]
 
             label = ""
-            if found := _find_below(pin.words, below, middle, (low, high)):
+            if found := _find_below(pin.words, below, middle, (low, high), neighbours):
                 words, centre = found
                 label = signs.stacked(words, f"tl-{pin.look}", centre - x, 12 * scale + 10)
             yield self._anchored(pin.at, y, signs.sign_of(pin, left - x) + label)
@@ -245,20 +259,15 @@ class Labels:
     def _spread(self, pins: Sequence[Pin]) -> list[tuple[Pin, float]]:
         """Return pins with their left edges, moved apart where they touch; without those that don't fit."""
         pins = sorted(pins, key=lambda pin: pin.at)
+        lefts = [self._left_of(pin) for pin in pins]
 
-        # Each moves right, clear of the one before it.
-        lefts = []
-        edge: float = _LEFTMOST
-        for pin in pins:
-            lefts.append(max(edge, self._left_of(pin)))
-            edge = lefts[-1] + pin.width + 1
+        # Bare numbers give way to both sides, so that each stays near what it counts.
+        if not any(pin.sign or pin.side for pin in pins):
+            extremes = zip(_pushed_right(pins, lefts, -inf), _pushed_left(pins, lefts, inf), strict=True)
+            lefts = [(rightmost + leftmost) / 2 for rightmost, leftmost in extremes]
 
-        # And back, where that has pushed it out of the picture.
-        edge = self._plot + RIGHT_MARGIN - 2
-        for index in reversed(range(len(pins))):
-            lefts[index] = min(lefts[index], edge - pins[index].width - 1)
-            edge = lefts[index]
-
+        lefts = _pushed_right(pins, lefts, _LEFTMOST)
+        lefts = _pushed_left(pins, lefts, self._plot + RIGHT_MARGIN - 2)
         return [(pin, left) for pin, left in zip(pins, lefts, strict=True) if left >= _LEFTMOST]
 
     def _left_of(self, pin: Pin) -> float:
@@ -292,6 +301,24 @@ class Labels:
             return
 
 
+def _pushed_right(pins: Sequence[Pin], lefts: Sequence[float], edge: float) -> list[float]:
+    """Return the pins' left edges, each moved right until it's clear of `edge` and of the pin before it."""
+    pushed = []
+    for pin, left in zip(pins, lefts, strict=True):
+        pushed.append(max(edge, left))
+        edge = pushed[-1] + pin.width + 1
+    return pushed
+
+
+def _pushed_left(pins: Sequence[Pin], lefts: Sequence[float], edge: float) -> list[float]:
+    """Return the pins' left edges, each moved left until it's clear of `edge` and of the pin after it."""
+    pushed = []
+    for pin, left in zip(reversed(pins), reversed(lefts), strict=True):
+        edge = min(left, edge - pin.width - 1)
+        pushed.append(edge)
+    return pushed[::-1]
+
+
 def _numbered_and_later_first(placed: tuple[Pin, float]) -> tuple[bool, float]:
     pin, left = placed
     return not pin.number, -left
@@ -312,14 +339,22 @@ def _beside(wordings: Words, cls: str, room: Room, around: tuple[float, float], 
 
 
 def _find_below(
-    wordings: Words, room: Room, sign_middle: float, bounds: tuple[float, float]
+    wordings: Words, room: Room, sign_middle: float, bounds: tuple[float, float], neighbours: Sequence[float]
 ) -> tuple[str, float] | None:
-    """Return the longest wording that fits below a sign and within bounds, with its middle; or None."""
+    """Return the longest wording that fits below a sign and within bounds, with its middle; or None.
+
+    It leans away from `neighbours`, the middles of the signs that are still to get their words.
+    """
     low, high = bounds
     for words in wordings:
-        width = signs.label_width(words) + 4
+        width = signs.label_width(words) + _WORDS_APART
+        near = sign_middle
+        for neighbour in neighbours:
+            halfway = (sign_middle + neighbour) / 2
+            near = min(near, halfway - width / 2) if neighbour > sign_middle else max(near, halfway + width / 2)
+
         # It can slide aside, as long as some of it stays below the sign.
-        middle = room.find(width, max(low, sign_middle - width), min(high, sign_middle + width), sign_middle)
+        middle = room.find(width, max(low, sign_middle - width), min(high, sign_middle + width), near)
         if middle is not None:
             return words, middle
     return None

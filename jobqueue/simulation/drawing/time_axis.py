@@ -161,7 +161,10 @@ class TimeAxis:
     def _bracket(self, row: Row, flag: Flag) -> str:
         left, right = self._x(flag.start), self._x(flag.end)
         middle = row.band_top + BAND / 2 + 1
-        top, y, bottom = row.y(middle - 6), row.y(middle), row.y(row.bottom)
+        # Its sides end at the wait that it measures, if a lane has that marked.
+        measured = Span("marked", flag.start, flag.end)
+        depth = next((y for lane, y in row.middles() if measured in lane.spans), row.bottom)
+        top, y, bottom = row.y(middle - 6), row.y(middle), row.y(depth)
         sides = [signs.upright(x, top, bottom, "tl-rule tl-mark") for x in (left, right)]
         return "".join(sides) + tag("line", cls="tl-line tl-mark", x1=left, x2=right, y1=y, y2=y)
 
