@@ -10,7 +10,7 @@ from jobqueue.simulation.animation.placed_captions import original_run, placed_g
 from jobqueue.simulation.animation.whole_run import runs_of
 from jobqueue.simulation.captions.measures import Between, When, Which
 from jobqueue.simulation.drawing.labels import Labels
-from jobqueue.simulation.drawing.rows import FAILED, LANE, Flag, Lane, Pin, Row, Span, width_of
+from jobqueue.simulation.drawing.rows import FAILED, LANE, Flag, Lane, Line, Pin, Row, Span, width_of
 from jobqueue.simulation.drawing.time_axis import WIDTHS, TimeAxis
 from jobqueue.simulation.scenarios import GUIDES
 from tests.simulation.test_guides import TOLD
@@ -204,8 +204,25 @@ def test_two_brackets_each_keep_their_number_on_a_phone():
     assert {"the first: 4.5 s", "7.5 s"} <= set(written(first_row("retry_storm").row, WIDTHS[0]))
 
 
-def test_each_failure_has_its_disc():
-    assert set("12345678") <= set(written(first_row("backoff_cap_1_s").row, WIDTHS[-1]))
+@pytest.mark.parametrize("stops", [1, 3])
+@pytest.mark.parametrize("width", WIDTHS)
+def test_each_failure_has_its_disc(width, stops):
+    (run,) = runs_of("backoff_cap_1_s", stops)
+    assert set("12345678") <= set(written(run.row, width))
+
+
+def test_words_in_an_outage_are_outlined_in_its_tint():
+    waits = [Span("ready", 0, 1000, ("during",)), Span("ready", 1000, 2000, ("after",))]
+    row = Row([Lane(spans=waits)], outages=[Span("down", 0, 1000)])
+    texts = parsed(row, 940).iter(f"{SVG}text")
+    assert [text.text for text in texts if "tl-tinted" in text.get("class")] == ["during"]
+
+
+def test_a_deadline_does_not_strike_through_the_words_of_a_bar():
+    row = Row([Lane(spans=[Span("run", 0, 1000, ("A's lease",))])], lines=[Line(500)])
+    (words,) = Labels(row, lambda at: at / 1000, gutter=20, plot=300)
+    middle = float(ET.fromstring(words).get("x").removesuffix("%")) * 3  # noqa: S314 - our own
+    assert abs(middle - 150) > width_of("A's lease") / 2
 
 
 def test_the_line_of_an_overlap_meets_only_the_counted_attempts():

@@ -112,7 +112,7 @@ class _Marker:
         if kinds == {"lease"} and self._asks_for_a_token():
             self._add_tokens(counted)
             counted = []
-        elif kinds == {"fail"} and self._is_alone and len(self._story.by_job) == 1:
+        elif kinds == {"fail"} and len(self._story.by_job) == 1:
             # A job's failures can be too close together for numbers beside their bars.
             self._number_above([failure.beat.at for failure in counted], "failures")
             counted = []

@@ -96,6 +96,7 @@ class Labels:
                 room = self._lane_room()
                 pins = self._pins_over_words if lane.height == TALL_OUTSIDE else self._pins
                 yield from pins(lane, room, y)
+                self._keep_clear_of_references(room)
                 for span in lane.spans:
                     yield from self._span_words(span, room, y)
 
@@ -104,6 +105,19 @@ class Labels:
 
     def _full_room(self) -> Room:
         return Room(2 - self._gutter, self._plot + RIGHT_MARGIN - 2)
+
+    def _keep_clear_of_references(self, room: Room) -> None:
+        """Reserve the place of each line such as a deadline, which would strike through a bar's words."""
+        for line in self._row.lines:
+            if line.look == "reference":
+                room.take(self._pixel(line.at) - 1, self._pixel(line.at) + 1)
+
+    def _halo(self, middle: float) -> str:
+        """Return the classes that outline words in the colour behind the pixel `middle`."""
+        is_tinted = any(
+            self._pixel(outage.start) <= middle <= self._pixel(outage.end) for outage in self._row.outages
+        )
+        return "tl-halo tl-tinted" if is_tinted else "tl-halo"
 
     def _pixel(self, at: int) -> float:
         return self._part_of(at) * self._plot
@@ -131,7 +145,7 @@ class Labels:
             room.take(self._pixel(line.at) - 1, self._pixel(line.at) + 1)
         for line in lines:
             x = self._pixel(line.at)
-            if words := _beside(line.words, f"tl-halo tl-{line.look}", room, (x - 1, x + 1), x):
+            if words := _beside(line.words, f"tl-{line.look}", room, (x - 1, x + 1), x):
                 yield self._anchored(line.at, y, words)
 
     def _guesses(self) -> Iterator[str]:
@@ -297,7 +311,7 @@ class Labels:
                 icon = signs.icon(words, cls, 0)
                 yield tag("svg", raw=icon, x=percent(middle / self._plot), y=self._row.y(y))
             else:
-                yield self._centred(words, f"tl-halo {cls}" if span.is_line else cls, middle, y)
+                yield self._centred(words, f"{self._halo(middle)} {cls}" if span.is_line else cls, middle, y)
             return
 
 

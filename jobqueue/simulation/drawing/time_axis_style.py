@@ -41,6 +41,7 @@ div.tl .tl-plot { display: block; max-width: none; }
   stroke; }
 .tl text.tl-halo.tl-pair { stroke-width: 4; }
 .tl-light { --tl-halo: var(--surface); }
+.tl-tinted { --tl-halo: var(--dead-bg); }
 .tl .tl-queue { fill: var(--sunk); stroke: none; }
 .tl .tl-outside { fill: var(--surface); stroke: none; }
 .tl .tl-outage { fill: var(--dead-bg); stroke: none; }
