@@ -8,6 +8,7 @@ when it has something to show.
 import ast
 import json
 import re
+import time
 import traceback
 from collections.abc import Callable, Sequence
 from difflib import get_close_matches
@@ -27,8 +28,12 @@ _OF_THE_MACHINE = (ImportError, OSError, MemoryError)
 """Errors caused by the machine, not by the order of cells. A plain `RuntimeError` counts as one too."""
 _STARTS_AFRESH = re.compile(r"^(import lesson|\w+ = JobQueue\()", re.MULTILINE)
 """Matches a cell that starts a lesson or makes a new queue. What ran before it no longer matters."""
-_STANDS_APART = re.compile(r"\A# (Guess|Compare|Draw)\b|lesson\.(play|own|drag|quiz|mission|read_more)\(")
+_STANDS_APART = re.compile(
+    r"\A(# Guess|# Compare|# Draw|class Mine)\b|lesson\.(play|own|drag|quiz|mission|read_more)\("
+)
 """Matches a cell that leaves the lesson's story alone, such as a question, a slider or an optional task."""
+_RUN_ALL_SECONDS = 1.5
+"""How long a browser may need to send all cells of a lesson."""
 _FAILED: set[int] = set()
 """The places, in the kernel's history, of the cells that failed."""
 
@@ -64,9 +69,22 @@ def explain_errors(shell: Any, explain: Explainer = explain_order) -> None:
             shell.showtraceback((kind, error, trace), tb_offset=tb_offset)
         else:
             _show(words, error, trace)
+            _wait_for_run_all()
 
     if shell is not None:
         shell.set_custom_exc((Exception,), handle)
+
+
+def _wait_for_run_all() -> None:
+    """Give the rest of a *Run All* time to reach the kernel, so that the lesson stops where it says it does.
+
+    After an error, a kernel drops only the cells that have arrived, and a lesson's cells can be quicker than
+    the browser that sends them. ipykernel 7 ignores its own setting for this, `stop_on_error_timeout`.
+    """
+    from lesson.display import has_reader  # noqa: PLC0415 - only a notebook calls this
+
+    if has_reader():
+        time.sleep(_RUN_ALL_SECONDS)
 
 
 def history(shell: Any) -> list[str]:
@@ -136,6 +154,17 @@ def disorder(ran: Sequence[str]) -> str | None:
     if is_in_order and is_whole:
         return None
     return "This cell builds on the cells above, but one of them ran twice or out of order."
+
+
+def is_changed(ran: Sequence[str]) -> bool:
+    """Return whether a step above the current cell differed from the lesson's own when it last ran."""
+    ran = [source.strip() for source in ran]
+    cells = _lesson_of(ran)
+    if ran[-1] not in cells:  # a cell of the learner's own, or a copy from another release
+        return False
+    latest = {_place(source, cells): source for source in ran}
+    steps = [place for place in range(cells.index(ran[-1])) if not _only_shows(cells[place])]
+    return any(latest[place] != cells[place] for place in steps if place in latest)
 
 
 def _only_shows(source: str) -> bool:

@@ -55,6 +55,9 @@ def _too_late(error: BaseException, now: int, wanted: int) -> str:
     sentences = [f"This step belongs at {seconds(wanted)}, but the steps before it take until {seconds(now)}."]
     queue = _variables(error).get("queue")
     if isinstance(queue, JobQueue):
+        statuses = {job.status for job in queue.list_jobs()}
+        if statuses and statuses.isdisjoint({JobStatus.PENDING, JobStatus.RUNNING}):
+            sentences = ["This step waits for a job, but none is left."]
         sentences.append(f"Now {_where_jobs_stand(queue)}.")
     return " ".join([*sentences, _ENDS_HERE])
 

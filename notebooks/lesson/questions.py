@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any, Self
 
 from jobqueue.simulation.drawing.svg import tag
-from lesson.cell_errors import disorder, history
+from lesson.cell_errors import disorder, history, is_changed
 from lesson.display import GO_ON, Shown, card, rich, shell, show_widget, widgets_work
 from lesson.progress import keep_answer, kept_answers, note_guess
 from lesson.scenes import setup
@@ -42,7 +42,10 @@ class Box:
         self.answer = str(words["answer"])
         self.why: Mapping[str, str] = words.get("why", {})
         if "picture" in words:
-            self.picture = setup(words["picture"])
+            facts = words["picture"]
+            if _lesson_is_changed():  # a picture from `feedback/` can't follow the run
+                facts = {**facts, "titles": ["In the lesson as written", "Meanwhile"]}
+            self.picture = setup(facts)
 
     def under(self, picture: Shown) -> Self:
         """Show a picture above the question, and return the question. The picture mustn't reveal the answer."""
@@ -212,10 +215,16 @@ def reveal(name: str, found: object) -> Reveal:
     else:
         verdict = f"You guessed “**{box.said}**”. {box.why[box.said]}"
     why = [part for part in words["because"].strip().split("\n\n") if part]
+    if _lesson_is_changed():  # a changed story can reach the same answer for another reason
+        why.insert(0, "A cell above differs from the lesson as written. There, this is the reason:")
     shown = _card(
         f"The answer is “**{box.answer}**”. {verdict}", *why, right=None if box.said is None else held
     )
     return Reveal(shown.html, shown.text, name)
+
+
+def _lesson_is_changed() -> bool:
+    return shell() is not None and is_changed(history(shell()))
 
 
 def written(name: str) -> Mapping[str, Any]:

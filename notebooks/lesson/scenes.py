@@ -97,8 +97,8 @@ def scene(
     rows = _job_lanes(events, lived, leases=leases)
 
     actors = []
-    for name, given in others.items():
-        state, remark = (given, "") if isinstance(given, str) else given
+    for name, part in _cast(others, lived).items():
+        state, remark = part
         if state not in _STATES:
             actors.append(_actor(state, name.replace("_", " "), remark))
             continue
@@ -113,6 +113,26 @@ def scene(
             hand = tag("span", raw=_icon(rows[latest.job_id].icon) + token, cls="jk-hand")
         actors.append(_actor(true_state, f"{name} {_STATES[true_state].words}", remark, hand))
     return halves(lanes(list(rows.values()), now), actors)
+
+
+def _cast(others: Mapping[str, str | Sequence[str]], lived: Timeline) -> dict[str, Sequence[str]]:
+    """Return each actor's state and remark, by the names that the workers have in the log.
+
+    A worker that the learner renamed takes the part of one that should have had a job and never did.
+    Any other worker is added while it holds a job.
+    """
+    workers = list(dict.fromkeys(attempt.worker for attempt in lived.bars))
+    unnamed = [worker for worker in workers if worker not in others]
+    cast: dict[str, Sequence[str]] = {}
+    for name, given in others.items():
+        state, remark = (given, "") if isinstance(given, str) else given
+        had_a_job = state in _STATES and state not in {"idle", "polls"}
+        is_renamed = had_a_job and name not in workers and unnamed
+        cast[unnamed.pop(0) if is_renamed else name] = (state, remark)
+    holders = {attempt.worker for attempt in lived.bars if attempt.end is None}
+    if cast:  # a scene without actors shows only the queue's half
+        cast |= {worker: ("working", "") for worker in unnamed if worker in holders}
+    return cast
 
 
 def _true_state(claimed: str, latest: Attempt | None, now: int) -> str:

@@ -3,8 +3,10 @@
 import ast
 import subprocess
 import sys
+from types import SimpleNamespace
 
 import pytest
+from lesson import cell_errors, questions
 from lesson.endings import explain
 
 from tests.notebooks.conftest import NOTEBOOKS, Session, code_cells
@@ -95,7 +97,10 @@ CHANGE_IT = {
             "clock.advance(5000)",
             "clock.advance(500)",
             "its first attempt",
-            {"given-up": "A's lease from 0 s to 1 s; backs off from 1 s to 1.5 s."},
+            {
+                "given-up": "A's lease from 0 s to 1 s; backs off from 1 s to 1.5 s.",
+                "given-up-reveal": "Here it is “nothing, but J1 is PENDING”",
+            },
             same={"given-up-run": "A gets None"},
         ),
         Edit("permanent=True", "permanent=False", "PENDING", {"permanent": "PENDING after attempt 1"}),
@@ -197,6 +202,83 @@ def test_no_changed_number_ends_in_a_traceback_or_blames_the_order(name):
     assert tried >= 10
 
 
+def changed_up_to(name, old, new, question):
+    """Return a lesson's cells with one edit, down to the first one below the edit that names a question."""
+    cells, is_edited = {}, False
+    for cell_id, source in code_cells(name).items():
+        cells[cell_id] = source if is_edited else source.replace(old, new)
+        is_edited = is_edited or old in source
+        if is_edited and question in source:
+            return cells
+    raise AssertionError(f"{name} has no {question} below {old}")
+
+
+@pytest.mark.parametrize(
+    ("name", "old", "new", "question", "words"),
+    [
+        ("02_leases_and_expiry", 'poll("A"', 'poll("Ann"', "02/held", "Ann crashed.\nB polls"),
+        ("03_zombies_and_fencing", 'poll("B"', 'poll("Bob"', "03/after_report", "zombie.\nBob is working."),
+        (
+            "02_leases_and_expiry",
+            "# A crashes",
+            '; queue.submit("mail"); queue.poll("C", 9)',
+            "02/held",
+            "C is working.",
+        ),
+        (
+            "04_backoff_and_jitter",
+            "base_backoff_millis=1000",
+            "base_backoff_millis=0",
+            'reveal("04/second',
+            "Here it is “0.0 s”",
+        ),
+        (
+            "04_backoff_and_jitter",
+            "outage_hours = 10",
+            "outage_hours = 1000",
+            "04/no_cap",
+            "291.3 h, at 582.5 h",
+        ),
+        ("04_backoff_and_jitter", "at = 20_000", "at = 0", "def attempt", "none is left. Now J1 is SUCCEEDED."),
+    ],
+)
+def test_after_a_free_edit_pictures_and_answers_are_the_runs(name, old, new, question, words):
+    *_, last = run_all(changed_up_to(name, old, new, question)).values()
+    assert words in last
+
+
+def have_run(monkeypatch, sources):
+    """Make the questions believe that a kernel has run these cells."""
+    monkeypatch.setattr(questions, "shell", object)
+    monkeypatch.setattr(questions, "history", lambda _: list(sources))
+
+
+def test_the_same_answer_in_a_changed_lesson_is_not_given_the_written_reason_as_its_own(monkeypatch):
+    def reason_after(*runs):
+        have_run(monkeypatch, [source for cells in runs for source in cells.values()])
+        return questions.reveal("01/again", "the photo").text
+
+    name, reveal = "01_life_of_a_job", 'reveal("01/again"'
+    changed = changed_up_to(name, "max_attempts=3", "max_attempts=1", reveal)
+    as_written = changed_up_to(name, "max_attempts=3", "max_attempts=3", reveal)
+    assert "A cell above differs" in reason_after(as_written, changed)
+    assert "A cell above differs" not in reason_after(changed, as_written)
+
+
+def test_an_optional_task_does_not_change_the_lesson(monkeypatch):
+    cells = changed_up_to(
+        "06_exactly_one_worker", "lesson.race(Mine)", "lesson.race(Mine, 'poll')", 'reveal("06/count"'
+    )
+    have_run(monkeypatch, cells.values())
+    assert "A cell above differs" not in questions.reveal("06/count", "both get the same id").text
+
+
+@pytest.mark.parametrize(("call", "is_marked"), [("str(order)", False), ("repr(order)", True)])
+def test_a_picture_that_cannot_follow_an_edit_says_that_it_is_as_written(monkeypatch, call, is_marked):
+    have_run(monkeypatch, changed_up_to("08c_submitting_safely", "str(order)", call, "08c/relay").values())
+    assert ("In the lesson as written" in questions.predict("08c/relay").picture.html) is is_marked
+
+
 QUEUE = """import lesson
 from jobqueue import *
 clock = ManualClock()
@@ -247,6 +329,23 @@ def test_a_refusal_is_a_sentence_and_a_learners_own_mistake_keeps_its_traceback(
     assert explanation(QUEUE, "queue.cancel('J9')").startswith("The queue raised `UnknownJobError`")
     assert explanation(QUEUE, "int('five')") is None
     assert explanation(QUEUE, TAKEN, "mine = None\nmine.token") is None
+
+
+@pytest.mark.parametrize(("widgets", "after"), [("1", [1.5]), ("0", [])])
+def test_a_stop_is_shown_and_then_waits_for_the_rest_of_a_persons_run_all(monkeypatch, widgets, after):
+    steps, handlers = [], []
+    monkeypatch.setenv("JOBKIT_WIDGETS", widgets)
+    monkeypatch.setenv("JPY_SESSION_NAME", "lesson.ipynb")
+    monkeypatch.setattr(cell_errors, "_FAILED", set())
+    monkeypatch.setattr(cell_errors, "_show", lambda words, *_: steps.append(words))
+    monkeypatch.setattr(cell_errors, "time", SimpleNamespace(sleep=steps.append))
+    shell = SimpleNamespace(
+        set_custom_exc=lambda _, handler: handlers.append(handler),
+        history_manager=SimpleNamespace(input_hist_raw=["", "b.token"]),
+    )
+    cell_errors.explain_errors(shell, lambda *_: "The story ends here.")
+    handlers[0](shell, ValueError, ValueError(), None)
+    assert steps == ["The story ends here.", *after]
 
 
 SHELL = """
