@@ -19,7 +19,7 @@ from exercises.grader.wire import Handle
 # Fields that hold an instant. A trace shows every instant as seconds, so that 13.0 s is never a number of jobs.
 INSTANTS = {"run_at", "next_run_at", "lease_until", "failed_at", "deadline", "new end", "now"}
 NEW_ID = "job id"  # what a submit returns: J1, J2, ... in this order
-UNCHECKED = object()  # a step doesn't say what must come back
+UNCHECKED = object()  # as `gives`: the step doesn't say what must come back
 
 # Two ways in which any poll can fail.
 GETS_A_JOB = "gets a job"
@@ -42,19 +42,29 @@ class Method:
     def __init__(
         self, signature: str, words: str, returns: str = "accepted", unit: str = "", judge: Judge | None = None
     ) -> None:
-        call: Any = ast.parse(signature, mode="eval").body
-        self.name, self._required = call.func.id, [one.id for one in call.args]
-        self.defaults = {one.arg: ast.literal_eval(one.value) for one in call.keywords}
-        self._words, self.returns, self.unit, self.judge = words, returns, unit, judge
+        call: Any = ast.parse(signature, mode="eval").body  # "poll(worker, lease=1)" is valid as a call
+        self.name = call.func.id
+        self._required = [parameter.id for parameter in call.args]
+        self.defaults = {keyword.arg: ast.literal_eval(keyword.value) for keyword in call.keywords}
+        self._words = words
+        self.returns = returns
+        self.unit = unit
+        self.judge = judge
 
     def bind(self, *args: Any, **named: Any) -> tuple[str, dict[str, Any]]:
-        """Return a step's trace text, and the arguments to pass to the answer, by name."""
-        names = [*self._required, *self.defaults]
-        given = dict(zip(names, args, strict=False)) | named
-        values, is_full = self.defaults | given, bool(given.keys() & self.defaults.keys())
+        """Return a step's trace text, and the arguments to pass to the answer, by name.
+
+        A step that gives any optional argument passes all of them, because the answer gets them by position.
+        """
+        parameters = [*self._required, *self.defaults]
+        given = dict(zip(parameters, args, strict=False)) | named
+        values = self.defaults | given
+        has_optional = any(name in given for name in self.defaults)
+
+        template = re.sub(r"\[(.*)\]", r"\1" if has_optional else "", self._words)
         shown = {name: f"{seconds(value)} s" if name in INSTANTS else value for name, value in values.items()}
-        words = re.sub(r"\[(.*)\]", r"\1" if is_full else "", self._words).format(**shown)
-        return words, {name: values[name] for name in (names if is_full else self._required)}
+        passed = parameters if has_optional else self._required
+        return template.format(**shown), {name: values[name] for name in passed}
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,13 +73,13 @@ class AnswerClass:
 
     name: str
     methods: tuple[Method, ...] = ()
-    steps: tuple[Callable[..., Any], ...] = ()  # those that need code: functions of the driver
-    clock: bool = False  # whether it's created with one
+    steps: tuple[Callable[..., Any], ...] = ()  # steps that need code: functions that take the driver first
+    clock: bool = False  # whether its first argument is a clock
     settings: Mapping[str, int] = field(default_factory=dict)  # its other arguments; a script can give others
-    shows_creation: bool = False  # whether a trace says when one is made with arguments, or after another
-    error: str = ""  # what a refused report raises
-    view: tuple[str, ...] = ()  # the fields of a view that drawn scripts compare
-    lease: tuple[str, ...] = ()  # and those of a lease
+    shows_creation: bool = False  # whether a trace shows its creation, if with arguments or after other steps
+    error: str = ""  # the name of the error that a refused report raises
+    view: tuple[str, ...] = ()  # the fields of a view that random scripts compare
+    lease: tuple[str, ...] = ()  # the fields of a lease that they compare
     failures: Mapping[str, str] = field(default_factory=dict)  # see `named_failures`
     settings_class: str = ""  # passes the settings as one object of this class: the answer's, or else the kit's
     lacks: tuple[str, ...] = ()  # methods and fields that shared scripts use and this class doesn't have
@@ -111,32 +121,43 @@ class Driver:
         self, declared: AnswerClass, case: Case, *args: Any, begins: int = 0, called: str = ""
     ) -> None:
         """Create the object with `args`. Its clock starts at `begins`; `called` names a second object."""
-        self.declared, self.case, self.now = declared, case, begins
-        args = (*args, *[*declared.settings.values()][len(args) :])
-        self.settings = dict(zip(declared.settings, args, strict=False))
+        self.declared = declared
+        self.case = case
+        self.now = begins
         self.jobs: dict[str, dict[str, Any]] = {}  # by id: what each was submitted with
         self.taken: list[str] = []  # the jobs that were handed out, where steps need to know
         self._called = f"{called}: " if called else ""
+
+        defaults = list(declared.settings.values())
+        args = (*args, *defaults[len(args) :])
+        self.settings = dict(zip(declared.settings, args, strict=False))
+
         self._clock: Any = None
         if declared.clock:
-            self._clock = case.make("ManualClock", *(begins,) if begins else (), library=True)
+            clock_args = (begins,) if begins else ()
+            self._clock = case.make("ManualClock", *clock_args, library=True)
         self.object = self._create(args, called)
         if declared.shows_creation and (args or case.trace):
             case.retell((*case.trace, f"a new {declared.name}({', '.join(map(repr, args))})"))
+
+        # Each declared method and step becomes an attribute, so that scripts and code can call it by name.
         self._methods = {method.name: method for method in declared.methods}
-        # Whatever is declared can be called by its name, in a table and in code.
         vars(self).update({name: partial(self.step, name) for name in self._methods})
         vars(self).update({step.__name__: partial(step, self) for step in declared.steps})
 
     def _create(self, args: tuple[Any, ...], called: str) -> Handle:
-        if name := self.declared.settings_class:
-            trace = self.case.trace
+        """Create the answer's object from its settings, with the clock before them if it takes one."""
+        if settings_class := self.declared.settings_class:
+            trace_before = self.case.trace
             try:
-                args = (self.case.make(name, *args),)
-            except Hole:
-                self.case.retell(trace)
-                args = (self.case.make(name, *args, library=True),)
-        return self.case.make(self.declared.name, *(self._clock,) if self._clock else (), *args, called=called)
+                settings = self.case.make(settings_class, *args)
+            except Hole:  # the answer has no such class yet: forget the attempt, and use the kit's
+                self.case.retell(trace_before)
+                settings = self.case.make(settings_class, *args, library=True)
+            args = (settings,)
+        if self._clock:
+            args = (self._clock, *args)
+        return self.case.make(self.declared.name, *args, called=called)
 
     def step(self, name: str, *args: Any, gives: Any = UNCHECKED, effect: Any = None, **named: Any) -> None:
         """Call a declared method and require the result `gives`; for a tuple, call it once for each value.
@@ -148,18 +169,21 @@ class Driver:
         if method.returns == NEW_ID:
             gives = f"J{len(self.jobs) + 1}"
             self.jobs[gives] = method.defaults | passed
-        values = gives if isinstance(gives, tuple) else (gives,)
         if gives is UNCHECKED:
             self.ask(name, *args, expected=method.returns, **named)
-        elif values[0] == "refused":
-            self.refuses(words, name, *passed.values(), error=values[1], effect=effect)
-        else:
-            for wanted in values:
-                got = self.ask(name, *args, expected=f"{method.returns} {wanted!r}{method.unit}", **named)
-                if method.judge:
-                    method.judge(self, method.returns, wanted, got)
-                if not _is_close(wanted, got):
-                    self.case.same(method.returns, wanted, got)
+            return
+
+        results = gives if isinstance(gives, tuple) else (gives,)
+        if results[0] == "refused":
+            self.refuses(words, name, *passed.values(), error=results[1], effect=effect)
+            return
+
+        for wanted in results:
+            got = self.ask(name, *args, expected=f"{method.returns} {wanted!r}{method.unit}", **named)
+            if method.judge:
+                method.judge(self, method.returns, wanted, got)
+            if not _is_close(wanted, got):
+                self.case.same(method.returns, wanted, got)
 
     def ask(self, name: str, *args: Any, expected: str, tell: Callable[[Any], str] = repr, **named: Any) -> Any:
         """Call a declared method, and leave it to the caller to judge what it returns."""
@@ -176,8 +200,10 @@ class Driver:
 
     def words(self, words: str) -> str:
         """Return a step's text as the trace shows it, prefixed with the time or with the object's name."""
-        timed = self._clock or self.has_own_time
-        return f"{f'{seconds(self.now)} s':>9}  {words}" if timed else self._called + words
+        if self._clock or self.has_own_time:
+            time = f"{seconds(self.now)} s"
+            return f"{time:>9}  {words}"
+        return self._called + words
 
     def call(self, words: str, method: str, *args: Any, **how: Any) -> Any:
         """Call a method; see `Case.call`."""
@@ -191,12 +217,13 @@ class Driver:
 
     def kept(self, method: str, *args: Any, meanwhile: Callable[[], object], tell: Callable[[Any], str]) -> Any:
         """Keep a method's result, call `meanwhile`, and return the kept object to see if it has changed."""
-        caller, words = self._caller(), " ".join((method, *args))
+        caller = self._caller()
+        words = " ".join((method, *args))
         self.case.call(self.words(f"{words}, and keep the {method}"), caller, "keep", method, *args, tell=tell)
-        line = self.case.line  # of the answer: it isn't called again
+        answers_line = self.case.line  # a report points here, because looking again runs none of the answer
         meanwhile()
         kept = self.case.call(self.words(f"the {method} from before"), caller, "kept", tell=tell)
-        self.case.line = line
+        self.case.line = answers_line
         return kept
 
     def _caller(self) -> Handle:
@@ -224,7 +251,10 @@ def _is_close(wanted: Any, got: Any) -> bool:
         return type(got) in {int, float} and math.isclose(wanted, got, rel_tol=1e-9, abs_tol=1e-12)
     if type(wanted) is not list or type(got) is not list or len(wanted) != len(got):
         return False
-    return all(_is_close(a, b) or (type(a) is type(b) and a == b) for a, b in zip(wanted, got, strict=True))
+    return all(
+        _is_close(wanted_item, item) or (type(wanted_item) is type(item) and wanted_item == item)
+        for wanted_item, item in zip(wanted, got, strict=True)
+    )
 
 
 def value_words(name: str, value: object) -> str:
@@ -252,7 +282,8 @@ def broken_as(circumstance: str) -> Iterator[None]:
     try:
         yield
     except Broken as broken:
-        broken.how = f"{broken.how}, {circumstance}" if circumstance else broken.how
+        if circumstance:
+            broken.how = f"{broken.how}, {circumstance}"
         raise
 
 
@@ -262,7 +293,10 @@ def named_failures(patterns: Mapping[str, str]) -> Iterator[None]:
     try:
         yield
     except Broken as broken:
-        broken.how = next((how for how in patterns if re.search(patterns[how], str(broken))), broken.how)
+        for label, pattern in patterns.items():
+            if re.search(pattern, str(broken)):
+                broken.how = label
+                break
         raise
 
 

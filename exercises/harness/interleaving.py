@@ -11,6 +11,7 @@ from typing import Any
 
 LONGEST_STATEMENT = 76
 WAITS = "waits"
+STEP_MILLIS = 1_000
 
 
 @dataclass(slots=True)
@@ -27,16 +28,22 @@ class Interleaving:
     """Counts one client's SQL statements from 1, and runs other clients' calls just before a chosen one."""
 
     def __init__(self) -> None:
-        self._caller, self._place, self._number = "", 0, 0
-        self._acting = False
+        self._caller = ""  # the client whose statements are counted
+        self._place = 0  # the number of the statement before which the actions run
+        self._number = 0  # the number of its latest statement
+        self._acting = False  # whether the actions are running now
         self._actions: list[Action] = []
-        self._before: list[str] = []
+        self._before: list[str] = []  # its statements before the actions, as a trace shows them
         self._after: list[str] = []
 
     def arm(self, caller: str, place: int) -> None:
         """Start counting `caller`'s statements. Actions added by `then` will run before statement `place`."""
-        self._caller, self._place, self._number = caller, place, 0
-        self._actions, self._before, self._after = [], [], []
+        self._caller = caller
+        self._place = place
+        self._number = 0
+        self._actions = []
+        self._before = []
+        self._after = []
 
     def then(self, target: Any, method: str, *args: Any) -> None:
         """Add one action: a call of a method of `target`."""
@@ -54,9 +61,14 @@ class Interleaving:
                     self._act(action)
             finally:
                 self._acting = False
+
         line = " ".join(text.split())
-        cut = line if len(line) <= LONGEST_STATEMENT else line[: LONGEST_STATEMENT - 3] + "..."
-        (self._after if self._number >= self._place else self._before).append(cut)
+        if len(line) > LONGEST_STATEMENT:
+            line = line[: LONGEST_STATEMENT - len("...")] + "..."
+        if self._number < self._place:
+            self._before.append(line)
+        else:
+            self._after.append(line)
 
     def _is_next(self, caller: str) -> bool:
         """Return whether the actions will run before this caller's next statement."""
@@ -64,17 +76,18 @@ class Interleaving:
 
     def disarm(self) -> list[Any]:
         """Stop counting. Return [whether the actions ran, the statements before them, those after them]."""
-        reached, self._caller = self._number >= self._place, ""
-        return [reached, self._before, self._after]
+        self._caller = ""
+        have_run = self._number >= self._place
+        return [have_run, self._before, self._after]
 
     def outcome(self, number: int) -> Any:
         """Return the result of the action at this index, or `WAITS` if it would block. Re-raise its error."""
         action = self._actions[number]
-        if action.error is not None:
-            if self.is_waiting(action.error):
-                return WAITS
-            raise action.error
-        return action.value
+        if action.error is None:
+            return action.value
+        if self.is_waiting(action.error):
+            return WAITS
+        raise action.error
 
     @staticmethod
     def claim_and_fail(queue: Any, worker_id: str, lease_millis: int, error: str) -> Any:
@@ -90,6 +103,7 @@ class Interleaving:
 
     @staticmethod
     def _act(action: Action) -> None:
+        """Run an action. Its error is kept for `outcome`, so that the interrupted client doesn't get it."""
         try:
             action.value = action.call(*action.args)
         except BaseException as error:
@@ -121,17 +135,15 @@ class Caller:
 
     def each(self, lists: str, act: str) -> None:
         """Call the method `act` for each job that the method `lists` returns."""
-        for one in getattr(self._target, lists)():
-            getattr(self._target, act)(getattr(one, "id", one))
+        for job in getattr(self._target, lists)():
+            job_id = getattr(job, "id", job)  # the list holds either views or ids
+            getattr(self._target, act)(job_id)
 
     def times(self, number: int, method: str, *args: Any) -> None:
         """Call a method `number` times. In string arguments, {} is replaced by 1, 2, and so on."""
         call = getattr(self._target, method)
-        for one in range(1, number + 1):
-            call(*[arg.format(one) if isinstance(arg, str) else arg for arg in args])
-
-
-STEP_MILLIS = 1_000
+        for count in range(1, number + 1):
+            call(*[arg.format(count) if isinstance(arg, str) else arg for arg in args])
 
 
 class RunningClock:

@@ -3,6 +3,7 @@
 import sys
 from collections.abc import Callable
 from itertools import count
+from typing import Any
 
 _PROCESSES = count(1)
 
@@ -11,11 +12,9 @@ def hash_of_process(number: int) -> Callable[[object], int]:
     """Return a `hash` function like another process's: strings hash differently, and numbers the same."""
 
     def is_numeric(value: object) -> bool:
-        return (
-            all(map(is_numeric, value))
-            if isinstance(value, tuple | frozenset)
-            else isinstance(value, int | float)
-        )
+        if isinstance(value, tuple | frozenset):
+            return all(map(is_numeric, value))
+        return isinstance(value, int | float)
 
     return lambda value: hash(value) if is_numeric(value) else hash((number, value))
 
@@ -29,10 +28,21 @@ class Restart:
 
     def __init__(self) -> None:
         names = vars(sys.modules["answer"])
-        if getattr(names.get("hash"), "__module__", __name__) == __name__:  # unless the answer has its own
+        has_own_hash = getattr(names.get("hash"), "__module__", __name__) != __name__
+        if not has_own_hash:
             names["hash"] = hash_of_process(next(_PROCESSES))
-        classes = [one for one in names.values() if isinstance(one, type) and one.__module__ == "answer"]
-        values = [value for space in (names, *map(vars, classes)) for value in space.values()]
-        empty = tuple(value for value in values if isinstance(value, dict | list | set) and not value)
-        for notes in names.setdefault("__empty__", empty):
-            notes.clear()
+
+        # The record is kept in the answer's module, where the next `Restart` finds it.
+        if "__empty__" not in names:
+            names["__empty__"] = _empty_containers(names)
+        for container in names["__empty__"]:
+            container.clear()
+
+
+def _empty_containers(names: dict[str, Any]) -> tuple[Any, ...]:
+    """Return the empty dicts, lists and sets among the answer's globals and its classes' attributes."""
+    values = list(names.values())
+    for value in names.values():
+        if isinstance(value, type) and value.__module__ == "answer":
+            values.extend(vars(value).values())
+    return tuple(value for value in values if isinstance(value, dict | list | set) and not value)

@@ -3,18 +3,22 @@
 It is slow and naive on purpose. An answer is never compared with another clever queue, only with these rules.
 """
 
-from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
 from exercises.harness.driver import HeldLease
 from exercises.harness.queues.queue_driver import QueueDriver
 
-PENDING, RUNNING, SUCCEEDED, DEAD, CANCELLED = "PENDING", "RUNNING", "SUCCEEDED", "DEAD", "CANCELLED"
+PENDING = "PENDING"
+RUNNING = "RUNNING"
+SUCCEEDED = "SUCCEEDED"
+DEAD = "DEAD"
+CANCELLED = "CANCELLED"
+
 EXPIRED = "lease expired"
 NO_LIMIT = 1 << 40
 
-Row = tuple[str, str]
+Row = tuple[str, str]  # of a bulk redrive: a job's id, and its outcome
 
 
 @dataclass(slots=True)
@@ -32,9 +36,11 @@ class Job:
     dead_reason: str | None = None
     hand_out: Any = None
     lease_until: int = 0
+    # For each time that it was handed out: (attempt, generation, outcome, error).
     history: list[tuple[int, int, str | None, str | None]] = field(default_factory=list)
-    ended_at: int = 0  # the instant at which the last attempt ended
-    run_at_before: int = 0  # what run_at was before it last changed; these two tell why an answer errs
+    # These two only help to explain a wrong answer.
+    ended_at: int = 0  # the instant at which the last failed attempt ended
+    run_at_before: int = 0  # what run_at was before it last changed
 
     @property
     def id(self) -> str:
@@ -64,7 +70,9 @@ class Oracle:
         leases: bool = True,
         keeps_place: bool = False,
     ) -> None:
-        self.most, self.base, self.cap = most, base, base if cap is None else cap
+        self.most = most
+        self.base = base
+        self.cap = base if cap is None else cap
         self.jobs: dict[int, Job] = {}
         self.leases_expire = leases
         self._keeps_place = keeps_place
@@ -81,24 +89,29 @@ class Oracle:
     def best(self, now: int) -> Job | None:
         """Return the next ready job, or None: highest priority, then earliest run_at, then first submitted."""
         ready = [job for job in self.jobs.values() if job.status == PENDING and job.run_at <= now]
-        return min(ready, key=self._place, default=None)
+        return min(ready, key=self._rank, default=None)
 
     def poll(self, now: int, lease_millis: int = 0, hand_out: Any = None) -> Job | None:
         """Lease the next ready job under the identifier `hand_out`, and return it; None if none is ready."""
         self.expire_due(now)
-        best = self.best(now)
-        if best is not None:
-            best.status, best.attempts = RUNNING, best.attempts + 1
-            best.hand_out, best.lease_until = hand_out, now + lease_millis
-            best.history.append((best.attempts, len(best.history) + 1, None, None))
-        return best
+        job = self.best(now)
+        if job is None:
+            return None
+        job.status = RUNNING
+        job.attempts += 1
+        job.hand_out = hand_out
+        job.lease_until = now + lease_millis
+        generation = len(job.history) + 1
+        job.history.append((job.attempts, generation, None, None))
+        return job
 
     def expire_due(self, now: int) -> int:
         """Fail each expired lease as of its expiry time, earliest first. Return how many expired."""
+        if not self.leases_expire:
+            return 0
         due = [job for job in self.jobs.values() if job.status == RUNNING and job.lease_until <= now]
-        due = due if self.leases_expire else []
         for job in sorted(due, key=lambda job: (job.lease_until, job.number)):
-            self._failed(job, job.lease_until, EXPIRED)
+            self._fail_attempt(job, job.lease_until, EXPIRED)
         return len(due)
 
     def timers(self, now: int) -> list[int]:
@@ -113,54 +126,70 @@ class Oracle:
 
     def complete(self, now: int, number: int, shown: Any) -> bool:
         """Complete the job if `shown` is its current lease. Return False if the report is refused."""
-        return self._by_holder(now, number, shown, self._succeeded)
+        if not self.is_holder(now, number, shown):
+            return False
+        job = self.jobs[number]
+        job.status = SUCCEEDED
+        self._end_lease(job, "succeeded", None)
+        return True
 
     def fail(self, now: int, number: int, shown: Any, error: str, *, permanent: bool = False) -> bool:
         """Fail the job if `shown` is its current lease, so it backs off or dies. Return False if refused."""
-        return self._by_holder(
-            now, number, shown, lambda job: self._failed(job, now, error, permanent=permanent)
-        )
+        if not self.is_holder(now, number, shown):
+            return False
+        self._fail_attempt(self.jobs[number], now, error, permanent=permanent)
+        return True
 
     def renew(self, now: int, number: int, shown: Any, lease_millis: int) -> bool:
         """Extend the lease `shown` to now + lease_millis, never shortening it. Return False if refused."""
-
-        def longer(job: Job) -> None:
-            job.lease_until = max(job.lease_until, now + lease_millis)
-
-        return self._by_holder(now, number, shown, longer)
+        if not self.is_holder(now, number, shown):
+            return False
+        job = self.jobs[number]
+        job.lease_until = max(job.lease_until, now + lease_millis)
+        return True
 
     def cancel(self, now: int, number: int) -> bool:
         """Cancel a PENDING job, even one that is backing off. Return False for any other state."""
-        return self._from(now, number, PENDING, CANCELLED)
+        return self._change_status(now, number, PENDING, CANCELLED)
 
     def retry_dead(self, now: int, number: int, run_at: int | None = None) -> bool:
         """Redrive a DEAD job with its attempts reset, ready now or at `run_at`. Return False if not DEAD."""
-        if not self._from(now, number, DEAD, PENDING):
+        if not self._change_status(now, number, DEAD, PENDING):
             return False
         job = self.jobs[number]
-        job.run_at_before, job.run_at = job.run_at, now if run_at is None else run_at
-        job.attempts, job.failed_at, job.dead_reason = 0, None, None
+        job.run_at_before = job.run_at
+        job.run_at = now if run_at is None else run_at
+        job.attempts = 0
+        job.failed_at = None
+        job.dead_reason = None
         return True
 
     def redrive_many(self, now: int, job_ids: list[str], spread: int) -> list[Row]:
         """Redrive jobs in submission order, `spread` ms apart. Return (id, outcome) rows, unknown ids last."""
-        rows, run_at = [], now
-        for job in [job for job in self.jobs.values() if job.id in job_ids]:
-            done = self.retry_dead(now, job.number, run_at)
-            rows.append((job.id, "done" if done else "wrong_state"))
-            run_at += spread if done else 0
+        rows = []
+        run_at = now
+        for job in self.jobs.values():
+            if job.id not in job_ids:
+                continue
+            if self.retry_dead(now, job.number, run_at):
+                rows.append((job.id, "done"))
+                run_at += spread
+            else:
+                rows.append((job.id, "wrong_state"))
+
         known = {job.id for job in self.jobs.values()}
-        return rows + [(one, "unknown") for one in dict.fromkeys(job_ids) if one not in known]
+        return rows + [(job_id, "unknown") for job_id in dict.fromkeys(job_ids) if job_id not in known]
 
     def dead(self, now: int) -> list[Job]:
         """Return the DEAD jobs in submission order."""
         self.expire_due(now)
         return [job for job in self.jobs.values() if job.status == DEAD]
 
-    def _place(self, job: Job) -> tuple[int, ...]:
+    def _rank(self, job: Job) -> tuple[int, ...]:
         return (job.number,) if self._keeps_place else (-job.priority, job.run_at, job.number)
 
-    def _from(self, now: int, number: int, before: str, after: str) -> bool:
+    def _change_status(self, now: int, number: int, before: str, after: str) -> bool:
+        """Give a job the status `after` if it has the status `before`. Return whether it had."""
         self.expire_due(now)
         job = self.jobs[number]
         if job.status != before:
@@ -168,35 +197,37 @@ class Oracle:
         job.status = after
         return True
 
-    def _by_holder(self, now: int, number: int, shown: Any, act: Callable[[Job], None]) -> bool:
-        if not self.is_holder(now, number, shown):
-            return False
-        act(self.jobs[number])
-        return True
+    def _fail_attempt(self, job: Job, at: int, error: str, *, permanent: bool = False) -> None:
+        """End a job's attempt as failed at the instant `at`. The job backs off, or dies."""
+        self._end_lease(job, "failed", error)
+        job.last_error = error
+        job.ended_at = at
 
-    def _succeeded(self, job: Job) -> None:
-        job.status = SUCCEEDED
-        self._ended(job, "succeeded", None)
-
-    def _failed(self, job: Job, at: int, error: str, *, permanent: bool = False) -> None:
-        self._ended(job, "failed", error)
-        job.last_error, job.ended_at = error, at
         retry_at = at + min(self.cap, self.base * 2 ** (job.attempts - 1))
-        reasons = {
-            "permanent": permanent,
-            "attempts_exhausted": job.attempts >= self.most,
-            "deadline": job.deadline is not None and retry_at >= job.deadline,
-        }
-        job.dead_reason = next((name for name, true in reasons.items() if true), None)
+        job.dead_reason = self._dead_reason(job, retry_at, permanent=permanent)
         if job.dead_reason:
-            job.status, job.failed_at = DEAD, at
+            job.status = DEAD
+            job.failed_at = at
         else:
-            job.status, job.run_at_before, job.run_at = PENDING, job.run_at, retry_at
+            job.status = PENDING
+            job.run_at_before = job.run_at
+            job.run_at = retry_at
+
+    def _dead_reason(self, job: Job, retry_at: int, *, permanent: bool) -> str | None:
+        """Return why a failed job isn't retried at `retry_at`; None if it is."""
+        if permanent:
+            return "permanent"
+        if job.attempts >= self.most:
+            return "attempts_exhausted"
+        if job.deadline is not None and retry_at >= job.deadline:
+            return "deadline"
+        return None
 
     @staticmethod
-    def _ended(job: Job, outcome: str, error: str | None) -> None:
+    def _end_lease(job: Job, outcome: str, error: str | None) -> None:
         job.hand_out = None
-        job.history[-1] = (*job.history[-1][:2], outcome, error)
+        attempt, generation, _, _ = job.history[-1]
+        job.history[-1] = (attempt, generation, outcome, error)
 
 
 LATE_RENEWAL = 10_000  # the lease length, in milliseconds, of a renewal that must be refused
@@ -208,9 +239,11 @@ class Followed:
 
     def __init__(self, queue: QueueDriver, oracle: Oracle, *, token_is_text: bool = True) -> None:
         """Pair the two queues. `token_is_text` means that the task fixes the token format, such as J1:2."""
-        self.queue, self.oracle = queue, oracle
-        self.leases: list[HeldLease] = []
-        self._unclear = False  # whether leases that a submit may have expired were looked at by no other call
+        self.queue = queue
+        self.oracle = oracle
+        self.leases: list[HeldLease] = []  # every lease that the answer has handed out, in order
+        # An answer's submit may expire the due leases or leave them, so a sweep after it has no fixed result.
+        self._is_expiry_open = False
         self._token_is_text = token_is_text
 
     @property
@@ -226,12 +259,13 @@ class Followed:
     def job(self, number: int) -> Job:
         """Return the oracle's state of a job, after expiring the leases that are due."""
         self.oracle.expire_due(self.now)
-        self._unclear = False
+        self._is_expiry_open = False
         return self.oracle.jobs[number]
 
     def submit(self, type: str = "mail", payload: str = "", **more: Any) -> Job:
         """Submit a job to both queues. The answer may expire due leases now, or at its next call."""
-        self._unclear = self.oracle.expire_due(self.now) > 0 or self._unclear
+        if self.oracle.expire_due(self.now) > 0:
+            self._is_expiry_open = True
         job = self.oracle.submit(self.now, **more)
         self.queue.submit(type, payload, gives=job.id, **more)
         return job
@@ -242,10 +276,14 @@ class Followed:
         held = self.queue.poll(worker_id, lease_millis, gives=job.id if job else None)
         if job is None:
             return None
-        job.hand_out = f"{job.id}:{len(job.history)}" if self._token_is_text else len(self.leases)
+
         self.leases.append(held)
-        if not self._token_is_text:
+        if self._token_is_text:
+            job.hand_out = f"{job.id}:{len(job.history)}"
+        else:  # the answer chooses its tokens, so the oracle knows a lease by its index in `leases`
+            job.hand_out = len(self.leases) - 1
             self.queue.differ(*self.leases)
+
         fields = {"attempt": job.attempts, "lease_until": job.lease_until, **self.queue.jobs[job.id]}
         fields |= {"worker_id": worker_id, "token": job.hand_out}
         self.queue.has(held.record, {name: fields[name] for name in self.queue.declared.lease})
@@ -260,19 +298,27 @@ class Followed:
         """
         held = held or HeldLease(f"J{number}", MADE_UP_TOKEN, "somebody")
         job = self.job(number or int(held.job_id[1:]))
-        shown: Any = held.token
-        if not self._token_is_text:
-            shown = next((place for place, one in enumerate(self.leases) if one is held), None)
-        accepted = getattr(self.oracle, method)(self.now, job.number, shown, *args, **more)
-        gives: Any = "accepted" if method != "renew" else job.lease_until
-        if not accepted:
-            args, more, gives = (LATE_RENEWAL,) if method == "renew" else (), {}, ("refused", job.status)
-        getattr(self.queue, method)(held, *args, job=job.id, gives=gives, **more)
+        is_accepted = getattr(self.oracle, method)(self.now, job.number, self._hand_out_of(held), *args, **more)
+
+        call_answer = getattr(self.queue, method)
+        if is_accepted:
+            gives = job.lease_until if method == "renew" else "accepted"
+            call_answer(held, *args, job=job.id, gives=gives, **more)
+        elif method == "renew":
+            call_answer(held, LATE_RENEWAL, job=job.id, gives=("refused", job.status))
+        else:
+            call_answer(held, job=job.id, gives=("refused", job.status))
+
+    def _hand_out_of(self, held: HeldLease) -> Any:
+        """Return the identifier by which the oracle knows a lease: its token, or its index if it has one."""
+        if self._token_is_text:
+            return held.token
+        return next((index for index, lease in enumerate(self.leases) if lease is held), None)
 
     def sweep(self) -> None:
         """Call the answer's `sweep`, and require it to return the number of leases that it expires."""
-        if self._unclear:
-            self.view(1)
+        if self._is_expiry_open:
+            self.view(1)  # after a view, every answer has expired them
         self.queue.sweep(gives=self.oracle.expire_due(self.now))
 
     def retry_dead(self, number: int) -> None:

@@ -10,8 +10,8 @@
     '''
 
 A table is named after the task's number and the check. A step is a method of the driver, its arguments, and the
-expected result after `->`; `9_999:` first advances the clock to that millisecond. `value_of` and `_literals`
-parse the values. A check without a `story` is the function of the same name in checks.py.
+expected result after `->`; `9_999:` first advances the clock to that millisecond. `value_of` and
+`_extract_literals` parse the values. A check without a `story` is the function of the same name in checks.py.
 """
 
 import ast
@@ -23,7 +23,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from operator import itemgetter
 from pathlib import Path
-from typing import Any, NoReturn
+from typing import Any, NamedTuple, NoReturn
 
 from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.catalogue import stories
@@ -31,13 +31,37 @@ from exercises.grader.judging.check import Check, Story, check
 from exercises.harness.random_scripts import Timed, shortest
 
 CONSTANTS = {"None": None, "True": True, "False": False}
+LOOKS = {"view", "history", "dead", "notes", "counts", "differ", "forged", "waiting", "balance", "best", "rest"}
+"""The steps that only look at the answer's object, and change nothing."""
+
 Make = Callable[..., Any]
-FLOAT = "-> float"
+"""A function that creates a driver."""
+
 Texts = Collection[tuple[str, int | str]]
 """The parameters and results that a starter types as `str`: (method, parameter index or name, or "gives")."""
-_VALUE = re.compile(
-    r""""(?:\\.|[^"])*"|'[^']*'|(?<![^\s=])(?P<start>\[|-?\d[\d_]*\.\d+(?:e-?\d+)?(?=[\s;]|$))"""
+FLOAT = "-> float"
+"""In `Texts`, (method, FLOAT) says that the method returns a float."""
+
+_QUOTED_OR_LITERAL = re.compile(
+    r"""
+    "(?:\\.|[^"])*" | '[^']*'   # quoted text, matched so that nothing inside it counts as a literal
+    | (?<![^\s=])               # or, at the start of a word or after "=":
+      (?P<literal>
+          \[                                          # the start of a list
+          | -?\d[\d_]*\.\d+ (?:e-?\d+)? (?=[\s;]|$)   # or a float that ends the word
+      )
+    """,
+    re.VERBOSE,
 )
+_LIST_END = re.compile(r"\](?=[\s;]|$)")
+_PLACEHOLDER = "\ue000"  # a character for private use, so no word of a script begins with it
+
+
+class _Literal(NamedTuple):
+    """An unquoted float or list in a script."""
+
+    value: Any
+    text: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,13 +74,22 @@ class Step:
 
 
 Numbered = tuple[int, Step]  # a step with its place in the whole script
-TIMED: Timed[Numbered] = Timed(
-    lambda one: one[1].args[0] if one[1].method == "at" else None,
-    lambda one, now: (one[0], one[1] if one[1].method != "at" else replace(one[1], args=(now,))),
-)
 
 
-LOOKS = {"view", "history", "dead", "notes", "counts", "differ", "forged", "waiting", "balance", "best", "rest"}
+def _instant_of(numbered: Numbered) -> int | None:
+    _, step = numbered
+    return step.args[0] if step.method == "at" else None
+
+
+def _moved_to(numbered: Numbered, instant: int) -> Numbered:
+    place, step = numbered
+    if step.method == "at":
+        step = replace(step, args=(instant,))
+    return place, step
+
+
+TIMED: Timed[Numbered] = Timed(_instant_of, _moved_to)
+"""Lets `retell` shrink a script's times too. Only its `at` steps have one."""
 
 
 def checks(folder: Path, make: Make, *code: Story, all_can_go: bool = False) -> tuple[Check, ...]:
@@ -70,11 +103,12 @@ def checks(folder: Path, make: Make, *code: Story, all_can_go: bool = False) -> 
             shrink a failing script. Otherwise only steps that change nothing can be dropped.
     """
     texts = _texts_in(folder / "starter.py")
-    return tuple(
-        _check(task, name, entry, make, {one.__name__: one for one in code}, all_can_go=all_can_go, texts=texts)
-        for task, names in stories(folder).items()
-        for name, entry in names.items()
-    )
+    functions = {function.__name__: function for function in code}
+    found = []
+    for task, entries in stories(folder).items():
+        for name, entry in entries.items():
+            found.append(_check(task, name, entry, make, functions, all_can_go=all_can_go, texts=texts))
+    return tuple(found)
 
 
 def _check(
@@ -82,11 +116,12 @@ def _check(
     name: str,
     entry: dict[str, Any],
     make: Make,
-    code: dict[str, Story],
+    functions: dict[str, Story],
     *,
     all_can_go: bool,
     texts: Texts,
 ) -> Check:
+    """Return the check for one table of an exercise.toml."""
     if "story" in entry:
         steps = list(steps_of(entry["story"], texts))
 
@@ -96,10 +131,18 @@ def _check(
             except Broken as broken:
                 retell(case, make, steps, broken, all_can_go=all_can_go)
     else:
-        story = partial(code[name])  # of its own, so that its name and words can be the table's
-    story.__name__, story.__doc__ = name, entry["about"]
-    more = {"points": entry.get("points", 1), "needs": tuple(entry.get("needs", ()))}
-    return check(task=task, promise=entry["promise"], hidden=entry.get("hidden", ""), **more)(story)
+        story = partial(functions[name])  # a wrapper, so that the function keeps its own name and docstring
+    story.__name__ = name
+    story.__doc__ = entry["about"]
+
+    as_check = check(
+        task=task,
+        promise=entry["promise"],
+        hidden=entry.get("hidden", ""),
+        points=entry.get("points", 1),
+        needs=tuple(entry.get("needs", ())),
+    )
+    return as_check(story)
 
 
 def retell(
@@ -112,25 +155,29 @@ def retell(
     all_can_go: bool = True,
 ) -> NoReturn:
     """Shrink a failing script to the shortest that fails in the same way, and fail the check with it."""
-    stay = (
-        [] if all_can_go else [(place, step) for place, step in enumerate(steps) if not _changes_nothing(step)]
-    )
+    droppable: list[Numbered] = []
+    required: list[Numbered] = []
+    for place, step in enumerate(steps):
+        if all_can_go or _changes_nothing(step):
+            droppable.append((place, step))
+        else:
+            required.append((place, step))
 
-    def tell(case: Case, kept: Iterable[Numbered]) -> None:
-        with suppress(KeyError):  # it speaks of a job or a worker that is not there
-            take(partial(make, case), [step for _, step in sorted([*stay, *kept], key=itemgetter(0))])
+    def run_with(case: Case, kept: Iterable[Numbered]) -> None:
+        in_order = sorted([*required, *kept], key=itemgetter(0))
+        with suppress(KeyError):  # a step names a job or a worker that only a dropped step brought in
+            take(partial(make, case), [step for _, step in in_order])
 
-    free = [one for one in enumerate(steps) if one not in stay]
-    _, ended, trace = shortest(case, free, tell, broken, timed, same=True)
+    _, failure, trace = shortest(case, droppable, run_with, broken, timed, same=True)
     case.retell(trace)
-    raise ended
+    raise failure
 
 
 def _changes_nothing(step: Step) -> bool:
+    """Return whether a step only looks, gets nothing, or is refused."""
     gives = step.named.get("gives", "")
-    return (
-        step.method in LOOKS or gives is None or "refused" in (gives if isinstance(gives, tuple) else (gives,))
-    )
+    results = gives if isinstance(gives, tuple) else (gives,)
+    return step.method in LOOKS or gives is None or "refused" in results
 
 
 def take(make: Make, steps: Iterable[Step]) -> Any:
@@ -155,13 +202,15 @@ def steps_of(story: str, texts: Texts = ()) -> Iterator[Step]:
     Step(method='dead', args=(), named={'gives': ()})
     """
     for line in story.strip().splitlines():
+        calls = line
         instant, colon, rest = line.strip().partition(": ")
-        if colon and instant.replace("_", "").lstrip("-").isdigit():
+        if colon and _is_integer(instant):
             yield Step("at", (int(instant),), {})
-            line = rest  # noqa: PLW2901
+            calls = rest
+
+        calls, literals = _extract_literals(calls)
         words: list[str] = []
-        marked, literals = _literals(line)
-        for word in _words(marked):
+        for word in [*_split(calls), ";"]:
             if word == ";":
                 yield _step(words, literals, texts)
                 words = []
@@ -178,65 +227,107 @@ def _texts_in(starter: Path) -> Texts:
     with suppress(OSError, SyntaxError):  # `jobkit verify` says what is wrong with the starter
         for node in ast.walk(ast.parse(starter.read_text(encoding="utf-8"))):
             if isinstance(node, ast.FunctionDef):
-                declared: list[tuple[int | str, ast.expr | None]] = [("gives", node.returns)]
-                for place, one in enumerate(node.args.args[1:]):
-                    declared += [(place, one.annotation), (one.arg, one.annotation)]
-                if node.returns and ast.unparse(node.returns) in {"float", "float | None"}:
-                    found.add((node.name, FLOAT))
-                found |= {
-                    (node.name, at)
-                    for at, kind in declared
-                    if kind and ast.unparse(kind) in {"str", "str | None"}
-                }
+                found.update(_texts_of(node))
     return found
 
 
-def _literals(line: str) -> tuple[str, dict[str, tuple[Any, str]]]:
-    """Replace unquoted floats and lists by placeholders. Return the line, and each one's value and text."""
-    literals: dict[str, tuple[Any, str]] = {}
-    place = 0
-    while found := _VALUE.search(line, place):
-        start, place = found.span()
-        ends = [place] if found["start"] != "[" else [end.end() for end in re.finditer(r"\](?=[\s;]|$)", line)]
-        for end in ends if found["start"] else ():
-            with suppress(SyntaxError, ValueError):
-                mark = f"\ue000{len(literals)}"
-                literals[mark] = _literal(ast.parse(line[start:end], mode="eval").body), line[start:end]
-                line, place = line[:start] + mark + line[end:], start + len(mark)
-                break
+def _texts_of(method: ast.FunctionDef) -> Iterator[tuple[str, int | str]]:
+    """Yield one method's entries of `Texts`."""
+    if _is_typed_as(method.returns, "str"):
+        yield method.name, "gives"
+    if _is_typed_as(method.returns, "float"):
+        yield method.name, FLOAT
+    for index, parameter in enumerate(method.args.args[1:]):  # without `self`
+        if _is_typed_as(parameter.annotation, "str"):
+            yield method.name, index
+            yield method.name, parameter.arg
+
+
+def _is_typed_as(annotation: ast.expr | None, type_name: str) -> bool:
+    return annotation is not None and ast.unparse(annotation) in {type_name, f"{type_name} | None"}
+
+
+def _extract_literals(line: str) -> tuple[str, dict[str, _Literal]]:
+    """Replace each unquoted float or list by a placeholder, which stays one word when the line is split.
+
+    Return the new line, and the literals by their placeholders.
+    """
+    literals: dict[str, _Literal] = {}
+    position = 0
+    while match := _QUOTED_OR_LITERAL.search(line, position):
+        position = match.end()
+        literal = _literal_at(match)
+        if literal is None:
+            continue
+        placeholder = f"{_PLACEHOLDER}{len(literals)}"
+        literals[placeholder] = literal
+        start = match.start()
+        line = line[:start] + placeholder + line[start + len(literal.text) :]
+        position = start + len(placeholder)
     return line, literals
 
 
-def _literal(node: ast.expr) -> Any:
+def _literal_at(match: re.Match[str]) -> _Literal | None:
+    """Return the float or list that begins at a match; None for quoted text, and for what isn't Python."""
+    if not match["literal"]:
+        return None
+    line = match.string
+    ends = [match.end()]
+    if match["literal"] == "[":  # lists can nest, so it ends at the first bracket up to which it parses
+        ends = [bracket.end() for bracket in _LIST_END.finditer(line, match.end())]
+    for end in ends:
+        text = line[match.start() : end]
+        with suppress(SyntaxError, ValueError):
+            return _Literal(_evaluate(ast.parse(text, mode="eval").body), text)
+    return None
+
+
+def _evaluate(node: ast.expr) -> Any:
     """Read a Python value; in a list, a bare word is text."""
     if isinstance(node, ast.List | ast.Tuple):  # an answer's tuple arrives as a list
-        return [_literal(item) for item in node.elts]
+        return [_evaluate(item) for item in node.elts]
     return node.id if isinstance(node, ast.Name) else ast.literal_eval(node)
 
 
-def _words(line: str) -> list[str]:
+def _split(line: str) -> list[str]:
+    """Split a line into words as a shell does. A semicolon is a word of its own, and # starts no comment."""
     lexer = shlex.shlex(line, posix=True, punctuation_chars=";")
-    lexer.whitespace_split, lexer.commenters = True, ""
-    return [*lexer, ";"]
+    lexer.whitespace_split = True
+    lexer.commenters = ""
+    return list(lexer)
 
 
-def _step(words: list[str], literals: dict[str, tuple[Any, str]], texts: Texts) -> Step:
-    method, *words = words
+def _step(words: list[str], literals: dict[str, _Literal], texts: Texts) -> Step:
+    """Parse the words `method arguments -> results`. A `name=value` can stand on either side of the arrow."""
+    method, *given = words
+    wanted: list[str] = []
+    has_arrow = "->" in given
+    if has_arrow:
+        arrow = given.index("->")
+        wanted = given[arrow + 1 :]
+        given = given[:arrow]
 
-    def read(word: str, place: int | str) -> Any:
-        return literals[word][(method, place) in texts] if word in literals else value_of(word)
+    def read(word: str, parameter: int | str) -> Any:
+        if word not in literals:
+            return value_of(word)
+        literal = literals[word]
+        return literal.text if (method, parameter) in texts else literal.value
 
-    given, wanted = (
-        (words[: words.index("->")], words[words.index("->") + 1 :]) if "->" in words else (words, [])
-    )
-    pairs = [word.partition("=") for word in given + wanted]
-    named = {name: read(value, name) for name, equals, value in pairs if equals}
-    args = tuple(read(word, place) for place, word in enumerate(word for word in given if "=" not in word))
-    gives = tuple(read(word, "gives") for word in wanted if "=" not in word)
+    named = {}
+    for word in given + wanted:
+        name, equals, value = word.partition("=")
+        if equals:
+            named[name] = read(value, name)
+
+    positional = [word for word in given if "=" not in word]
+    args = tuple(read(word, index) for index, word in enumerate(positional))
+
+    results = tuple(read(word, "gives") for word in wanted if "=" not in word)
     if (method, FLOAT) in texts:
-        gives = tuple(float(one) if type(one) is int else one for one in gives)
-    if "->" in words and (gives or not wanted):
-        named = {"gives": gives[0] if len(gives) == 1 else gives, **named}
+        results = tuple(float(result) if type(result) is int else result for result in results)
+    expects_empty_result = has_arrow and not wanted  # as in `dead ->`
+    if results or expects_empty_result:
+        named = {"gives": results[0] if len(results) == 1 else results, **named}
     return Step(method, args, named)
 
 
@@ -244,4 +335,8 @@ def value_of(word: str) -> Any:
     """Parse a word of a script as None, True, False or an integer; return any other word as a string."""
     if word in CONSTANTS:
         return CONSTANTS[word]
-    return int(word) if word.replace("_", "").lstrip("-").isdigit() else word
+    return int(word) if _is_integer(word) else word
+
+
+def _is_integer(word: str) -> bool:
+    return word.replace("_", "").lstrip("-").isdigit()

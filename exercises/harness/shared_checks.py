@@ -27,13 +27,17 @@ class SharedChecks:
 
     def bound_to(self, argument: Any, without: Container[str] = ()) -> tuple[Check, ...]:
         """Return the checks for one exercise, except for those named in `without`."""
-        made = []
+        checks = []
         for function, needs, details in self._declared:
-            if function.__name__ not in without:
-                run: Any = partial(_run, function, argument)
-                run.__name__, run.__doc__ = function.__name__, function.__doc__
-                made.append(check(needs=tuple(one for one in needs if one not in without), **details)(run))
-        return tuple(made)
+            if function.__name__ in without:
+                continue
+            # `check` takes a check's name and description from its function.
+            run: Any = partial(_run, function, argument)
+            run.__name__ = function.__name__
+            run.__doc__ = function.__doc__
+            remaining_needs = tuple(name for name in needs if name not in without)
+            checks.append(check(needs=remaining_needs, **details)(run))
+        return tuple(checks)
 
 
 def _run(function: Shared, argument: Any, case: Case) -> None:
