@@ -13,20 +13,21 @@ from contextlib import closing, contextmanager
 from functools import cache, partial
 from importlib import import_module
 from socket import create_connection, create_server
-from typing import Any
+from typing import Any, TextIO
 
 from jobqueue import RetryPolicy, SystemClock, open_queue
 from webui.bench.race import Contestant, Subject
 
 _GATE = ""
 _START_SECONDS = 120
+# The environment variables that tell the worker's process the benchmark's port, and the queue's file.
 _PORT = "JOBKIT_BENCH_PORT"
 _FILE = "JOBKIT_BENCH_FILE"
 
 
-def _send(line: Any, text: str) -> None:
-    line.write(f"{text}\n")
-    line.flush()
+def _send(channel: TextIO, text: str) -> None:
+    channel.write(f"{text}\n")
+    channel.flush()
 
 
 # -- in the worker's process -------------------------------------------------------------------------------
@@ -35,7 +36,8 @@ _done: list[str] = []
 
 
 @cache
-def _line() -> Any:
+def _channel() -> TextIO:
+    """Return the connection to the benchmark's process."""
     return create_connection(("127.0.0.1", int(os.environ[_PORT]))).makefile("rw", encoding="utf-8")
 
 
@@ -44,9 +46,9 @@ def job(payload: str) -> None:
     if payload != _GATE:
         _done.append(payload)
         return
-    _send(_line(), "\t".join(_done))
+    _send(_channel(), "\t".join(_done))
     _done.clear()
-    if not _line().readline():  # the benchmark is over, or was killed
+    if not _channel().readline():  # the benchmark is over, or was killed
         os._exit(0)
 
 
@@ -54,6 +56,7 @@ handlers = {"mail": lambda context: job(context.lease.payload)}
 
 
 def _huey_at(file: str) -> tuple[Any, Callable[[str], object]]:
+    """Return a huey on this SQLite file, and the function that submits a payload to it."""
     huey = import_module("huey").SqliteHuey(filename=file, results=False, strict_fifo=True, fsync=True)
     return huey, huey.task()(job)
 
@@ -62,7 +65,8 @@ def __getattr__(name: str) -> Any:
     """Return `huey`, the instance that its consumer asks for."""
     if name != "huey":
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    return _huey_at(os.environ[_FILE])[0]
+    huey, _ = _huey_at(os.environ[_FILE])
+    return huey
 
 
 # -- in the benchmark's process ----------------------------------------------------------------------------
@@ -71,9 +75,9 @@ def __getattr__(name: str) -> Any:
 class Consumer:
     """A worker process under benchmark, which a blocking "gate" job holds between rounds."""
 
-    def __init__(self, submit: Callable[[str], object], line: Any) -> None:
+    def __init__(self, submit: Callable[[str], object], channel: TextIO) -> None:
         self._submit = submit
-        self._line = line
+        self._channel = channel
 
     def submit(self, payloads: Sequence[str], batch: int) -> None:  # noqa: ARG002 - one by one
         """Submit a job for each payload, followed by the gate job that ends the round."""
@@ -82,21 +86,23 @@ class Consumer:
 
     def work(self, batch: int) -> list[str]:  # noqa: ARG002 - one by one
         """Unblock the worker, wait until it reaches the next gate job, and return the payloads it did."""
-        _send(self._line, "")
-        return [*self._line.readline().removesuffix("\n").split("\t")]
+        _send(self._channel, "")
+        return self._channel.readline().removesuffix("\n").split("\t")
 
 
 @contextmanager
 def _consumer(arguments: Sequence[str], file: str, submit: Callable[[str], object]) -> Iterator[Subject]:
+    """Run a worker as `python -m ARGUMENTS`, and yield it once it waits at the first gate."""
     submit(_GATE)
     with create_server(("127.0.0.1", 0)) as server, open(f"{file}.log", "wb") as log:  # noqa: PTH123
         server.settimeout(_START_SECONDS)
         env = os.environ | {_PORT: str(server.getsockname()[1]), _FILE: file}
         with subprocess.Popen([sys.executable, "-m", *arguments], env=env, stdout=log, stderr=log) as process:  # noqa: S603
             try:
-                with server.accept()[0] as connection, connection.makefile("rw", encoding="utf-8") as line:
-                    line.readline()
-                    yield Consumer(submit, line)
+                connection, _ = server.accept()
+                with connection, connection.makefile("rw", encoding="utf-8") as channel:
+                    channel.readline()  # the first gate's report, which is empty
+                    yield Consumer(submit, channel)
             finally:
                 process.kill()
 

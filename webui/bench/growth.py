@@ -1,17 +1,17 @@
 """Measures how jobkit's throughput scales with batch size, rows, workers and tenants, and a job's latency."""
 
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from functools import partial
 from queue import Queue
 from random import Random
 from statistics import median, quantiles
 from threading import Event, Thread
 from time import perf_counter
-from typing import Any
 
-from jobqueue import RetryPolicy, SystemClock, WeightedBands, Worker, open_queue
+from jobqueue import JobQueue, RetryPolicy, SystemClock, WeightedBands, Worker, open_queue
 from jobqueue.client import QueueClient
+from jobqueue.worker_queue import LeasingQueue
 from webui import create_app
 from webui.auth import Access, Grant, Role, hash_of
 from webui.bench.kit import Kit, kit
@@ -23,7 +23,11 @@ BATCHES = (1, 5, 20, 100)
 WORKERS = (1, 2, 4)
 ROWS = (0, 1_000, 10_000, 100_000)
 TENANTS = (1, 100, 10_000)
-_WIDTH = 30
+POLICY = RetryPolicy(3, 1000, 60_000)
+_BAR_WIDTH = 30
+_TOKEN = "bench"  # noqa: S105 - a server that only this program knows, for a minute
+_REST_SECONDS = (0.02, 0.2)
+"""The range of the random pause before each submit, which lets the worker become idle."""
 
 
 def growth(
@@ -36,28 +40,45 @@ def growth(
     for name, place in places.items():
         rates = {batch: _rate(Race("", [kit()], place, jobs, batch=batch), rounds) for batch in BATCHES}
         yield (f"{name}: jobs claimed and completed per second, by size of the batch", rates)
-        beside = [Contestant("", partial(_beside_rows, rows)) for rows in ROWS]
-        rates = dict(zip(ROWS, _rates(Race("", beside, place, jobs), rounds), strict=True))
+
+        rates = _rates_by_size(_beside_rows, ROWS, place, jobs, rounds)
         yield (f"{name}: the same one by one, by the number of other jobs that are due later", rates)
+
     if new_database is not None:
         races = {workers: Race("", [kit()], new_database, jobs, workers=workers) for workers in WORKERS}
         rates = {workers: _rate(race, rounds) for workers, race in races.items()}
         yield ("PostgreSQL: jobs claimed and completed per second, by worker processes", rates)
-    fair = [Contestant("", partial(_with_tenants, tenants)) for tenants in TENANTS]
-    rates = dict(zip(TENANTS, _rates(Race("", fair, lambda: "memory:", max(TENANTS)), rounds), strict=True))
+
+    rates = _rates_by_size(_with_tenants, TENANTS, lambda: "memory:", max(TENANTS), rounds)
     yield ("In memory, with fair scheduling: jobs claimed and completed per second, by tenants", rates)
 
 
 def _rates(race: Race, rounds: int) -> list[float]:
+    """Return each contestant's jobs claimed and completed per second; 0 for one with a fault."""
     return [0.0 if result.fault else race.jobs / median(result.work) for result in run(race, rounds)]
 
 
 def _rate(race: Race, rounds: int) -> float:
+    """Return the rate of a race's only contestant."""
     return _rates(race, rounds)[0]
+
+
+def _rates_by_size(
+    opens: Callable[[int, str], AbstractContextManager[Kit]],
+    sizes: Sequence[int],
+    place: NewPlace,
+    jobs: int,
+    rounds: int,
+) -> dict[int, float]:
+    """Race a queue of each size, and return their rates. `opens` takes a size and a URL."""
+    contestants = [Contestant("", partial(opens, size)) for size in sizes]
+    rates = _rates(Race("", contestants, place, jobs), rounds)
+    return dict(zip(sizes, rates, strict=True))
 
 
 @contextmanager
 def _beside_rows(rows: int, place: str) -> Iterator[Kit]:
+    """Open a queue that already holds `rows` jobs, which are due in the far future."""
     with open_queue(place, SystemClock(), POLICY) as queue:
         for _ in range(rows // 1000):
             queue.submit_many([{"type": "later", "run_at_millis": 10**15}] * 1000)
@@ -66,6 +87,8 @@ def _beside_rows(rows: int, place: str) -> Iterator[Kit]:
 
 @contextmanager
 def _with_tenants(tenants: int, place: str) -> Iterator[Kit]:
+    """Open a queue with fair scheduling, whose jobs are dealt out among this many tenants."""
+
     class Shared(Kit):
         def submit(self, payloads: Sequence[str], batch: int) -> None:  # noqa: ARG002 - one by one
             for number, payload in enumerate(payloads):
@@ -83,20 +106,15 @@ def chart(title: str, rates: dict[int, float]) -> str:
               1  #######                            250
              10  ##############################   1,000
     """
-    most = max(*rates.values(), 1.0)
-    bars = ((number, "#" * int(rate / most * _WIDTH), rate) for number, rate in rates.items())
-    return "\n".join(
-        [title, "", *(f"    {number:>7,}  {bar:<{_WIDTH}}  {rate:>6,.0f}" for number, bar, rate in bars)]
-    )
+    highest = max(*rates.values(), 1.0)
+    lines = [title, ""]
+    for size, rate in rates.items():
+        bar = "#" * int(rate / highest * _BAR_WIDTH)
+        lines.append(f"    {size:>7,}  {bar:<{_BAR_WIDTH}}  {rate:>6,.0f}")
+    return "\n".join(lines)
 
 
-POLICY = RetryPolicy(3, 1000, 60_000)
-_TOKEN = "bench"  # noqa: S105 - a server that only this program knows, for a minute
-_REST_SECONDS = (0.02, 0.2)
-"""The range of the random pause before each submit, which lets the worker become idle."""
-
-
-def latencies(queue: Any, submit: Callable[[str], object], jobs: int) -> tuple[float, float]:
+def latencies(queue: LeasingQueue, submit: Callable[[str], object], jobs: int) -> tuple[float, float]:
     """Return the median and 95th percentile of the time from a submit to the job's start, in milliseconds.
 
     Args:
@@ -111,22 +129,22 @@ def latencies(queue: Any, submit: Callable[[str], object], jobs: int) -> tuple[f
     thread = Thread(target=worker.run)
     thread.start()
     random = Random(1)  # noqa: S311 - it spreads submits
-    found = []
+    waits_millis = []
     try:
         for _ in range(jobs):
             Event().wait(random.uniform(*_REST_SECONDS))
             began = perf_counter()
             submit("mail")
-            found.append((started.get(timeout=60) - began) * 1000)
+            waits_millis.append((started.get(timeout=60) - began) * 1000)
     finally:
         worker.stop()
         thread.join()
-    cuts = quantiles(found, n=20, method="inclusive")
+    cuts = quantiles(waits_millis, n=20, method="inclusive")  # at 5%, 10%, ... 95%
     return cuts[9], cuts[18]
 
 
 @contextmanager
-def _served(queue: Any) -> Iterator[QueueClient]:
+def _served(queue: JobQueue) -> Iterator[QueueClient]:
     """Serve a queue over HTTP; yield a worker's client of it."""
     access = Access([(hash_of(_TOKEN), Grant("bench", Role.WORKER, None))], is_configured=True)
     sock = listen("127.0.0.1", None, defaults=())

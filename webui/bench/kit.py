@@ -23,10 +23,9 @@ class Kit:
             for payload in payloads:
                 self._queue.submit("mail", payload)
             return
-        for at in range(0, len(payloads), batch):
-            self._queue.submit_many(
-                [{"type": "mail", "payload": payload} for payload in payloads[at : at + batch]]
-            )
+        for start in range(0, len(payloads), batch):
+            jobs = [{"type": "mail", "payload": payload} for payload in payloads[start : start + batch]]
+            self._queue.submit_many(jobs)
 
     def work(self, batch: int) -> list[str]:
         """Poll and complete jobs until none is left, and return their payloads."""
@@ -45,7 +44,7 @@ class Kit:
 @contextmanager
 def _open(place: str, *, has_board: bool = False, **options: Any) -> Iterator[Subject]:
     with open_queue(place, SystemClock(), RetryPolicy(3, 1000, 60_000), **options) as queue:
-        if has_board:
+        if has_board:  # ask what the live pages ask, so that the store creates their indexes
             queue.stats()
             queue.list_jobs()
         yield Kit(queue)

@@ -87,7 +87,7 @@ class Huey:
 
     def __init__(self, huey: Any) -> None:
         self._huey = huey
-        done = list[str]()
+        done: list[str] = []
         self._done = done
 
         @huey.task()  # type: ignore[untyped-decorator,unused-ignore]

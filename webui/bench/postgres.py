@@ -8,6 +8,7 @@ from importlib import import_module
 from os import getpid
 from typing import Any
 from urllib.parse import urlsplit
+from uuid import uuid4
 
 import psycopg
 
@@ -77,15 +78,16 @@ class Statements:
 
     def submit(self, payloads: Sequence[str], batch: int) -> None:
         """Insert a row for each payload."""
-        for at in range(0, len(payloads), batch):
-            self._connection.execute(_SUBMIT, [payloads[at : at + batch]])
+        for start in range(0, len(payloads), batch):
+            self._connection.execute(_SUBMIT, [payloads[start : start + batch]])
 
     def work(self, batch: int) -> list[str]:
         """Claim and finish until there is no row left."""
-        done = []
+        done: list[str] = []
         while rows := self._connection.execute(_CLAIM, [batch]).fetchall():
-            self._connection.execute(_FINISH, [[row[0] for row in rows], [row[1] for row in rows]])
-            done += [row[2] for row in rows]
+            job_ids, generations, payloads = zip(*rows, strict=True)
+            self._connection.execute(_FINISH, [list(job_ids), list(generations)])
+            done += payloads
         return done
 
 
@@ -157,20 +159,21 @@ def _pgqueuer(place: str) -> Iterator[Subject]:
     drivers = import_module("pgqueuer.db")
     queries = import_module("pgqueuer.queries")
     limits = import_module("pgqueuer.ports.repository").EntrypointExecutionParameter
-    manager = import_module("uuid").uuid4()
+    manager_id = uuid4()
     with Runner() as runner:
         connection = runner.run(import_module("asyncpg").connect(place))
         queue = queries.Queries(drivers.AsyncpgDriver(connection))
 
         async def submit(payloads: Sequence[str], batch: int) -> None:
-            for at in range(0, len(payloads), batch):
-                some = [payload.encode() for payload in payloads[at : at + batch]]
-                await queue.enqueue(["mail"] * len(some), some, [0] * len(some))
+            for start in range(0, len(payloads), batch):
+                encoded = [payload.encode() for payload in payloads[start : start + batch]]
+                priorities = [0] * len(encoded)
+                await queue.enqueue(["mail"] * len(encoded), encoded, priorities)
 
         async def work(batch: int) -> list[str]:
             done = []
-            patience = timedelta(milliseconds=LEASE_MILLIS)
-            while jobs := await queue.dequeue(batch, {"mail": limits(0)}, manager, None, patience):
+            lease = timedelta(milliseconds=LEASE_MILLIS)
+            while jobs := await queue.dequeue(batch, {"mail": limits(0)}, manager_id, None, lease):
                 await queue.log_jobs([(job, "successful", None) for job in jobs])
                 done += [job.payload.decode() for job in jobs]
             return done

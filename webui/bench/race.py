@@ -12,10 +12,13 @@ from multiprocessing import get_context
 from multiprocessing.connection import Connection
 from statistics import median
 from time import perf_counter
-from typing import Protocol
+from typing import NamedTuple, Protocol
 
 NewPlace = Callable[[], str]
 """A function that returns the URL of a new, empty queue, as `open_queue` takes it."""
+
+_EXIT = 0
+"""Sent to a worker process in place of a batch size, to end it."""
 
 
 class Subject(Protocol):
@@ -97,10 +100,18 @@ class Result:
         return median(seconds / of_first for seconds, of_first in pairs)
 
 
+class _Lane(NamedTuple):
+    """A queue that is open for a benchmark."""
+
+    subject: Subject
+    work: Callable[[int], list[str]]  # the subject's own `work`, or that of several worker processes
+    result: Result
+
+
 def run(race: Race, rounds: int) -> list[Result]:
     """Run a benchmark for one warm-up round and `rounds` timed rounds, and return each queue's result."""
     results = [Result(contestant.name, contestant.version()) for contestant in race.contestants]
-    numbers = count()
+    job_numbers = count()
     with ExitStack() as stack:
         lanes = []
         for contestant, result in zip(race.contestants, results, strict=True):
@@ -109,25 +120,34 @@ def run(race: Race, rounds: int) -> list[Result]:
                 continue
             place = race.place()
             subject = stack.enter_context(contestant.opens(place))
-            work = stack.enter_context(_team(contestant, place, race)) if race.workers > 1 else subject.work
-            lanes.append((subject, work, result))
-        for number in range(rounds + 1):
-            payloads = [f"job {next(numbers)}" for _ in range(race.jobs)]
-            # Another one begins each time: who comes first finds the machine as the last round left it.
-            for place_in_line in range(len(lanes)):
-                subject, work, result = lanes[(number + place_in_line) % len(lanes)]
-                if result.fault:
-                    continue
-                began = perf_counter()
-                subject.submit(payloads, race.batch)
-                submitted = perf_counter()
-                done = work(race.batch)
-                ended = perf_counter()
-                result.fault = fault_of(payloads, done, race.batch if race.workers == 1 else race.jobs)
-                if number:
-                    result.submit.append(submitted - began)
-                    result.work.append(ended - submitted)
+            if race.workers > 1:
+                lanes.append(_Lane(subject, stack.enter_context(_workers(contestant, place, race)), result))
+            else:
+                lanes.append(_Lane(subject, subject.work, result))
+
+        for round_number in range(rounds + 1):
+            payloads = [f"job {next(job_numbers)}" for _ in range(race.jobs)]
+            # Another queue begins each round: the first one finds the machine as the last round left it.
+            for turn in range(len(lanes)):
+                lane = lanes[(round_number + turn) % len(lanes)]
+                if not lane.result.fault:
+                    _run_round(race, lane, payloads, is_warm_up=round_number == 0)
     return results
+
+
+def _run_round(race: Race, lane: _Lane, payloads: list[str], *, is_warm_up: bool) -> None:
+    """Have one queue submit and do a round's jobs. Record its fault, if any, and its timings."""
+    began = perf_counter()
+    lane.subject.submit(payloads, race.batch)
+    submitted = perf_counter()
+    done = lane.work(race.batch)
+    ended = perf_counter()
+
+    in_any_order = race.batch if race.workers == 1 else race.jobs  # several workers keep no order at all
+    lane.result.fault = fault_of(payloads, done, in_any_order)
+    if not is_warm_up:
+        lane.result.submit.append(submitted - began)
+        lane.result.work.append(ended - submitted)
 
 
 def fault_of(submitted: Sequence[str], done: Sequence[str], batch: int) -> str:
@@ -140,43 +160,48 @@ def fault_of(submitted: Sequence[str], done: Sequence[str], batch: int) -> str:
     >>> fault_of(["a", "b"], ["a", "a"], 1)
     '1 lost, 1 done twice'
     """
-    lost = len({*submitted} - {*done})
-    twice = len(done) - len({*done})
+    lost = len(set(submitted) - set(done))
+    twice = len(done) - len(set(done))
     if lost or twice or len(done) != len(submitted):
         return f"{lost} lost, {twice} done twice"
-    chunks = ({*submitted[at : at + batch]} ^ {*done[at : at + batch]} for at in range(0, len(done), batch))
-    return "out of order" if any(chunks) else ""
+    for start in range(0, len(done), batch):
+        if set(submitted[start : start + batch]) != set(done[start : start + batch]):
+            return "out of order"
+    return ""
 
 
 @contextmanager
-def _team(contestant: Contestant, place: str, race: Race) -> Iterator[Callable[[int], list[str]]]:
+def _workers(contestant: Contestant, place: str, race: Race) -> Iterator[Callable[[int], list[str]]]:
     """Start the worker processes. Yield a function that runs them all and returns the payloads they did."""
     context = get_context("spawn")
     pairs = [context.Pipe() for _ in range(race.workers)]
-    processes = [context.Process(target=_member, args=(contestant, place, theirs)) for _, theirs in pairs]
-    ours = [mine for mine, _ in pairs]
+    processes = [context.Process(target=_worker, args=(contestant, place, theirs)) for _, theirs in pairs]
+    pipes = [ours for ours, _ in pairs]
 
     def work(batch: int) -> list[str]:
-        for pipe in ours:
+        for pipe in pipes:
             pipe.send(batch)
-        return [payload for pipe in ours for payload in pipe.recv()]
+        done = []
+        for pipe in pipes:
+            done += pipe.recv()
+        return done
 
     for process in processes:
         process.start()
     try:
-        for pipe in ours:
-            pipe.recv()  # it is ready
+        for pipe in pipes:
+            pipe.recv()  # wait for its "ready", so that no round includes its start
         yield work
     finally:
-        for pipe in ours:
-            pipe.send(0)
+        for pipe in pipes:
+            pipe.send(_EXIT)
         for process in processes:
             process.join()
 
 
-def _member(contestant: Contestant, place: str, pipe: Connection) -> None:
-    """Run a benchmark worker: drain the queue for each batch size received on the pipe, and exit on 0."""
+def _worker(contestant: Contestant, place: str, pipe: Connection) -> None:
+    """Run a worker process: drain the queue for each batch size received on the pipe, until `_EXIT`."""
     with contestant.opens(place) as subject:
         pipe.send("ready")
-        while batch := pipe.recv():
+        while (batch := pipe.recv()) != _EXIT:
             pipe.send(subject.work(batch))

@@ -28,13 +28,13 @@ def races(parts: Sequence[str], jobs: int, folder: Path, new_database: NewPlace 
     if "memory" in parts:
         yield Race("In memory", memory.CONTESTANTS, lambda: "memory:", jobs * _MORE_IN_MEMORY)
     if "sqlite" in parts:
-        file = new_files(folder)
+        new_file = new_files(folder)
         for synchronous in ("full", "normal"):
             title = f"SQLite, synchronous = {synchronous.upper()}"
-            yield Race(title, sqlite.contestants(synchronous), file, jobs)
+            yield Race(title, sqlite.contestants(synchronous), new_file, jobs)
         in_batches = sqlite.contestants("full", batches=True)
         title = f"SQLite, synchronous = FULL, batches of {BATCH_ON_SQLITE}"
-        yield Race(title, in_batches, file, jobs, batch=BATCH_ON_SQLITE)
+        yield Race(title, in_batches, new_file, jobs, batch=BATCH_ON_SQLITE)
     if "worker" in parts:
         for order, flags in (("fair", ()), ("strict", ("--order", "strict"))):
             yield Race(f"A worker process, {order}", consumers.contestants(*flags), new_files(folder), jobs)
@@ -51,14 +51,16 @@ def races(parts: Sequence[str], jobs: int, folder: Path, new_database: NewPlace 
 def new_files(folder: Path) -> NewPlace:
     """Return a function that gives the URL of a new SQLite file under `folder` on each call."""
     numbers = count(1)
-    own = Path(mkdtemp(dir=folder))
-    return lambda: f"sqlite:///{(own / f'{next(numbers)}.db').as_posix()}"
+    subfolder = Path(mkdtemp(dir=folder))
+    return lambda: f"sqlite:///{(subfolder / f'{next(numbers)}.db').as_posix()}"
 
 
 def places(folder: Path, new_database: NewPlace | None) -> dict[str, str]:
     """Return the URLs of the queues on which to measure an idle worker's latency, by name."""
-    found = {"in memory": "memory:", "SQLite": new_files(folder)()}
-    return found if new_database is None else {**found, "PostgreSQL": new_database()}
+    urls = {"in memory": "memory:", "SQLite": new_files(folder)()}
+    if new_database is not None:
+        urls["PostgreSQL"] = new_database()
+    return urls
 
 
 @contextmanager
@@ -95,20 +97,20 @@ def machine() -> dict[str, Any]:
 
 def figures(result: Result, first: Result, jobs: int) -> dict[str, Any]:
     """Return a queue's jobs per second and its ratios to the first queue, or its fault if it has one."""
-    found: dict[str, Any] = {"name": result.name, "version": result.version}
+    row: dict[str, Any] = {"name": result.name, "version": result.version}
     if result.fault or first.fault:
-        return {**found, "fault": result.fault or f"{first.name}: {first.fault}"}
+        return {**row, "fault": result.fault or f"{first.name}: {first.fault}"}
     for part in ("submit", "work"):
-        found[f"{part}_per_second"] = round(jobs / median(getattr(result, part)))
-        found[f"{part}_ratio"] = round(result.ratio(first, part), 2)
-    return found
+        row[f"{part}_per_second"] = round(jobs / median(getattr(result, part)))
+        row[f"{part}_ratio"] = round(result.ratio(first, part), 2)
+    return row
 
 
 def table(title: str, rows: Sequence[Mapping[str, Any]]) -> str:
     """Return the results of one benchmark as a Markdown table."""
     speed = f"{rows[0]['name']}'s speed"
     heads = [title, "submits/s", speed, "claims + completions/s", speed]
-    body = [heads, ["---", *["--:"] * 4]]
+    body = []
     for row in rows:
         name = f"{row['name']} {row['version'] or ''}".strip()
         if "fault" in row:
@@ -118,42 +120,42 @@ def table(title: str, rows: Sequence[Mapping[str, Any]]) -> str:
         for part in ("submit", "work"):
             cells += [f"{row[f'{part}_per_second']:,}", f"{row[f'{part}_ratio']:.2f} x"]
         body.append(cells)
-    return _aligned(body)
+    return _markdown_table(heads, body)
 
 
 def latency_table(found: Mapping[str, tuple[float, float]]) -> str:
     """Return the latencies as a table in Markdown."""
     rows = [[name, f"{middle:.1f} ms", f"{high:.1f} ms"] for name, (middle, high) in found.items()]
-    return _aligned([["An idle worker starts a new job after", "median", "p95"], ["---", "--:", "--:"], *rows])
+    return _markdown_table(["An idle worker starts a new job after", "median", "p95"], rows)
 
 
 def speed_table(found: Mapping[str, float | str]) -> str:
     """Return how fast simulations are, as a table in Markdown."""
     events = 3 * 1000 * JOBS_A_MILLI  # in a simulated second: each job arrives, starts and ends
-    rows = [
-        [name, speed, ""] if isinstance(speed, str) else [name, f"{speed:.1f} x", f"{speed * events:,.0f}"]
-        for name, speed in found.items()
-    ]
+    rows = []
+    for name, speed in found.items():
+        if isinstance(speed, str):  # why it couldn't be measured
+            rows.append([name, speed, ""])
+        else:
+            rows.append([name, f"{speed:.1f} x", f"{speed * events:,.0f}"])
     heads = ["10,000 jobs/s for 2,000 slots, simulated", "real time", "events/s"]
-    return _aligned([heads, ["---", "--:", "--:"], *rows])
+    return _markdown_table(heads, rows)
 
 
-def _aligned(rows: Sequence[Sequence[str]]) -> str:
-    """Format rows of cells as a Markdown table with aligned columns.
+def _markdown_table(heads: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
+    """Format a Markdown table, with its first column aligned to the left and the others to the right.
 
-    >>> print(_aligned([["a", "b"], ["---", "--:"], ["long", "1"]]))
+    >>> print(_markdown_table(["a", "b"], [["long", "1"]]))
     | a    |   b |
     | ---- | --: |
     | long |   1 |
     """
-    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    widths = [max(len("---"), *map(len, column)) for column in zip(heads, *rows, strict=True)]
+    name_width, *figure_widths = widths
+    rule = ["-" * name_width, *(":".rjust(width, "-") for width in figure_widths)]
+
     lines = []
-    for row in rows:
-        cells = [
-            cell.ljust(width) if not at else cell.rjust(width)
-            for at, (cell, width) in enumerate(zip(row, widths, strict=True))
-        ]
-        if row[0] == "---":
-            cells = ["-" * widths[0], *["-" * (width - 1) + ":" for width in widths[1:]]]
-        lines.append(f"| {' | '.join(cells)} |")
+    for name, *cells in (heads, rule, *rows):
+        aligned = [cell.rjust(width) for cell, width in zip(cells, figure_widths, strict=True)]
+        lines.append(f"| {' | '.join([name.ljust(name_width), *aligned])} |")
     return "\n".join(lines)

@@ -1,6 +1,7 @@
 """Benchmarks the simulator against SimPy, on a load of 10,000 jobs a second for 2,000 worker slots."""
 
 from collections.abc import Callable
+from functools import partial
 from importlib import import_module
 from statistics import median
 from time import process_time
@@ -19,7 +20,7 @@ def with_jobkit(millis: int) -> int:
     clock = ManualClock()
     engine = Engine(clock)
     queue = JobQueue(clock, RetryPolicy(3, 1000, 60_000), keep_finished=0)
-    free = SLOTS
+    free_slots = SLOTS
     done = 0
 
     def arrive() -> None:
@@ -30,15 +31,16 @@ def with_jobkit(millis: int) -> int:
             engine.plan(clock.now() + 1, arrive)
 
     def start() -> None:
-        nonlocal free
-        while free and (lease := queue.poll("w", 60_000)):
-            free -= 1
-            engine.plan(clock.now() + WORK_MILLIS, lambda lease=lease: finish(lease))  # type: ignore[misc]
+        nonlocal free_slots
+        while free_slots and (lease := queue.poll("w", 60_000)):
+            free_slots -= 1
+            engine.plan(clock.now() + WORK_MILLIS, partial(finish, lease))
 
     def finish(lease: Lease) -> None:
-        nonlocal free, done
+        nonlocal free_slots, done
         queue.complete(lease.job_id, lease.token)
-        free, done = free + 1, done + 1
+        free_slots += 1
+        done += 1
         start()
 
     engine.plan(0, arrive)

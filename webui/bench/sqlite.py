@@ -37,19 +37,19 @@ class Statements:
 
     def submit(self, payloads: Sequence[str], batch: int) -> None:
         """Insert a row for each payload."""
-        for at in range(0, len(payloads), batch):
-            rows = [(payload,) for payload in payloads[at : at + batch]]
-            self._in_one("INSERT INTO jobs (payload) VALUES (?)", rows)
+        for start in range(0, len(payloads), batch):
+            rows = [(payload,) for payload in payloads[start : start + batch]]
+            self._execute_many("INSERT INTO jobs (payload) VALUES (?)", rows)
 
     def work(self, batch: int) -> list[str]:
         """Claim and finish until there is no row left."""
         done = []
         while rows := self._connection.execute(_CLAIM, [batch]).fetchall():
-            self._in_one(_FINISH, [row[:2] for row in rows])
-            done += [row[2] for row in rows]
+            self._execute_many(_FINISH, [(job_id, generation) for job_id, generation, _ in rows])
+            done += [payload for _, _, payload in rows]
         return done
 
-    def _in_one(self, text: str, rows: Sequence[tuple[Any, ...]]) -> None:
+    def _execute_many(self, text: str, rows: Sequence[tuple[Any, ...]]) -> None:
         """Run a statement for each row, in one transaction."""
         self._connection.execute("BEGIN IMMEDIATE")
         self._connection.executemany(text, rows)
@@ -136,9 +136,14 @@ def _litequeue(place: str, synchronous: str) -> Iterator[Subject]:
 
 def contestants(synchronous: str, *, batches: bool = False) -> list[Contestant]:
     """Return the queues to benchmark at this `synchronous` setting; with `batches`, only those that batch."""
-    found = [
+    batching = [
         kit(synchronous=synchronous),
         Contestant("hand-written SQL", partial(_statements, synchronous=synchronous)),
+    ]
+    if batches:
+        return batching
+    return [
+        *batching,
         Contestant("huey, SqliteHuey", partial(_huey, synchronous=synchronous), "huey"),
         Contestant(
             "persist-queue, SQLiteAckQueue", partial(_persist_queue, synchronous=synchronous), "persist-queue"
@@ -146,4 +151,3 @@ def contestants(synchronous: str, *, batches: bool = False) -> list[Contestant]:
         Contestant("litequeue", partial(_litequeue, synchronous=synchronous), "litequeue"),
         kit_with_board(synchronous=synchronous),
     ]
-    return found[:2] if batches else found
