@@ -253,7 +253,8 @@ class Drag:
         from IPython.display import display  # noqa: PLC0415 - only a notebook calls this
 
         if widgets_work():
-            title, first = f"{self.label}: {self.words(self.start)}", self.draw(self.start)
+            title = f"{self.label}: {self.words(self.start)}"
+            first = self.draw(self.start)
             show_widget(self.slider(first), Shown(tag("b", title) + first.html, f"{title}\n{first.text}"))
         else:
             display({"text/html": self._repr_html_(), "text/plain": repr(self)}, raw=True)

@@ -56,7 +56,8 @@ class KeyedBox(Box):
         return _said(self.question, words, right=False)
 
     def _example(self) -> str:
-        return f'call .guess("{self.options[0] if self.options else "..."}") on this box'
+        option = self.options[0] if self.options else "..."
+        return f'call .guess("{option}") on this box'
 
 
 class KeyedQuiz(KeyedBox, Quiz):

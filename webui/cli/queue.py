@@ -26,6 +26,7 @@ from webui.cli.worker_output import protect_streams
 from webui.handlers import HandlersError, handlers, own_handlers
 from webui.handlers.behaviour import BEHAVIOURS, misbehaving, paced
 from webui.live.rule_flags import Seconds, refuse_queue_flags, rule_flags
+from webui.live.served_queue import ServedQueue
 from webui.live.service import DEFAULT_RULES, Rules, close, default_url, open_shared, without_secrets
 from webui.stopping import stop_signals
 
@@ -47,7 +48,9 @@ def queue_options(command: Callable[..., Any]) -> Callable[..., Any]:
     return command
 
 
-def queue_of(db: str | None, url: str | None, token: str | None, rules: Rules = DEFAULT_RULES) -> Any:
+def queue_of(
+    db: str | None, url: str | None, token: str | None, rules: Rules = DEFAULT_RULES
+) -> ServedQueue | QueueClient:
     """Open the queue that --db names, or return an HTTP client for --url."""
     if url is not None and db is not None:
         raise click.UsageError("--db and --url: give one of them")
@@ -273,7 +276,12 @@ def _running_on_from(begin: int) -> Callable[[], int]:
 
 
 def _submit_one(  # noqa: PLR0917 - one call in one place
-    queue: Any, random: Random, number: int, clock: Callable[[], int] | None, key: str, counts: dict[str, int]
+    queue: ServedQueue | QueueClient,
+    random: Random,
+    number: int,
+    clock: Callable[[], int] | None,
+    key: str,
+    counts: dict[str, int],
 ) -> None:
     """Submit one random demo job, and count its kind. Without `clock`, it gets no delay or deadline."""
     type_ = random.choices(["mail", "invoice", "resize"], [6, 3, 1])[0]

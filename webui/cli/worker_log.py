@@ -8,13 +8,15 @@ from contextlib import contextmanager, suppress
 from datetime import datetime
 from difflib import get_close_matches
 from functools import partial
-from typing import Any, TextIO
+from typing import TextIO
 
 from exercises.escaping import plain_text
 from jobqueue import JobQueueError, JobStatus, Lease, MonotonicClock, SystemClock
+from jobqueue.client import QueueClient
 from jobqueue.wording import plural
 from webui.cli.terminal import PlainFormatter, say_if_open
 from webui.cli.worker_output import Backlog, has_room, replace_broken_streams
+from webui.live.served_queue import ServedQueue
 
 LOOK_SECONDS = 2
 MOST_LOOKED_AT = 20
@@ -76,7 +78,7 @@ def keep_warnings() -> None:
 class WorkerLog:
     """Prints a worker's log: a timestamped line for each step, outages, and job types without a handler."""
 
-    def __init__(self, name: str, queue: Any) -> None:
+    def __init__(self, name: str, queue: ServedQueue | QueueClient) -> None:
         self._name = name
         self._queue = queue
         self._out = sys.stdout  # a handler can redirect that for its own output
@@ -155,7 +157,8 @@ class WorkerLog:
         """Log once each job type that isn't in `own` and has a job that was ready at the previous call too."""
         before, self._ready = self._ready, self._ready_jobs()
         for job_id in [job_id for job_id in self._ready if job_id in before]:
-            type_ = self._ready[job_id] = self._ready[job_id] or before[job_id] or self._queue.view(job_id).type
+            type_ = self._ready[job_id] or before[job_id] or self._queue.view(job_id).type
+            self._ready[job_id] = type_
             if type_ not in own and type_ not in self._said_types:
                 self._said_types.add(type_)
                 guess = "".join(f" Did you mean {name!a}?" for name in get_close_matches(type_, own, 1))

@@ -50,7 +50,8 @@ def _redirect_with_notice(
     found = service()
     found.snapshots.forget()
     key = found.notices.keep(text, is_refusal=is_refusal, typed=typed)
-    return redirect(f"{url}{'&' if '?' in url else '?'}notice={key}", 303)
+    separator = "&" if "?" in url else "?"
+    return redirect(f"{url}{separator}notice={key}", 303)
 
 
 def _back(default: str) -> str:

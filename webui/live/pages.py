@@ -74,7 +74,8 @@ def job_or_404(job_id: str) -> JobView:
 def page_url(endpoint: str, **values: Any) -> str:
     """Return an endpoint's URL, with the non-empty `values` as its query."""
     given = {name: value for name, value in values.items() if value}
-    return url_for(endpoint) + (f"?{urlencode(given)}" if given else "")
+    path = url_for(endpoint)
+    return f"{path}?{urlencode(given)}" if given else path
 
 
 @live.get("/")

@@ -315,7 +315,8 @@ def _without_lease(name: str, sign: Seen, snapshot: Snapshot) -> WorkerRow:
         words = f"{successor} took it over." if successor else "No takeover seen yet."
         return WorkerRow(name, "lost", "dead", words, [], sign.lost_job)
     if sign.millis < SILENT_MILLIS:
-        return WorkerRow(name, "idle", "wait", f"Last {'poll' if sign.polls else 'job'} {ago}.", [])
+        last_sign = "poll" if sign.polls else "job"
+        return WorkerRow(name, "idle", "wait", f"Last {last_sign} {ago}.", [])
     if sign.polls:
         return WorkerRow(name, "silent", "wait", f"Last seen {ago}. A worker that runs polls more often.", [])
     if max(snapshot.stats.oldest_ready_millis_by_band.values(), default=0) < UNTAKEN_MILLIS:

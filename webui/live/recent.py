@@ -259,7 +259,8 @@ def trend_of(samples: Sequence[Sample], now: int) -> Trend | None:
 
     rates_by_stretch = []
     for stretch in stretches:
-        begin, end = stretch[0].at, stretch[-1].at
+        begin = stretch[0].at
+        end = stretch[-1].at
         rates_by_stretch.append(rates(stretch, begin, end, steps=max(1, (end - begin) // step_millis)))
 
     most_done = max(rate.done for rate in chain.from_iterable(rates_by_stretch))
@@ -277,7 +278,8 @@ def trend_of(samples: Sequence[Sample], now: int) -> Trend | None:
     done = failed = pending = gaps = ""
     gap_ends = [*(x(stretch[0]) for stretch in stretches[1:]), WIDTH]
     for stretch, its_rates, gap_end in zip(stretches, rates_by_stretch, gap_ends, strict=True):
-        left, right = x(stretch[0]), x(stretch[-1])
+        left = x(stretch[0])
+        right = x(stretch[-1])
         done += _stairs([rate.done for rate in its_rates], top_rate, left, right)
         failed += _stairs([rate.failed for rate in its_rates], top_rate, left, right)
         points = "".join(f"L{x(sample):.0f} {_y(sample.pending, top_pending)}" for sample in stretch)
@@ -364,5 +366,6 @@ def waiting_of(instants: Sequence[int], now: int) -> Waiting | None:
     if len(instants) >= MOST_WAITING:
         words += f" Only the next {MOST_WAITING} are counted."
     elif later:
-        words += f" {later} {'waits' if later == 1 else 'wait'} for more than a minute."
+        verb = "waits" if later == 1 else "wait"
+        words += f" {later} {verb} for more than a minute."
     return Waiting(parts, words)

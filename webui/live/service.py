@@ -27,6 +27,7 @@ from jobqueue import (
 from jobqueue.ids import job_number
 from jobqueue.stores.urls import FAIR_ORDER, POLICY
 from jobqueue.wording import masked, scheme_of
+from jobqueue.worker_queue import LeasingQueue
 from webui.auth import Access, Grant, Role, own_tokens, read_tokens
 from webui.live.health import Health
 from webui.live.served_queue import ServedQueue
@@ -214,8 +215,8 @@ def open_shared(url: str | None, rules: Rules = DEFAULT_RULES) -> JobQueue:
     )
 
 
-def close(queue: Any) -> None:
-    """Close the queue if it has a `close` method."""
+def close(queue: ServedQueue | LeasingQueue) -> None:
+    """Close the queue if it has a `close` method, which an HTTP client lacks."""
     if hasattr(queue, "close"):
         queue.close()
 

@@ -191,7 +191,9 @@ def as_python(cell: str) -> str:
     """
     code = CELL_MAGICS.sub("", cell)
     blank_lines = "\n" * (cell.count("\n") - code.count("\n"))
-    return blank_lines + (code if _is_python(code) else _without_line_magics(code))
+    if not _is_python(code):
+        code = _without_line_magics(code)
+    return blank_lines + code
 
 
 def _without_line_magics(code: str) -> str:

@@ -290,7 +290,9 @@ def gradescope(listing: Listing) -> Iterator[Upload]:
     hits = _matching(listing, GRADESCOPE)
     # Without the metadata, only the outermost folders count: a learner's own can be called submission_2.
     parents = {hit.path.parts[: -len(hit.own_path.parts) - 1] for hit in hits}
-    if not hits or (not metadata and (len(parents) > 1 or _are_few(hits, listing))):
+    if not hits:
+        return
+    if not metadata and (len(parents) > 1 or _are_few(hits, listing)):
         return
 
     # A submission that only the metadata knows gets that file, so that its learner has a row.

@@ -24,7 +24,8 @@ LIKE_A_SECTION = re.compile(
     r"|morning|afternoon|evening|room\b.*|\w"
 )
 MOST_PROJECTS = 3  # a folder with more names below it is no single learner's
-_MONTH, _DAY = r"(?:0?[1-9]|1[0-2])", r"(?:0?[1-9]|[12]\d|3[01])"
+_MONTH = r"(?:0?[1-9]|1[0-2])"
+_DAY = r"(?:0?[1-9]|[12]\d|3[01])"
 _MONTH_NAME = (
     r"(?:jan(?:uary)?|feb(?:ruary)?|mar(?:ch)?|apr(?:il)?|may|june?|july?|aug(?:ust)?"
     r"|sept?|september|oct(?:ober)?|nov(?:ember)?|dec(?:ember)?)"

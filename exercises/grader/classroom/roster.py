@@ -248,7 +248,8 @@ def _entry(table: Table, row_index: int, columns: Mapping[int, str], export: Exp
 
     is_staff = any(map(STAFF.search, cells["role"]))
     is_footnote = len(columns) > 1 and not (ids or logins) and _is_title([name])
-    if not letters(shown_name) or NO_LEARNER.fullmatch(shown_name) or is_staff or is_footnote:
+    names_nobody = not letters(shown_name) or NO_LEARNER.fullmatch(shown_name)
+    if names_nobody or is_staff or is_footnote:
         return None
     return Entry(
         row_index, shown_name, tuple(ids), tuple(logins), groups=tuple(cells["group"]), has_name=bool(name)

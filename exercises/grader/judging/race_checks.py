@@ -306,7 +306,7 @@ def with_locks(how: str, events: Sequence[Event], by: str = "") -> str:
     """
     if by:
         took = any(what == "takes" and name == by for what, name, _ in events)
-        return f"{how}, {'with a lock' if took else 'without a lock'}"
+        return f"{how}, with a lock" if took else f"{how}, without a lock"
     name = next((name for what, name, _ in events if what == "interrupted"), None)
     if name is None:
         return how
@@ -320,10 +320,11 @@ def with_locks(how: str, events: Sequence[Event], by: str = "") -> str:
 
     if before.count("takes") > before.count("frees"):
         took = any(what == "takes" for what, _, _ in comes_in(events))
-        return f"{how}, lock held, {'another' if took else 'none'} in the other"
+        others_lock = "another" if took else "none"
+        return f"{how}, lock held, {others_lock} in the other"
     if "takes" in before:
-        return f"{how}, {'between two locks' if 'takes' in after else 'lock given back'}"
-    return f"{how}, {'lock taken later' if 'takes' in after else 'no lock'}"
+        return f"{how}, between two locks" if "takes" in after else f"{how}, lock given back"
+    return f"{how}, lock taken later" if "takes" in after else f"{how}, no lock"
 
 
 def waits_for_ever(waits: list[dict[str, Any]]) -> Wrong:

@@ -176,7 +176,8 @@ def _misconceptions(exercise: Exercise, *, quick: bool = False) -> Iterator[str]
             yield f"{wrong.id} survives {form.killed_by}"
         found = diagnose(result.checks, known, form.applied_to(solution))
         if found is None or found.misconception != wrong.id or not found.exact:
-            yield f"{wrong.id} is diagnosed as {found.misconception if found else 'nothing'}"
+            diagnosed_as = found.misconception if found else "nothing"
+            yield f"{wrong.id} is diagnosed as {diagnosed_as}"
         pattern = frozenset(fails.items())
         if pattern in patterns:
             yield f"{wrong.id} fails in the same way as {patterns[pattern]}: add a check that tells them apart"
