@@ -1,4 +1,8 @@
-"""The connections of one queue object: with several, its threads work side by side instead of taking turns."""
+"""The connections of one queue object: with several, its threads work side by side instead of taking turns.
+
+`DurableQueue` asks this pool for a connection at the start of each transaction. A connection isn't checked out
+exclusively: several threads can choose the same one, and then queue for its session's lock.
+"""
 
 import threading
 from collections.abc import Callable, Iterator
@@ -57,13 +61,14 @@ class Connections:
         self._most = most
         self._local = threading.local()
         self._clock = MonotonicClock()
-        self._next_try = 0  # until this instant, it opens no spare connection
+        self._no_new_connection_until = 0  # set when the server refuses one
         self._polls_in_fair_order = False  # known from the first poll on
         self.first = first
         self.all = [first]
         schedule = first.session.schedule
         self._is_strict = isinstance(schedule, PlainSchedule)
-        # Credits and what a dispatch limit has learnt depend on reports, too, and on their order.
+        # Tenants' credits and adaptive dispatch limits also change with reports, so every call has to reach the
+        # first connection's schedule, in order.
         self._uses_only_first = most == 1 or schedule.depends_on_order
         self.begin_in_child()
         FORKED.add(self)
@@ -73,7 +78,7 @@ class Connections:
         for connection in self.all:
             connection.users = 0
         self._alone_blocks = 0  # how many threads are inside `alone`
-        self._change = threading.Condition()
+        self._users_changed = threading.Condition()
 
     @property
     def current(self) -> Connection:
@@ -101,7 +106,7 @@ class Connections:
     def _take(self, access: Access) -> Connection:
         """Choose a connection and count this thread as its user; if it can't be opened, choose again."""
         while True:
-            with self._change:
+            with self._users_changed:
                 chosen = self._choose(access)
                 chosen.users += 1
             try:
@@ -112,7 +117,7 @@ class Connections:
             if not is_refused:
                 return chosen
 
-            self._next_try = self._clock.now() + RETRY_MILLIS
+            self._no_new_connection_until = self._clock.now() + RETRY_MILLIS
             if self._needs_first(access):
                 self._close_spare()
                 return chosen  # its transaction tries to connect once more
@@ -133,13 +138,13 @@ class Connections:
         return False
 
     def _give_back(self, connection: Connection) -> None:
-        with self._change:
+        with self._users_changed:
             connection.users -= 1
-            self._change.notify_all()
+            self._users_changed.notify_all()
 
     def _close_spare(self) -> None:
         """Close an idle connection, so that the server has room for the first one again."""
-        with self._change:
+        with self._users_changed:
             for spare in self.all[1:]:
                 if spare.is_open and not spare.users:
                     spare.session.database.close()
@@ -163,13 +168,13 @@ class Connections:
 
         # With several connections, keep the first free for fair polls, so that they don't wait for reports.
         choices = self.all if self._is_strict or len(self.all) == 1 else self.all[1:]
-        if self._clock.now() < self._next_try:
+        if self._clock.now() < self._no_new_connection_until:
             still_open = [connection for connection in choices if connection.is_open]
             return min(still_open, key=_load, default=self.first)
         chosen = min(choices, key=_load)
 
-        # A call can wait for a frozen client's lock, so it doesn't take the connection that polls either.
-        # Reports do: else every worker would need one more connection.
+        # A call that waits for a frozen client's row lock blocks its connection. So under fair polling, even an
+        # idle first connection is avoided. Reports are exempt, or every worker would need a second connection.
         is_report = access.operation in _REPORTS
         would_hold_up_polls = self._polls_in_fair_order and chosen is self.first and not is_report
         has_room = len(self.all) < self._most
@@ -182,13 +187,13 @@ class Connections:
     @contextmanager
     def alone(self) -> Iterator[None]:
         """Wait until the other connections are idle, then route all calls to the first during the block."""
-        with self._change:
+        with self._users_changed:
             self._alone_blocks += 1
-            self._change.wait_for(lambda: not any(other.users for other in self.all[1:]))
+            self._users_changed.wait_for(lambda: not any(other.users for other in self.all[1:]))
         try:
             yield
         finally:
-            with self._change:
+            with self._users_changed:
                 self._alone_blocks -= 1
 
 

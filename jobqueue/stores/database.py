@@ -1,7 +1,11 @@
 """The two interfaces that an engine implements: `Database`, one connection, and `Dialect`, its own SQL.
 
 Most statements serve every engine. Where engines differ, a statement has a name in braces, and the `Dialect`
-has the SQL for that name. Parameters are written `:name`.
+has the SQL for that name. Parameters are written `:name`. For example, `Dialect.sql` turns the `{skip}` in
+`SELECT ... LIMIT :most {skip}` into `FOR UPDATE SKIP LOCKED` for PostgreSQL, and into nothing for SQLite.
+
+The implementations are in `sqlite/` and `postgres/`. The package's docstring explains "prefetch", "claim",
+"head" and "floor".
 """
 
 from abc import ABC, abstractmethod
@@ -113,6 +117,7 @@ class Dialect(ABC):
         `{names:types}` becomes a query for the rows of the JSON array `:types`.
         """
         lists = {"names": _Listed(self.names), "numbers": _Listed(self.numbers)}
+        # Each annotated attribute of this class is a placeholder.
         words = {name: getattr(self, name) for name in Dialect.__annotations__}
         return text.format_map(words | lists | parts)
 

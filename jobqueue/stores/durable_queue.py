@@ -1,4 +1,9 @@
-"""The durable queue: `JobQueue` over tables in a database, with a fast path for the usual calls."""
+"""The durable queue: `JobQueue` over tables in a database, with a fast path for the usual calls.
+
+The first half of the class connects `JobQueue` to a pool of `DurableStore`s, which is all that the general path
+needs. The second half overrides submit, poll and complete to try `fast_path` first. A fast write that returns
+no rows has changed nothing, and the call falls back to the general path.
+"""
 
 import json
 from collections.abc import Callable, Iterable
@@ -48,7 +53,7 @@ Wanted = tuple[int, Asked]
 
 _COMPLETING = Access(job_id="", operation="complete")  # like any call about a job, it can use any connection
 _POLLING_LANES = Access(polls=True, needs="lanes")
-_FAR = LARGEST_INTEGER // 2
+_FAST_LIMIT_MILLIS = LARGEST_INTEGER // 2
 """The fast path's limit for instants and durations: below it, their sum can't exceed `LARGEST_INTEGER`."""
 
 
@@ -89,9 +94,11 @@ class DurableQueue(JobQueue):
         self, database: Database, time: TimeSource, policy: RetryPolicy, *, connections: int = 1, **options: Any
     ) -> None:
         self._database = database
+        # Whether "now" is read from the server's clock. SQLite has none, and a manual clock isn't replaced.
         self._asks_database = database.dialect.clock != "NULL" and isinstance(time, SystemClock)
-        # Only the database's clock is read after each lock. With another, a waiter could act in the past.
-        self._most = check_integer("connections", connections, low=1) if self._asks_database else 1
+        # Only the database's clock is read again after a row lock. With any other clock, a thread that waited
+        # for another connection's lock would act at a stale instant, so all threads share one connection.
+        self._most_connections = check_integer("connections", connections, low=1) if self._asks_database else 1
         try:
             super().__init__(StoreClock(self) if self._asks_database else time, policy, **options)
             with database.patiently():
@@ -117,16 +124,17 @@ class DurableQueue(JobQueue):
         first = self._connection(self._database, WaitingDispatcher(log), schedule)
         self._session = first.session
         self._fair_picker = LanePicker(first.session, schedule) if isinstance(schedule, LaneSchedule) else None
-        self._connections = Connections(first, self._another, self._most)
+        self._connections = Connections(first, self._extra_connection, self._most_connections)
         return first.store
 
     def _transaction(self, access: Access) -> AbstractContextManager[object]:
         """Return a context manager for one transaction, on a pooled connection if there are several."""
-        return self._session(access) if self._most == 1 else self._connections.transaction(access)
+        return self._session(access) if self._most_connections == 1 else self._connections.transaction(access)
 
     def _connection(
         self, database: Database, dispatcher: WaitingDispatcher, schedule: PlainSchedule | LaneSchedule
     ) -> Connection:
+        """Build a connection's session, picker and store, and request the indexes that the options need."""
         options = self._options
         session = Session(database, dispatcher, schedule, options, None if self._asks_database else self._time)
         needs = {
@@ -134,8 +142,9 @@ class DurableQueue(JobQueue):
             "figures": options.limits.limits_submits,
             "finished": options.keep_finished is not None,
         }
-        for need in (name for name, is_needed in needs.items() if is_needed):
-            session.indexes.ask_for(need)
+        for need, is_needed in needs.items():
+            if is_needed:
+                session.indexes.ask_for(need)
         picker: Picker = (
             LanePicker(session, schedule)
             if isinstance(schedule, LaneSchedule)
@@ -144,7 +153,7 @@ class DurableQueue(JobQueue):
         store = DurableStore(session, picker, self._lifecycle, options.key_life_millis, self._transaction)
         return Connection(session, store)
 
-    def _another(self) -> Connection:
+    def _extra_connection(self) -> Connection:
         """Return an extra connection for the pool. Fair scheduling and events stay on the first connection."""
         schedule = self._session.schedule
         if isinstance(schedule, LaneSchedule):
@@ -215,7 +224,7 @@ class DurableQueue(JobQueue):
         if self._session.aging_millis != aging_millis:
             with self._session(CHANGING), self._database.patiently():
                 self._session.write(statements.PLACE_ANEW)
-                # Last: others need the row.
+                # `totals` is locked after the jobs: see the order of locks in `transaction`.
                 self._session.write(statements.REMEMBER_AGING, aging_millis=aging_millis)
             for connection in self._connections.all:
                 connection.session.aging_millis = aging_millis
@@ -230,7 +239,7 @@ class DurableQueue(JobQueue):
 
     def _clock_went_back(self, now: int) -> None:
         super()._clock_went_back(now)
-        if self._now == now:
+        if self._now == now:  # the queue has followed the clock back, so the session must too
             self._connections.current.session.newest = now
 
     def _fresh(self, clock: ManualClock) -> JobQueue:
@@ -242,6 +251,7 @@ class DurableQueue(JobQueue):
         return super()._fresh(clock)
 
     def _submit_joined(self, connection: object, request: JobRequest) -> Submission:
+        # The queue's time doesn't go back, unless a wall clock has been set back by a lot.
         now = self._connections.first.now
         if not self._asks_database:
             reading = check_integer("time.now()", self._time.now())
@@ -272,7 +282,8 @@ class DurableQueue(JobQueue):
             return self._submit_joined(connection, request).job_id
         is_usual = self._submits_fast and not _has_conditions(request)
         if is_usual and (rows := self._submit_fast(fast_path.kind_of(request), [request.payload])):
-            return id_of(rows[0][1])
+            ((_now, number),) = rows
+            return id_of(number)
         with self._store.transaction(access_of_submits(request)):
             self._expire_due()
             return self._accept(request, self._now)
@@ -339,7 +350,8 @@ class DurableQueue(JobQueue):
         """
         report = success_of((done.job_id, done.token, result))
         lease_millis = check_integer("lease_millis", lease_millis, low=1)
-        access = access_of_poll(types, None)._replace(operation="")  # it needs the fields of both
+        # Without an operation's name, the store reads all columns: the completion needs other ones than a poll.
+        access = access_of_poll(types, None)._replace(operation="")
         self._use_own_aging()
         held = fast_path.completions_of([report]) if self.saves_commits else []
         if held and (leases := self._poll_fast(done.worker_id, lease_millis, 1, access, held)) is not None:
@@ -356,7 +368,12 @@ class DurableQueue(JobQueue):
         """Poll on the fast path, first completing the jobs in `held`; return None to fall back."""
         types = access.types
         is_paused = types is None and self._session.is_paused
-        if not self._polls_fast or access.tenants is not None or lease_millis >= _FAR or is_paused:
+        if (
+            not self._polls_fast
+            or access.tenants is not None
+            or lease_millis >= _FAST_LIMIT_MILLIS
+            or is_paused
+        ):
             return None
         decision = fast_path.leased(self._lifecycle, worker_id, lease_millis)
         claim = partial(self._complete_and_claim, held) if held else self._claim
@@ -414,7 +431,10 @@ class DurableQueue(JobQueue):
             return []
         decision = fast_path.completed(self._lifecycle)
         rows = self._apply(_COMPLETING, decision, self._database.dialect.complete, held)
-        outcomes: list[Refusal | None] = rows[0][1] if rows else []
+        if not rows:
+            return []
+        outcomes: list[Refusal | None]
+        ((_now, outcomes),) = rows
         for outcome in outcomes:
             if isinstance(outcome, StaleTokenError):
                 self._recorder.counts["refused_tokens"] += 1
@@ -427,7 +447,7 @@ class DurableQueue(JobQueue):
         """
         if self._dispatcher.listening:
             return []
-        if self._most == 1:
+        if self._most_connections == 1:
             return self._apply_over(self._connections.first, access, decision, write, asked)
         with self._connections.chosen(access) as connection:
             return self._apply_over(connection, access, decision, write, asked)
@@ -441,21 +461,24 @@ class DurableQueue(JobQueue):
         turns_to_restore = None
         session.lock.acquire()
         try:
-            if session.is_open or self._dispatcher.listening:  # open: the general path cleans up after Ctrl-C
+            # Ctrl-C can leave a transaction open, which the general path cleans up. And somebody can have
+            # subscribed while this thread waited for the lock.
+            if session.is_open or self._dispatcher.listening:
                 return []
             if access.needs:
                 session.indexes.provide(access.needs)
-            if access.polls:
+            if access.polls:  # a fair pick advances the schedule, which a rollback must undo
                 turns_to_restore = session.schedule.save()
             database.begin()
             now = self._read_own_clock(connection)
             values = {**decision.values, "now": now, "asks_server": int(self._asks_database)}
-            if now < _FAR and (rows := write(database, decision.columns, values, asked)):
+            if now < _FAST_LIMIT_MILLIS and (rows := write(database, decision.columns, values, asked)):
                 database.commit()
                 turns_to_restore = None
-                if rows[0][0] < now:
-                    self._clock_went_back(rows[0][0])
-                connection.now = rows[0][0]
+                written_at = rows[0][0]
+                if written_at < now:
+                    self._clock_went_back(written_at)
+                connection.now = written_at
                 return rows
         except DeadlockError:
             pass  # the general path tries again

@@ -1,6 +1,9 @@
 """The `Store` over a database: it finds, changes and expires jobs by SQL, one transaction for each call.
 
 It decides nothing: the same rules as in memory say what can happen to a job, and where it waits.
+
+`JobQueue` calls these methods inside a transaction, whose state is in the `Session`. The sweep (`due`) comes
+first: it brings every job that time alone has changed up to date, in the order in which that happened.
 """
 
 import json
@@ -66,8 +69,11 @@ class DurableStore:
         self._lifecycle = lifecycle
         self._retention = Retention(key_life_millis)
         self._key_life_millis = key_life_millis
-        self._instant: int | None = None  # at which jobs move by themselves just now
-        self._left: list[tuple[str, Position]] = []
+        # During a sweep: the instant being processed, and the tenant and old position of each job that has left
+        # its band at that instant. The picker learns of those only after the instant, because another job can
+        # arrive at the same one, and then the tenant was never idle. Outside a sweep: None and empty.
+        self._sweeping_at: int | None = None
+        self._departures: list[tuple[str, Position]] = []
 
     def transaction(self, access: Access) -> AbstractContextManager[object]:
         """Begin a transaction over one of the queue's connections."""
@@ -101,7 +107,7 @@ class DurableStore:
         """The next instant at which a job expires, becomes ready or ages; None if there is none."""
         session = self._session
         due_at = session.found.next_due
-        if due_at is not None and due_at <= session.swept_until:  # that job is left to its holder
+        if due_at is not None and due_at <= session.swept_until:  # the sweep skipped it: it's locked
             ((due_at,),) = session.read(statements.DUE_LATER, now=session.swept_until)
         return due_at
 
@@ -140,7 +146,8 @@ class DurableStore:
         """Return those of these jobs that exist, in submission order, without their payloads."""
         session = self._session
         numbers = sorted(numbers_of(job_ids))
-        if session.found.last_batch is not None:  # the prefetch has skipped none
+        # A redrive's prefetch sets `last_batch` only if it has locked and read all of these jobs.
+        if session.found.last_batch is not None:
             return [stored.job for stored in map(session.stored, numbers) if stored]
         return session.jobs(statements.LISTED, numbers=json.dumps(numbers))
 
@@ -188,7 +195,7 @@ class DurableStore:
         position = position_of(self._lifecycle, job, now, self._session.aging_millis)
         values = values_of(job, position)
         write = _insert(self._session.database.dialect, tuple(values))
-        if job.number:
+        if job.number:  # it came from `next_number`, and is now used up
             self._session.numbers.pop()
             self._session.database.write_last(write, values)
         else:
@@ -210,7 +217,8 @@ class DurableStore:
         past = latest_attempt(job) if has_past else None
         changed: Values = {}
         for name, value in changes.items():
-            if getattr(job, name, ...) != value:  # a field that wasn't read can have changed
+            # A field that wasn't read is missing. `...` equals no value, so such a field is always written.
+            if getattr(job, name, ...) != value:
                 setattr(job, name, value)
                 changed[name] = value
         position = position_of(self._lifecycle, job, now, session.aging_millis, stored.position)
@@ -240,17 +248,18 @@ class DurableStore:
             values |= attempt_values(job.number, past)
         session.database.write_last(write, values)
         stored.position = position
-        if before.is_ready and (position.is_ready, position.band) != (1, before.band):
-            if self._instant is None:
+        has_left_band = before.is_ready and (not position.is_ready or position.band != before.band)
+        if has_left_band:
+            if self._sweeping_at is None:
                 self._picker.left(job.tenant, before)
-            else:  # when that instant is over
-                self._left.append((job.tenant, before))
+            else:
+                self._departures.append((job.tenant, before))
 
-    def _tell_who_left(self) -> None:
+    def _report_departures(self) -> None:
         """Notify the picker of each job that has stopped being ready in its lane since the last call."""
-        for tenant, position in self._left:
+        for tenant, position in self._departures:
             self._picker.left(tenant, position)
-        self._left.clear()
+        self._departures.clear()
 
     def due(self, now: int) -> Iterable[tuple[Job, int]]:
         """Yield each job whose lease or deadline has expired, with that instant, earliest first.
@@ -269,6 +278,10 @@ class DurableStore:
         return session.found.next_due is not None and session.found.next_due <= session.swept_until
 
     def _sweep(self, now: int) -> Iterator[tuple[Job, int]]:
+        """Process the due jobs in batches, and commit after each; see `due`.
+
+        A `continue` follows a step that has discarded the prefetch: the loop's condition reads it again.
+        """
         session = self._session
         has_swept = False
         times_caught_up = 0
@@ -284,7 +297,7 @@ class DurableStore:
                     continue
                 return
 
-            yield from self._due_at_once(due, now)
+            yield from self._sweep_batch(due, now)
             has_swept = True
             is_full = len(due) == statements.SWEPT_AT_ONCE
             if not is_full:
@@ -292,22 +305,28 @@ class DurableStore:
             # After it has caught up twice, its time stands still: else a steady stream would never let it end.
             session.renew(pauses=is_full, reads_clock=times_caught_up <= 1)
 
-    def _due_at_once(self, due: list[tuple[int, int]], now: int) -> Iterator[tuple[Job, int]]:
-        # What comes after the last of a full batch has to wait for others, which are not in it.
+    def _sweep_batch(self, due: list[tuple[int, int]], now: int) -> Iterator[tuple[Job, int]]:
+        """Process a batch of (instant, number) in time order; yield the jobs that the caller must expire.
+
+        A job can fall due again before `now`: its lease expires, and later its backoff ends. So it goes back
+        on the heap.
+        """
+        # A full batch has left out some due jobs. Anything after its last entry waits for the next batch, since
+        # those jobs can come first.
         is_full = len(due) == statements.SWEPT_AT_ONCE
         line = due.copy()  # it's sorted, so it's a heap
         try:
             while line and (not is_full or line[0] <= due[-1]):
                 instant, number = heappop(line)
-                if instant != self._instant:
-                    self._tell_who_left()
-                    self._instant = instant
+                if instant != self._sweeping_at:
+                    self._report_departures()
+                    self._sweeping_at = instant
                 yield from self._move(number, instant)
-                self._join(line, number, now)
-            self._tell_who_left()
+                self._push_if_due(line, number, now)
+            self._report_departures()
         finally:
-            self._instant = None
-            self._left.clear()
+            self._sweeping_at = None
+            self._departures.clear()
 
     def _move(self, number: int, instant: int) -> Iterator[tuple[Job, int]]:
         """Make a due job ready or age it; if its lease or deadline expired, yield it to the caller."""
@@ -322,7 +341,7 @@ class DurableStore:
             after = position_of(self._lifecycle, job, instant, self._session.aging_millis, position)
             self._write(stored, after, {}, identity_of(job))
 
-    def _join(self, line: list[tuple[int, int]], number: int, now: int) -> None:
+    def _push_if_due(self, line: list[tuple[int, int]], number: int, now: int) -> None:
         """Push a job onto the heap of due jobs, if it is due."""
         stored = self._session.stored(number)
         if stored is not None and stored.position.due_at is not None and stored.position.due_at <= now:
@@ -333,6 +352,7 @@ class DurableStore:
     def surplus(self, keep: int, now: int) -> Iterator[Job]:
         """Yield the oldest finished jobs beyond the newest `keep`, 500 at most; the caller drops each."""
         old_enough = now - self._key_life_millis
+        # `newer` is the OFFSET of the oldest job to keep, counting from the newest.
         values = {"keep": keep, "newer": max(0, keep - 1), "old_enough": old_enough}
         jobs = self._session.jobs(statements.SURPLUS, **values, most=statements.SWEPT_AT_ONCE)
         self._add_to_totals(jobs)
@@ -349,10 +369,10 @@ class DurableStore:
                 job.number: job.redrive_count for job in older[first : first + statements.SWEPT_AT_ONCE]
             }
             locked = self._session.jobs(statements.LOCK_FREE, numbers=json.dumps(sorted(redrives)))
-            # Found dead, and since then perhaps redriven: only what is still as it was found may be forgotten.
+            # They were read without a lock. A job that has been redriven since then must stay.
             unchanged = [job for job in locked if job.redrive_count == redrives[job.number]]
             self._add_to_totals(unchanged)
-            yield from sorted(unchanged, key=_death)
+            yield from sorted(unchanged, key=_order_of_death)
             self._session.renew()
 
     def _dead_surplus(self, keep: int, now: int) -> list[Job]:
@@ -360,7 +380,7 @@ class DurableStore:
 
         The `keep` jobs that died last are kept, and so is any job whose request key is still valid.
         """
-        by_age = sorted(self.dead(), key=_death)
+        by_age = sorted(self.dead(), key=_order_of_death)
         older = by_age[: max(0, len(by_age) - keep)]
         return [job for job in older if self._retention.may_forget(job, now)]
 
@@ -421,6 +441,7 @@ class DurableStore:
     def search(self, search: Search) -> list[Job]:
         """Return the jobs that match a search, newest first, without their payloads."""
         values = search_values(search)
+        # No index finds a text, so that search looks through a fixed number of jobs.
         most = store.SEARCHED_JOBS if "text" in values else search.limit
         before = LARGEST_INTEGER if search.before is None else search.before
         text = statements.search(self._session.database.dialect, values)
@@ -450,6 +471,6 @@ def search_values(search: Search) -> dict[str, Any]:
     return {name: value for name, value in values.items() if value is not None}
 
 
-def _death(job: Job) -> tuple[int, int]:
+def _order_of_death(job: Job) -> tuple[int, int]:
     """Return the sort key of dead letters: by when they died, then submission order."""
     return job.failed_at or 0, job.number

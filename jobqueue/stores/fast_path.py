@@ -30,7 +30,7 @@ from jobqueue.submission import JobRequest
 
 # -- asking the rules in advance ---------------------------------------------------------------------------
 
-_BLANK = Job(0, "", "", 0, "", 1, 0, 0)
+_BLANK = Job(number=0, type="", payload="", priority=0, tenant="", cost=1, submitted_at=0, run_at=0)
 
 
 class Decision(NamedTuple):
@@ -45,13 +45,14 @@ class Decision(NamedTuple):
 
 def kind_of(request: JobRequest) -> tuple[Any, ...]:
     """Return a submit's arguments without its payload: the key under which submits share one `Decision`."""
-    return request[:1] + request[2:]
+    return request[:1] + request[2:]  # the payload is the second field of a `JobRequest`
 
 
 @lru_cache(maxsize=256)
 def submitted(lifecycle: Lifecycle, kind: tuple[Any, ...], aging_millis: int | None) -> Decision:
     """Return the columns and values to insert for a new job; `kind` comes from `kind_of`."""
-    job = JobRequest(kind[0], "", *kind[1:]).job(0, 0)
+    type_, *after_payload = kind
+    job = JobRequest(type_, "", *after_payload).job(0, 0)  # no number yet, and at instant 0
     return _decision(values_of(job, position_of(lifecycle, job, 0, aging_millis)))
 
 
@@ -72,13 +73,14 @@ def completed(lifecycle: Lifecycle) -> Decision:
 
 
 def _decision(columns: Values) -> Decision:
-    # A driver can be slow to bind an enum.
+    # `str` turns a status or an outcome into plain text: a driver can be slow to bind an enum.
     plain = {name: str(value) if isinstance(value, str) else value for name, value in columns.items()}
     return Decision(tuple(columns), plain)
 
 
 # -- what goes in, and what comes back ---------------------------------------------------------------------
 
+# The payload, then the fields at the end of a `Lease`, in their order: `lease_from` passes them on by position.
 _COPIED = [name for name in LEASE_COLUMNS if name not in {"type", "attempts"}]
 
 LEASED = f"number, type, attempts, generation, {', '.join(_COPIED)}, priority"
@@ -97,7 +99,7 @@ def payload_values(payloads: list[str]) -> Values:
 
 def lease_from(row: Row, decided: Values) -> Lease:
     """Return the lease in a claim's row, given the values that the claim has written."""
-    now, number, type_, attempts, generation, payload, *others, _ = row
+    now, number, type_, attempts, generation, payload, *others, _priority = row
     job_id = id_of(number)
     until = now + decided["lease_until"]
     attempts, generation = attempts + decided["attempts"], generation + decided["generation"]
@@ -121,6 +123,7 @@ def completions_of(reports: Iterable[Report | ValueError]) -> list[Held]:
 
 # -- parts of every engine's statements --------------------------------------------------------------------
 
+# The columns whose decided values are offsets. `rank2` is a new job's `run_at`: see `ticket_for`.
 _INSTANTS = {"submitted_at", "run_at", "pending_since", "rank2", "due_at"}
 _INSTANTS |= {"started_at", "lease_until", "ended_at", "finished_at"}
 _COUNTERS = {"attempts", "generation"}

@@ -8,22 +8,26 @@ Triggers keep the counts; each engine has its own, in its `counts.py`.
 from collections import Counter
 from collections.abc import Iterable, Mapping
 
-from jobqueue.model import BANDS, PENDING, RUNNING, SUCCEEDED
+from jobqueue.model import BANDS, PENDING, RUNNING, SUCCEEDED, JobStatus
 from jobqueue.scheduling.schedule import LaneSchedule
 from jobqueue.scheduling.strict import PlainSchedule
 from jobqueue.statistics import Stats
 from jobqueue.stores.database import Row
 
-# `band_of` in SQL, as a letter and as the number that an index has. The random walks compare the statistics.
+# `band_of` in SQL: BAND is its letter, and _SIGN the number that the index `jobs_by_age` has for it.
+# `{0}` is a prefix for the column: "", or "NEW." or "OLD." in a trigger.
 BAND = "CASE WHEN {0}priority > 0 THEN 'H' WHEN {0}priority = 0 THEN 'N' ELSE 'L' END"
 _SIGN = "CASE WHEN priority > 0 THEN 1 WHEN priority = 0 THEN 0 ELSE -1 END"
-_SINCE = "{greatest}(run_at, pending_since)"
+_SINCE = "{greatest}(run_at, pending_since)"  # `Job.ready_since`
+# The state under which a job is counted; `{0}` is its status column.
 GROUP = "CASE WHEN {0} IN ('PENDING', 'RUNNING') THEN 'LIVE' ELSE {0} END"
 HAS_MOVED = f"{GROUP.format('OLD.status')} <> {GROUP.format('NEW.status')}"
-# The latest attempt of a job is in its own row; after a redrive it has one among `past_attempts`.
+# A job whose latest attempt ended without success. That attempt is in the job's own row, until the next attempt
+# or a redrive moves it to `past_attempts`.
 _IN_VAIN = "outcome <> 'succeeded' AND worker_id IS NOT NULL"
 
-# A row without names counts all of its group; nothing is left of names of which no job is live.
+# There are two kinds of row. ('DEAD', '', '', '', 7) is the total of a state. ('LIVE', 'acme', 'mail', 'N', 3)
+# counts the live jobs of one tenant, type and band; such a row is deleted once it's down to 0.
 COUNT_COLUMNS = """
     status TEXT{by_bytes} NOT NULL,
     tenant TEXT{by_bytes} NOT NULL,
@@ -58,6 +62,8 @@ QUEUED = """
 """The query for a tenant's number of PENDING jobs; an empty `:tenant` counts all tenants."""
 
 # One statement, so that all figures are of one snapshot.
+# A row is (what, name, type, band, figure). `what` is a state or one of the labels below. `name` is a tenant,
+# or an outcome for 'attempts'. `figure` is a count, or an instant for 'ready since' and 'died at'.
 STATS = f"""
     SELECT status, tenant, type, band, jobs FROM counts WHERE jobs > 0
     UNION ALL
@@ -89,7 +95,7 @@ def stats_from(
     now: int,
 ) -> Stats:
     """Build a `Stats` from the rows that the `STATS` query returned."""
-    by_status = dict.fromkeys(map(str, type(PENDING)), 0)
+    by_status = dict.fromkeys(map(str, JobStatus), 0)
     by_band = Counter[str](dict.fromkeys(BANDS, 0))
     by_tenant = Counter[str]()
     by_type = Counter[str]()
@@ -112,7 +118,7 @@ def stats_from(
                 attempts[name] += figure
             case "redrives":
                 redrives = figure
-            case _ if what != "ready since":
+            case _ if what != "ready since":  # the total of a state, or of "LIVE"
                 by_status[what] = figure
     by_status[str(PENDING)] = by_status.pop("LIVE", 0) - by_status[str(RUNNING)]
     attempts["succeeded"] += by_status[str(SUCCEEDED)]  # each has one attempt that did

@@ -45,13 +45,13 @@ def submit_joined(  # noqa: PLR0917 - the submit, then the queue's parts that it
             ((pending,),) = read(counting + job_counts.QUEUED, tenant=tenant or "")
             return int(pending - read(_PAST_DEADLINE, tenant=tenant or "", now=now)[0][0])
 
-        # After the locks, which can have taken long.
+        # Read the server's clock only now: the wait for the locks can have been long.
         ((now,),) = read(_NOW, now=now, asks_server=int(session.asks_database))
         if request.request_key and (rows := read(_OF_KEY, tenant=request.tenant, key=request.request_key)):
             known = stored_job_from(rows[0], _KEY_COLUMNS).job
             check_same(known, request.content_hash())
             return Submission(known.id, replayed=True)
-        job = request.job(0, now)
+        job = request.job(0, now)  # number 0: the database assigns one
         limits.admit(request.tenant, queued)
         values = values_of(job, position_of(lifecycle, job, now, session.aging_millis))
         values["status"] = job.status.value  # the caller's connection can have its own way to write an enum

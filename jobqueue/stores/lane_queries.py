@@ -2,6 +2,16 @@
 
 A query is a walk along the index `jobs_in_lanes`, from the first entry of one lane (its head) to the first of
 the next; the entries in between are not read. The walk is recursive, and `CROSS JOIN` keeps its order.
+
+A lane is the ready jobs with the same band, tenant, type and `is_retry`; it's open unless a pause or a limit
+holds it back. `LanePicker` in `picker.py` runs the queries and supplies their parameters. Start at
+`LANE_HEADS`, which has the shape that the others build on:
+
+    WITH RECURSIVE head(number) AS (the first job of the first lane UNION ALL the first job of the next lane)
+    SELECT the tickets of those heads whose lanes are open
+
+The SQL is built in two passes. Python fills in the f-strings, which turns `{{skip}}` into `{skip}`. Then
+`Dialect.sql` replaces that with the engine's own SQL.
 """
 
 from collections.abc import Mapping, Sequence
@@ -72,13 +82,18 @@ def _of_tenant(row: str) -> str:
     return f"jobs.band = CAST({row}.band AS TEXT) AND jobs.tenant = CAST({row}.tenant AS TEXT)"
 
 
+_WITHIN_BAND = 1
+_WITHIN_TENANT = 2
+
+
 def _next_head(same: int = 0, unless: str = "false", but: str = "") -> str:
     """Return the query that leads from the first job of a lane to that of the next lane.
 
     The walk skips all lanes of a tenant at its limit in one step, because `:beyond` sorts after every type.
 
     Args:
-        same: how many leading columns of `LANE` must keep their values during the walk.
+        same: how many leading columns of `LANE` must keep their values during the walk: none,
+            `_WITHIN_BAND` or `_WITHIN_TENANT`.
         unless: an SQL condition that ends the walk at a lane.
         but: an extra `AND ...` clause that excludes jobs.
     """
@@ -99,6 +114,9 @@ def _next_along(fixed: Sequence[str], here: Mapping[str, str], but: str = "") ->
 
     It does one index lookup per column, the last column first. A single comparison of whole rows would be
     shorter, but not every engine can use an index for more than its first column.
+
+    With band and tenant fixed, for example, it looks for the same type with a greater `is_retry`, and failing
+    that for a greater type. `here` maps each column to the SQL for its present value.
     """
     same = "".join(f"AND later.{name} = jobs.{name} " for name in fixed)
     names = list(here)
@@ -124,7 +142,7 @@ def _next_open_tenant(band: str, after: str) -> str:
     return f"""
         SELECT CASE WHEN {_IS_OPEN} THEN jobs.tenant ELSE (
             WITH RECURSIVE head(number) AS (
-                SELECT ({_first_head(later)}) UNION ALL {_next_head(1, unless=_IS_OPEN)})
+                SELECT ({_first_head(later)}) UNION ALL {_next_head(_WITHIN_BAND, unless=_IS_OPEN)})
             SELECT jobs.tenant {_OPEN_HEADS}) END
         FROM jobs WHERE is_ready = 1 AND {later}
         ORDER BY {columns_of("jobs", LANE)}, {ORDER} LIMIT 1
@@ -160,7 +178,7 @@ NEXT_HEADS = f"""
     turn(band, tenant) AS {{materialized}} (SELECT band, {_next_turn("served")} FROM served),
     head(number) AS (
         SELECT ({_first_head(_of_tenant("turn"))}) FROM turn
-        UNION ALL {_next_head(2)})
+        UNION ALL {_next_head(_WITHIN_TENANT)})
     SELECT {columns_of("jobs", TICKET)} {_OPEN_HEADS}
 """
 
@@ -176,7 +194,7 @@ NEXT_TICKETS = f"""
     turn(band, tenant) AS (SELECT DISTINCT band, tenant FROM turns WHERE tenant IS NOT NULL AND place > 0),
     head(number) AS (
         SELECT ({_first_head(_of_tenant("turn"))}) FROM turn
-        UNION ALL {_next_head(2)}),
+        UNION ALL {_next_head(_WITHIN_TENANT)}),
     deep(number, steps_left) AS (
         SELECT jobs.number, 1 + :most / (SELECT count(*) FROM turn WHERE turn.band = jobs.band) {_OPEN_HEADS}
         UNION ALL
@@ -187,11 +205,15 @@ NEXT_TICKETS = f"""
 """
 
 # taken: jobs that other transactions turned out to have; the next one of their lane stands for them.
+# It's formatted with the table's name first, so the dialect's placeholder has double braces.
 _NOT_TAKEN = "AND {table}.number NOT IN ({{numbers:taken}})"
 
 
 def _heads_of_tenants(which: str, but: str = "") -> str:
-    """Return a WITH clause whose table `head` has the first job of each lane of the `:tenants`."""
+    """Return a WITH clause whose table `head` has the first job of each lane of the `:tenants`.
+
+    `which` is a WHERE clause over the tenants, or empty. `but` excludes jobs, as `_NOT_TAKEN` does.
+    """
     first = f"{_of_tenant('place')} {but.format(table='jobs')}"
     return f"""
         WITH RECURSIVE asked(tenant) AS ({{names:tenants}}),
@@ -200,7 +222,7 @@ def _heads_of_tenants(which: str, but: str = "") -> str:
             UNION ALL SELECT 'L', tenant FROM asked {which}),
         head(number) AS (
             SELECT ({_first_head(first)}) FROM place
-            UNION ALL {_next_head(2, but=but.format(table="later"))})
+            UNION ALL {_next_head(_WITHIN_TENANT, but=but.format(table="later"))})
     """
 
 
@@ -220,7 +242,10 @@ BEST_OF_TENANTS = f"""
 
 
 def _first_of_each(lanes: str, within: str = "true") -> str:
-    """Return the query for the first `:most` jobs of each open lane that the query `lanes` finds."""
+    """Return the query for the first `:most` jobs of each open lane that the query `lanes` finds.
+
+    A lane is read only as far as its jobs meet the SQL condition `within`.
+    """
     return f"""
         WITH RECURSIVE head(number) AS ({lanes}),
         deep(number, place) AS (
@@ -235,9 +260,10 @@ def _first_of_each(lanes: str, within: str = "true") -> str:
 # The first `:most` jobs of each open lane: that many polls can't take more from one lane.
 FIRST_TICKETS = _first_of_each(f"SELECT ({_first_head('true')}) UNION ALL {_next_head()}")
 
-# Those that come before the one asked about, of its own tenant in its own band, or of all lanes.
+# For `why_not`: the jobs that rank ahead of a given one, in its own tenant and band, or in all lanes.
 _BEFORE = f"({columns_of('jobs', ORDER)}) < (:rank0, :rank1, :rank2, :number)"
 OWN_BEFORE = _first_of_each(
-    f"SELECT ({_first_head('band = :band AND tenant = :tenant')}) UNION ALL {_next_head(2)}", _BEFORE
+    f"SELECT ({_first_head('band = :band AND tenant = :tenant')}) UNION ALL {_next_head(_WITHIN_TENANT)}",
+    _BEFORE,
 )
 ALL_BEFORE = _first_of_each(f"SELECT ({_first_head('true')}) UNION ALL {_next_head()}", _BEFORE)

@@ -42,7 +42,7 @@ class DatabaseNotifier(Notifier):
         with super().listening() as wait_for_change:
 
             def wait(millis: int) -> bool:
-                # A thread that has just begun to listen has missed what came before: that is reason to look.
+                # A new listener has missed earlier changes, so report one: the caller then polls again.
                 return self._begin_to_listen() or wait_for_change(millis)
 
             yield wait
@@ -69,6 +69,7 @@ class DatabaseNotifier(Notifier):
         own = self._database.again()
         slices_left = _IDLE_SLICES
         try:
+            # The first wait subscribes to changes. `close` ends the loop by setting `_thread` to None.
             own.wait_for_change(0)
             listens.set()
             while slices_left and self._thread is threading.current_thread():
@@ -84,6 +85,7 @@ class DatabaseNotifier(Notifier):
 
 
 Post = tuple[int, EventKind, str | None, str | None, int, int, Mapping[str, Any]]
+"""The arguments of one call of `post`."""
 
 
 class WaitingDispatcher(EventDispatcher):
@@ -109,5 +111,6 @@ class WaitingDispatcher(EventDispatcher):
     def release(self, *, happened: bool) -> None:
         """Post the buffered events if `happened` is true, as after a commit; otherwise discard them."""
         posts, self._posts = self._posts, []
-        for post in posts if happened else ():
-            super().post(*post)
+        if happened:
+            for post in posts:
+                super().post(*post)

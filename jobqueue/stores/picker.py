@@ -3,6 +3,9 @@
 For each pick a fixed number of statements finds the first job of each lane that is open, and what runs. The
 schedule itself then picks among them as it does in memory.
 
+`DurableStore` calls a picker inside its transaction. A lane is the ready jobs with the same band, tenant, type
+and `is_retry`; its head is its first job. A ticket is what the schedule needs to know about a job.
+
 The plain picker's queries are here, and those that walk along lanes are in `lane_queries`.
 """
 
@@ -57,6 +60,7 @@ class Picker(Protocol):
 
 # -- strict priority ---------------------------------------------------------------------------------------
 
+# The body of the recursive table `kind`: each type that has a ready job, with one index lookup per type.
 _READY_TYPES = """
     SELECT (SELECT type FROM jobs WHERE is_ready = 1 ORDER BY type LIMIT 1)
     UNION ALL
@@ -67,6 +71,7 @@ _READY_TYPES = """
 # The best of each type, and the best of those. taken: jobs that other transactions turned out to have.
 # Two bounds rather than `=`, and the type in the order: else a planner may walk along all ready jobs instead,
 # in the hope of meeting one of this type soon.
+# Braces are doubled for the f-string and again for `format`, which leaves `{numbers:taken}` for the dialect.
 _BEST_OF_TYPES = f"""
     WITH RECURSIVE kind(type) AS ({{kinds}})
     SELECT number FROM jobs WHERE number IN (
@@ -88,7 +93,7 @@ NEXT_IN_LINE = f"""
 """
 
 
-def _earlier() -> Iterator[str]:
+def _conditions_for_earlier() -> Iterator[str]:
     """Yield the SQL conditions under which a job ranks ahead of a given job, one per sort column."""
     columns = ORDER.split(", ")
     for place, name in enumerate(columns):
@@ -101,7 +106,7 @@ _EARLIER_OF_TYPE = " + ".join(
         SELECT 1 FROM jobs
         WHERE is_ready = 1 AND jobs.type = kind.type AND {earlier} AND attempts < :most_attempts
         LIMIT :most) AS earlier)"""
-    for earlier in _earlier()
+    for earlier in _conditions_for_earlier()
 )
 COUNT_BEFORE = f"""
     WITH RECURSIVE kind(type) AS ({_READY_TYPES})
@@ -121,6 +126,7 @@ class PlainPicker:
         """Return the best ready job of these types that are not paused, and of these tenants."""
         session = self._session
         if tenants is None:
+            # The prefetch has usually locked the next jobs already. Search only if it can have missed the best.
             if not session.has_prefetched or (not session.found.candidates and session.found.may_be_more):
                 session.prefetch()
             found = session.found
@@ -225,9 +231,10 @@ class LanePicker:
         else:  # forget what an earlier call has counted; the queries leave out paused types themselves
             self._schedule.active.reload({})
             self._schedule.paused.clear()
+
         heads = self._heads(types, tenants)
         has_all_lanes = False
-        locked: dict[int, Job] = {}
+        locked: dict[int, Job] = {}  # the stand-ins that this transaction has locked, by number
         while True:
             self._schedule.reload(heads.values())
             turns = self._schedule.save()
@@ -237,9 +244,10 @@ class LanePicker:
             job = locked.get(number) or self._lock_first_free(heads[number])
             if job is not None and job.number == number:
                 if most_attempts is not None and job.attempts >= most_attempts:
-                    self._schedule.load(turns)
+                    self._schedule.load(turns)  # it won't be handed out, so it uses up no turn
                 return job
 
+            # Somebody else has the picked job. Undo the turn, and replace its ticket, or drop its empty lane.
             self._schedule.load(turns)
             missed = heads.pop(number)
             if job is not None:
@@ -273,6 +281,7 @@ class LanePicker:
         self._schedule.reload(map(ticket_from, rows))
         picked = self._schedule.take_turns(most)
         if most > 1:
+            # A pick after a lane's last row could belong to a job that wasn't read. None follows the last pick.
             last_read = {number for number, *_, is_last_read in rows if is_last_read}
             if any(ticket.number in last_read for ticket in picked[: most - 1]):
                 return None
@@ -281,18 +290,18 @@ class LanePicker:
     def next_up(self, most: int, most_attempts: int) -> list[int]:
         """Return the numbers of the next `most` jobs, by making real picks and then undoing them."""
         spent = self._spent(most_attempts)
-        deep = most
+        depth = most
         while True:
             self._count_running()
             # A retry that its budget holds may be next once a first attempt has been handed out.
-            tickets = self._read_open(lane_queries.FIRST_TICKETS, most=deep, held_types="[]")
+            tickets = self._read_open(lane_queries.FIRST_TICKETS, most=depth, held_types="[]")
             self._schedule.reload(tickets)
             found = self._schedule.next_up(most, spent)
             # Jobs that have had all their attempts are passed over, and others of their lanes come after them.
             passed = sum(ticket.group.is_retry and spent(ticket.number) for ticket in tickets)
-            if deep >= most + passed:
+            if depth >= most + passed:
                 return found
-            deep = most + passed
+            depth = most + passed
 
     def why_not(self, job: Job, now: int, most_attempts: int) -> str | None:
         """Return a message on what holds a job back or is ahead of it; None if the job is next."""
@@ -309,6 +318,7 @@ class LanePicker:
         return self._schedule.why_not(job, now, self._spent(most_attempts))
 
     def _spent(self, most_attempts: int) -> Spent:
+        """Return a function that says whether the job with a number has used all its attempts."""
         return lambda number: self._session.jobs(statements.JOB, number=number)[0].attempts >= most_attempts
 
     def blocked_by_budget(self, job: Job) -> bool:
@@ -345,11 +355,11 @@ class LanePicker:
         running: dict[int, Running] = {}
         still_ours = {}
         for number, generation, tenant, band, type_, is_retry in rows:
-            order = self._order_of.get((number, generation), 0)
+            order = self._order_of.get((number, generation), 0)  # 0: another queue object handed it out
             if order:
                 still_ours[number, generation] = order
             running[number] = Running(GroupKey(band, type_, bool(is_retry)), tenant, order)
-        # What another process has ended is nothing to learn from, and must not pile up here.
+        # Forget our jobs that another process has ended: `ended` is never called for them, so they'd pile up.
         self._order_of = still_ours
         active.reload(running)
         active.paused.clear()
@@ -384,6 +394,7 @@ class LanePicker:
             "held_types": json.dumps(closed.types_of_retries),
         }
         all_open = int(set(closed_now.values()) == {"[]"})
+        # Defaults for every parameter first; what is closed now, and then the caller's values, override them.
         asked = _NOTHING_CLOSED | asked_values(None, None) | closed_now | {"all_open": all_open}
         return list(map(ticket_from, self._session.read(text, **asked | values)))
 

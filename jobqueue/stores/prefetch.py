@@ -2,6 +2,9 @@
 
 Each row is: what is due next, the clock, an extra value that depends on the statement, and a job or NULLs.
 The clock is read after the job's lock was obtained. With nothing due, most changes need no other read.
+
+`Session.prefetch` runs the statement that `statement_for` chooses, and `found_in` parses its rows. A job is due
+when time alone changes it, as when its lease expires. `AT_JOB` means "the prefetch that looks at one job".
 """
 
 import json
@@ -75,7 +78,7 @@ def statement_for(access: Access, dialect: Dialect, *, locks: bool, draws: bool)
         locks: lock the job.
         draws: get numbers for the jobs that will be added; each is the extra value of a row.
     """
-    if access.job_id is not None:
+    if access.job_id is not None:  # a malformed id is looked up as 0, which no job has
         return AT_JOB if locks else AT_JOB_TO_READ, {"number": number_of(access.job_id) or 0}
     if access.job_ids:
         asked = {"numbers": json.dumps(sorted(numbers_of(access.job_ids))), "most": len(access.job_ids)}
@@ -124,12 +127,12 @@ def found_in(rows: list[Row], used: tuple[str, ...], access: Access) -> Found:
     """Parse a prefetch's rows into a `Found`; `used` names the job columns in each row."""
     job_rows = [row[3:] for row in rows]  # empty without a job, or all NULL
     jobs = [stored_job_from(row, used) for row in job_rows if row and row[0] is not None]
-    next_due, _, also, *job_columns = rows[0]
-    # Waiting for a lock may have shown a newer version of a job than of the others.
+    next_due, _clock, also, *job_columns = rows[0]
+    # `next_due` is from the statement's snapshot. A job whose lock it waited for can be newer, and due sooner.
     instants = [next_due, *(stored.position.due_at for stored in jobs)]
     found = Found(min((instant for instant in instants if instant is not None), default=None), jobs)
     if access.polls:
-        ranks = sorted((*stored.position.rank(stored.job.number).values(),) for stored in jobs)
+        ranks = sorted(tuple(stored.position.rank(stored.job.number).values()) for stored in jobs)
         found.candidates = [number for *_, number in reversed(ranks)]
         found.may_be_more = len(jobs) == access.most
         found.must_search = bool(also)
@@ -146,16 +149,17 @@ def found_in(rows: list[Row], used: tuple[str, ...], access: Access) -> Found:
 def _once_each(requests: Iterable[JobRequest]) -> str:
     """Return a JSON array with the tenant, request key and deadline of each job to be added.
 
-    Requests with the same key add one job at most.
+    PostgreSQL draws a job number for an entry only if its `until` is still ahead, so that a refused submit uses
+    up none. Requests with the same key add one job at most, so they share an entry with their latest deadline.
     """
     jobs: dict[object, dict[str, Any]] = {}
     for place, request in enumerate(requests):
         key = request.request_key
         until = request.deadline_millis
         if until is None:
-            until = LARGEST_INTEGER + 1
+            until = LARGEST_INTEGER + 1  # after every instant
         elif request.run_at_millis is not None and until <= request.run_at_millis:
-            until = -LARGEST_INTEGER
+            until = -LARGEST_INTEGER  # the submit will be refused
         job = jobs.setdefault(place if key is None else (request.tenant, key), {"until": until})
         job |= {"tenant": request.tenant, "key": key, "until": max(job["until"], until)}
     return json.dumps([*jobs.values()])

@@ -73,6 +73,8 @@ LEASE_COLUMNS = [
 ]
 """The columns that a `Lease` copies from its job, apart from the worker, generation and expiry."""
 
+# The columns that each operation reads, by `Access.operation`. If a rule starts to use another field, add it
+# here: a field that wasn't read raises `AttributeError`.
 _HOLDER = "generation worker_id lease_until outcome ended_at"  # to check a token, and to say why it's stale
 _ATTEMPT = "attempts generation worker_id started_at ended_at outcome last_error redrive_count"
 _LEASE = " ".join(LEASE_COLUMNS)
@@ -121,6 +123,7 @@ def position_of(
 ) -> Position:
     """Return a job's `Position` at the instant `now`, given its previous position."""
     if not lifecycle.is_ready(job, now):
+        # The slice keeps the lane and the rank: all fields between `is_ready` and `due_at`.
         return Position(0, *before[1:-1], lifecycle.due_at(job, None, is_ready=False))
     age_at = next_age_at(band_of(job.priority), job.ready_since, now, aging_millis)
     return ready_position(job, now, aging_millis, lifecycle.due_at(job, age_at, is_ready=True))
@@ -176,8 +179,9 @@ def stored_job_from(row: Row, columns: tuple[str, ...] = COLUMNS) -> StoredJob:
         job = Job(*row[: len(FIELDS)])
         position = Position._make(row[len(FIELDS) :])
     else:
-        job = Job.__new__(Job)
+        job = Job.__new__(Job)  # without `__init__`, whose defaults would pass for stored values
         values = dict(zip(columns, row, strict=True))
+        # Take the position's columns out of `values`; one that wasn't read gets its default from `NOWHERE`.
         position = Position._make(map(values.pop, Position._fields, NOWHERE))
         for name, value in values.items():
             setattr(job, name, value)

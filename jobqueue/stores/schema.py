@@ -6,6 +6,9 @@ other indexes than these; `secondary_indexes` has the rest.
 
 Never change a migration that a release has run: add the next one to `MIGRATIONS`. What only one engine needs is
 in its own `migrations.py`.
+
+A new store runs every migration, so `VERSION_1` has the first names: `attempts` becomes `past_attempts`, and
+`jobs.era` becomes `redrive_count`. An era is the part of a job's life between two redrives, counted from 0.
 """
 
 from collections.abc import Callable, Sequence
@@ -91,7 +94,8 @@ VERSION_1 = (
     ){keyed}
     """,
     "CREATE TABLE paused (type TEXT{by_bytes} PRIMARY KEY){keyed}",
-    # One row: attempts and redrives of jobs that were dropped, the last batch, for what aging lanes were made.
+    # One row: the attempts and redrives of deleted jobs, the number of the last batch of redrives, and the
+    # aging that the ready jobs were ranked with.
     """
     CREATE TABLE totals (
         succeeded BIGINT NOT NULL,
@@ -128,7 +132,7 @@ VERSION_5 = (
         WHERE jobs.number = attempts.number AND jobs.generation = attempts.generation
           AND jobs.worker_id IS NOT NULL)
     """,
-    # A program of an older version that still runs can't report, and says so, instead of doing it twice.
+    # The new name makes a report from an older program fail, instead of recording its attempt a second time.
     "ALTER TABLE attempts RENAME TO past_attempts",
 )
 

@@ -22,7 +22,7 @@ _MILLIS_BETWEEN_TRIES = 10_000
 
 _BY_STATUS = "CREATE INDEX IF NOT EXISTS jobs_by_status ON jobs (status, number)"
 
-# For each need the name of the index that is made last, and all statements.
+# For each need: the index that is created last, whose presence shows that all exist, and the statements.
 NEEDS: Mapping[str, tuple[str, Statements]] = {
     # A poll for some types reads their first entries.
     "types": (
@@ -86,7 +86,7 @@ class SecondaryIndexes:
         self.has = set(has)
         self.missing: set[str] = set()
         self._clock = MonotonicClock()
-        self._next_try = 0
+        self._next_try = 0  # stays 0 until the first failure
 
     def ask_for(self, need: str) -> None:
         """Note that the indexes named by `need` must be created before the next transaction, if missing."""
@@ -117,6 +117,7 @@ class SecondaryIndexes:
             self.has.add(need)
 
     def _make(self, need: str) -> None:
+        """Create one need's indexes in a transaction of their own, unless they exist."""
         database = self._database
         last_index, texts = NEEDS[need]
         dialect = database.dialect
@@ -127,6 +128,7 @@ class SecondaryIndexes:
                 database.commit()
                 database.begin_briefly()
                 database.lock("schema")
+            # Check again: another process can have created them while this one waited for the lock.
             if not database.read(*is_there)[0][0]:
                 counting = dialect.start_counting if need == "figures" else ()
                 with database.patiently():

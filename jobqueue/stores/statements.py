@@ -10,6 +10,7 @@ from jobqueue.model import JobStatus
 from jobqueue.stores.database import Columns, Dialect
 from jobqueue.stores.rows import ATTEMPT_COLUMNS, COLUMNS
 
+# A job's rank, smallest first, and the columns that name its lane: see `ticket_for` in `scheduling`.
 ORDER = "rank0, rank1, rank2, number"
 LANE = "band, tenant, type, is_retry"
 
@@ -183,7 +184,7 @@ WAITING = """
 
 AGING = "SELECT aging_millis FROM totals"
 REMEMBER_AGING = "UPDATE totals SET aging_millis = :aging_millis"
-# Each ready job is looked at again, from the instant at which it became ready.
+# Makes each ready job due from the instant at which it became ready, so the next sweep ranks it again.
 PLACE_ANEW = """
     UPDATE jobs SET due_at = {greatest}(run_at, pending_since) WHERE number IN (
         SELECT number FROM jobs WHERE is_ready = 1 ORDER BY number {lock})
@@ -197,7 +198,8 @@ def search(dialect: Dialect, values: Mapping[str, str]) -> str:
     # The state is written out: RUNNING jobs are in other indexes than all others.
     fields = {name: f"'{JobStatus(values[name])}'" if name == "status" else f":{name}" for name in values}
     text = _SEARCHED if fields.pop("text", None) else "true"
-    # One walk for each state, as the indexes have it: else one walk along all jobs in search of a few.
+    # The indexes of tenants and types are sorted by state next. So a search for a tenant or type in any state
+    # takes one walk per state, and merges them: a single walk would read all jobs to find a few.
     has_state = "status" in fields or not {"tenant", "type"} & {*fields}
     places = [fields] if has_state else [{**fields, "status": f"'{state}'"} for state in JobStatus]
     if len(places) == 1 and text == "true":
@@ -210,22 +212,32 @@ def search(dialect: Dialect, values: Mapping[str, str]) -> str:
 
 
 def _walk(dialect: Dialect, fields: Mapping[str, str]) -> str:
-    """Return the query for the newest jobs numbered below `:before` whose columns match `fields`."""
-    # A planner may take `status = :status` for a reason to walk along all jobs by number: one that fits has to
-    # come soon. There may be none. Whole places in an index leave it no choice.
-    uses_places = dialect.compares_rows and "status" in fields and "number" not in fields
+    """Return the query for the newest jobs numbered below `:before` whose columns match `fields`.
+
+    `fields` maps each column to the SQL for its value. Given `status = 'DEAD'`, a planner can walk along all
+    jobs by number and expect a match soon, though there may be none. So where the engine allows it, the filter
+    is a range of one index, which leaves the planner no choice:
+
+        (tenant, status) >= (:tenant, 'DEAD') AND (tenant, status, number) < (:tenant, 'DEAD', :before)
+    """
+    uses_range = dialect.compares_rows and "status" in fields and "number" not in fields
+    # The indexes of tenants and types leave out running jobs. With both filters, the tenant's index is used.
     is_at_rest = fields.get("status") != f"'{JobStatus.RUNNING}'"
-    first = [name for name in ("tenant", "type") if name in fields and is_at_rest][:1]
-    index = [*first, "status"] if uses_places else []
+    leading = [name for name in ("tenant", "type") if name in fields and is_at_rest][:1]
+    index = [*leading, "status"] if uses_range else []
     asked = [fields[name] for name in index]
+
     where = [f"{name} = {value}" for name, value in fields.items() if name not in index]
-    where += [f"({', '.join(index)}) >= ({', '.join(asked)})"] if index else []
-    where += ["status <> 'RUNNING'"] if first and "status" in fields else []  # as the indexes say it
-    where += [f"({', '.join([*index, 'number'])}) < ({', '.join([*asked, ':before'])})"]
+    if index:
+        where.append(f"({', '.join(index)}) >= ({', '.join(asked)})")
+    if leading and "status" in fields:
+        where.append("status <> 'RUNNING'")  # a partial index is used only if the query implies its condition
+    where.append(f"({', '.join([*index, 'number'])}) < ({', '.join([*asked, ':before'])})")
     order = ", ".join(f"{name} DESC" for name in (*index, "number"))
     return f"SELECT {columns()} FROM jobs WHERE {' AND '.join(where)} ORDER BY {order} LIMIT :looked_at"
 
 
+# Whether a job contains the lower-case `:text`. The 1000 must equal `SEARCHED_ERROR` in `jobqueue/store.py`.
 _SEARCHED = """(
     {position}(lower(type), :text) > 0 OR {position}(lower(tenant), :text) > 0
     OR {position}(lower(coalesce(request_key, '')), :text) > 0 OR {position}('j' || number, :text) > 0

@@ -1,7 +1,8 @@
 """The transactions of a durable queue, one after the other: begin, prefetch, read and write, commit.
 
 Events wait in the dispatcher until what they record is committed; a rollback also restores the
-schedule's turns.
+schedule's turns. The sweep is the step before each operation that updates the jobs which time alone has
+changed: see `DurableStore.due`.
 
 **The order of locks.** A file has one lock for all writers. On a server, a transaction waits for a lock only
 while it holds none from a later line of this list. So no two transactions wait for each other in a circle.
@@ -94,6 +95,10 @@ class Session:
 
     A lock lets the threads of a process use it one at a time, because the scheduler's state and the order of
     events belong to the queue object. Separate processes and queue objects work in parallel.
+
+    `with session(access):` calls `enter` and `leave`, which hold `lock` for the whole block. Only `renew` lets
+    go of it in between. `is_open` is true from `_begin` to `_commit` or `_roll_back`. All three forget the rows
+    that were read (`found` and `_stored`), so a block with several transactions prefetches in each one.
     """
 
     def __init__(
@@ -106,7 +111,7 @@ class Session:
     ) -> None:
         self.database = database
         self.schedule = schedule
-        self.newest: int | None = None
+        self.newest: int | None = None  # the latest instant read from the clock
         self.swept_until = -LARGEST_INTEGER  # what was due by then is settled, unless others had locked it
         self.found = prefetch.NOTHING
         self.is_paused = False  # some type was, at the last poll for any type
@@ -118,20 +123,20 @@ class Session:
         self._limits_submits = options.limits.limits_submits
         self._counts_running = isinstance(schedule, LaneSchedule) and schedule.active.counts_running
         self.is_plain = isinstance(schedule, PlainSchedule) and options.lifecycle is Lifecycle
-        # Lanes tell the types apart, too.
+        # A poll in lanes never uses the index of types, so treat that index as present.
         self.indexes = SecondaryIndexes(database, {"types"} if isinstance(schedule, LaneSchedule) else ())
         self._clock = clock  # None for the database's own
         self.asks_database = clock is None
         # For placing jobs: see `DurableQueue._begin_where_the_store_is`.
         self.aging_millis = schedule.aging_millis
-        self._reads_clock = True
+        self._reads_clock = True  # False while a sweep holds time still, so that it can end
         self._access = READING
         self._locks_jobs = False  # in the prefetch; a call that only reads doesn't, even while it sweeps
         self._stored: dict[int, StoredJob] = {}
         self._writes_at_commit: list[tuple[str, dict[str, Any]]] = []
-        self._position: object = None
+        self._schedule_at_begin: object = None
         self._writes = False  # the transaction can write
-        self._waits = False  # it begins with a named lock
+        self._took_named_lock = False  # if so, it can have waited, and the clock must be read again
         self.begin_in_child()
         FORKED.add(self)
 
@@ -184,6 +189,7 @@ class Session:
                 return
             is_recorded = False
             try:
+                # If the file was replaced, that can be the real cause of the refusal, so report that instead.
                 if isinstance(fault, (UnknownJobError, *REFUSALS)):
                     self.database.check_files()
                 if isinstance(fault, REFUSALS):
@@ -199,7 +205,10 @@ class Session:
 
     def renew(self, *, pauses: bool = True, reads_clock: bool = True) -> None:
         """End a transaction, let other threads and processes in, and begin another one with the same access."""
-        access, numbers, self.numbers = self._access, self.numbers, []
+        # Other threads use this session while the lock is free, so set this call's state aside.
+        access = self._access
+        numbers = self.numbers
+        self.numbers = []
         self._commit()
         self.lock.release()
         try:
@@ -218,9 +227,10 @@ class Session:
     def _read_clock(self) -> None:
         """Read the queue's own clock again: the wait for a lock can have been long."""
         if self._clock is not None:
-            self._saw(check_integer("time.now()", self._clock.now()))
+            self._note_time(check_integer("time.now()", self._clock.now()))
 
-    def _saw(self, now: int) -> None:
+    def _note_time(self, now: int) -> None:
+        """Advance `newest` to a clock reading. It goes back only if a wall clock was set back by a lot."""
         is_wall_clock = self._clock is None or isinstance(self._clock, SystemClock)
         was_ahead = is_wall_clock and self.newest is not None and now < self.newest - LONGEST_STANDSTILL_MILLIS
         self.newest = now if self.newest is None or was_ahead else max(self.newest, now)
@@ -234,7 +244,7 @@ class Session:
         if self.database.dialect.lock and (self.newest is None or changed_at > self.newest):
             if self.asks_database:  # never beyond its clock, which can have been set back
                 changed_at = min(changed_at, self.read("SELECT {clock}")[0][0])
-            self._saw(changed_at)
+            self._note_time(changed_at)
 
     def begin_to_write(self) -> bool:
         """Replace a read-only transaction with a write transaction; return False if it already is one.
@@ -255,15 +265,19 @@ class Session:
         if self._locks_jobs or not self._has_due_job(self.swept_until):
             return False
         self._locks_jobs = True
-        self._forget()
+        self._forget_rows()
         return True
 
     def _begin(self, *, writes: bool = True) -> None:
-        self._forget()
-        self._position = self.schedule.save()
+        """Begin a transaction, save the schedule for a rollback, and take the named locks."""
+        self._forget_rows()
+        self._schedule_at_begin = self.schedule.save()
         self._writes = writes
-        self._waits = False
-        (self.database.begin if writes else self.database.begin_reading)()
+        self._took_named_lock = False
+        if writes:
+            self.database.begin()
+        else:
+            self.database.begin_reading()
         self.is_open = True
         try:
             if writes and self.database.dialect.lock:
@@ -271,7 +285,7 @@ class Session:
                     self._access, limits_submits=self._limits_submits, counts_running=self._counts_running
                 ):
                     self.database.lock(name)
-                    self._waits = True
+                    self._took_named_lock = True
         except BaseException:
             self._roll_back()
             raise
@@ -287,19 +301,19 @@ class Session:
             self._roll_back()
             raise
         self.is_open = False
-        self._forget()
+        self._forget_rows()
         self.dispatcher.release(happened=True)
 
     def _roll_back(self, *, is_recorded: bool = False) -> None:
         """Roll back and drop the events; the event of a recorded refusal stays."""
         if self.is_open:
             self.database.rollback()
-            self.schedule.load(self._position)
+            self.schedule.load(self._schedule_at_begin)
         self.is_open = False
-        self._forget()
+        self._forget_rows()
         self.dispatcher.release(happened=is_recorded)
 
-    def _forget(self) -> None:
+    def _forget_rows(self) -> None:
         """Forget the rows that were read: they are true only inside their transaction."""
         self._stored.clear()
         self._writes_at_commit.clear()
@@ -339,6 +353,7 @@ class Session:
         return next(iter(self.jobs(text, **values)), None)
 
     def _columns(self) -> tuple[str, ...]:
+        """Return the job columns to read for the present operation; all of them if it has no name."""
         is_narrow = self.is_plain and not self.dispatcher.listening
         return (COLUMNS_OF if is_narrow else WIDE_COLUMNS_OF).get(self._access.operation, COLUMNS)
 
@@ -411,6 +426,7 @@ class Session:
         columns = self._columns()
         if access.polls and isinstance(self.schedule, LaneSchedule):
             access = READING  # the schedule says who is next
+        # Reserve job numbers once, and only if no limit can refuse the submit: a refusal must use up none.
         draws = not self._limits_submits and not self.numbers
         text, values = prefetch.statement_for(
             access, self.database.dialect, locks=self._locks_jobs, draws=draws
@@ -419,8 +435,9 @@ class Session:
         rows = self._read_locked(text, columns, **values)
         rows = rows or self.read(prefetch.AFTER_NO_NEXT if access.polls else prefetch.AFTER_NO_JOB)
         if self._reads_clock and self._clock is None:
-            self._saw(rows[-1][1])  # of several rows the last one was read when all were locked
-        elif self._reads_clock and self._waits:
+            clock_reading = rows[-1][1]  # from the last row, which was read when all jobs were locked
+            self._note_time(clock_reading)
+        elif self._reads_clock and self._took_named_lock:
             self._read_clock()
         self.found = prefetch.found_in(rows, columns, access)
         self.has_prefetched = True
@@ -441,4 +458,5 @@ class Session:
         return self.numbers[-1] if self.numbers else 0
 
     def _read_used(self, text: str, columns: tuple[str, ...] = (), /, **values: Any) -> list[Row]:
+        """Run a query, selecting only these job columns where it would select all of them."""
         return self.database.read(statements.in_words_of(self.database.dialect, text, columns), values)

@@ -49,7 +49,11 @@ def open_queue(
     url = check_text("url", url)
     if (time is None or policy is None) and options.get("scheduler") is None:
         options["scheduler"] = FAIR_ORDER
-    time, policy = SystemClock() if time is None else time, POLICY if policy is None else policy
+    if time is None:
+        time = SystemClock()
+    if policy is None:
+        policy = POLICY
+
     kind, _, place = url.partition(":")
     if url == "memory:":
         return JobQueue(time, policy, **options)

@@ -52,7 +52,7 @@ def test_a_file_that_is_no_longer_there_acknowledges_nothing(
     queue.submit("mail")
     if is_quiet:  # from then on it looks at the folder, not at each file
         files = vars(queue)["_database"]._files
-        assert any(queue.view("J1") and files._is_quiet for _ in range(100_000))
+        assert any(queue.view("J1") and files._can_trust_stamp for _ in range(100_000))
     harm(Path(sqlite.url.removeprefix("sqlite:///") + part))
     for call in (
         lambda: queue.cancel("J2"),

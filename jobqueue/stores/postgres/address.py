@@ -2,6 +2,8 @@
 
 The driver never prints what it has read as the password. But it quotes a URL that it can't read. And after an
 unescaped `@` or `/`, it takes a part of the password for the host, port or database, and prints those.
+For example, `postgresql://ada:se/cret@db/shop` has the host `ada`, the port `se` and the database
+`cret@db/shop`.
 """
 
 import re
@@ -15,11 +17,15 @@ from psycopg.conninfo import conninfo_to_dict
 
 from jobqueue.wording import masked, scheme_of
 
-# The example comes last: commands mask their errors, from a URL's password up to the last `@`.
-_ADVICE = (
+# Keep the example last. Commands pass their errors through `masked`, which hides everything from a URL's
+# password up to the last `@` in the text: it would swallow the "%40 for @" if that came after the example.
+_HOW_TO_WRITE_IT = (
     "In a password, write %40 for @, %2F for / and %25 for %. "
     "Expected postgresql://user:***@host:port/name?option=value"
 )
+
+_PORTS = re.compile(r"[\d,\s+]*")
+"""Matches "", "5432" and "5432,5433". The driver also accepts spaces and a plus sign with a number."""
 
 
 class UrlError(psycopg.ProgrammingError):
@@ -28,8 +34,8 @@ class UrlError(psycopg.ProgrammingError):
 
 def address_of(url: str) -> str:
     """Return a URL with only its server and database: no user, password or options."""
-    given = _parts(url)
-    if given is None or _can_show_password(given):
+    given = _parse(url)
+    if given is None or _might_leak_password(given):
         return scheme_of(url)
     hosts, ports = (given.get(part, "").split(",") for part in ("host", "port"))
     if len(ports) == 1:  # one port serves all hosts
@@ -48,36 +54,46 @@ def _server_of(host: str, port: str) -> str:
 @contextmanager
 def hiding_password(url: str) -> Iterator[None]:
     """Around a block that connects: raise `UrlError` in place of an error that could quote the password."""
-    given = _parts(url)
+    given = _parse(url)
     if given is None:
-        raise UrlError(f"the URL can't be read, and isn't shown because it can hold a password. {_ADVICE}")
+        raise UrlError(
+            f"the URL can't be read, and isn't shown because it can hold a password. {_HOW_TO_WRITE_IT}"
+        )
     try:
         yield
     except (psycopg.Error, ValueError):
-        if _can_show_password(given):
+        if _might_leak_password(given):
             found = "the connection failed, and the reason isn't shown because it can quote a password"
-            raise UrlError(f"{found}. {_ADVICE}") from None
+            raise UrlError(f"{found}. {_HOW_TO_WRITE_IT}") from None
         raise
 
 
-def _parts(url: str) -> dict[str, str] | None:
-    """Return a URL's parts as the driver reads them; None if it couldn't connect with them."""
+def _parse(url: str) -> dict[str, str] | None:
+    """Return a URL's parts as the driver reads them, such as `host` and `dbname`; None if it's malformed.
+
+    A host or port that can't be one probably holds a piece of the password. It's refused here, because
+    connecting would send that piece to a name server, or quote it in an error.
+    """
     try:
         given = {name: str(value) for name, value in conninfo_to_dict(url).items()}
     except (psycopg.Error, ValueError):
         return None
-    # Before any lookup, which would send a part of the password to a name server. `/` and `@` begin sockets.
-    names = [host for host in given.get("host", "").split(",") if not host.startswith(("/", "@"))]
-    has_hosts = not any(re.search(r"[@=]", name) for name in names)
-    return given if has_hosts and re.fullmatch(r"[\d,\s+]*", given.get("port", "")) else None
+
+    for host in given.get("host", "").split(","):
+        is_unix_socket = host.startswith(("/", "@"))  # a folder or an abstract name: any character is legal
+        if not is_unix_socket and ("@" in host or "=" in host):
+            return None
+    return given if _PORTS.fullmatch(given.get("port", "")) else None
 
 
-def _can_show_password(given: dict[str, str]) -> bool:
+def _might_leak_password(given: dict[str, str]) -> bool:
     """Return whether part of a password may have been parsed as the URL's user, host or another part.
 
-    The sign is a separator such as `@` in that part, which is legal but rare.
+    The sign is a separator where it's legal but rare: `:`, `;` or `=` in the user or the database, or `@` in
+    any part but the user. So is a part that `masked` would change, such as one that contains `pwd=`.
     """
     others = {name: value for name, value in given.items() if not name.endswith("password")}
     user = others.pop("user", "")  # it can be an email address
-    has_separator = re.search(r"[:;=]", user + others.get("dbname", "")) is not None
-    return has_separator or any("@" in value or masked(value) != value for value in others.values())
+    if any(separator in user + others.get("dbname", "") for separator in ":;="):
+        return True
+    return any("@" in value or masked(value) != value for value in others.values())

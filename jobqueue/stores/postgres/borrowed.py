@@ -17,9 +17,12 @@ from jobqueue.stores.transaction import ADMISSION_LOCK
 IDENTITY = "SELECT current_database(), CAST(extract(epoch FROM pg_postmaster_start_time()) AS text)"
 """A query that identifies a database behind any address or pooler: its name and the server's start time."""
 
-_NAMES = ("search_path", "lock_timeout", "client_encoding")
-_SETTINGS = "SELECT " + ", ".join(f"current_setting('{name}')" for name in (*_NAMES, "transaction_isolation"))
-_SET = "SELECT " + ", ".join(f"set_config('{name}', :{name}, true)" for name in _NAMES)
+# A submit sets these for itself, and then puts the caller's values back.
+_OVERRIDDEN = ("search_path", "lock_timeout", "client_encoding")
+_SETTINGS = "SELECT " + ", ".join(
+    f"current_setting('{name}')" for name in (*_OVERRIDDEN, "transaction_isolation")
+)
+_SET = "SELECT " + ", ".join(f"set_config('{name}', :{name}, true)" for name in _OVERRIDDEN)
 
 _SNAPSHOT_LEVELS = ("repeatable read", "serializable")
 
@@ -64,7 +67,7 @@ def borrowed(
                 read(envelope.locking(name))
             yield read
             read(envelope.sure_notice)
-            read(_SET, dict(zip(_NAMES, settings, strict=True)))
+            read(_SET, dict(zip(_OVERRIDDEN, settings, strict=True)))
     except psycopg.Error as error:
         known = NEEDS_OPEN if was_closed else _advice(error, connection)
         found = " ".join(str(error).split())

@@ -8,6 +8,15 @@ Round trips cost most. With default options and nothing due, a call or a batch t
 
 `DurableStore` lists what options add. A COMMIT that lets a job wait also wakes idle workers.
 
+To save round trips, the class holds things back until a message has to be sent anyway:
+
+- `begin` and `lock` send nothing. They go with the transaction's first statement.
+- `write_last` sends nothing. Its writes go at the front of the next message, often the COMMIT.
+- `read_last`, and `read` in a read-only transaction, can send the COMMIT early. The server is then back in the
+  state after `begin`, and `commit` has nothing left to send.
+
+Combining statements needs prepared ones (see `messages`), so behind a pooler each goes by itself.
+
 It needs the extra `postgres`, which brings the driver.
 """
 
@@ -91,13 +100,17 @@ class PostgresDatabase:
         self._busy_timeout_millis = busy_timeout_millis
         self._envelope = Envelope(self._schema, busy_timeout_millis, busy_timeout_millis + ANSWER_MILLIS)
         self._limit_millis = busy_timeout_millis + ANSWER_MILLIS
-        self._prefix = ""  # begins the names of our prepared statements; empty in a session that is shared
-        self._names: dict[str, str] = {}  # of the statements that are prepared there
-        self._unused = count()
-        self._later: list[tuple[Write, Mapping[str, Any]]] = []  # what the next message begins with
+        # The start of our prepared statements' names, and itself the name of the one that applies the settings.
+        # It's empty behind a pooler, so `if self._prefix` means "the server's session is ours alone".
+        self._prefix = ""
+        self._names: dict[str, str] = {}  # the name of each prepared statement, by its SQL
+        self._statement_numbers = count()
+        self._deferred_writes: list[tuple[Write, Mapping[str, Any]]] = []
         self._locks: list[str] = []  # what the transaction begins with
-        self._begins = False  # a transaction was asked for, but the server has none open
-        self._notifies = self._listens = self._only_reads = False
+        self._owes_begin = False  # a transaction was asked for, but the server has none open
+        self._notifies = False  # this transaction's commit wakes idle workers
+        self._only_reads = False  # this transaction can commit after any statement
+        self._listens = False  # LISTEN has been sent on this connection
         self._clock = MonotonicClock()
         self._answered_at = 0
         self._connect_timeout_seconds = connect_timeout_seconds
@@ -117,7 +130,7 @@ class PostgresDatabase:
     def begin(self) -> None:
         """Begin a transaction; the server learns of it with the first statement."""
         self.rollback()  # should an interrupt have come between an earlier begin and its end
-        self._begins = True
+        self._owes_begin = True
         self._notifies = False
         self._only_reads = False
         self._locks = []
@@ -135,9 +148,9 @@ class PostgresDatabase:
 
     def _begin_now(self) -> None:
         """Send the BEGIN that `begin` deferred, reconnecting if the connection was lost."""
-        if not self._begins:
+        if not self._owes_begin:
             return
-        self._begins = False
+        self._owes_begin = False
         with self._failing("begin"):
             self._connected()  # not in the `try`: a second attempt to connect would double the timeout
             try:
@@ -151,10 +164,12 @@ class PostgresDatabase:
     def _begin(self) -> None:
         """Send BEGIN by itself, and check that the session still has our prepared statements."""
         self._trace(BEGIN, *self._locks)
+        # Connect first: a new connection sets `_prefix`.
         if self._connected() and self._prefix:
-            with suppress(psycopg.errors.InvalidSqlStatementName):  # it is another session, or was made empty
+            with suppress(psycopg.errors.InvalidSqlStatementName):
                 self._send(BEGIN, f"EXECUTE {self._prefix}", *self._locks)
                 return
+            # Our statements are gone: the session was swapped or reset. Go on as if behind a pooler.
             self.rollback()
             self._prefix = ""
             self._names = {}
@@ -177,8 +192,9 @@ class PostgresDatabase:
 
     def commit(self) -> None:
         """Commit; writes that are still waiting go in the same message."""
-        begins, self._begins = self._begins, False
-        if not begins:  # else the server has no transaction open
+        is_open_on_server = not self._owes_begin
+        self._owes_begin = False
+        if is_open_on_server:
             with self._failing("commit"):
                 self._trace("COMMIT")
                 self._send(*self._ending())
@@ -193,8 +209,8 @@ class PostgresDatabase:
 
     def rollback(self) -> None:
         """Roll back; if that fails, close the connection, and the server rolls back."""
-        self._begins = False
-        self._later.clear()
+        self._owes_begin = False
+        self._deferred_writes.clear()
         connection = self._connection
         if connection is None:
             return
@@ -209,33 +225,34 @@ class PostgresDatabase:
     def read(self, sql: str, values: Mapping[str, Any]) -> list[Row]:
         """Return all rows; a transaction's first statement goes in one message with its BEGIN."""
         with self._failing("read"):
-            if self._begins and self._connection is not None and sql in self._names:
+            if self._owes_begin and self._connection is not None and sql in self._names:
                 try:
                     return self._read_at_once(sql, values, ["COMMIT"] if self._only_reads else [])
                 except (psycopg.OperationalError, psycopg.errors.InvalidSqlStatementName) as error:
                     if isinstance(error, psycopg.OperationalError) and not self._is_lost():
                         raise
                     self.rollback()
-                    self._begins = True  # nothing has been done yet: it starts again, step by step
+                    self._owes_begin = True  # nothing has been done yet: it starts again, step by step
             return self._run(sql, values).fetchall()
 
     def read_last(self, sql: str, values: Mapping[str, Any]) -> list[Row]:
         """Return all rows of a transaction's last statement, which goes in one message with its COMMIT."""
-        if sql in self._names and (not self._begins or self._is_alive()):
-            lost_statements = [psycopg.errors.InvalidSqlStatementName] if self._begins else []
+        if sql in self._names and (not self._owes_begin or self._is_alive()):
+            # If the prepared statement is gone, starting again is safe only if it's the transaction's first.
+            lost_statements = [psycopg.errors.InvalidSqlStatementName] if self._owes_begin else []
             with self._failing("commit"), suppress(*lost_statements):
                 return self._read_at_once(sql, values, self._ending())
             self.rollback()  # it's another session, and nothing was done
-            self._begins = True
+            self._owes_begin = True
         return self.read(sql, values)
 
     def _read_at_once(self, sql: str, values: Mapping[str, Any], ending: list[str]) -> list[Row]:
         """Send any deferred BEGIN, a prepared statement and `ending` in one message; return the rows."""
-        opening = [BEGIN, *self._locks] if self._begins else []
+        opening = [BEGIN, *self._locks] if self._owes_begin else []
         rows = self._send(*opening, self._call(sql, values), *ending, answer=len(opening)).fetchall()
         self._envelope.sent += len(rows)
         self._trace(*opening, sql, *ending[-1:])
-        self._begins = bool(ending)
+        self._owes_begin = bool(ending)  # after a COMMIT, a further statement would need a new BEGIN
         return rows
 
     def _is_alive(self) -> bool:
@@ -245,8 +262,9 @@ class PostgresDatabase:
         """
         if self._connection is not None and self._clock.now() - self._answered_at < FRESH_MILLIS:
             with suppress(psycopg.OperationalError):
-                for _ in ("the server's last words", "the end of the stream"):
-                    self._connection.pgconn.consume_input()
+                # A server that hangs up sends an error first, so only the second read finds the stream closed.
+                self._connection.pgconn.consume_input()
+                self._connection.pgconn.consume_input()
                 return True
         return False
 
@@ -260,7 +278,7 @@ class PostgresDatabase:
         self._begin_now()
         if self._prefix:
             self._trace(write.one)
-            self._later.append((write, values))
+            self._deferred_writes.append((write, values))
         else:
             self.write(write.one, values)
 
@@ -347,7 +365,7 @@ class PostgresDatabase:
         self._trace(sql)
         if self._prefix and can_be_prepared(sql):
             return self._send(self._call(sql, values))
-        if self._later:
+        if self._deferred_writes:
             self._send()
         return self._connected().execute(with_named(sql), values or None)
 
@@ -356,9 +374,9 @@ class PostgresDatabase:
 
         Return the cursor, positioned at the result of `texts[answer]`, by default the last statement.
         """
-        self._envelope.sent += len(self._later) + 1
-        later = [self._call(*call) for call in together(self._later)] if self._later else []
-        self._later.clear()
+        self._envelope.sent += len(self._deferred_writes) + 1
+        later = [self._call(*call) for call in together(self._deferred_writes)] if self._deferred_writes else []
+        self._deferred_writes.clear()
         self._connected()
         cursor = self._cursor.execute("; ".join((*later, *texts)), prepare=False)
         self._answered_at = self._clock.now()
@@ -373,8 +391,8 @@ class PostgresDatabase:
         connection = self._connected()  # first: a new one has no names yet
         name = self._names.get(sql)
         if name is None:
-            # Never one that was used: an interrupt may have come when the server knew it, and we didn't.
-            name = f"{self._prefix}_{next(self._unused)}"
+            # Always a new name: after Ctrl-C, the server can have a statement that `_names` doesn't list.
+            name = f"{self._prefix}_{next(self._statement_numbers)}"
             connection.execute(preparing(name, sql), prepare=False)
             self._names[sql] = name
         return calling(name, sql, values)
@@ -397,7 +415,7 @@ class PostgresDatabase:
 
     def _connect(self) -> LimitedConnection:
         given: dict[str, Any] = conninfo_to_dict(self._url)
-        # Of several servers, the first that answers can be a standby.
+        # With several hosts, ask for one that takes writes: the first to answer can be a standby.
         wanted = given.get("target_session_attrs", "read-write" if "," in given.get("host", "") else None)
         connection = LimitedConnection.connect(
             self._url,
@@ -423,7 +441,7 @@ class PostgresDatabase:
         """Create the tables, or migrate those of an older version, in one transaction."""
         with self.patiently():
             open_schema(self, self._schema, self._envelope.quoted_schema)
-        # Now, because later a pooler's last session can be the one that the caller's transaction holds.
+        # Read the identity now. During a joined submit, the caller can be holding a pooler's last free session.
         self.begin_reading()
         (self._identity,) = self.read(IDENTITY, {})
         self.commit()

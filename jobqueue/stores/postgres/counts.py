@@ -14,7 +14,8 @@ TRIGGER_BEGINS = """RETURNS trigger LANGUAGE plpgsql SET search_path = '' AS $$
 
 START_COUNTING = (
     f"INSERT INTO counted {COUNTED}",
-    # One job less where it was, and one more where it is.
+    # Subtract the job from its old counts and add it to its new ones. The WHERE keeps the totals of states, and
+    # the detailed rows of live jobs. OLD is NULL in an INSERT and NEW in a DELETE, so their rows drop out too.
     f"""
     CREATE FUNCTION note_steps() {TRIGGER_BEGINS}
         IF TG_OP = 'TRUNCATE' THEN
@@ -52,6 +53,7 @@ COUNT_TABLES = (
     """,
 )
 
+# Moves the rows of `steps` into `counted`, and deletes the detailed counts that have stayed at 0.
 # A commit that doesn't get the lock leaves the work to its holder: no waiting, and so no deadlock.
 ADD_UP = """
     WITH free AS MATERIALIZED (

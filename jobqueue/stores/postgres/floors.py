@@ -7,6 +7,10 @@ nothing is due before its instant. The newest row of `floors` counts. Normally t
 The upkeep raises the floor while there is an old snapshot. During that time a trigger keeps it true: a job that
 lands below it, because it's urgent or was released, puts it back to the bottom in the same transaction.
 Only a connection of the tables' owner can switch that trigger on.
+
+"The line" is the ready jobs in the order of `_LINE`. Queries add `LINE_FLOOR` or `DUE_FLOOR` to their WHERE.
+Now and then a commit runs `UPKEEP` (see `Envelope.upkeep`), which calls `raise_floor`. That also switches the
+trigger off and resets the floor, once there is no old snapshot and the floor is a minute old.
 """
 
 from jobqueue.stores.postgres.counts import TRIGGER_BEGINS
@@ -74,7 +78,8 @@ FLOOR_TABLES = (
     """,
 )
 
-# Old: for a second, as far as we're allowed to know, and by 100 transactions. An autovacuum has no user.
+# A snapshot is old if it's over 100 transactions behind, and began over a second ago or we can't see when.
+# An autovacuum has no `usesysid`, and doesn't count.
 # The advisory lock: one connection at a time, or one could raise the floor while another removes its guard.
 UPKEEP = """
     DO $$ BEGIN

@@ -69,13 +69,15 @@ class Envelope:
         self.settings = _setting(settings, until_commit=True)
         self._session_settings = _setting(settings, until_commit=False)
         self.listen = f"LISTEN {CHANNEL}; SELECT pg_advisory_lock_shared({LISTENERS})".format(
-            schema=_written(schema)
+            schema=_literal(schema)
         )
-        self.notice = NOTIFY.format(schema=_written(schema))
-        self.add_up = ADD_UP.format(schema=_written(schema))
-        # For a commit that can be far off: a worker can begin to listen until then.
-        self.sure_notice = f"SELECT pg_notify('{CHANNEL}', {_written(schema)})"
-        self.sent = randrange(UPKEEP_AFTER)  # noqa: S311 - some programs submit one job and end
+        self.notice = NOTIFY.format(schema=_literal(schema))
+        self.add_up = ADD_UP.format(schema=_literal(schema))
+        # Notifies even if nobody listens yet: a worker can start to listen before a joined submit is committed.
+        self.sure_notice = f"SELECT pg_notify('{CHANNEL}', {_literal(schema)})"
+        # The messages and jobs since the last upkeep; the connection adds to it. It starts at random, or
+        # programs that submit one job and exit would never do any upkeep.
+        self.sent = randrange(UPKEEP_AFTER)  # noqa: S311 - not a secret
 
     def settings_if(self, pid: int) -> str:
         """Return a statement that applies the settings to the session, only if its backend has this pid.
@@ -86,7 +88,7 @@ class Envelope:
 
     def locking(self, name: str) -> str:
         """Return the statement that waits for the lock of this name, and keeps it until the commit."""
-        return f"SELECT pg_advisory_xact_lock(hashtextextended({_written(f'{self._schema}:{name}')}, 0))"
+        return f"SELECT pg_advisory_xact_lock(hashtextextended({_literal(f'{self._schema}:{name}')}, 0))"
 
     def upkeep(self) -> list[str]:
         """Return the maintenance statements for this commit: none, except once per `UPKEEP_AFTER`."""
@@ -99,7 +101,7 @@ class Envelope:
 def _setting(settings: Iterable[tuple[str, str]], *, until_commit: bool) -> str:
     """Return the statement that applies settings to one transaction, or to the whole session."""
     is_local = "true" if until_commit else "false"
-    calls = [f"set_config('{name}', {_written(value)}, {is_local})" for name, value in settings]
+    calls = [f"set_config('{name}', {_literal(value)}, {is_local})" for name, value in settings]
     return f"SELECT {', '.join(calls)}"
 
 
@@ -144,7 +146,7 @@ def calling(name: str, sql: str, values: Mapping[str, Any]) -> str:
     >>> calling("one", "SELECT :a, :b, :c", {"a": -5, "b": None, "c": "it's a \\"})
     "EXECUTE one(-5, NULL, E'it''s a \\\\')"
     """
-    arguments = [_written(values[parameter]) for parameter in names_in(sql)]
+    arguments = [_literal(values[parameter]) for parameter in names_in(sql)]
     return f"EXECUTE {name}({', '.join(arguments)})" if arguments else f"EXECUTE {name}"
 
 
@@ -157,6 +159,7 @@ def together(
     """
     for write, group in groupby(writes, key=itemgetter(0)):
         rows = [values for _, values in group]
+        # An update names its job by `was_number`, and an insert by `number`.
         jobs = {values.get("was_number", values.get("number")) for values in rows}
         if write.many and len(rows) > 1 and len(jobs) == len(rows):  # one statement changes a row once
             for first in range(0, len(rows), ROWS_AT_ONCE):
@@ -165,7 +168,7 @@ def together(
             yield from ((write.one, values) for values in rows)
 
 
-def _written(value: int | str | None) -> str:
+def _literal(value: int | str | None) -> str:
     """Return a value as an SQL literal, whatever the session's `standard_conforming_strings` is."""
     if value is None:
         return "NULL"

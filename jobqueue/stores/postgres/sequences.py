@@ -6,6 +6,7 @@ numbers that are taken. It's checked when a store is opened, and after such a co
 
 from jobqueue.stores.database import Database
 
+# The end of a query that has one row, with `highest`, if the sequence is behind the column; else none.
 _BEHIND = """
     FROM (SELECT max({column}) AS highest FROM jobs) AS stored
     WHERE highest > coalesce(pg_sequence_last_value('{sequence}'), 0)"""

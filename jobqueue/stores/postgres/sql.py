@@ -1,6 +1,9 @@
 """PostgreSQL's own SQL: the statements of the fast path, and its fragments for the shared ones.
 
 Round trips cost most here, so a claim, a completion and a submit are one statement each. Start at `claim`.
+
+`Dialect.sql` fills in the names in braces; an f-string writes them `{{now}}`. "Calm" means that no job is due,
+which the fast path assumes. If it isn't calm, a statement changes nothing and returns no rows.
 """
 
 import json
@@ -42,6 +45,7 @@ _CALM = f"""
 """
 
 
+# What a claim reads: the lease's columns, the job's rank, and the attempt that `KEEP_ATTEMPT` saves.
 _CLAIMED = f"{LEASED}, rank0, rank1, rank2, worker_id, started_at, ended_at, outcome, last_error, redrive_count"
 
 
@@ -110,7 +114,10 @@ _HEAD_IS_FULL = f"(SELECT count(*) FROM head) = {_HEAD_LENGTH}"
 
 
 def _free_of_head(columns: str) -> str:
-    """Return the query that locks up to `:most` candidates from the table `head`, skipping locked ones."""
+    """Return the query that locks up to `:most` candidates from the table `head`, skipping locked ones.
+
+    `+ 0` keeps the planner on the primary key, as in `statements.LOCK_READY`.
+    """
     return f"""
         SELECT job.* FROM head,
         LATERAL (SELECT {columns} FROM jobs
@@ -125,6 +132,7 @@ def complete(columns: Columns) -> str:
     Its rows have the instant, the last number if a job is missing, whether the job was completed, and the job
     as a refusal needs it. There are none if something is due.
     """
+    # A job's place in `:numbers`, from 1, which is also its place in `:generations` and `:results`.
     place = "array_position(CAST(:numbers AS bigint[]), number)"
     # The clock is read after the count, so when all rows are locked. Waiting can show a newer `due_at`.
     return POSTGRES.sql(f"""
@@ -185,6 +193,7 @@ class PostgresDialect(Dialect):
         rows = database.read_last(claim(columns, has_types=False, in_lanes=True), values)
         if not rows or not tickets:
             return rows
+        # The rows come sorted by rank. Put them back into the fair order of the tickets.
         rows_by_lane: dict[Lane, list[Row]] = defaultdict(list)
         for *claimed, band, tenant, type_, is_retry in rows:
             rows_by_lane[Lane(band, tenant, type_, is_retry)].append(tuple(claimed))
@@ -201,6 +210,7 @@ class PostgresDialect(Dialect):
         if not rows:
             return []
         now, last_number, *_ = rows[0]
+        # By number: whether the job was completed, and its `COLUMNS_OF["complete"]`.
         found = {number: (is_held, (number, *rest)) for _, _, is_held, number, *rest in rows}
         outcomes: list[JobQueueError | None] = []
         for number, generation, _ in held:
@@ -247,12 +257,14 @@ class PostgresDialect(Dialect):
     materialized = "MATERIALIZED"
     wanted_or_null = "(SELECT 1) AS once LEFT JOIN wanted ON true"
     clock = _CLOCK
+    # The queue's time doesn't go back, unless the server's clock has been set back by a lot.
     now = f"""CASE WHEN :asks_server = 0 THEN CAST(:now AS bigint)
         WHEN :now - {_CLOCK} > {LONGEST_STANDSTILL_MILLIS} THEN {_CLOCK} ELSE greatest(:now, {_CLOCK}) END"""
     greatest = "greatest"
     position = "strpos"
     # Every writer queues behind a transaction that waits for this lock. So it waits only as long as most
-    # transactions take, and until an autovacuum gives way. Behind a slow writer it doesn't wait.
+    # transactions take, and until an autovacuum gives way. That is `deadlock_timeout` plus 200 ms. If a writer
+    # has been open for over a second, it waits only 1 ms.
     lock_all = (
         """SELECT set_config('lock_timeout', CASE WHEN EXISTS (
             SELECT FROM pg_locks JOIN pg_stat_activity USING (pid)
@@ -354,4 +366,5 @@ def _given(names: Iterable[str], *more: str) -> str:
 
 
 def _array(numbers: Iterable[int]) -> str:
+    """Return a PostgreSQL array literal, such as `{1,2,3}`."""
     return "{" + ",".join(map(str, numbers)) + "}"

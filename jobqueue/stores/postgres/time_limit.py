@@ -32,6 +32,10 @@ class LimitedConnection(psycopg.Connection[Row]):
             raise psycopg.OperationalError(f"the server gave no answer for {self.limit_millis} ms") from None
 
     def _limited(self, steps: Generator[Any, Any, Any]) -> Generator[Any, Any, Any]:
+        """Pass on each step of psycopg's generator, and raise `TimeoutError` once the limit has passed.
+
+        `steps` yields what it waits for on the socket, and is sent what is ready: 0 if nothing happened.
+        """
         ends = _CLOCK.now() + self.limit_millis
         ready = None
         try:

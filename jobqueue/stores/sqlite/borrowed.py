@@ -27,7 +27,7 @@ def borrowed(connection: object, path: str) -> Iterator[Read]:
 
     text_factory, connection.text_factory = connection.text_factory, str
     try:
-        file = read("PRAGMA database_list")[0][2]
+        _, _, file = read("PRAGMA database_list")[0]  # the first row is the main database
         if not (file and os.path.lexists(file) and Path(file).samefile(path)):
             raise ValueError(f"connection: it is to {file or 'a database in memory'}, expected one to {path}")
         read(_TAKE_LOCK)

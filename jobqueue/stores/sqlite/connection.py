@@ -50,10 +50,10 @@ _WAIT_MILLIS = 5
 """SQLite's own busy timeout for one try; within it, SQLite retries after 1, 2 and 2 ms."""
 
 _PAUSE_MILLIS = 3 * _WAIT_MILLIS
-_GLANCE_MILLIS = 5
+_CHECK_EVERY_MILLIS = 5
 """How often `wait_for_change` checks for a change: a check takes some microseconds, and locks nothing."""
 
-_GLANCING = threading.RLock()
+_LISTENER_LOCK = threading.RLock()
 """The lock that keeps a fork from closing a listener's connection while the listener is using it."""
 
 _INHERITED: list[sqlite3.Connection] = []
@@ -75,14 +75,15 @@ class SqliteDatabase:
     def __init__(self, path: str, *, synchronous: str = "full", busy_timeout_millis: int = 30_000) -> None:
         self._path = masked(os.fspath(path))  # for messages; it can be a server's URL by mistake
         # A relative path is meant from where it was opened, and SQLite keeps what belongs to a file beside it.
-        self._place = os.path.realpath(path)
+        self._real_path = os.path.realpath(path)
         self._synchronous = synchronous
         self._busy_timeout_millis = busy_timeout_millis
         self._connection: sqlite3.Connection | None = None
         self._finalizer: weakref.finalize[[], SqliteDatabase] | None = None
-        self._files = SqliteFiles(self._place)
-        self._writes = False
-        self._version: int | None = None  # of the file's content, when a change was waited for last
+        self._files = SqliteFiles(self._real_path)
+        self._writes = False  # the transaction began with `begin`, so its commit checks the files
+        # The `data_version` that `wait_for_change` saw last. Only a listener's connection has one.
+        self._version: int | None = None
         self._tracer: Callable[[str], object] | None = None
         FORKED.add(self)
 
@@ -91,18 +92,18 @@ class SqliteDatabase:
 
         `before_fork` explains why, and closes the connections that run transactions.
         """
-        _GLANCING.acquire()
+        _LISTENER_LOCK.acquire()
         if self._version is not None:
             self._version = None  # another connection counts differently
             self.close()
 
     def go_on_after_fork(self) -> None:
         """After a fork, release the lock in the parent, so that listeners can connect again."""
-        release_all(_GLANCING)
+        release_all(_LISTENER_LOCK)
 
     def begin_in_child(self) -> None:
         """Leave the parent's connection alone after a fork, and connect again."""
-        release_all(_GLANCING)
+        release_all(_LISTENER_LOCK)
         if (connection := self._detach()) is not None:
             _INHERITED.append(connection)
 
@@ -126,7 +127,7 @@ class SqliteDatabase:
         """
         self._begin("BEGIN IMMEDIATE")
         self._writes = True
-        if self._files.known is None:
+        if self._files.known is None:  # a new connection: record its files, for the commit to compare with
             self.check_files("begin")
 
     def begin_briefly(self) -> None:
@@ -135,11 +136,12 @@ class SqliteDatabase:
 
     def begin_reading(self) -> None:
         """Begin a transaction that sees the file as it is now, whatever others write meanwhile."""
-        # The first look at the file fixes what is seen; it comes before anybody reads a clock.
+        # SQLite takes its snapshot at the first read, not at BEGIN. Read now, before the caller reads a clock.
         self._begin("BEGIN", "SELECT 1 FROM sqlite_master LIMIT 1")
         self.check_files("begin")
 
     def _begin(self, *texts: str, millis: int = 0) -> None:
+        """Run the statements that begin a transaction; wait up to `millis`, by default the busy timeout."""
         self.rollback()  # should an interrupt have come between an earlier begin and its end
         self._writes = False
         try:
@@ -219,7 +221,7 @@ class SqliteDatabase:
 
     def borrowed(self, connection: object, locks: Iterable[str]) -> AbstractContextManager[Read]:  # noqa: ARG002 - see `lock`
         """Run a block's statements in the transaction of the caller's connection."""
-        return borrowed(connection, self._place)
+        return borrowed(connection, self._real_path)
 
     def trace(self, tracer: Callable[[str], object] | None) -> None:
         """Call `tracer` with each statement before it runs."""
@@ -251,7 +253,7 @@ class SqliteDatabase:
     def again(self) -> "SqliteDatabase":
         """Return another connection to the same file."""
         return SqliteDatabase(
-            self._place, synchronous=self._synchronous, busy_timeout_millis=self._busy_timeout_millis
+            self._real_path, synchronous=self._synchronous, busy_timeout_millis=self._busy_timeout_millis
         )
 
     def notify_at_commit(self) -> None:
@@ -259,13 +261,13 @@ class SqliteDatabase:
 
     def wait_for_change(self, millis: int) -> bool:
         """Poll `PRAGMA data_version` for up to `millis`; return whether another connection committed."""
-        for left in range(millis, -1, -_GLANCE_MILLIS):
-            with _GLANCING:
+        for left in range(millis, -1, -_CHECK_EVERY_MILLIS):
+            with _LISTENER_LOCK:
                 ((version,),) = self.read("PRAGMA data_version", {})
                 if version != self._version:
                     self._version = version
                     return True
-            threading.Event().wait(min(left, _GLANCE_MILLIS) / 1000)
+            threading.Event().wait(min(left, _CHECK_EVERY_MILLIS) / 1000)
         return False
 
     # -- connecting --------------------------------------------------------------------------------------
@@ -280,10 +282,11 @@ class SqliteDatabase:
         return self._connection
 
     def _connect(self) -> sqlite3.Connection:
+        """Open and configure a connection; refuse a file that was replaced, or that isn't a job queue's."""
         if fault := self._files.fault_before_connecting():
             raise self._refusal("begin", fault)  # to connect would make an empty file, or take another for ours
         connection = sqlite3.connect(
-            self._place,
+            self._real_path,
             timeout=self._busy_timeout_millis / 1000,
             isolation_level=None,  # no hidden BEGIN: ours are IMMEDIATE
             check_same_thread=False,  # the session's lock lets one thread at a time come here
@@ -304,6 +307,7 @@ class SqliteDatabase:
             connection.execute("PRAGMA foreign_keys = ON")
             # A walk along the lanes needs small tables of its own: to make them in files takes far longer.
             connection.execute("PRAGMA temp_store = MEMORY")
+            # From here on SQLite waits only briefly, and `_run_when_free` does the retrying.
             connection.execute(f"PRAGMA busy_timeout = {min(_WAIT_MILLIS, self._busy_timeout_millis)}")
         except BaseException:
             connection.close()
@@ -336,7 +340,7 @@ class SqliteDatabase:
                 threading.Event().wait(0.05)
             else:
                 if mode != "wal":
-                    _warn_without_wal(self._place, mode)
+                    _warn_without_wal(self._real_path, mode)
                 return
 
     def _check_it_is_ours(self, connection: sqlite3.Connection) -> None:

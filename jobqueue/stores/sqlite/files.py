@@ -26,26 +26,34 @@ class FolderStamp(NamedTuple):
 
 
 class SqliteFiles:
-    """The database file at an absolute path, its write-ahead log, and the log's index."""
+    """The database file at an absolute path, its write-ahead log, and the log's index.
+
+    `SqliteDatabase` calls `fault` in every transaction, so that has to be cheap. The first call on a connection
+    records the three files in `known`. Later calls compare them only if the folder's stamp has changed, or is
+    too recent or too coarse to be trusted.
+    """
 
     def __init__(self, path: str) -> None:
         self._path = path
         self._paths = path, f"{path}-wal", f"{path}-shm"
         self._folder = str(Path(path).parent)
-        self._first: Identity | None = None  # the database file that was opened first
+        self._first_opened: Identity | None = None  # the database file that was opened first
         self.known: list[Identity | None] | None = None  # the files of the present connection
         self._size = 0
         self._clock = MonotonicClock()
         self._stamp: FolderStamp | None = None
         self._stamp_seen_at = 0
-        self._is_quiet = False  # while the stamp stays the same, no file can have been deleted or renamed
+        self._can_trust_stamp = False  # if so, the same stamp means that no file was deleted or renamed
 
     def fault_before_connecting(self) -> str | None:
-        """Return a message if the file that was first opened is gone or replaced; None if it's there."""
-        if self._first is not None and _identity(self._path) != self._first:
+        """Return a message if the file that was first opened is gone or replaced; else forget `known`.
+
+        SQLite deletes the log when its last connection closes, so a new connection can have new files.
+        """
+        if self._first_opened is not None and _identity(self._path) != self._first_opened:
             return _gone(self._path)
         self.known = None
-        self._is_quiet = False
+        self._can_trust_stamp = False
         return None
 
     def fault(self) -> str | None:
@@ -58,31 +66,31 @@ class SqliteFiles:
         # Deleting or renaming a file changes its folder's time. Asking the folder is much cheaper: after a
         # look at the log itself, Linux gives the next write a new timestamp, and the commit takes longer.
         stamp = FolderStamp(folder.st_dev, folder.st_ino, folder.st_ctime_ns)
-        if (stamp != self._stamp or not self._is_quiet) and (path := self._missing(stamp)):
+        if (stamp != self._stamp or not self._can_trust_stamp) and (path := self._changed_path(stamp)):
             return _gone(path)
         if size < self._size:  # A file in use only grows. A copy that isn't smaller looks like a checkpoint.
             return f"{self._path} was overwritten ({self._size} bytes became {size})"
         self._size = size
         return None
 
-    def _missing(self, stamp: FolderStamp) -> str | None:
+    def _changed_path(self, stamp: FolderStamp) -> str | None:
         """Return the first of the three paths whose file is no longer the one first seen; or None."""
         now = self._clock.now()
-        self._is_quiet = False
+        self._can_trust_stamp = False
         if stamp != self._stamp:
             self._stamp_seen_at = now
             self._stamp = stamp
         found = [_identity(path) for path in self._paths]
         if self.known is None:
             self.known = found
-            self._first = found[0]
+            self._first_opened = found[0]
             self._size = 0
         for path, file, known in zip(self._paths, found, self.known, strict=True):
             if file != known:
                 return path
         # Two changes within one tick have the same time, so the folder's time counts only after that tick.
         has_fractions = stamp.changed_at_nanos % 10**9 != 0
-        self._is_quiet = has_fractions and now - self._stamp_seen_at >= TICK_MILLIS
+        self._can_trust_stamp = has_fractions and now - self._stamp_seen_at >= TICK_MILLIS
         return None
 
 

@@ -2,6 +2,9 @@
 
 `BEGIN IMMEDIATE` has locked the whole file, so no statement locks rows. There are no round trips either, and
 two plain statements are faster than one clever one.
+
+"Calm" means that no job is due, which the fast path assumes. A method that returns no rows has its transaction
+rolled back, and the call takes the general path.
 """
 
 import json
@@ -143,11 +146,13 @@ def _lease_rows(database: Database, columns: Columns, values: Values, rows: list
     """Lease the jobs that a claim has read, and return their rows; none if a job has no attempts left."""
     numbers = []
     has_past = False
-    for _, number, _, attempts, generation, *_ in rows:
+    for _now, number, _type, attempts, generation, *_ in rows:
         if attempts >= values["most_attempts"]:
             return []
         numbers.append(number)
         has_past = has_past or generation > 0
+
+    # The statement for one job uses `:number`, and the others `:numbers`. A list of ints prints as valid JSON.
     values["number"] = numbers[0]
     values["numbers"] = str(numbers)
     if has_past:
@@ -179,6 +184,7 @@ def _lease(columns: Columns, *, is_batch: bool) -> str:
 @cache
 def _complete(columns: Columns, *, is_batch: bool) -> str:
     """Return the statement that completes a job, or each of `:reports`, if it runs under its generation."""
+    # The SQL for each value: a parameter, or in a batch an item of the report `[number, generation, result]`.
     number, generation, result = (
         f"json_extract(value, '$[{place}]')" if is_batch else f":{name}"
         for place, name in enumerate(("number", "generation", "result"))
