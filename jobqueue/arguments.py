@@ -27,7 +27,7 @@ Document = str | dict[str, Any] | list[Any]
 # If they got past this check, another store would fail on them later.
 _UNSTORABLE = re.compile("[\x00\ud800-\udfff]")
 
-# Nearly every name matches this, so one step is enough for it.
+# 1 to 200 printable ASCII characters, the last not a space. Nearly every name matches and needs no other check.
 _PLAIN_NAME = re.compile("[ -~]{0,199}[!-~]")
 
 
@@ -44,7 +44,7 @@ def check_integer(name: str, value: int, *, low: int = -LARGEST_INTEGER, high: i
         return value
     if isinstance(value, bool) or not isinstance(value, int):
         raise TypeError(f"{name}: expected an int, found {type(value).__name__}")
-    plain = int.__index__(value)
+    plain = int.__index__(value)  # unlike `int(value)`, this runs none of a subclass's code
     if not low <= plain <= high:
         raise ValueError(f"{name}: {_abbreviated(plain)} is not between {low} and {high}")
     return plain
@@ -128,7 +128,7 @@ def check_string(name: str, value: str) -> str:
         return value
     if not isinstance(value, str):
         raise TypeError(f"{name}: expected a str, found {type(value).__name__}")
-    return str.__str__(value)
+    return str.__str__(value)  # unlike `str(value)`, this runs none of a subclass's code
 
 
 def check_job_id(name: str, value: str) -> int:

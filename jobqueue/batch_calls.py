@@ -193,4 +193,4 @@ class BatchCalls(KeyCalls):
         except (JobQueueError, ValueError) as refusal:
             if isinstance(refusal, REFUSALS):
                 self._recorder.refused(refusal, now)
-            return refusal.with_traceback(None)  # a value, which should keep nothing else alive
+            return refusal.with_traceback(None)  # else the result would keep this call's frames in memory

@@ -65,6 +65,7 @@ tenant, deadline_millis, cost, request_key
             raise TypeError(
                 f"{name!a:.40} is not an argument of submit, expected some of {', '.join(JobRequest._fields)}"
             )
+    # With None for a missing type, the error is the usual one for a wrong `type`.
     return job_request(**{"type": None, **job})
 
 

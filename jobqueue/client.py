@@ -2,6 +2,9 @@
 
 Every request has a timeout, and any network failure is a `StoreError`. Repeating the call is then safe for a
 completion, a renewal, and a submit with a request key.
+
+The server is `jobkit board`; `wire.py` converts its JSON. Some methods parse an answer and then discard it.
+That's a check: a proxy can answer 200 with JSON of its own, which must not pass for success.
 """
 
 import json
@@ -41,6 +44,7 @@ TIMEOUT_SECONDS = 10.0
 
 Answer = tuple[int, bytes]
 Transport = Callable[[str, str, bytes | None, Mapping[str, str]], Answer]
+"""Takes the method, path, body and headers of a request; returns the answer's status and body."""
 
 
 class QueueClient:
@@ -67,7 +71,7 @@ class QueueClient:
             raise ValueError("token: it contains a line break; remove that")
         self._token = token
         self._send = Connecting(url, timeout) if transport is None else transport
-        # Half of the timeout: an answer that comes too late would lose its jobs.
+        # A poll waits for half of the timeout at most. If its answer came too late, nobody would run its jobs.
         self._longest_wait_millis = round(timeout / 2 * 1000)
         self.max_attempts: int | None = None  # the board's, known after the first look at a job
 
@@ -116,7 +120,8 @@ class QueueClient:
         """Submit jobs in one transaction, as `JobQueue.submit_many` does; return one result per job."""
 
         def parsed(job: str | Mapping[str, Any]) -> dict[str, Any]:
-            request = request_of(job)  # refuses what is wrong with it; only what was said is sent
+            # Validate the job, but send only the given arguments: the default tenant is the token's.
+            request = request_of(job)
             named = {"type": job} if isinstance(job, str) else {**job, "payload": request.payload}
             return {_SENT_AS.get(name, name): value for name, value in named.items()}
 
@@ -340,7 +345,7 @@ class QueueClient:
         try:
             body = json.dumps(given, allow_nan=False, ensure_ascii=False).encode()
         except UnicodeEncodeError:
-            # A lone surrogate goes as its escape: the queue is to refuse it by its name, as at home.
+            # Send a lone surrogate escaped, so that the server's queue refuses it and names the argument.
             body = json.dumps(given, allow_nan=False).encode("ascii")
         if len(body) > LARGEST_BODY:
             # Don't send it: the server would stop reading, and that would look like a lost connection.
@@ -358,6 +363,7 @@ class QueueClient:
         return [item if isinstance(item, ValueError) else row_of(next(answered)) for item in items]
 
     def _ask(self, method: str, path: str, body: bytes | None) -> Any:
+        """Send a request and return its JSON object; raise the queue's own error if the server refuses it."""
         headers = {"Authorization": f"Bearer {self._token}", "Content-Type": "application/json"}
         status, answer = self._send(method, _PREFIX + path, body, headers)
         try:
@@ -430,7 +436,8 @@ def _failure_fields(report: Report, reports: int) -> dict[str, Any]:
     fields: dict[str, Any] = {"error": error, "permanent": report.permanent}
     if report.retry_after_millis is not None:
         fields["retryAfterMillis"] = report.retry_after_millis
-    # The traceback gets the room that the error leaves; its end says most.
+    # The traceback gets the room that the error leaves, and keeps its end, which says most. One character can
+    # take two escapes, if it's outside the Basic Multilingual Plane.
     room = (_LARGEST_ERROR // reports - len(json.dumps(error))) // (2 * _LONGEST_ESCAPE)
     if report.traceback is not None and room > 0:
         fields["traceback"] = report.traceback[-room:]
@@ -488,7 +495,7 @@ def refusal_of(status: int, problem: Mapping[str, Any]) -> Exception:
         case "AdmissionError":
             return errors.AdmissionError(words, retry_after_millis=int(problem.get("retryAfterMillis", 0)))
     field = str(problem.get("field", ""))
-    # Under the name that the argument has here.
+    # The message begins with the API's name for the field. Use Python's: `leaseMillis` becomes `lease_millis`.
     words = re.sub(f"^{re.escape(field)}", snake(field), words) if field else words
     kinds = {400: TypeError, 401: PermissionError, 403: PermissionError, 413: ValueError, 422: ValueError}
     return kinds.get(status, errors.StoreError)(words)

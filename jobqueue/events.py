@@ -69,6 +69,7 @@ class Detail(dict[str, Any]):
     __setitem__ = __delitem__ = __ior__ = clear = pop = popitem = setdefault = update = _refuse
 
     def __reduce__(self) -> tuple[type["Detail"], tuple[dict[str, Any]]]:
+        # By default, copy and pickle would fill the new dict with `__setitem__`, which refuses.
         return Detail, (dict(self),)
 
 

@@ -1,7 +1,11 @@
 """Runs a handler in a thread and records how it ended.
 
 A handler's objects stay in the handler's thread: their code can raise or hang, even in `__str__` or
-`__repr__`. What comes out of here is plain text.
+`__repr__`. What comes out of here is plain text. That's also why the code asks `issubclass(type(x), ...)`:
+`isinstance` can read the object's own `__class__`.
+
+`Worker` makes a `Run` for each leased job, and queues it in `HandlerThreads`. A thread calls `Run.go`, which
+calls `run_handler` and stores an `Ending` for the worker to report.
 """
 
 import decimal
@@ -151,6 +155,7 @@ def deciding_error(error: BaseException) -> BaseException:
 
 
 def _members(error: BaseException) -> Iterator[BaseException]:
+    """Yield an error, and if it's a group, every error inside it at any depth."""
     yield error
     if issubclass(type(error), BaseExceptionGroup):
         for member in cast("BaseExceptionGroup[BaseException]", error).exceptions:
@@ -174,7 +179,9 @@ def failure_from(error: BaseException) -> Ending:
 
 def traceback_of(error: BaseException) -> str:
     """Return a caught error's traceback, without the frames that caught it and ran its event loop."""
-    first = frame = error.__traceback__ and error.__traceback__.tb_next
+    # Start after the frame that caught it, or for an `async` handler after the last frame of `_awaited`.
+    first = None if error.__traceback__ is None else error.__traceback__.tb_next
+    frame = first
     while frame is not None:
         if frame.tb_frame.f_code is _awaited.__code__:
             first = frame.tb_next
@@ -185,6 +192,7 @@ def traceback_of(error: BaseException) -> str:
 
 
 def _storable(text: str) -> str:
+    """Return the end of a traceback, as text that every store can keep."""
     cut = text if len(text) <= LONGEST_TRACEBACK else f"[cut]\n{text[-LONGEST_TRACEBACK:]}"
     return error_text(cut.rstrip())
 
@@ -204,6 +212,7 @@ def _stack_of(innermost: FrameType | None, task: "Task[Any] | None") -> str:
 
 
 def _waiting_frames(coroutine: Any) -> Iterator[FrameType]:
+    """Yield the frames of a suspended coroutine and of those that it awaits, outermost first."""
     while type(coroutine) is CoroutineType and (frame := coroutine.cr_frame) is not None:
         yield frame
         coroutine = coroutine.cr_await
@@ -236,9 +245,10 @@ class Run:
         self.started_at: int | None = None
         self.ending: Ending | None = None
         self.standstill_millis = 0
-        self._thread = 0
+        self._thread_id = 0
         self._task: Task[Any] | None = None
-        self._is_stopped = self._is_cancelled = False
+        self._is_stopped = False  # by the worker's stop, not by a timeout
+        self._is_cancelled = False
         self._ended = threading.Lock()  # taken, and never released, by the thread that ends the run
 
     @property
@@ -248,7 +258,7 @@ class Run:
 
     def go(self, now: int) -> bool:
         """Run the handler to its end; return False if its time was up before that."""
-        self._thread = threading.get_ident()
+        self._thread_id = threading.get_ident()
         self.started_at = now
         close_old_connections()
         # A copy, so the next job of this thread doesn't see the context variables that this one sets.
@@ -268,7 +278,7 @@ class Run:
 
     def time_out(self, millis: int) -> bool:
         """End the run as failed, and stop or cancel the handler; return False if it has ended already."""
-        stack = _stack_of(sys._current_frames().get(self._thread), self._task)  # noqa: SLF001 - the documented way
+        stack = _stack_of(sys._current_frames().get(self._thread_id), self._task)  # noqa: SLF001 - the documented way
         error = f"TimeoutError: the handler was still running after {millis} ms"
         if not self._end(Ending(error=error, traceback=stack)):
             return False
@@ -290,6 +300,7 @@ class Run:
         return task is not None
 
     def _end(self, ending: Ending) -> bool:
+        """Store the ending, unless the run has ended already; return whether this call ended it."""
         if is_first := self._ended.acquire(blocking=False):
             self.ending = ending
         return is_first
@@ -308,6 +319,7 @@ class HandlerThreads:
     def __init__(self, threads: int, work: Callable[[Run, "HandlerThreads"], bool]) -> None:
         self._threads = threads
         self._work = work
+        # A run moves from `_line` to `_running`, and leaves that when `work` has returned True for it.
         self._line: deque[Run] = deque()
         self._running: list[Run] = []
         self._is_closed = False
@@ -338,7 +350,7 @@ class HandlerThreads:
         """
         with self._change:
             left = deque(jobs)
-            is_open = not self._is_closed and not self._has_one_alone()
+            is_open = not self._is_closed and not self._has_job_that_runs_alone()
             while left and is_open:
                 is_open = not left[0].is_alone
                 self._line.append(left.popleft())
@@ -362,7 +374,7 @@ class HandlerThreads:
     def can_go_on(self) -> bool:
         """Return whether a thread can poll for its next job: none is queued, and none must run alone."""
         with self._change:
-            return not self._line and not self._has_one_alone()
+            return not self._line and not self._has_job_that_runs_alone()
 
     def wait_for_free(self, millis: int) -> int:
         """Wait up to `millis` for a free thread; return how many jobs could start now."""
@@ -376,18 +388,21 @@ class HandlerThreads:
             return self._change.wait_for(lambda: not self._running and not self._line, millis / 1000)
 
     def _free(self) -> int:
-        return 0 if self._has_one_alone() else self._threads - len(self._running) - len(self._line)
+        """Return how many more jobs could start now; it's negative if a batch is waiting."""
+        return 0 if self._has_job_that_runs_alone() else self._threads - len(self._running) - len(self._line)
 
-    def _has_one_alone(self) -> bool:
-        # Nothing is added behind such a job, and it starts only when no other one runs.
+    def _has_job_that_runs_alone(self) -> bool:
+        # Checking the last is enough: nothing is added behind such a job, and it starts only when none runs.
         return any(jobs[-1].is_alone for jobs in (self._line, self._running) if jobs)
 
     def _run(self, job: Run | None = None) -> None:
+        """Work on runs until the pool closes or this thread is replaced; `job` comes from `take_over`."""
         job = job or self._next(None)
         while job is not None and self._work(job, self):
             job = self._next(job)
 
     def _next(self, ended: Run | None) -> Run | None:
+        """Remove the run that has ended, and wait for the next one; None once the pool is closed."""
         with self._change:
             if ended is not None:
                 self._running.remove(ended)

@@ -1,4 +1,9 @@
-"""What you write a job with: `Context`, `@handler` and two errors. Also finds the handlers of a module."""
+"""What you write a job with: `Context`, `@handler` and two errors. Also finds the handlers of a module.
+
+`@handler` stores job types in an attribute of the function: its mark. The second half of this file reads those
+marks for `jobkit worker --handlers`, and warns about a handler that would never run. Skip it if you only write
+jobs.
+"""
 
 import inspect
 import json
@@ -18,7 +23,7 @@ from jobqueue.model import Lease
 
 _logger = logging.getLogger(__name__)
 
-_BIT_MILLIS = 50
+_CHECK_EVERY_MILLIS = 50  # a lost lease sets no event, so `Context.wait` has to check for it
 _MARK = "job_types"
 NEVER_RUNS = "so its body would never run; remove the `yield`, or loop over it in a handler"
 
@@ -81,8 +86,8 @@ class Context:
     def wait(self, millis: int) -> bool:
         """Wait for `millis` and return False, or return True as soon as `cancelled` is true."""
         while millis > 0 and not self.cancelled:
-            self._is_stopped.wait(min(_BIT_MILLIS, millis) / 1000)
-            millis -= _BIT_MILLIS
+            self._is_stopped.wait(min(_CHECK_EVERY_MILLIS, millis) / 1000)
+            millis -= _CHECK_EVERY_MILLIS
         return self.cancelled
 
     def stop(self) -> None:
@@ -102,6 +107,7 @@ H = TypeVar("H", bound=Handler)
 
 Marks = list[tuple[str, Handler]]
 
+# The list that `recording_marks` is filling; None outside its block.
 _recorded: ContextVar[Marks | None] = ContextVar("marks", default=None)
 
 
@@ -117,6 +123,7 @@ def handler(*types: str) -> Callable[[H], H]:
     def mark(function: H) -> H:
         known = _marked_types(function)
         # A bound method has the attributes of its function, which all instances share.
+        # So it's marked through a wrapper, and so is a callable that can't have attributes.
         if isinstance(function, MethodType) or not isinstance(getattr(function, "__dict__", None), dict):
             function = cast("H", partial(function))
         vars(function)[_MARK] = [*known, *names]
@@ -143,10 +150,11 @@ def missed_marks(marks: Marks, names: Mapping[str, Any]) -> list[str]:
     named = _named_in(names)
     warnings = []
     for type_, function in marks:
-        reached = []
+        reached = []  # the module's handlers for this type, and the functions that they wrap
         for its_type, named_function in named:
             if its_type == type_:
                 reached += _layers(named_function)
+        # If it's the only one marked for its type, a handler that isn't it is taken to be its wrapper.
         has_rivals = any(its_type == type_ and other is not function for its_type, other in marks)
         if not reached or (has_rivals and function not in reached):
             warnings.append(
@@ -206,7 +214,8 @@ def _named_in(names: Mapping[str, Any]) -> list[tuple[str, Handler]]:
     marked = [value for value in names.values() if _marked_types(value)]
     pairs = listed_in(names) or []
     for value in marked:
-        # `functools.wraps` copies marks. A copy with types of its own leaves the original's types to it.
+        # `functools.wraps` copies marks. If the module also names the original, and the wrapper has types of
+        # its own, the wrapper handles only those.
         copied = []
         for inner in _layers(value)[1:]:
             if inner in marked:
@@ -239,6 +248,7 @@ def by_type(handlers: Mapping[str, Handler] | Iterable[Handler | tuple[str, Hand
 
 
 def _two_handlers(type_: str, loser: Handler, winner: Handler) -> str:
+    """Return the warning for a type with two handlers, of which `winner` runs."""
     if loser in _layers(winner):
         return f"type {type_!a} has two handlers, {_name_of(loser)} and a wrapper of it; the wrapper runs"
     if winner in _layers(loser):

@@ -2,6 +2,9 @@
 
 It measures durations on the worker's own clock, and never compares that clock with the queue's. A lease lasts
 at least its length from the moment it was requested, whatever either clock says.
+
+`Worker` adds each lease that it gets, and drops it when it's done with the job. In between, the heartbeat's
+thread renews it. A lease counts as lost once the queue refuses a renewal, or none is confirmed in time.
 """
 
 import logging
@@ -32,8 +35,10 @@ class HeldLease:
         lease: the `Lease` from the latest poll or renewal.
         confirmed_until: until when, on the worker's clock, it is sure to be ours.
         renew_at: when it is renewed next.
+        is_refused: the queue has refused a renewal, so the lease is lost.
         asked_at: when the renewal that is under way was sent; None if there is none.
         waited_millis: how long the renewals since the last successful one have waited for their answers.
+        lock: held during a renewal, since both the heartbeat and a handler's checkpoint renew the lease.
     """
 
     lease: Lease
@@ -70,12 +75,12 @@ class Heartbeat:
     ) -> None:
         self._queue = queue
         self._lease_millis = lease_millis
-        self._third = max(1, lease_millis // RENEW_PARTS)
+        self._interval_millis = max(1, lease_millis // RENEW_PARTS)
         self._margin_millis = margin_millis
         self._time = time
         self._tell = tell
-        self._lock = threading.Lock()
-        self._beating = threading.Lock()
+        self._lock = threading.Lock()  # guards `_held`, and is never held during a request
+        self._beating = threading.Lock()  # one `beat` at a time
         self._held: dict[str, HeldLease] = {}
         self.denied: PermissionError | None = None
         self.is_unanswered = False
@@ -104,7 +109,7 @@ class Heartbeat:
         """Return whether a lease's renewals have waited for answers for a third of its length or more."""
         asked_at = held.asked_at
         waiting_millis = 0 if asked_at is None else self._time.now() - asked_at
-        return held.waited_millis + waiting_millis >= self._third
+        return held.waited_millis + waiting_millis >= self._interval_millis
 
     # -- beating -----------------------------------------------------------------------------------------
 
@@ -123,13 +128,15 @@ class Heartbeat:
         """Renew the leases that are due; return the milliseconds until the next renewal."""
         with self._beating:
             with self._lock:
-                every = [held for held in self._held.values() if not self.is_lost(held)]
+                alive = [held for held in self._held.values() if not self.is_lost(held)]
             now = self._time.now()
-            if any(now >= held.renew_at for held in every):
-                # What is due soon goes along, and from then on they are due together.
-                self._renew_together([held for held in every if now >= held.renew_at - self._third // 2])
-            coming = [held.renew_at for held in every if not self.is_lost(held)]
-            return max(1, min(coming, default=self._time.now() + self._third) - self._time.now())
+            if any(now >= held.renew_at for held in alive):
+                # Also renew those that are due within half an interval, so that later they share one call.
+                self._renew_together(
+                    [held for held in alive if now >= held.renew_at - self._interval_millis // 2]
+                )
+            coming = [held.renew_at for held in alive if not self.is_lost(held)]
+            return max(1, min(coming, default=self._time.now() + self._interval_millis) - self._time.now())
 
     def _renew_together(self, due: list[HeldLease]) -> None:
         """Renew some leases in one call."""
@@ -138,7 +145,7 @@ class Heartbeat:
             for held in due:
                 self.renew(held)
             return
-        # One that a handler is renewing just now, with a checkpoint, is left to it: its request may hang.
+        # Skip a lease that a handler is renewing with a checkpoint: waiting for its request could hang.
         mine = [held for held in due if held.lock.acquire(blocking=False)]
         try:
             items = [(held.lease.job_id, held.lease.token) for held in mine]
@@ -151,7 +158,7 @@ class Heartbeat:
             except (StoreError, PermissionError) as error:
                 answers = [error] * len(mine)
             for held, answer in zip(mine, answers, strict=True):
-                self._take_in(held, asked_at, answer)
+                self._record_answer(held, asked_at, answer)
         finally:
             for held in mine:
                 held.lock.release()
@@ -164,25 +171,26 @@ class Heartbeat:
             asked_at = self._time.now()
             lease = held.lease
             held.asked_at = asked_at
-            # Left out where there is none: the queue of a learner may not know checkpoints.
+            # Pass a checkpoint only if there is one: a learner's queue may not take that argument.
             more = () if checkpoint is None else (checkpoint,)
             answer: Lease | Exception
             try:
                 answer = self._queue.renew(lease.job_id, lease.token, self._lease_millis, *more)
             except (JobQueueError, PermissionError) as error:
                 answer = error
-            return self._take_in(held, asked_at, answer)
+            return self._record_answer(held, asked_at, answer)
 
-    def _take_in(self, held: HeldLease, asked_at: int, answer: Lease | Exception) -> bool:
+    def _record_answer(self, held: HeldLease, asked_at: int, answer: Lease | Exception) -> bool:
         """Update a held lease with a renewal's result or error; return whether the lease was renewed."""
         before = held.lease
-        held.waited_millis = (
-            held.waited_millis + self._time.now() - asked_at if isinstance(answer, Exception) else 0
-        )
+        if isinstance(answer, Exception):
+            held.waited_millis += self._time.now() - asked_at
+        else:
+            held.waited_millis = 0
         held.asked_at = None
         if isinstance(answer, StoreError | PermissionError):
             # Neither is a refusal of this lease, so it is tried again for as long as the lease lasts.
-            held.renew_at = asked_at + max(1, self._third // RENEW_PARTS)
+            held.renew_at = asked_at + max(1, self._interval_millis // RENEW_PARTS)
             self.unanswered(before, answer)
             return False
         if isinstance(answer, Exception):
@@ -192,10 +200,10 @@ class Heartbeat:
             return False
         self.denied = None
         held.lease = answer
-        # Where the longest run caps a lease, it grows by less than was asked for.
+        # `max_run_millis` can cap a renewal. So trust the lease only for as much longer as it has really grown.
         grown = held.confirmed_until + answer.lease_until - before.lease_until
         held.confirmed_until = max(held.confirmed_until, min(asked_at + self._lease_millis, grown))
-        held.renew_at = asked_at + self._third
+        held.renew_at = asked_at + self._interval_millis
         self._tell("renewed", answer, "")
         return True
 

@@ -29,6 +29,7 @@ def install_command(extra: str) -> str:
         installer = ["uv", "pip", "install", "--python", sys.executable]
     else:
         installer = [sys.executable, "-m", "pip", "install"]
+
     is_clone = (_ROOT / "pyproject.toml").is_file() and (_ROOT / "hatch_build.py").is_file()
     if is_clone:
         wanted = ["-e", f"{_ROOT}[{extra}]"]
@@ -47,6 +48,7 @@ def _packages_of(extra: str) -> list[str]:
         requirements = [line.replace('"', "'") for line in requires("jobkit") or []]
     except PackageNotFoundError:
         return []
+    # Matches the end of "psycopg; extra == 'postgres'", and of "x; os_name == 'nt' and extra == 'postgres'".
     of_extra = re.compile(rf"(?:\s*;| and)\s*extra == '{re.escape(extra)}'$")
     return [of_extra.sub("", line) for line in requirements if of_extra.search(line)]
 
@@ -55,4 +57,5 @@ def _quoted(word: str) -> str:
     """Quote a word for the shell. Double quotes are the only ones that cmd.exe and POSIX shells share."""
     if sys.platform == "win32":
         return word if _PLAIN_WORD.fullmatch(word.replace("\\", "/")) else f'"{word}"'
+    # Inside double quotes, a POSIX shell still interprets \, ", $ and `, so each gets a backslash.
     return word if _PLAIN_WORD.fullmatch(word) else '"' + re.sub(r'([\\"$`])', r"\\\1", word) + '"'

@@ -3,6 +3,8 @@
 Ctrl-C raises between any two steps of Python code, also between a lock's `acquire` and the `try` that would
 release it. So the queue's locks are reentrant: the interrupted thread can get in again, and then releases every
 hold that it has.
+
+Importing this module registers hooks that run at every fork: see `FORKED`.
 """
 
 import os
@@ -52,8 +54,8 @@ def make_way(lock: RLock) -> None:
 def is_cut_short(error: BaseException, lock: RLock) -> bool:
     """Return whether an error, such as Ctrl-C, may have interrupted a change. Call it inside `with lock`."""
     if isinstance(error, GeneratorExit):
-        # Ctrl-C abandoned the `with` block, and only the garbage collector ends it now. Its hold is for
-        # `make_way` to release, which may have happened. So give the block one to release in its place.
+        # Ctrl-C abandoned the `with` block, and the garbage collector is ending it now. The block is about to
+        # release the lock, but `make_way` may have done that already. Acquire it once more, so that can't fail.
         lock.acquire()
         return True
     return not isinstance(error, Exception) or isinstance(error, RecursionError)

@@ -53,15 +53,17 @@ class MemoryStore:
         self.last_batch = 0  # of redrives
         self._options = options
         self._lifecycle = lifecycle
-        self._is_plain = isinstance(self.schedule, PlainSchedule)  # which counts nothing that runs
+        self._is_plain = isinstance(self.schedule, PlainSchedule)  # if so, it needn't know when a job ends
         self._counts_queued = options.limits.limits_submits  # only where a limit asks for it
         self._jobs: dict[str, Job] = {}
         self._past: dict[str, list[Attempt]] = {}  # without the latest attempt, which is in the job
         self._redrives: dict[str, list[Redrive]] = {}
         self._make_indexes()
         self._lock = threading.RLock()
-        self._callers = 0  # that hold the lock or wait for it; one too many after Ctrl-C only costs time
-        self._is_open = False  # a transaction has begun, and hasn't ended in good order
+        # The threads that hold the lock or wait for it. Ctrl-C can leave it too high, which only costs time.
+        self._callers = 0
+        # True during a transaction. If the next one finds it still true, Ctrl-C or a fork cut that one short.
+        self._is_open = False
         self._changing: tuple[Job, Changes] | None = None
         self._record_refusal: Callable[[Exception], None] = lambda _: None
         FORKED.add(self)
@@ -267,15 +269,17 @@ class MemoryStore:
         The order is by instant, then by submission. The caller must `put` each job's changes before taking the
         next. Along the way, jobs that become ready or move up a band are updated here, in the same order.
         """
+        # This runs in every call, so it peeks at the heap's first entry: ((instant, number), number). A stale
+        # entry only costs a needless `_due`. A sweep that was left unfinished must still end its instant.
         timers = self._timers.heap
-        if (timers and timers[0][0][0] <= now) or self._is_in_instant:
+        if (timers and timers[0][0][0] <= now) or self._is_sweeping:
             return self._due(now)
         return ()  # as nearly always
 
     def _due(self, now: int) -> Iterator[tuple[Job, int]]:
         while (first := self._timers.first()) and first[0][0] <= now:
             (instant, number), _ = first
-            self._is_in_instant = True
+            self._is_sweeping = True
             self.schedule.begin_instant(instant)
             job = self._jobs[id_of(number)]
             if job.status is RUNNING or job.deadline == instant:
@@ -285,7 +289,7 @@ class MemoryStore:
                 # credit, must not depend on when somebody looked.
                 self._timers.drop(number)
                 self._wait(job, instant)
-        self._is_in_instant = False
+        self._is_sweeping = False
         self.schedule.end_instant()
 
     def _wait(self, job: Job, now: int) -> None:
@@ -387,7 +391,7 @@ class MemoryStore:
         self._timers: IndexedHeap[int] = IndexedHeap()
         self._dead: set[int] = set()
         self._retention = Retention(self._options.key_life_millis)
-        self._is_in_instant = False
+        self._is_sweeping = False
         schedule = self._options.schedule()
         schedule.paused.update(self.schedule.paused)
         self.schedule = schedule
@@ -401,9 +405,10 @@ class MemoryStore:
         self._keys.bind(job)
         past = self._past.get(job.id)
         if past and job.worker_id is not None and past[-1].generation == job.generation:
-            past.pop()  # it was being moved there
+            past.pop()  # `put` was interrupted after copying the latest attempt, which the job still holds
         if job.status is PENDING:
             self._count_waiting(job, 1)
+            # Even a ready job gets a timer: the next sweep then puts it into the schedule.
             self._timers.put(job.number, (job.run_at, job.number))
         elif job.status is RUNNING:
             self._timers.put(job.number, (job.lease_until or 0, job.number))

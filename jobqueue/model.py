@@ -101,7 +101,9 @@ def band_of(priority: int) -> str:
     >>> [band_of(priority) for priority in (9, 0, -1)]
     ['H', 'N', 'L']
     """
-    return HIGH if priority > 0 else NORMAL if priority == 0 else LOW
+    if priority > 0:
+        return HIGH
+    return NORMAL if priority == 0 else LOW
 
 
 # -- what callers get ---------------------------------------------------------------------------------------
@@ -179,8 +181,11 @@ class JobView:
 def latest_attempt(job: Job) -> Attempt:
     """Return the record of a job's latest attempt, running or ended."""
     assert job.started_at is not None and job.worker_id is not None  # noqa: S101, PT018 - for the type checker
+    attempt = job.attempts
+    if job.outcome is Outcome.RELEASED:
+        attempt += 1  # the release took it off the count
     return Attempt(
-        job.attempts + (job.outcome is Outcome.RELEASED),  # a release took the attempt off the count
+        attempt,
         job.generation,
         job.worker_id,
         job.started_at,

@@ -70,6 +70,9 @@ class Retention:
     A job is protected ("bound") for `key_life_millis` after its submit if it has a request key.
 
     Deleting the job would delete its key, and a producer that repeats its request would get a second job.
+
+    Each job is in one of three places: `_free` if it was deletable when it finished, `_bound` while its key
+    protects it, and `_freed` after that. A job's "place" is its position in the order of finishing.
     """
 
     def __init__(self, key_life_millis: int) -> None:

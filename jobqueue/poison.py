@@ -50,4 +50,6 @@ class PoisonGuard:
             return []
         ended = [attempt.outcome for attempt in history if attempt.outcome not in {None, Outcome.RELEASED}]
         counted = [outcome == Outcome.EXPIRED for outcome in ended]
-        return counted[1 - lease.attempt :] if lease.attempt > 1 else []
+        # The history also has the attempts before a redrive, but `lease.attempt` counts only those since.
+        earlier_attempts = lease.attempt - 1
+        return counted[-earlier_attempts:] if earlier_attempts > 0 else []

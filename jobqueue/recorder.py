@@ -1,4 +1,8 @@
-"""Counts what happens in a queue, and builds events if somebody listens."""
+"""Counts what happens in a queue, and builds events if somebody listens.
+
+The queue calls its `Recorder` after each change and each refusal. `replay.py` turns the events back into
+changes, so an event's detail must have everything that's needed to repeat its change.
+"""
 
 from collections import Counter
 from collections.abc import Callable, Mapping

@@ -97,7 +97,7 @@ class Jitter:
         True
         """
         bits = int.from_bytes(sha256(f"{self.seed}:{job_id}:{generation}".encode()).digest())
-        # The top of 256 bits times the range: even for the widest range the odds differ by less than 2**-200.
+        # `bits / 2**256` is a fraction from 0 to 1, which scales the range. Integers keep that exact.
         return least + (bits * (most - least + 1) >> 256)
 
 

@@ -103,12 +103,12 @@ SEARCHED_ERROR = 1000
 SEARCHED_JOBS = 10_000
 """How many jobs are searched for a text, the newest ones: searching all of them could take long."""
 
-_SMALL = str.maketrans(ascii_uppercase, ascii_lowercase)
+_TO_LOWER = str.maketrans(ascii_uppercase, ascii_lowercase)
 
 
 def lowered(text: str) -> str:
     """Return a text with its ASCII letters in lower case, as a database's `lower` does it."""
-    return text.translate(_SMALL)
+    return text.translate(_TO_LOWER)
 
 
 @dataclass(frozen=True, slots=True)
@@ -137,7 +137,7 @@ class Search:
         fitting = filter(self._fits, jobs)
         if self.text is not None:
             most = SEARCHED_JOBS if number_of(self.text) is None else None
-            fitting = filter(self._is_in, islice(fitting, most))
+            fitting = filter(self._has_text, islice(fitting, most))
         return list(islice(fitting, self.limit))
 
     def _fits(self, job: Job) -> bool:
@@ -149,7 +149,7 @@ class Search:
             and (self.before is None or job.number < self.before)
         )
 
-    def _is_in(self, job: Job) -> bool:
+    def _has_text(self, job: Job) -> bool:
         if number_of(self.text or "") is not None:
             return job.id == self.text
         places = job.id, job.type, job.tenant, job.request_key or "", (job.last_error or "")[:SEARCHED_ERROR]

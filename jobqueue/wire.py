@@ -100,7 +100,7 @@ def _read(hint: Any, value: Any) -> Any:
     """Return one JSON value as the type that a record wants."""
     if value is None:
         return None
-    if isinstance(hint, UnionType):  # the only unions of records are with None
+    if isinstance(hint, UnionType):  # a record's only unions are `X | None`, so take the X
         hint = next(inner for inner in get_args(hint) if inner is not type(None))
     if is_dataclass(hint):
         return from_wire(hint, value)  # type: ignore[arg-type]

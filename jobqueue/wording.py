@@ -2,7 +2,7 @@
 
 import re
 
-_SCHEME = re.compile(r"[A-Za-z][A-Za-z0-9+]*:/*")
+_SCHEME = re.compile(r"[A-Za-z][A-Za-z0-9+]*:/*")  # such as "postgresql://" or "memory:"
 _BEFORE_HOST = re.compile(
     r"""
     (://[^\s:/@]*:) .* @     # in a URL, from the user's name to the last @, since a password can contain one
@@ -10,6 +10,7 @@ _BEFORE_HOST = re.compile(
     """,
     re.DOTALL | re.VERBOSE,
 )
+# "password=" and all that follows it: there's no telling where the password ends.
 _NAMED = re.compile(r"((?:password|passwd|pwd)\s*=).*", re.IGNORECASE | re.DOTALL)
 
 

@@ -7,6 +7,10 @@ worker.
 
 A worker never reports what it may have lost, and never repeats what the queue refused: the job belongs to
 another worker by then, or soon will.
+
+A job's way through this file: `_poll` leases it, `_hand_over` queues it as a `Run`, and a handler thread calls
+`_work`, which runs it and calls `_report`. `_finish` is the shutdown. To abandon a job is to stop renewing its
+lease without a report, so that it expires. `_tell` calls the user's listener.
 """
 
 import logging
@@ -53,7 +57,7 @@ Tell = Callable[[str, Lease | None, str], None]
 """A worker's listener. It gets an event name such as "leased", the lease (or None), and a message."""
 
 
-def _undisturbed(tell: Tell) -> Tell:
+def _logging_errors(tell: Tell) -> Tell:
     """Wrap a listener so that its exceptions are logged instead of raised."""
 
     def tell_safely(word: str, lease: Lease | None, words: str) -> None:
@@ -121,35 +125,37 @@ class Worker:
         missing = [name for name in self._types if name not in self._handlers]
         if missing or not self._types:
             raise ValueError(f"types: there is no handler for {', '.join(missing) or 'any type'}")
-        self._count = check_integer("threads", threads, low=1)
+        self._thread_count = check_integer("threads", threads, low=1)
         self._batch = check_integer("batch", batch, low=1)
         self._grace_millis = check_integer("grace_millis", grace_millis, low=0)
         self._timeout_millis = timeout_millis
         if timeout_millis is not None:
             check_integer("timeout_millis", timeout_millis, low=1)
         self._idle_millis = idle_millis
-        # With one job at a time, a crash has no neighbours.
-        self._guard = PoisonGuard(queue) if self._count > 1 or self._batch > 1 else None
-        self._takes_batches = True  # not while it meets jobs that the guard keeps apart
+        # With one job at a time, a poison job can't take others with it.
+        self._guard = PoisonGuard(queue) if self._thread_count > 1 or self._batch > 1 else None
+        self._takes_batches = True  # False while the latest jobs include one that the guard keeps apart
         self._complete_and_poll = (
             queue.complete_and_poll if worker_queue.saves_commits(queue) and batch == 1 else None
         )
-        self._in_handlers: set[Run] = set()
+        self._in_handlers: set[Run] = set()  # runs whose handlers haven't returned, even after a timeout
         self._outlasted: list[Run] = []  # still running when the grace period was over
-        self._goes_on = False  # after a job, poll for the next one
+        self._keeps_polling = False  # True in `run`, False in `run_once`
         self._random = Random(seed)  # noqa: S311 - it spreads polls, it guards nothing
         self._time = MonotonicClock() if time is None else time
         self._real_time = MonotonicClock()  # `time` can be a test's
         self._watched_at = self._real_time.now()
-        self._grace_ends: int | None = None  # once it was told to stop
+        self._grace_ends: int | None = None  # None until `stop`; `_is_stopping` reads that
         self._wait = wait
-        # Between two tries of a report, which go on after the worker was told to stop.
-        self._pause = (lambda millis: threading.Event().wait(millis / 1000)) if wait is None else wait
+        # Not `_rest`, which returns at once after `stop`: reports are still retried then.
+        self._wait_to_report_again = (
+            (lambda millis: threading.Event().wait(millis / 1000)) if wait is None else wait
+        )
         # A worker counts its lease from when it asked, so a long wait would use up much of a short lease.
         patience = min(LONGEST_CLAIM_MILLIS, lease_millis // MARGIN_PARTS)
         can_wait = patience > 0 and worker_queue.polls_wait(queue)
-        self._waits = {"wait_millis": patience} if can_wait else {}
-        self._tell = (lambda *_: None) if tell is None else _undisturbed(tell)
+        self._long_poll_options = {"wait_millis": patience} if can_wait else {}
+        self._tell = (lambda *_: None) if tell is None else _logging_errors(tell)
         margin = lease_millis // MARGIN_PARTS if margin_millis is None else margin_millis
         self._heart = Heartbeat(queue, lease_millis, margin, self._time, self._tell)
 
@@ -200,7 +206,7 @@ class Worker:
             PermissionError: the queue is reached over HTTP, and the board does not accept our token. Jobs that
                 are already held are finished first, and their reports tried until their leases end.
         """
-        self._goes_on = True
+        self._keeps_polling = True
         self._supervise(self._poll_until_stopped)
 
     def run_once(self) -> int:
@@ -209,11 +215,11 @@ class Worker:
 
         def poll_once(threads: HandlerThreads) -> None:
             nonlocal found
-            found = self._take(threads, self._count)
+            found = self._poll(threads, self._thread_count)
             while not (self._is_stopping or threads.wait_for_end(LOOK_MILLIS)):
                 pass
 
-        self._goes_on = False
+        self._keeps_polling = False
         self._supervise(poll_once)
         return found
 
@@ -221,7 +227,7 @@ class Worker:
         """Start the worker's threads, watch them until `poll` returns or `stop` is called, and end them."""
         is_over = threading.Event()
         errors: list[BaseException] = []
-        threads = HandlerThreads(self._count, self._work)
+        threads = HandlerThreads(self._thread_count, self._work)
 
         def polling() -> None:
             try:
@@ -262,10 +268,12 @@ class Worker:
     # -- polling -----------------------------------------------------------------------------------------
 
     def _poll_until_stopped(self, threads: HandlerThreads) -> None:
-        idle = 0
+        """Poll whenever a thread is free, and back off while polls find nothing."""
+        idle = 0  # empty or failed polls in a row
         with self._resting() as rest:
             while not self._is_stopping:
                 if self._heart.denied is not None:
+                    # Our token was refused. Let the held jobs end first: an accepted report clears `denied`.
                     if threads.wait_for_end(LOOK_MILLIS) and self._heart.denied is not None:
                         raise self._heart.denied
                 elif (free := threads.wait_for_free(LOOK_MILLIS)) and not self._is_stopping:
@@ -273,7 +281,8 @@ class Worker:
                     if idle and self._heart.denied is None:
                         # A store that is down can't wake anybody, and asking it when to wake only fails again.
                         is_down = self._heart.is_unanswered and self._wait is None
-                        (self._rest if is_down else rest)(self.rest_millis(idle))
+                        wait = self._rest if is_down else rest
+                        wait(self.rest_millis(idle))
 
     def _needs_rest(self, threads: HandlerThreads, free: int) -> bool:
         """Poll for jobs; return True if the worker should now sleep.
@@ -282,16 +291,18 @@ class Worker:
         """
         asked_at = self._time.now()
         try:
-            if self._take(threads, free, **self._waits):
+            if self._poll(threads, free, **self._long_poll_options):
                 return False
-            return not self._waits or self._time.now() - asked_at < self._waits["wait_millis"] // 2
+            if not self._long_poll_options:
+                return True
+            return self._time.now() - asked_at < self._long_poll_options["wait_millis"] // 2
         except StoreError as error:
             self._heart.unanswered(None, error)
         except PermissionError as error:
             self._heart.denied = error
         return True
 
-    def _take(self, threads: HandlerThreads, free: int, **waits: int) -> int:
+    def _poll(self, threads: HandlerThreads, free: int, **waits: int) -> int:
         """Poll for `free` jobs, or a whole batch, and pass them to the threads; return how many were kept."""
         asked_at = self._time.now()
         limit = max(free, self._batch) if self._takes_batches else free
@@ -319,7 +330,7 @@ class Worker:
         if runs:
             self._takes_batches = not any(care.no_batch for care in cares)
         kept = self._to_keep(runs, free)
-        # Before any handler starts: it could crash the process at once.
+        # Release the others before any handler starts: it could crash the process at once.
         self._give_back(runs[len(kept) :])
         refused = threads.add(kept, wakes=wakes)
         self._give_back(refused)
@@ -339,7 +350,7 @@ class Worker:
     def rest_millis(self, idle: int) -> int:
         """Return how long to wait after `idle` empty polls in a row: doubling, capped, with jitter."""
         shortest, longest = self._idle_millis
-        most = min(longest, shortest * 2 ** min(idle - 1, 30))
+        most = min(longest, shortest * 2 ** min(idle - 1, 30))  # 30 only keeps the power small
         return self._random.randint(most // 2, most)
 
     @contextmanager
@@ -367,7 +378,7 @@ class Worker:
                 self._give_back([run])
             elif self._heart.is_lost(run.held):
                 self._abandon(run, "its lease is over before it was begun")
-            elif not self._go(run):
+            elif not self._run_handler(run):
                 return False
         if (ending := run.ending) is not None:
             lease = run.lease
@@ -390,12 +401,13 @@ class Worker:
             if worker_queue.has_yet_to_learn_max_attempts(queue):
                 if not worker_queue.keeps_history(queue):
                     return False
-                queue.history(lease.job_id)
+                queue.history(lease.job_id)  # only for its side effect: an HTTP client learns `max_attempts`
             return worker_queue.max_attempts_of(queue) != 1
-        except Exception:  # in doubt, an attempt costs less than a second start
+        except Exception:  # if in doubt, lose an attempt rather than start a one-attempt job twice
             return False
 
-    def _go(self, run: Run) -> bool:
+    def _run_handler(self, run: Run) -> bool:
+        """Run a job's handler in this thread; return False if it timed out first."""
         self._in_handlers.add(run)
         try:
             return run.go(self._time.now())
@@ -403,6 +415,7 @@ class Worker:
             self._in_handlers.remove(run)
 
     def _report(self, run: Run, ending: Ending, threads: HandlerThreads) -> None:
+        """Report how a run ended, and retry while the store doesn't answer and the lease is still ours."""
         if self._heart.is_lost(run.held):
             self._abandon(run, "its lease is no longer confirmed, so nothing is reported")
             self._explain_loss(run)
@@ -421,12 +434,12 @@ class Worker:
                 self._heart.drop(run.held)
                 return
             except (TypeError, ValueError) as error:
-                ending = _plainer(ending, error)
+                ending = _simplified_report(ending, error)
                 continue
             if self._heart.is_lost(run.held) or self._is_grace_over():
                 self._abandon(run, "its report was not accepted in time")
                 return
-            self._pause(SHORTEST_IDLE_MILLIS)
+            self._wait_to_report_again(SHORTEST_IDLE_MILLIS)
         self._heart.drop(run.held)
         self._heart.denied = None
         self._tell_ending(run.lease, ending)
@@ -451,10 +464,11 @@ class Worker:
         if ending.is_released:
             self._queue.release(lease.job_id, lease.token)
         elif ending.error is not None:
+            # Pass these only if they're set: a learner's queue may not take them.
             more = {"retry_after_millis": ending.retry_after_millis, "traceback": ending.traceback}
             given = {name: value for name, value in more.items() if value is not None}
             self._queue.fail(lease.job_id, lease.token, ending.error, permanent=ending.permanent, **given)
-        elif self._complete_and_poll and self._goes_on and not self._is_stopping and threads.can_go_on():
+        elif self._complete_and_poll and self._keeps_polling and not self._is_stopping and threads.can_go_on():
             return list(self._complete_and_poll(lease, ending.result, self._lease_millis, self._types))
         else:
             self._queue.complete(lease.job_id, lease.token, ending.result)
@@ -472,6 +486,7 @@ class Worker:
         self._tell("done" if ending.error is None else "failed", lease, ending.error or "")
 
     def _give_back(self, runs: list[Run]) -> None:
+        """Stop renewing these jobs' leases, then release the jobs."""
         for run in runs:
             self._heart.drop(run.held)
         for run in runs:
@@ -482,6 +497,7 @@ class Worker:
                 self._tell("refused", run.lease, str(refusal))
 
     def _abandon(self, run: Run, why: str) -> None:
+        """Stop renewing a job's lease without reporting, so that it expires."""
         if self._heart.drop(run.held):  # else it was abandoned before
             self._tell("abandoned", run.lease, why)
 
@@ -494,9 +510,12 @@ class Worker:
         self.stop()  # should an error have ended the worker
         time = self._real_time
         last_calls_end = time.now() + LAST_CALLS_MILLIS
+        # In a thread, because a release can hang.
         releaser = _started("releaser", lambda: self._give_back(threads.take_back()))
         while not (threads.wait_for_end(WATCH_MILLIS) or self._is_grace_over()):
             self._watch(threads)
+
+        # For handlers that outlast the grace period: ask them to stop, cancel them, and then abandon them.
         for run in threads.running():
             run.stop()
         threads.wait_for_end(CLEAN_UP_MILLIS)
@@ -531,7 +550,7 @@ def _started(name: str, target: Callable[[], None]) -> threading.Thread:
     return thread
 
 
-def _plainer(ending: Ending, refusal: TypeError | ValueError) -> Ending:
+def _simplified_report(ending: Ending, refusal: TypeError | ValueError) -> Ending:
     """Return a refused report without its result, or without its traceback and retry delay, to resend it.
 
     If it has none of these, raise the refusal.

@@ -1,4 +1,9 @@
-"""Weighted bands: high, normal and low share the slots of a cycle; a job that waits long moves up a band."""
+"""Weighted bands: high, normal and low share the slots of a cycle; a job that waits long moves up a band.
+
+A band is a priority class. With the cycle "HHHNNL", three of every six hand-outs go to the high band, two to
+normal and one to low. `WeightedBands` is the setting, and `BandTurns` is one queue's place in the cycle.
+`LaneSchedule` asks it for each pick; it chooses the band, and leaves the choice of tenant to `tenants.py`.
+"""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
@@ -57,7 +62,7 @@ class WeightedBands:
         'HHHNNL'
         """
         for name, weight in weights.items():
-            if name not in BANDS or len(name) != 1:
+            if name not in BANDS or len(name) != 1:  # `BANDS` is a str, so "HN" is in it too
                 raise ValueError(f"weights: {name[:40]!a} is not a band, expected {', '.join(BANDS)}")
             check_integer(name, weight, low=0)
         common = gcd(*weights.values()) or 1
@@ -101,14 +106,15 @@ class BandTurns:
         None if this band has no slot, and has to wait until others have no work.
         """
         if band not in self._cycle:
-            first = {*self._cycle, *BANDS[: BANDS.index(band)]}
-            return None if any(open_groups.get(other) for other in first) else 0
+            served_first = {*self._cycle, *BANDS[: BANDS.index(band)]}  # bands with a slot, and higher ones
+            return None if any(open_groups.get(other) for other in served_first) else 0
         away = 0
         for step in range(len(self._cycle)):
             letter = self._cycle[(self._slot + step) % len(self._cycle)]
             if letter == band:
                 return away
-            away += bool(open_groups.get(letter))
+            if open_groups.get(letter):
+                away += 1
         return away
 
     def emptied(self, band: str, tenant: str) -> None:
@@ -137,6 +143,7 @@ class BandTurns:
             turns.load(tenants[band])  # type: ignore[has-type]
 
     def _take_slot(self, open_groups: Mapping[str, Sequence[Group]]) -> str | None:
+        """Return the band of the next slot that has work, and move past that slot; None if no band has work."""
         for step in range(len(self._cycle)):
             place = (self._slot + step) % len(self._cycle)
             if open_groups.get(self._cycle[place]):

@@ -1,6 +1,9 @@
 """Deficit round robin: each tenant gets the same amount of work, not the same number of jobs.
 
-Each turn of a tenant adds a quantum to its credit, and its jobs are paid from that.
+Each turn of a tenant adds a quantum to its credit, and its jobs are paid from that. With a quantum of 10, a job
+that costs 25 is handed out in its tenant's third turn, and leaves a credit of 5.
+
+`DeficitTurns` is the algorithm, for one band. `Race` only speeds it up, and picks the same jobs.
 """
 
 from collections.abc import Sequence
@@ -118,12 +121,14 @@ class Race:
 
     def __init__(self, quantum: int, credit: dict[str, int], turn: str | None, groups: Sequence[Group]) -> None:
         self._quantum = quantum
-        self._credit = credit  # of those that take part: as it was when they joined
+        # Shared with `DeficitTurns`. While a tenant is in the race, its entry stays as it was when it joined.
+        self._credit = credit
         self._turn = turn
         self._round = 1
-        self._order: IndexedHeap[str] = IndexedHeap()
+        self._order: IndexedHeap[str] = IndexedHeap()  # tenants, by (the round in which it can pay, name)
         self._joined: dict[str, int] = {}  # how many turns a tenant had had when it joined
         self._groups = set(groups)
+        # The tenants whose place `first` has to compute again; at the start, all of them.
         self.stale = {name for group in groups for name in group.names}
 
     def goes_on_with(self, groups: Sequence[Group]) -> bool:
@@ -149,7 +154,7 @@ class Race:
         winner = self._order.first()
         assert winner is not None, "some tenant has a job"  # noqa: S101 - for the type checker
         (self._round, self._turn), tenant = winner
-        self.withdraw(tenant)
+        self.withdraw(tenant)  # this credits its quanta, which the caller then spends
         self.stale.add(tenant)
         return tenant
 
@@ -167,8 +172,10 @@ class Race:
             self.withdraw(tenant)
 
     def _join(self, tenant: str, price: int) -> None:
+        """Enter a tenant at the round in which it can pay this price."""
         missing = price - self._credit.get(tenant, 0)
-        turns = max(1, -(-missing // self._quantum))  # its credit may suffice already, but its turn has to come
+        quanta = -(-missing // self._quantum)  # the division, rounded up
+        turns = max(1, quanta)  # even with enough credit, it has to wait for its turn
         self._joined[tenant] = self._turns_of(tenant)
         self._order.put(tenant, (self._joined[tenant] + turns, tenant))
 

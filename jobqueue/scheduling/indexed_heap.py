@@ -63,26 +63,26 @@ class IndexedHeap(Generic[T]):
         and added again is yielded only once.
         """
         places = [0]
-        met = set()
+        yielded = set()
         while places:
             place = places.pop()
             if place >= len(self.heap) or not self.heap[place][0] < key:
                 continue
             found, item = self.heap[place]
-            if item not in met and self.keys.get(item) == found:
-                met.add(item)
+            if item not in yielded and self.keys.get(item) == found:
+                yielded.add(item)
                 yield item
-            places += [2 * place + 1, 2 * place + 2]
+            places += [2 * place + 1, 2 * place + 2]  # its two children
 
     def ordered(self) -> Iterator[tuple[Any, T]]:
         """Yield the items in order with their keys; the first few cost little, however many there are."""
         # A second heap has the entries whose parents have been yielded, each with its place in the first.
         coming = [(*self.heap[0], 0)] if self.heap else []
-        met = set()
+        yielded = set()
         while coming:
             key, item, place = heappop(coming)
-            if item not in met and self.keys.get(item) == key:
-                met.add(item)
+            if item not in yielded and self.keys.get(item) == key:
+                yielded.add(item)
                 yield key, item
             for below in (2 * place + 1, 2 * place + 2):
                 if below < len(self.heap):
@@ -91,6 +91,7 @@ class IndexedHeap(Generic[T]):
     def first(self) -> tuple[Any, T] | None:
         """Return the smallest key with its item, without removing them; None if the heap is empty."""
         heap = self.heap
+        # An entry is (key, item). It's stale if the item was dropped, or has another key now.
         while heap and self.keys.get(heap[0][1]) != heap[0][0]:
             heappop(heap)
         return heap[0] if heap else None

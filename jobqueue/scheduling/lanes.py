@@ -3,6 +3,9 @@
 A pause, a limit or a budget holds back a whole lane, so there's never a search.
 Lanes of the same band, type and kind form a group, and each poll checks the group's limits. A tenant at its
 limit leaves its groups at once, and returns when one of its leases ends.
+
+For example, the group ("N", "mail", first attempts) has one lane for each tenant with such jobs. A lane's head
+is its best job. `LaneSchedule` keeps a `Lanes` up to date, and the schedulers read it to pick a job.
 """
 
 from bisect import bisect_right, insort
@@ -61,10 +64,11 @@ class Group:
             self.hide(tenant)
             self.lanes.pop(tenant, None)
             return
+        best_rank, _ = head
         if self.heads.key_of(tenant) is None:
             insort(self.names, tenant)
-        if self.heads.key_of(tenant) != head[0]:
-            self.heads.put(tenant, head[0])
+        if self.heads.key_of(tenant) != best_rank:
+            self.heads.put(tenant, best_rank)
 
     def only(self, tenants: Iterable[str]) -> "Group":
         """Return a temporary group that has only the lanes of these tenants."""
@@ -98,7 +102,8 @@ class Lanes:
         self._groups: dict[GroupKey, Group] = {}
         self._groups_of: dict[str, set[GroupKey]] = {}  # by tenant, where it has jobs
         self._closed: set[str] = set()
-        # By band, all groups as one: in the lane of a tenant are its groups, each at the place of its best job.
+        # By band, all its groups merged into one; None until `summaries` builds them. There, a tenant's lane
+        # doesn't hold jobs: it holds the keys of the tenant's groups, each ranked by its best job.
         self._summaries: dict[str, Group] | None = None
 
     def add(self, ticket: Ticket) -> None:
@@ -134,7 +139,7 @@ class Lanes:
         self._closed.add(tenant)
         for key in self._groups_of.get(tenant, ()):
             self._groups[key].hide(tenant)
-            self._sum_up(key, tenant)
+            self._update_summary(key, tenant)
 
     def open(self, tenant: str) -> None:
         """Make a tenant's jobs visible again."""
@@ -147,9 +152,9 @@ class Lanes:
     def _show(self, key: GroupKey, tenant: str) -> None:
         """Index a tenant under the rank of its best job, in the group and in the band's summary."""
         self._groups[key].show(tenant)
-        self._sum_up(key, tenant)
+        self._update_summary(key, tenant)
 
-    def _sum_up(self, key: GroupKey, tenant: str) -> None:
+    def _update_summary(self, key: GroupKey, tenant: str) -> None:
         """Update a band's merged group (see `summaries`) after a tenant's lane in it has changed."""
         if self._summaries is None:
             return
@@ -166,6 +171,7 @@ class Lanes:
     def groups(self, types: Asked = None) -> list[tuple[GroupKey, Group]]:
         """Return the groups of some types, or of all, in which a tenant can be served."""
         found: Iterable[tuple[GroupKey, Group]] = self._groups.items()
+        # Look up the groups that these types could have, if that's less work than checking every group.
         if types is not None and len(types) * len(_KINDS) < len(self._groups):
             keys = (GroupKey(band, type_, is_retry) for band, is_retry in _KINDS for type_ in types)
             found = ((key, self._groups[key]) for key in keys if key in self._groups)
@@ -177,7 +183,7 @@ class Lanes:
             self._summaries = {}
             for key, group in self._groups.items():
                 for tenant in group.names:
-                    self._sum_up(key, tenant)
+                    self._update_summary(key, tenant)
         return self._summaries
 
     @staticmethod
@@ -195,7 +201,8 @@ class Lanes:
     def best(self, groups: Iterable[Group]) -> Ticket:
         """Return the best job of these groups; there must be one."""
         heads = [head for group in groups if (head := group.heads.first()) is not None]
-        return self.tickets[min(heads)[0][-1]]
+        best_rank, _tenant = min(heads)
+        return self.tickets[best_rank[-1]]  # a rank ends in the job's number
 
     def best_of(self, tenant: str, groups: Iterable[Group]) -> Ticket | None:
         """Return the best job of a tenant in these groups; None if it can't be served in any of them."""
@@ -205,7 +212,7 @@ class Lanes:
     def _forget_lane(self, group: Group, ticket: Ticket) -> None:
         """Delete an empty lane and its index entries, so that past tenants and types don't use memory."""
         group.hide(ticket.tenant)
-        self._sum_up(ticket.group, ticket.tenant)
+        self._update_summary(ticket.group, ticket.tenant)
         del group.lanes[ticket.tenant]
         if not group.lanes:
             del self._groups[ticket.group]

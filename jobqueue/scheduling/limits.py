@@ -1,4 +1,9 @@
-"""The current limits: running jobs, pauses, retry budget, dispatch limit. Checking them needs no search."""
+"""The current limits: running jobs, pauses, retry budget, dispatch limit. Checking them needs no search.
+
+`Limits` and `DispatchLimit` are settings. `ActiveLimits` is one queue's state under them: `LaneSchedule` calls
+it when a job starts or ends, and asks it which groups are open. A group is the ready jobs of one band and type,
+either first attempts or retries.
+"""
 
 from collections import Counter
 from collections.abc import Callable, Mapping
@@ -102,7 +107,7 @@ class _Dispatch:
 
     limit: int
     successes: int = 0
-    halved_at: int = 0
+    halved_at: int = 0  # the `order` of the latest hand-out when the limit was last halved
 
 
 class Closed(NamedTuple):
@@ -134,9 +139,9 @@ class ActiveLimits:
     running: dict[int, Running] = field(default_factory=dict)
     by_tenant: Counter[str] = field(default_factory=Counter)
     by_band: Counter[str] = field(default_factory=Counter)
-    by_type: Counter[tuple[str, bool]] = field(default_factory=Counter)
-    _order: int = 0
-    _dispatched: dict[str, _Dispatch] = field(default_factory=dict)
+    by_type: Counter[tuple[str, bool]] = field(default_factory=Counter)  # by (type, is_retry)
+    _order: int = 0  # the number of hand-outs so far
+    _dispatched: dict[str, _Dispatch] = field(default_factory=dict)  # a type that isn't here is at the ceiling
 
     @property
     def counts_running(self) -> bool:
@@ -205,6 +210,7 @@ class ActiveLimits:
         """Return whether a band's jobs can be handed out; None if that depends on each job's type."""
         if self.paused or self.dispatch is not None or self.budget is not None:
             return None
+        # Only the band's limit is left, so any type gives the same answer.
         return self.is_open(GroupKey(band, "", is_retry=False))
 
     def closed(self) -> Closed:
@@ -269,13 +275,15 @@ class ActiveLimits:
                 del counter[key]  # tenants and types come and go
 
     def _learn(self, job: Running, outcome: Outcome, *, permanent: bool) -> None:
+        """Adjust a type's dispatch limit to the outcome of one attempt, as `DispatchLimit` describes."""
         assert self.dispatch is not None, "asked for only where there is one"  # noqa: S101 - for the type checker
         type_ = job.group.type
         state = self._dispatched.setdefault(type_, _Dispatch(self.dispatch.ceiling))
         if outcome is Outcome.SUCCEEDED:
             state.successes += 1
             if state.successes >= state.limit:
-                state.limit, state.successes = min(self.dispatch.ceiling, state.limit + 1), 0
+                state.limit = min(self.dispatch.ceiling, state.limit + 1)
+                state.successes = 0
         elif outcome is not Outcome.RELEASED and not permanent:
             state.successes = 0
             # One outage fails all jobs that run during it. So halve again only for a job that started after the

@@ -2,6 +2,10 @@
 
 There are two kinds. `PlainSchedule` is strict priority and holds back only paused types. `LaneSchedule` adds
 bands, tenants, aging, limits and budgets; a queue gets it only if it uses one of these.
+
+`LaneSchedule` connects three parts: `Lanes` holds the ready jobs, `ActiveLimits` says which of them are held
+back, and the turns (`BandTurns` or `StrictTurns`) choose among the rest. In memory it holds every ready job. A
+database instead calls `reload` with the first jobs of the lanes before each pick.
 """
 
 from collections import Counter
@@ -113,9 +117,10 @@ class LaneSchedule:
         self.depends_on_order = self.keeps_credit or active.dispatch is not None or active.budget is not None
         self._lanes = Lanes()
         self._turns = scheduler.begin()
-        self._picked: dict[int, Ticket] = {}
+        self._picked: dict[int, Ticket] = {}  # between `pick` and `started`, by job number
+        # Between `begin_instant` and `end_instant`: the instant, and each (band, tenant) that ran out of jobs.
         self._instant: int | None = None
-        self._left_alone: set[tuple[str, str]] = set()
+        self._maybe_emptied: set[tuple[str, str]] = set()
         self._handed_out = Counter[str]()
         self._promised = scheduler.promised_share()
 
@@ -125,7 +130,7 @@ class LaneSchedule:
         ticket = ticket_for(job, now, self.aging_millis)
         self._lanes.add(ticket)
         if moved is not None:
-            self._tell_of_leaving(moved)  # it may have aged out of a band, and been its tenant's last there
+            self._notify_job_left(moved)  # it may have aged out of a band, and been its tenant's last there
         if self.active.is_full(job.tenant):  # also a limit of 0, which nobody ever reaches by starting
             self._lanes.close(job.tenant)
         self._turns.changed(ticket.group.band, job.tenant)
@@ -134,7 +139,7 @@ class LaneSchedule:
         """Remove a job from its lane, if it is in one."""
         ticket = self._lanes.remove(job.number)
         if ticket is not None:
-            self._tell_of_leaving(ticket)
+            self._notify_job_left(ticket)
 
     def begin_instant(self, at: int) -> None:
         """Defer resetting tenants that run out of jobs: another job can become ready at this instant."""
@@ -144,10 +149,10 @@ class LaneSchedule:
 
     def end_instant(self) -> None:
         """Reset the credit of each tenant that ran out of ready jobs in this instant and still has none."""
-        for band, tenant in self._left_alone:
+        for band, tenant in self._maybe_emptied:
             if not self._lanes.ready[band, tenant]:
                 self._turns.emptied(band, tenant)
-        self._left_alone.clear()
+        self._maybe_emptied.clear()
         self._instant = None
 
     def next_age_at(self, job: Job, now: int) -> int | None:
@@ -156,7 +161,7 @@ class LaneSchedule:
 
     def pick(self, types: Asked, tenants: Asked) -> int | None:
         """Return the next eligible job's number, or None; advance the turns and charge the job's cost."""
-        ticket = self._turns.pick(self._lanes, self._open(types, tenants))
+        ticket = self._turns.pick(self._lanes, self._open_groups(types, tenants))
         if ticket is None:
             return None
         self._picked[ticket.number] = ticket
@@ -164,41 +169,45 @@ class LaneSchedule:
 
     def started(self, job: Job) -> None:
         """Count a job as running, and hide its tenant's lanes if the tenant has reached its limit."""
+        # There is no ticket when a store rebuilds its indexes. `attempts` already counts this hand-out.
         ticket = self._picked.pop(job.number, None)
         group = ticket.group if ticket else GroupKey(band_of(job.priority), job.type, job.attempts > 1)
         self._handed_out[group.band] += 1
         self.active.start(job.number, group, job.tenant)
         if self.active.is_full(job.tenant):
             self._lanes.close(job.tenant)
-            self._tell_of_tenant(job.tenant)
+            self._notify_tenant_changed(job.tenant)
 
     def ended(self, job: Job, outcome: Outcome, *, permanent: bool) -> None:
         """Stop counting a job as running, and reopen its tenant's lanes if it is now below its limit."""
         tenant = self.active.end(job.number, outcome, permanent=permanent)
         if not self.active.is_full(tenant):
             self._lanes.open(tenant)
-            self._tell_of_tenant(tenant)
+            self._notify_tenant_changed(tenant)
 
     def next_up(self, most: int, spent: Spent) -> list[int]:
         """Return the numbers of the next `most` jobs, by making real picks and then undoing them."""
-        position = here = self._turns.save()
+        turns_at_start = self._turns.save()
+        turns_before_pick = turns_at_start
         taken: list[Ticket] = []
-        passed: list[Ticket] = []
+        passed: list[Ticket] = []  # jobs with no attempts left: they would die, and use up no turn
         while len(taken) < most and (number := self.pick(None, None)) is not None:
             ticket = self._picked.pop(number)
             self._lanes.remove(number)
             if ticket.group.is_retry and spent(number):
-                self._turns.load(here)
+                self._turns.load(turns_before_pick)
                 passed.append(ticket)
-                self._tell_of_leaving(ticket)
+                self._notify_job_left(ticket)
                 continue
             taken.append(ticket)
-            self._tell_of_leaving(ticket)
+            self._notify_job_left(ticket)
             self.active.start(number, ticket.group, ticket.tenant)
             if self.active.is_full(ticket.tenant):
                 self._lanes.close(ticket.tenant)
-                self._tell_of_tenant(ticket.tenant)
-            here = self._turns.save()
+                self._notify_tenant_changed(ticket.tenant)
+            turns_before_pick = self._turns.save()
+
+        # Undo it all.
         for ticket in passed:
             self._lanes.add(ticket)
         for ticket in reversed(taken):
@@ -206,7 +215,7 @@ class LaneSchedule:
             self._lanes.add(ticket)
             if not self.active.is_full(ticket.tenant):
                 self._lanes.open(ticket.tenant)
-        self._turns.load(position)
+        self._turns.load(turns_at_start)
         return [ticket.number for ticket in taken]
 
     def why_not(self, job: Job, now: int, spent: Spent) -> str | None:
@@ -224,7 +233,7 @@ class LaneSchedule:
         """Return a message on how long a band must wait for its slot; None if it's next or has no cycle."""
         if not isinstance(self._turns, BandTurns):
             return None
-        away = self._turns.slots_away(band, self._open(None, None))
+        away = self._turns.slots_away(band, self._open_groups(None, None))
         if away is None:
             return f"band {shown} has no slot, and others have work"
         slots = "slot" if away == 1 else "slots"
@@ -249,7 +258,7 @@ class LaneSchedule:
         """Return each band's share of the hand-outs so far; aged jobs count in their new band."""
         return shares(self._handed_out)
 
-    # -- ready jobs that lie in a store ----------------------------------------------------------------------
+    # -- for a database, which keeps the ready jobs itself ---------------------------------------------------
 
     def reload(self, tickets: Iterable[Ticket]) -> None:
         """Replace the ready jobs with these from the store; turns and credits stay."""
@@ -268,7 +277,7 @@ class LaneSchedule:
         It doesn't count them as running, so it's only for a schedule without limits.
         """
         picked: list[Ticket] = []
-        while ticket := self._turns.pick(self._lanes, self._open(None, None)):
+        while ticket := self._turns.pick(self._lanes, self._open_groups(None, None)):
             picked.append(ticket)
             self._handed_out[ticket.group.band] += 1
             if len(picked) == most:
@@ -295,19 +304,21 @@ class LaneSchedule:
         self._handed_out = handed_out  # type: ignore[has-type]
         self.active.load(learnt)  # type: ignore[has-type]
 
-    def _tell_of_tenant(self, tenant: str) -> None:
+    def _notify_tenant_changed(self, tenant: str) -> None:
+        """Tell the turns that a tenant's lanes were closed or opened, in each band where it has ready jobs."""
         for band in BANDS:
             if self._lanes.ready[band, tenant]:
                 self._turns.changed(band, tenant)
 
-    def _tell_of_leaving(self, gone: Ticket) -> None:
+    def _notify_job_left(self, gone: Ticket) -> None:
+        """Tell the turns that a job left its band. If it was its tenant's last, the tenant loses its credit."""
         place = gone.group.band, gone.tenant
         if self._lanes.ready[place]:
             self._turns.changed(*place)
         elif self._instant is None:
             self._turns.emptied(*place)
         else:
-            self._left_alone.add(place)
+            self._maybe_emptied.add(place)
 
     def _before(self, ticket: Ticket, spent: Spent) -> Iterator[int]:
         """Yield the numbers of the jobs ahead of `ticket`.
@@ -320,13 +331,14 @@ class LaneSchedule:
                     earlier = group.lanes[tenant].before(ticket.rank)
                     yield from (number for number in earlier if not (key.is_retry and spent(number)))
 
-    def _open(self, types: Asked, tenants: Asked) -> Mapping[str, list[Group]]:
+    def _open_groups(self, types: Asked, tenants: Asked) -> Mapping[str, list[Group]]:
         """Return the groups that can be served now, by band.
 
         Their number grows with the types, not with jobs or tenants. If there are many and no limit depends on
         the type, each band has one merged group instead.
         """
         is_all_open = self.active.is_all_open()
+        # `is_band_open` is None for every band or for none, so asking about one is enough.
         is_same_for_all_types = is_all_open or self.active.is_band_open("N") is not None
         if types is None and tenants is None and is_same_for_all_types:
             summaries = self._lanes.summaries()

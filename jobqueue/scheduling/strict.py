@@ -16,6 +16,7 @@ from jobqueue.scheduling.lanes import Asked, Group, Lanes, Ticket
 
 Rank = tuple[int, int, int]
 Key = tuple[Any, ...]
+"""A job's key in a heap: its `Rank`, then the job itself, so that `key[-1]` gives its type and tenant."""
 
 
 def rank(priority: int, run_at: int, number: int) -> Rank:
@@ -100,6 +101,7 @@ class PlainSchedule:
     def pick(self, types: Asked, tenants: Asked) -> int | None:
         """Return the number of the best ready job of these types and tenants, skipping paused types."""
         if types is None and tenants is None and not self.paused:
+            # A heap's entries are (key, job number).
             first = self._ready.first()
             return None if first is None else first[1]
         lines = self._lines_by_type()
