@@ -49,7 +49,7 @@ def pytest_collect_file(
     file_path: Path, parent: pytest.Collector
 ) -> Generator[None, list[pytest.Collector], list[pytest.Collector]]:
     """Collect an answer as its checks. pytest would import it, and only the grader can stop an endless loop."""
-    usual = yield
+    usual = yield  # what pytest itself would collect from the file
     if file_path.parent.name != FOLDER:
         return usual
     # For the learner's own tests. It comes last, so that their queue.py doesn't hide Python's.
@@ -69,6 +69,7 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
     """Skip a check that waits for an earlier one. With a mark, pytest names the answer's file and not ours."""
     if not isinstance(item, CheckItem):
         return
+    # If the answer can't even be loaded, one failure says why, and the other checks are skipped.
     is_repetition = item.parent.has_reported and _cannot_load(item.parent.checked.result)
     if is_repetition or item.result.verdict is Verdict.SKIPPED:
         item.add_marker(pytest.mark.skip(reason=item.result.reason))

@@ -1,4 +1,8 @@
-"""Turns the recording of a learner's own queue into an animation for the board. No Flask."""
+"""Turns the recording of a learner's own queue into an animation for the board. No Flask.
+
+A recording is a list of frames. Each says how many log entries and violations existed at its instant.
+`BeatWriter` reads the frames as it reads a simulation, and writes the beats: the animation's steps.
+"""
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
@@ -12,7 +16,8 @@ from jobqueue.simulation.chronicle import EmptyPolls, Entry
 from jobqueue.simulation.guarantees.checker import Violation
 from jobqueue.simulation.narration import Sentence, narrate
 
-_UNKNOWN = RetryPolicy(max_attempts=1000, base_backoff_millis=0, max_backoff_millis=0)
+_PLACEHOLDER_POLICY = RetryPolicy(max_attempts=1000, base_backoff_millis=0, max_backoff_millis=0)
+"""A `Scenario` needs a retry policy, but not every recording has one."""
 
 
 def story_of_recording(recording: Recording) -> Animation:
@@ -23,22 +28,29 @@ def story_of_recording(recording: Recording) -> Animation:
         question=recording.question,
         story="",
         watch=(),
-        policy=recording.promises.policy or _UNKNOWN,
+        policy=recording.promises.policy or _PLACEHOLDER_POLICY,
         workers=tuple(Habits(name) for name in _workers(recording)),
         tasks=(),
     )
-    source = _Frames(recording, Frame(0, "", 0, 0, {}))
+    source = _Frames(recording, Frame(at=0, words="", entries=0, violations=0, statuses={}))
     writer = BeatWriter(source)
     for frame in recording.frames:
-        is_quiet = frame.entries == source.frame.entries
-        before = len(writer.beats)
+        has_new_entries = frame.entries != source.frame.entries
+        beats_before = len(writer.beats)
         source.frame = frame
         writer.look()
-        if frame.words and is_quiet and len(writer.beats) == before:
-            writer.beats.append(Beat(frame.at, 0, (), frame.words))
-    steps = tuple((beat,) for beat in writer.beats)
-    ending = recording.ending or "The story is over."
-    return Animation(scenario, ("Your queue",), steps, None, {}, ending, EventLog())
+        if frame.words and not has_new_entries and len(writer.beats) == beats_before:
+            # Nothing moves in this frame, so its caption needs a beat of its own.
+            writer.beats.append(Beat(at=frame.at, applied=0, moves=(), text=frame.words))
+    return Animation(
+        scenario,
+        names=("Your queue",),
+        steps=tuple((beat,) for beat in writer.beats),  # a step has a beat for each queue shown
+        parts=None,
+        questions={},
+        ending=recording.ending or "The story is over.",
+        log=EventLog(),
+    )
 
 
 def _workers(recording: Recording) -> tuple[str, ...]:
@@ -49,7 +61,10 @@ def _workers(recording: Recording) -> tuple[str, ...]:
 
 @dataclass(slots=True)
 class _Frames:
-    """Presents a recording, up to its current `frame`, as the source from which an animation is built."""
+    """Presents a recording, up to its current `frame`, as the source from which an animation is built.
+
+    `BeatWriter` also asks what only a simulation knows, such as which job is next. Those answers are empty.
+    """
 
     recording: Recording
     frame: Frame

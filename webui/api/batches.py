@@ -1,4 +1,9 @@
-"""The batch routes: submit, complete or fail many jobs in one transaction, with one result row for each."""
+"""The batch routes: submit, complete or fail many jobs in one transaction, with one result row for each.
+
+Each route has two inner functions, which `_answer` calls. The first turns one item into the queue's arguments.
+The second calls the queue once with all valid items, and yields a row or a refusal for each. A refusal is an
+exception that is passed along as a value, so that one bad item doesn't stop the others.
+"""
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any
@@ -14,6 +19,7 @@ from webui.api.records import BatchRow, BatchRows, Problem
 from webui.api.workers import was_completed_so
 
 Asked = Mapping[str, Any]
+"""One item's validated fields, by the names that `table.py` gives them."""
 
 
 def submit(call: Call) -> Response:
@@ -24,7 +30,7 @@ def submit(call: Call) -> Response:
 
     def submitted(submissions: list[dict[str, Any]]) -> Iterator[BatchRow | Exception]:
         for done in call.queue.submit_many(submissions):
-            if isinstance(done, Submission):
+            if isinstance(done, Submission):  # the item has a request key; without one, `done` is the job's id
                 yield BatchRow(done.job_id, done.replayed)
             elif isinstance(done, str):
                 yield BatchRow(done)
@@ -37,6 +43,9 @@ def submit(call: Call) -> Response:
 def complete(call: Call) -> Response:
     """Complete a batch of jobs. Repeating an identical completion counts as a replay, not as an error."""
 
+    def report(asked: Asked) -> tuple[Any, ...]:
+        return (*_id_and_token(call, asked), asked["result"])
+
     def completed(reports: list[tuple[Any, ...]]) -> Iterator[BatchRow | Exception]:
         for (job_id, token, result), refusal in zip(reports, call.queue.complete_many(reports), strict=True):
             if refusal is None:
@@ -46,7 +55,7 @@ def complete(call: Call) -> Response:
             else:
                 yield refusal
 
-    return _answer(call.asked["items"], lambda asked: (*_held(call, asked), asked["result"]), completed)
+    return _answer(call.asked["items"], report, completed)
 
 
 def fail(call: Call) -> Response:
@@ -58,7 +67,7 @@ def fail(call: Call) -> Response:
 
     def report(asked: Asked) -> tuple[Any, ...]:
         return (
-            *_held(call, asked),
+            *_id_and_token(call, asked),
             asked["error"],
             asked["permanent"],
             asked["retryAfterMillis"],
@@ -68,7 +77,7 @@ def fail(call: Call) -> Response:
     return _answer(call.asked["items"], report, failed)
 
 
-def _held(call: Call, asked: Asked) -> tuple[str, str]:
+def _id_and_token(call: Call, asked: Asked) -> tuple[str, str]:
     """Return an item's job id and lease token, after checking that the caller can access the job."""
     job_id = call.covered(asked["jobId"])
     return job_id, token_of(job_id, asked["generation"])
@@ -100,7 +109,7 @@ def _prepared(prepare: Callable[[Asked], Any], item: Asked | ValueError) -> Any:
     """Return the queue's arguments for a batch item, or the exception that refuses the item."""
     try:
         return item if isinstance(item, ValueError) else prepare(item)
-    except StoreError:
+    except StoreError:  # not this item's fault, so the whole request fails
         raise
     except (ProblemError, JobQueueError) as refusal:
         return refusal

@@ -67,10 +67,11 @@ def canonical(value: Any, name: str) -> str:
     >>> canonical(parse(b'{"b": 1.50, "a": [true, null]}'), "payload")
     '{"a":[true,null],"b":1.50}'
     """
-    return "".join(_written(value, name, 0))
+    return "".join(_json_pieces(value, name, 0))
 
 
-def _written(value: Any, where: str, depth: int) -> Iterable[str]:
+def _json_pieces(value: Any, where: str, depth: int) -> Iterable[str]:
+    """Yield a value's JSON text in pieces. `where` is its path for error messages, such as "payload.to[2]"."""
     if depth > DEEPEST:
         raise UnreadableError(f"is nested deeper than {DEEPEST}")
     if isinstance(value, dict):
@@ -79,23 +80,23 @@ def _written(value: Any, where: str, depth: int) -> Iterable[str]:
             if place:
                 yield ","
             inner_where = f"{where}.{key[:40]}"
-            yield _text(key, inner_where) + ":"
-            yield from _written(value[key], inner_where, depth + 1)
+            yield _json_string(key, inner_where) + ":"
+            yield from _json_pieces(value[key], inner_where, depth + 1)
         yield "}"
     elif isinstance(value, list):
         yield "["
         for place, inner in enumerate(value):
             if place:
                 yield ","
-            yield from _written(inner, f"{where}[{place}]", depth + 1)
+            yield from _json_pieces(inner, f"{where}[{place}]", depth + 1)
         yield "]"
     elif isinstance(value, Digits):
         yield value.text
     else:
-        yield _text(value, where) if isinstance(value, str) else json.dumps(value)
+        yield _json_string(value, where) if isinstance(value, str) else json.dumps(value)
 
 
-def _text(value: str, where: str) -> str:
+def _json_string(value: str, where: str) -> str:
     found = _UNSTORABLE.search(value)
     if found:
         what = "a NUL character" if found[0] == "\x00" else "a lone surrogate"

@@ -35,9 +35,9 @@ NAMES = {
 }
 """The API's field name for each of the library's parameter names that differs from it."""
 
-_FIELD = re.compile(
-    r"(?P<name>[A-Za-z_]+)(?P<path>(?:[.\[][^:]*)?): "
-)  # a message's start, like "jobs[2].cost: "
+_FIELD = re.compile(r"(?P<name>[A-Za-z_]+)(?P<path>(?:[.\[][^:]*)?): ")
+"""Matches the field at a message's start. In "jobs[2].cost: ", the name is "jobs", the path "[2].cost"."""
+
 STORE_RETRY_SECONDS = 1
 
 
@@ -75,13 +75,13 @@ def problem_of(error: Exception) -> Response:
         case JobQueueError():
             answer = _refusal(error)
         case TypeError() | ValueError():
-            answer = _of_field(400 if isinstance(error, TypeError) else 422, str(error))
+            answer = _invalid_field(400 if isinstance(error, TypeError) else 422, str(error))
         case _:
-            answer = _fault(error)
+            answer = _server_fault(error)
     return answer
 
 
-def _fault(error: Exception) -> Response:
+def _server_fault(error: Exception) -> Response:
     # The details go only to the log: a stack trace would tell a stranger about the server.
     _logger.error("the API failed", exc_info=error)
     return problem(500, "this is a fault of the server; its log says more")
@@ -107,7 +107,7 @@ def _refusal(error: JobQueueError) -> Response:
     return problem(409, str(error), **details)
 
 
-def _of_field(status: int, message: str) -> Response:
+def _invalid_field(status: int, message: str) -> Response:
     """Return the problem response for an invalid value, with the parameter renamed to the API's field name."""
     found = _FIELD.match(message)
     if found is None:

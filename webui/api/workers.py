@@ -39,10 +39,10 @@ def claim(call: Call) -> Response:
     if call.grant.tenants is not None:  # passed only then, so that a queue without tenants works too
         poll = partial(poll, tenants=call.grant.tenants)
     leases = polled_until_found(call, poll, asked["waitMillis"])
-    return answer(Claimed([handed_out(lease) for lease in leases if _fits(call, lease)]))
+    return answer(Claimed([handed_out(lease) for lease in leases if _fits_or_fail(call, lease)]))
 
 
-def _fits(call: Call, lease: Lease) -> bool:
+def _fits_or_fail(call: Call, lease: Lease) -> bool:
     """Return whether a leased job fits in a response. If it doesn't, fail the job permanently, with the reason.
 
     Otherwise each claim would cost the job an attempt, and no handler would ever see it.
@@ -66,7 +66,7 @@ def _fits(call: Call, lease: Lease) -> bool:
 
 def renew(call: Call) -> Response:
     """Extend a lease."""
-    job_id, token = _held(call)
+    job_id, token = _id_and_token(call)
     lease = call.queue.renew(job_id, token, call.asked["leaseMillis"], call.asked["checkpoint"])
     call.service.workers.saw(lease.worker_id)
     return answer(handed_out(lease))
@@ -74,7 +74,7 @@ def renew(call: Call) -> Response:
 
 def complete(call: Call) -> Response:
     """Complete a job. Repeating the same completion, as after a lost response, is a replay, not an error."""
-    job_id, token = _held(call)
+    job_id, token = _id_and_token(call)
     result = call.asked["result"]
     try:
         call.queue.complete(job_id, token, result)
@@ -103,7 +103,7 @@ def was_completed_so(call: Call, job_id: str, token: str, result: str | None) ->
 
 def fail(call: Call) -> Response:
     """Fail a job's attempt: the job is retried after its backoff, or becomes a dead letter."""
-    job_id, token = _held(call)
+    job_id, token = _id_and_token(call)
     asked = call.asked
     more = {"retry_after_millis": asked["retryAfterMillis"], "traceback": asked["traceback"]}
     given = {name: value for name, value in more.items() if value is not None}  # so that any queue will do
@@ -113,12 +113,12 @@ def fail(call: Call) -> Response:
 
 def release(call: Call) -> Response:
     """Release the lease on a job that the worker hasn't started."""
-    job_id, token = _held(call)
+    job_id, token = _id_and_token(call)
     call.queue.release(job_id, token)
     return answer(JobAnswer(call.queue.view(job_id)))
 
 
-def _held(call: Call) -> tuple[str, str]:
+def _id_and_token(call: Call) -> tuple[str, str]:
     """Return the job id in the URL path, and the lease token for the generation in the request."""
     job_id = call.job_id()
     return job_id, token_of(job_id, call.asked["generation"])

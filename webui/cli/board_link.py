@@ -33,34 +33,35 @@ def watch_line(exercise: Exercise, result: Result, below: Path = Path()) -> str 
         return None
     if shown_check(exercise, failed.name) is not None:
         page = f"answers/{exercise.short}"
-        mine = AnswerFile.of(exercise, below).whole_path
-        return _line("Watch it", f"{page}?check={failed.name}", page, str(escape(mine)))
+        # The page shows the answer's path, which tells us whether the board runs this folder's answers.
+        answer_path = str(escape(AnswerFile.of(exercise, below).whole_path))
+        return _line("Watch it", f"{page}?check={failed.name}", probe=page, expected=answer_path)
     if failed.verdict is not Verdict.FAIL:
         return None
-    same = result.diagnosis.scenario if result.diagnosis else ""
-    page = f"scenarios/{same or exercise.scenarios.get(failed.name, exercise.scenario)}"
-    words = "Watch the same mistake" if same.startswith("flawed_") else "Watch a story about this"
-    return _line(words, page, page, 'id="stage"')
+    diagnosed_story = result.diagnosis.scenario if result.diagnosis else ""
+    page = f"scenarios/{diagnosed_story or exercise.scenarios.get(failed.name, exercise.scenario)}"
+    words = "Watch the same mistake" if diagnosed_story.startswith("flawed_") else "Watch a story about this"
+    return _line(words, page, probe=page, expected='id="stage"')  # every story's page has the stage
 
 
-def _line(words: str, page: str, probe: str, sign: str) -> str:
-    """Link to `page` on the first board whose page `probe` contains the text `sign`."""
+def _line(words: str, page: str, *, probe: str, expected: str) -> str:
+    """Link to `page` on the first board whose page `probe` contains `expected`; else say how to start one."""
     named = os.environ.get(ADDRESS_VARIABLE, "").strip()
     # No port is guessed: on a shared server, a click on another user's board would write into their progress.
-    for address, text in _asked([named] if named else noted_addresses(), probe).items():
-        if sign in text:
+    for address, text in _fetch_from_all([named] if named else noted_addresses(), probe).items():
+        if expected in text:
             return f"{words}: {address.rstrip('/')}/{page}"
     if named:
         return f"{words}: `jobkit board`, then {named.rstrip('/')}/{page}"
     return f"{words}: run `jobkit board` in another terminal, then check again to get the link"
 
 
-def _asked(addresses: list[str], page: str) -> dict[str, str]:
+def _fetch_from_all(addresses: list[str], page: str) -> dict[str, str]:
     """Fetch a page from all addresses at once. Return each one's text: "" if it failed or was too slow."""
     pages = dict.fromkeys(addresses, "")
 
     def ask(address: str) -> None:
-        pages[address] = _fetched(address, page)
+        pages[address] = _fetch(address, page)
 
     threads = [Thread(target=ask, args=(address,), daemon=True) for address in addresses]
     for thread in threads:
@@ -68,10 +69,10 @@ def _asked(addresses: list[str], page: str) -> dict[str, str]:
     deadline = time.monotonic() + _PATIENCE_SECONDS
     for thread in threads:
         thread.join(max(0, deadline - time.monotonic()))
-    return dict(pages)
+    return dict(pages)  # a copy: a late thread can still write to `pages`
 
 
-def _fetched(address: str, page: str) -> str:
+def _fetch(address: str, page: str) -> str:
     try:
         parts = urlsplit(address)
         with closing(HTTPConnection(parts.hostname or "", parts.port, timeout=_PATIENCE_SECONDS)) as connection:

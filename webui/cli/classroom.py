@@ -1,4 +1,8 @@
-"""The commands for a class: grade, notebook, autograder. They read arguments, ask the grader, and print."""
+"""The commands for a class: grade, notebook, autograder. They read arguments, ask the grader, and print.
+
+The work is in `exercises/grader/classroom/`. Throughout, `found` is the download, sorted into learners and
+submissions. The steps of `grade` change it in place: they add missing learners, and things that need a look.
+"""
 
 import math
 import sys
@@ -139,16 +143,17 @@ def grade(
     if column and not gradebook:
         raise click.UsageError("--column names a column of the gradebook, so it needs --gradebook.")
     exercises = {exercise.id: exercise for exercise in catalogue()}
-    # The gradebook is the first of these. The last is the class list, which says who is missing.
+    # The first of these is the gradebook, if there is one. The last is the class list, which says who is
+    # missing; without --roster, the gradebook is both. `matches` below has the same order.
     rosters = [read_roster(path, column) for path in (gradebook, roster) if path]
     assigned = [find(name).id for name in only]
 
     found = sort_out(
         files_below(folder),
         list(exercises.values()),
-        learner,
-        due.timestamp() if due else math.inf,
-        assigned,
+        learner=learner,
+        due=due.timestamp() if due else math.inf,
+        only=assigned,
         is_enrolled=enrolled_in(rosters),
     )
     show(class_report.recognised(found, whole=dry_run))
@@ -160,7 +165,8 @@ def grade(
     book = None
     if gradebook:
         points = {name: exercises[name].points for name in found.assigned}
-        book = _plan_gradebook(found, rosters[0], Request(points, bool(only), column, max_points, found.title))
+        request = Request(points, is_explicit=bool(only), column=column, maximum=max_points, title=found.title)
+        book = _plan_gradebook(found, rosters[0], request)
     for class_list, matched in zip(rosters, matches, strict=True):
         awaits_grading = book.awaits_grading if book and book.roster is class_list else lambda _: False
         flag_absent(found, class_list, matched, awaits_grading)
@@ -223,7 +229,8 @@ def _demand_clear_assignment(book: Gradebook, found: Sorted) -> None:
     for column in book.columns:
         usual = max(counts[name] for name in column.exercises)
         for name in column.exercises:
-            if 2 * counts[name] < usual and column.maximum != book.total(column):
+            is_rare = counts[name] < usual / 2
+            if is_rare and column.maximum != book.total(column):
                 raise ExerciseError(
                     f"Only {counts[name]} of {usual} learners handed in {short_name(name)}. Was it assigned? "
                     "Name each exercise that counts with --only."

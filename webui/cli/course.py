@@ -114,7 +114,7 @@ def review() -> None:
         except (click.Abort, RuntimeError):  # Ctrl-C, or the input is closed
             say()
             break
-        _paragraphs(question.reply(option))
+        _print_markdown(question.reply(option))
         say()
         reached = Progress.read(workplace())  # a notebook may have written it meanwhile
         reached.course.note_guess(question.name, is_right=option == question.answer)
@@ -124,15 +124,18 @@ def review() -> None:
 
 
 def _ask(question: Question) -> str:
-    _paragraphs(f"{question.setup}\n\n{question.text}")
+    _print_markdown(f"{question.setup}\n\n{question.text}")
     for number, option in enumerate(question.options, start=1):
         say(f"  {number}  {option}")
     numbers = [str(number) for number in range(1, len(question.options) + 1)]
-    return question.options[
-        int(click.prompt("Your answer", type=click.Choice(numbers), show_choices=False)) - 1
-    ]
+    typed = click.prompt("Your answer", type=click.Choice(numbers), show_choices=False)
+    return question.options[int(typed) - 1]
 
 
-def _paragraphs(markdown: str) -> None:
+def _print_markdown(markdown: str) -> None:
     for line in filter(None, markdown.splitlines()):
-        show([Line(line)] if line.startswith("    ") else wrapped(re.sub(r"\*+(\S[^*]*)\*+", r"\1", line)))
+        if line.startswith("    "):  # code, which must not be wrapped
+            show([Line(line)])
+        else:
+            without_emphasis = re.sub(r"\*+(\S[^*]*)\*+", r"\1", line)  # "**Right.**" becomes "Right."
+            show(wrapped(without_emphasis))

@@ -46,12 +46,13 @@ def exit_now(status: int) -> NoReturn:
         with suppress(RuntimeError):  # since 3.12, Python starts no thread while it exits
             in_time(_flush)
         if sys.platform != "win32":
-            os.register_at_fork(before=threading.Event().wait)  # or a pool replaces its killed processes
+            # A pool would replace its killed processes. So later forks wait for an event that nobody sets.
+            os.register_at_fork(before=threading.Event().wait)
             with suppress(OSError, subprocess.SubprocessError):
                 for pid in _descendants():
                     with suppress(OSError):
                         os.kill(pid, signal.SIGKILL)
-        for child in multiprocessing.active_children():  # all that is known without a list of processes
+        for child in multiprocessing.active_children():  # for Windows, or if the listing above has failed
             child.kill()
     finally:
         os._exit(status)
@@ -66,11 +67,12 @@ def _flush() -> None:
 def _descendants() -> list[int]:
     """Return the ids of this process's descendants, parents first."""
     # The resource tracker removes shared memory and semaphores once we're gone, and then ends by itself.
+    # So it's spared. Its id is only in private attributes of `multiprocessing`, hence the defaults.
     tracker = getattr(sys.modules.get("multiprocessing.resource_tracker"), "_resource_tracker", None)
     parents = _parents()
     parents.pop(getattr(tracker, "_pid", 0), None)
     found = [os.getpid()]
-    for pid in found:  # it grows meanwhile
+    for pid in found:  # breadth first: the loop also visits the children that it appends
         found.extend(child for child, parent in parents.items() if parent == pid)
     return found[1:]
 
@@ -80,7 +82,9 @@ def _parents() -> dict[int, int]:
     parents = {}
     for file in Path("/proc").glob("[0-9]*/stat"):  # a Linux container often has no `ps`
         with suppress(OSError, IndexError):  # it has ended
-            parents[int(file.parent.name)] = int(file.read_bytes().rpartition(b")")[2].split()[1])
+            # The file reads "PID (NAME) STATE PARENT ...", and NAME can hold spaces and brackets.
+            after_name = file.read_bytes().rpartition(b")")[2].split()
+            parents[int(file.parent.name)] = int(after_name[1])
     if parents:
         return parents
     table = subprocess.check_output(["/bin/ps", "-A", "-o", "pid=", "-o", "ppid="], timeout=LAST_SECONDS)

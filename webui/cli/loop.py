@@ -32,6 +32,7 @@ from webui.cli.watch import Looks, changed, way
 from webui.stopping import stop_politely
 
 SIDE_BY_SIDE = {"vim": "-O", "nvim": "-O", "gvim": "-O", "vi": "-O", "view": "-O"}
+"""For each editor that has one, the flag that opens two files side by side."""
 
 
 @click.command(
@@ -57,24 +58,25 @@ def watch(context: click.Context, name: str | None, once: bool, poll: bool) -> N
     answer = AnswerFile.of(first, workplace())
     text = answer.read(first)
     if once:
-        context.exit(0 if graded(first, answer, text)[0].passed else 1)
+        result, _progress = graded(first, answer, text)
+        context.exit(0 if result.passed else 1)
     looks, words = way(poll=poll)
     stop_politely()
     say(f"Watching {answer.path} ({words}). Ctrl-C ends it.")
     exercise: Exercise | None = first
     try:
         while exercise is not None:
-            _until_right(exercise, looks)
-            exercise = _go_on(exercise)
+            _check_until_passed(exercise, looks)
+            exercise = _offer_next(exercise)
     except KeyboardInterrupt:
         say("Stopped.")
 
 
-def _until_right(exercise: Exercise, looks: Looks) -> None:
+def _check_until_passed(exercise: Exercise, looks: Looks) -> None:
     """Check the answer each time its file changes, and return when all checks pass."""
     answer = AnswerFile.of(exercise, workplace())
-    seen: bytes | None = None
-    absences = 0
+    seen: bytes | None = None  # the text that was checked last
+    absences = 0  # how many times in a row the file couldn't be read
     for _ in looks(answer.path):
         try:
             text = changed(answer.path, seen, LARGEST_ANSWER_BYTES)
@@ -84,7 +86,7 @@ def _until_right(exercise: Exercise, looks: Looks) -> None:
                 warn(f"{answer.path} cannot be read: {problem.strerror}")
         if text is None:  # an editor that replaces a file takes it away for a moment
             absences += 1
-            if absences == 2:  # noqa: PLR2004
+            if absences == 2:  # noqa: PLR2004 - so the first absence isn't reported
                 say(f"{answer.path} is gone. It is checked when it comes back.")
             continue
         absences = 0
@@ -92,12 +94,13 @@ def _until_right(exercise: Exercise, looks: Looks) -> None:
             continue
         seen = text
         say()
-        if graded(exercise, answer, text)[0].passed:
+        result, _progress = graded(exercise, answer, text)
+        if result.passed:
             return
         say(f"Waiting for the next save of {answer.path}.")
 
 
-def _go_on(done: Exercise) -> Exercise | None:
+def _offer_next(done: Exercise) -> Exercise | None:
     """Offer the next unfinished exercise, and start and return it; None if there is none, or on "no"."""
     progress = Progress.read(workplace())
     exercises = catalogue()
@@ -143,16 +146,16 @@ def copy(name: str, folder: Path | None, replace: bool) -> None:  # noqa: FBT001
     answer = AnswerFile.of(exercise, workplace())
     if answer.path.exists():
         texts[to / answer.path.name] = answer.read(exercise)
-    others = [path for path, text in texts.items() if path.exists() and not _has_content(path, text)]
-    if others and not replace:
-        names = ", ".join(str(path) for path in others)
+    conflicts = [path for path, text in texts.items() if path.exists() and not _has_content(path, text)]
+    if conflicts and not replace:
+        names = ", ".join(str(path) for path in conflicts)
         raise ExerciseError(
             f"Nothing copied: {names} would be overwritten. Choose another folder, or use --replace."
         )
     to.mkdir(parents=True, exist_ok=True)
     for path, text in texts.items():
         note = ""
-        if path in others:
+        if path in conflicts:
             note = "  (replaced)"
         elif path.exists():
             note = "  (already there, identical)"
@@ -183,7 +186,7 @@ def open_(name: str | None) -> None:
     """
     exercise = chosen(name)
     answer = AnswerFile.of(exercise, workplace())
-    answer.read(exercise)
+    answer.read(exercise)  # only for its error, if there is no answer yet
     say(f"The task:     {answer.task}")
     say(f"Your answer:  {answer.path}")
     wanted = os.environ.get("VISUAL") or os.environ.get("EDITOR") or ""
@@ -214,7 +217,7 @@ def editor_command(wanted: str, paths: Sequence[Path], *, windows: bool = False)
 
 
 def _edit(command: list[str]) -> None:
-    program = shutil.which(command[0])  # Windows finds code.cmd only so
+    program = shutil.which(command[0])  # on Windows, `subprocess` alone wouldn't find code.cmd
     if program is None:
         raise ExerciseError(
             f"There is no editor {command[0]!r}. Set $VISUAL or $EDITOR to one, or open the files."

@@ -1,4 +1,8 @@
-"""`jobkit verify` tests the exercises themselves, several at a time, each in its own process."""
+"""`jobkit verify` tests the exercises themselves, several at a time, each in its own process.
+
+The checks are in `exercises/grader/verify/`. Without a NAME, this command runs itself once for each exercise,
+as `jobkit verify ID --json`. Throughout, `tell` means to print progress, which `--json` turns off.
+"""
 
 import json
 import os
@@ -86,15 +90,15 @@ def verify_(context: click.Context, name: str | None, *, write: bool, quick: boo
 def _verify_all(name: str | None, options: Options, *, tell: bool) -> dict[str, Verified]:
     """Verify what NAME stands for. Return the results by exercise id, and the missions' as one."""
     if name == ALL_MISSIONS:
-        return {ALL_MISSIONS: _missions(tell=tell, write=options["write"])}
+        return {ALL_MISSIONS: _missions_result(tell=tell, write=options["write"])}
     if name is not None:
         exercise = find(name)
-        return {exercise.id: _alone(exercise, options, tell=tell)}
+        return {exercise.id: _verify_here(exercise, options, tell=tell)}
     if own_folder():
         own = [exercise for exercise in catalogue() if exercise.is_own]
-        return dict(_side_by_side(own, options, tell=tell))
-    results = dict(_side_by_side(catalogue(), options, tell=tell))
-    return results | {ALL_MISSIONS: _missions(tell=tell, write=options["write"])}
+        return dict(_verify_in_parallel(own, options, tell=tell))
+    results = dict(_verify_in_parallel(catalogue(), options, tell=tell))
+    return results | {ALL_MISSIONS: _missions_result(tell=tell, write=options["write"])}
 
 
 @click.command(
@@ -123,35 +127,42 @@ def new_exercise_(name: str) -> None:
     say(f'Then prove it: jobkit verify {exercise.short} --write --exercises "{root}"')
 
 
-def _alone(exercise: Exercise, options: Options, *, tell: bool) -> Verified:
+def _verify_here(exercise: Exercise, options: Options, *, tell: bool) -> Verified:
     """Verify one exercise in this process, and return its result. With `tell`, print progress."""
     if reason := skipped(exercise):
-        found = Verified(reason, ())
+        found = Verified(skipped=reason, problems=())
     else:
-        words = say if tell else lambda _: None
-        words(_size(exercise))
-        found = Verified("", tuple(verify(exercise, lambda part: words(f"  {part}"), **options)))
+        progress = say if tell else lambda _: None
+        progress(_headline(exercise))
+        problems = verify(exercise, lambda part: progress(f"  {part}"), **options)
+        found = Verified(skipped="", problems=tuple(problems))
     if tell:
-        _tell(exercise, found)
+        _print_result(exercise, found)
     return found
 
 
-def _side_by_side(
+def _verify_in_parallel(
     exercises: Sequence[Exercise], options: Options, *, tell: bool
 ) -> Iterator[tuple[str, Verified]]:
-    """Verify exercises in parallel, one per processor and the slowest first. Yield each id and result."""
+    """Verify exercises in parallel, one per processor and the slowest first. Yield each id and result.
+
+    Each thread of the pool only waits for a subprocess. This also sets the process's handlers of stop signals.
+    """
     longest_first = sorted(exercises, key=_weight, reverse=True)
     stop_politely()
     running: set[subprocess.Popen[str]] = set()
-    pool = ThreadPoolExecutor(usable_processors(), initializer=_take_a_processor, initargs=(count(),))
+    pool = ThreadPoolExecutor(usable_processors(), initializer=_pin_to_a_processor, initargs=(count(),))
     try:
-        waiting = {pool.submit(_elsewhere, exercise, running, options): exercise for exercise in longest_first}
+        waiting = {
+            pool.submit(_verify_in_subprocess, exercise, running, options): exercise
+            for exercise in longest_first
+        }
         for number, future in enumerate(as_completed(waiting), 1):
             exercise = waiting[future]
             found = future.result()
             if tell:
-                say(f"{number} of {len(exercises)}  {_size(exercise)}")
-                _tell(exercise, found)
+                say(f"{number} of {len(exercises)}  {_headline(exercise)}")
+                _print_result(exercise, found)
             yield exercise.id, found
     finally:  # also after Ctrl-C: nothing more is begun, and what runs is ended
         pool.shutdown(wait=False, cancel_futures=True)
@@ -160,7 +171,7 @@ def _side_by_side(
         pool.shutdown()
 
 
-def _take_a_processor(numbers: Iterator[int]) -> None:
+def _pin_to_a_processor(numbers: Iterator[int]) -> None:
     """Pin this thread and its child processes to one processor, on a Linux machine with at most two.
 
     The grader and an answer's threads take turns, again and again. That's cheaper on a single processor.
@@ -171,8 +182,13 @@ def _take_a_processor(numbers: Iterator[int]) -> None:
             os.sched_setscheduler(0, os.SCHED_BATCH, os.sched_param(0))
 
 
-def _elsewhere(exercise: Exercise, running: set[subprocess.Popen[str]], options: Options) -> Verified:
-    """Verify one exercise in a subprocess, so that it can't affect the others, and return the result."""
+def _verify_in_subprocess(
+    exercise: Exercise, running: set[subprocess.Popen[str]], options: Options
+) -> Verified:
+    """Verify one exercise in a subprocess, so that it can't affect the others, and return the result.
+
+    The process is in `running` while it runs, so that the caller can end it after Ctrl-C.
+    """
     flags = [f"--{name}" for name, is_on in options.items() if is_on]
     command = module_command("webui.cli", "verify", exercise.id, "--json", *flags)
     pipe = subprocess.PIPE
@@ -185,7 +201,7 @@ def _elsewhere(exercise: Exercise, running: set[subprocess.Popen[str]], options:
         return Verified(answer["skipped"], tuple(answer["problems"]))
     except (ValueError, LookupError):
         last = (err.strip() or "it said nothing").splitlines()[-1]
-        return Verified("", (f"{exercise.id}: the verification broke off: {last}",))
+        return Verified(skipped="", problems=(f"{exercise.id}: the verification broke off: {last}",))
 
 
 def _weight(exercise: Exercise) -> int:
@@ -197,16 +213,16 @@ def _weight(exercise: Exercise) -> int:
     return answers * cost
 
 
-def _size(exercise: Exercise) -> str:
+def _headline(exercise: Exercise) -> str:
     return f"{exercise.id}: {len(exercise.checks)} checks, {len(exercise.misconceptions)} misconceptions"
 
 
-def _missions(*, tell: bool, write: bool) -> Verified:
+def _missions_result(*, tell: bool, write: bool) -> Verified:
     """Verify all missions in this process, and return the result."""
     problems = verify_missions(say if tell else lambda _: None, write=write)
     if tell:
-        _tell_problems(problems)
-    return Verified("", tuple(problems))
+        _print_problems(problems)
+    return Verified(skipped="", problems=tuple(problems))
 
 
 def verify_missions(tell: Callable[[str], object], *, write: bool = False) -> list[str]:
@@ -239,11 +255,11 @@ def verify_missions(tell: Callable[[str], object], *, write: bool = False) -> li
     return problems
 
 
-def _tell(exercise: Exercise, found: Verified) -> None:
+def _print_result(exercise: Exercise, found: Verified) -> None:
     if found.skipped:
         say(f"{exercise.id}: skipped. {found.skipped}")
-    _tell_problems(found.problems)
+    _print_problems(found.problems)
 
 
-def _tell_problems(problems: Sequence[str]) -> None:
+def _print_problems(problems: Sequence[str]) -> None:
     show(Line(f"  {line}", "bad") for problem in problems for line in problem.splitlines())

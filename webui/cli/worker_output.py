@@ -18,7 +18,7 @@ from typing import Any, TextIO
 MOST_WAITING = 10_000
 """How many lines of the log wait for a reader; later ones are dropped."""
 
-_SHORT = 1000  # characters; a pipe of Linux that has room takes 4,096 bytes without blocking
+_LONGEST_DIRECT_LINE = 1000  # characters; a pipe of Linux that has room takes 4,096 bytes without blocking
 _PATIENCE_SECONDS = 0.5
 
 
@@ -28,7 +28,7 @@ def protect_streams() -> None:
         try:
             os.fstat(descriptor)
         except OSError:  # else the store's socket gets this number, and a handler's output would go into it
-            _point_to_nothing(descriptor)
+            _point_to_null_device(descriptor)
     sys.stdin = sys.stdin or open(0, encoding="utf-8", closefd=False)  # noqa: SIM115 - for the process's life
     sys.stdout = sys.stdout or _stand_in(1, "<stdout>")
     sys.stderr = sys.stderr or _stand_in(2, "<stderr>")
@@ -78,10 +78,10 @@ def replace_broken_streams() -> None:
             watched.register(descriptor, select.POLLOUT)
         for descriptor, events in watched.poll(0):
             if events & (select.POLLERR | select.POLLHUP):
-                _point_to_nothing(descriptor)
+                _point_to_null_device(descriptor)
 
 
-def _point_to_nothing(descriptor: int) -> None:
+def _point_to_null_device(descriptor: int) -> None:
     with suppress(OSError):
         opened = os.open(os.devnull, os.O_RDWR)
         if opened != descriptor:
@@ -107,6 +107,9 @@ class Backlog:
 
     A line is printed at once if it fits, so a crash loses none. Other lines wait for a thread that can block.
 
+    That thread runs exactly while `_waiting` has lines. Once a line is dropped, so are all later ones, until
+    `_waiting` is empty: that leaves one gap in the log, and the count is printed in its place.
+
     Args:
         say_dropped: prints how many lines were dropped.
     """
@@ -115,15 +118,16 @@ class Backlog:
         self._say_dropped = say_dropped
         self._waiting: deque[Callable[[], None]] = deque()  # the first one is being printed
         self._dropped = 0
-        self._change = threading.Condition()
+        self._change = threading.Condition()  # guards changes to both; notified when `_waiting` is empty
 
     def add(self, stream: TextIO, length: int, print_: Callable[[], None]) -> None:
         """Call `print_`, now or later, which writes `length` characters to the stream."""
         with self._change:
+            # False: the reader is behind. None: the system can't say. Either way, printing could block.
             room = not self._waiting and has_room(stream)
-            if not room or length > _SHORT:
+            if not room or length > _LONGEST_DIRECT_LINE:
                 self._keep(print_)
-                if room is not False:
+                if room is not False:  # the reader may be keeping up, so give the line a moment to get out
                     self._change.wait_for(lambda: not self._waiting, _PATIENCE_SECONDS)
                 return
         print_()
@@ -134,15 +138,17 @@ class Backlog:
             self._change.wait_for(lambda: not self._waiting)
 
     def _keep(self, print_: Callable[[], None]) -> None:
+        """Hand a line to the printing thread, or drop it. The caller holds the lock."""
         if len(self._waiting) >= MOST_WAITING or self._dropped:
             self._dropped += 1
             return
-        if not self._waiting:  # first: if no thread can start, no line must wait for one
+        if not self._waiting:  # before the append: if the thread can't start, no line is left waiting for it
             threading.Thread(target=self._print_all, name="log", daemon=True).start()
         self._waiting.append(print_)
 
     def _print_all(self) -> None:
-        with self._change:  # until `_keep` has added the first line
+        """Print the waiting lines, in the printing thread. A write can block, so it doesn't hold the lock."""
+        with self._change:  # `add` holds the lock until `_keep` has appended the first line
             pass
         while True:
             with suppress(Exception):  # a handler can have put anything in a stream's place

@@ -1,4 +1,9 @@
-"""Runs one failure experiment on a queue system with real local processes, and ends them all afterwards."""
+"""Runs one failure experiment on a queue system with real local processes, and ends them all afterwards.
+
+The processes are a broker (if the system needs one), a producer, and the workers A and B. Each runs
+`process.py`, and appends what it does to one file, the journal (`job.py`). The driver polls that file to decide
+when to inject a fault and when to stop. A `story` is an experiment's name, such as "crash".
+"""
 
 import json
 import os
@@ -25,6 +30,8 @@ _QUIET_SECONDS = 1.5
 """An experiment ends when the system no longer has the job, and nothing has happened for this many seconds."""
 _FROZEN_SECONDS = 8
 """The frozen worker is woken after this many seconds if no other worker has started the job."""
+_KILL_AFTER_MILLIS = 300
+"""How far into the job the crash comes. The job takes a second."""
 _ENVIRONMENT = ("PATH", "PYTHONPATH", "PYTHONHOME", "LANG", "LC_ALL", "LD_LIBRARY_PATH", "DYLD_LIBRARY_PATH")
 """The only environment variables that the processes inherit: CELERY_BROKER_URL could point to production."""
 
@@ -94,48 +101,49 @@ class Driver:
             self._spawn(who, role, self._system)
         for who in ("producer", "A", "B"):
             self._await(who, "ready")
-        self.processes["producer"].send_signal(signal.SIGUSR1)
+        self.processes["producer"].send_signal(signal.SIGUSR1)  # `process.produce` waits for this to submit
         self._await("producer", "status")
 
     def watch(self, progress: Progress) -> Run:
         """Inject the experiment's faults and report each event to `progress`. Return the run when it's over."""
         reported = 0
         while True:
-            run = self._run()
+            run = self._run_so_far()
             for line in run.lines[reported:]:
                 progress(run.sentence(line))
             reported = len(run.lines)
             if self._is_over(run):
                 return run
             self._supervise()
-            self._interfere(run)
+            self._inject_due_fault(run)
             time.sleep(0.05)
 
-    def _interfere(self, run: Run) -> None:
+    def _inject_due_fault(self, run: Run) -> None:
         """Kill, freeze or wake a worker, if the experiment calls for that at this moment."""
         starts = run.of_kind("start")
         if not starts:
             return
         victim = starts[0].who
         frozen = run.of_kind("frozen")
-        if self._story == "crash" and not run.of_kind("killed") and run.millis >= starts[0].at + 300:
-            self._strike(victim, signal.SIGKILL, "killed")
+        is_mid_job = run.millis >= starts[0].at + _KILL_AFTER_MILLIS
+        if self._story == "crash" and not run.of_kind("killed") and is_mid_job:
+            self._inject(victim, signal.SIGKILL, "killed")
         elif not frozen and (self._folder / AT_THE_EFFECT).exists():
-            self._strike(victim, signal.SIGSTOP, "frozen")
+            self._inject(victim, signal.SIGSTOP, "frozen")
         elif frozen and not run.of_kind("thawed"):
-            is_done = run.of_kind("effect") and not run.status.is_kept
-            is_alone = len(starts) == 1 and run.millis > frozen[0].at + _FROZEN_SECONDS * 1000
-            if is_done or is_alone:
-                self._strike(victim, signal.SIGCONT, "thawed")
+            other_has_finished = run.of_kind("effect") and not run.status.is_kept
+            nobody_took_over = len(starts) == 1 and run.millis > frozen[0].at + _FROZEN_SECONDS * 1000
+            if other_has_finished or nobody_took_over:
+                self._inject(victim, signal.SIGCONT, "thawed")
 
     def _supervise(self) -> None:
         """Restart the workers that the poison job killed. Raise `RunFailedError` if another process exits."""
         ended = [who for who, process in self.processes.items() if process.poll() is not None]
         for who in ended:
-            own = {line.kind for line in self._run().lines if line.who == who}
-            if "killed" in own:
+            kinds = {line.kind for line in self._run_so_far().lines if line.who == who}
+            if "killed" in kinds:  # by the driver, in the crash experiment: it stays dead
                 continue
-            if "dies" not in own:
+            if "dies" not in kinds:  # the poison job notes this just before it kills its process
                 raise self._failure(who, "ended by itself")
             self.end(who)
             seen = len(self._journal())
@@ -143,6 +151,7 @@ class Driver:
             self._await(who, "ready", after=seen)  # a busy machine takes long, and that isn't the story's time
 
     def _is_over(self, run: Run) -> bool:
+        """Return whether the time is up, the poison job has shown that it loops, or everything has settled."""
         since = max(entry.at for entry in self._journal() if entry.kind in {"submit", "dies", "ready"})
         if time.time() > since + WATCH_SECONDS or len(run.of_kind("dies")) > ATTEMPTS + 1:
             return True
@@ -150,7 +159,7 @@ class Driver:
         is_quiet = run.millis > run.lines[-1].at + _QUIET_SECONDS * 1000
         return bool(has_ended and is_quiet and all(bar.outcome != "running" for bar in run.timeline().bars))
 
-    def _run(self) -> Run:
+    def _run_so_far(self) -> Run:
         """Return the run so far, with times counted from the submit."""
         entries = [entry for entry in self._journal() if entry.kind != "ready"]
         entries.sort(key=lambda entry: entry.at)
@@ -170,6 +179,7 @@ class Driver:
     # -- processes ---------------------------------------------------------------------------------------
 
     def _spawn(self, who: str, role: str, name: str) -> None:
+        """Start the process `who` in a process group of its own. `name` is the broker's or the system's."""
         given = {"who": who, "story": self._story, "broker": self._broker, "settings": self._settings}
         environment = {key: os.environ[key] for key in _ENVIRONMENT if key in os.environ} | {
             "JOBKIT_RUN": json.dumps(given),
@@ -183,7 +193,7 @@ class Driver:
                 module_command("webui.compare.process", role, name),
                 cwd=self._folder,
                 env=environment,
-                stdin=subprocess.PIPE,
+                stdin=subprocess.PIPE,  # never written to: the process ends itself when the pipe closes
                 stdout=log,
                 stderr=log,
                 process_group=0,
@@ -205,7 +215,8 @@ class Driver:
         last = log.rpartition("\n")[2] or "nothing"
         return RunFailedError(f"{SYSTEMS[self._system].title}'s process {who!r} {what}. Its last line: {last}")
 
-    def _strike(self, who: str, number: int, kind: str) -> None:
+    def _inject(self, who: str, number: int, kind: str) -> None:
+        """Note a fault in the journal, in the format of `job.note`, and then send the worker its signal."""
         with (self._folder / JOURNAL).open("a", encoding="utf-8") as journal:
             journal.write(json.dumps([time.time(), who, kind, None]) + "\n")
         self._signal(who, number)

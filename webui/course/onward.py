@@ -1,4 +1,8 @@
-"""Which story or mission comes next on a learner's path."""
+"""Which story or mission comes next on a learner's path.
+
+A path is a sequence of ideas (`exercises/course/`). Each idea has one lesson, and lists its stories and
+missions by name. A learner can also open a story or a mission that their path leaves out.
+"""
 
 from collections.abc import Callable, Sequence
 
@@ -9,25 +13,38 @@ from jobqueue.simulation.missions import Mission
 
 def next_story(story: Scenario, path: CoursePath) -> str | None:
     """Return the name of the path's next story; None after its last."""
-    return _next(story.name, story.lesson, path, lambda idea: idea.stories)
+    return _next(story.name, story.lesson, path, names_in=lambda idea: idea.stories)
 
 
 def next_mission(mission: Mission, path: CoursePath) -> str | None:
     """Return the name of the path's next mission; None after its last."""
-    return _next(mission.name, mission.lesson, path, lambda idea: idea.missions)
+    return _next(mission.name, mission.lesson, path, names_in=lambda idea: idea.missions)
 
 
-def _next(name: str, lesson: str, path: CoursePath, items: Callable[[Idea], Sequence[str]]) -> str | None:
+def _next(name: str, lesson: str, path: CoursePath, names_in: Callable[[Idea], Sequence[str]]) -> str | None:
     """Return the name of the story or mission that follows `name` on the path; None after the last.
 
     If `name` isn't on the path, return the path's first item that belongs to a later lesson.
     """
     on_path: list[str] = []
     for idea in path.ideas:
-        on_path += items(idea)
+        on_path += names_in(idea)
     if name in on_path:
         later = on_path[on_path.index(name) + 1 :]
         return later[0] if later else None
 
-    number = next((idea.number for idea in IDEAS.values() if name in items(idea)), lesson.partition("_")[0])
-    return next((items(idea)[0] for idea in path.ideas if idea.number > number and items(idea)), None)
+    own_number = _lesson_number(name, lesson, names_in)
+    for idea in path.ideas:
+        # Lesson numbers have two digits, so they sort as text: "02" < "02b" < "03" < "10".
+        if idea.number > own_number and names_in(idea):
+            return names_in(idea)[0]
+    return None
+
+
+def _lesson_number(name: str, lesson: str, names_in: Callable[[Idea], Sequence[str]]) -> str:
+    """Return the number of the lesson that a story or a mission belongs to, such as "02b"."""
+    for idea in IDEAS.values():
+        if name in names_in(idea):
+            return idea.number
+    # No idea lists most flawed queues' stories, but each names its lesson, such as "05_dead_letters".
+    return lesson.partition("_")[0]

@@ -57,8 +57,8 @@ def find_question(name: str) -> Question | None:
     """Return a question by its name, or None if this version of the kit has none of that name."""
     kind, _, rest = name.partition("/")
     if kind == STORY:
-        return _of_story(rest) if rest in SCENARIOS else None
-    return _of_lesson(kind).get(name) if kind in IDEAS else None
+        return _story_question(rest) if rest in SCENARIOS else None
+    return _lesson_questions(kind).get(name) if kind in IDEAS else None
 
 
 def missed_questions(standing: Standing) -> list[Question]:
@@ -67,37 +67,44 @@ def missed_questions(standing: Standing) -> list[Question]:
 
 
 @cache
-def _of_story(name: str) -> Question | None:
+def _story_question(name: str) -> Question | None:
     placed = place_guide(animation_of(Recipe(name)))
     if placed is None:
         return None
     guide = placed.guide
     options = tuple(option.text for option in guide.options)
     because = f"{guide.answer.headline} {guide.answer.reason}"
-    title = SCENARIOS[name].title
     return Question(
-        f"{STORY}/{name}", title, guide.setup, guide.question, options, options[placed.right], because, {}
+        name=f"{STORY}/{name}",
+        source=SCENARIOS[name].title,
+        setup=guide.setup,
+        text=guide.question,
+        options=options,
+        answer=options[placed.right],
+        because=because,
+        why_not={},
     )
 
 
 @cache
-def _of_lesson(number: str) -> dict[str, Question]:
+def _lesson_questions(number: str) -> dict[str, Question]:
+    """Return a lesson's questions by name: those entries of its feedback file that have options."""
     idea = IDEAS[number]
-    written = tomllib.loads((NOTEBOOKS / "feedback" / f"{idea.lesson}.toml").read_text(encoding="utf-8"))
+    feedback = tomllib.loads((NOTEBOOKS / "feedback" / f"{idea.lesson}.toml").read_text(encoding="utf-8"))
     cells = json.loads((NOTEBOOKS / f"{idea.lesson}.ipynb").read_text(encoding="utf-8"))["cells"]
     questions = {}
-    for key, words in written.items():
-        if "options" in words:
+    for key, entry in feedback.items():
+        if "options" in entry:
             name = f"{number}/{key}"
             questions[name] = Question(
-                name,
-                f"Lesson {number}: {idea.title}",
-                _text_before(cells, f'predict("{name}")'),
-                words["question"],
-                tuple(map(str, words["options"])),
-                str(words["answer"]),
-                words.get("because", "").strip(),
-                words.get("why", {}),
+                name=name,
+                source=f"Lesson {number}: {idea.title}",
+                setup=_text_before(cells, f'predict("{name}")'),
+                text=entry["question"],
+                options=tuple(map(str, entry["options"])),
+                answer=str(entry["answer"]),
+                because=entry.get("because", "").strip(),
+                why_not=entry.get("why", {}),
             )
     return questions
 
@@ -111,6 +118,7 @@ def _text_before(cells: list[dict[str, Any]], call: str) -> str:
             parts = [_ABOUT_THE_NOTEBOOK.sub("", _FOR_JUPYTER.sub("", source)).strip()]
         elif call in source:
             return "\n\n".join(parts).strip()
-        elif not cell["metadata"]:
+        elif not cell["metadata"]:  # only a folded cell has metadata
+            # Indented, the code is a Markdown listing. "%%writefile jobs.py" becomes "# jobs.py".
             parts.append(textwrap.indent(re.sub(r"\A%%\w+", "#", source), "    "))
     return ""

@@ -37,7 +37,7 @@ _KERNEL_NEEDS = ("micropip", "packaging", "ipython", "jedi")
 _WIDGETS_EXTENSION = "jupyterlab_widgets==3.0.17"
 _WIDGETS = ("ipywidgets==8.1.9", "comm==0.2.3", _WIDGETS_EXTENSION)
 _SIMPY = "simpy==4.1.2"
-_MADE_WITH = (
+_BUILD_TOOLS = (
     "jupyterlite-core==0.8.6",
     "jupyterlite-pyodide-kernel==0.8.6",
     "jupyter-server>=2.21",
@@ -46,7 +46,7 @@ _MADE_WITH = (
 """The build tools. They get their own environment, or JupyterLab would load the browser-only extension."""
 
 _KERNEL = "@jupyterlite/pyodide-kernel-extension:kernel"
-_USELESS = ["@jupyterlab/apputils-extension:announcements", "@jupyterhub/jupyter-server-proxy"]
+_DISABLED_EXTENSIONS = ["@jupyterlab/apputils-extension:announcements", "@jupyterhub/jupyter-server-proxy"]
 
 
 class LiteFailedError(Exception):
@@ -71,14 +71,14 @@ def build(site: Path) -> None:
 
         _run([sys.executable, "-m", "venv", str(tools)], source)
         python = str(tools / ("bin/python" if os.name == "posix" else "Scripts/python.exe"))
-        _run([python, "-m", "pip", "install", "--quiet", *_MADE_WITH], source)
+        _run([python, "-m", "pip", "install", "--quiet", *_BUILD_TOOLS], source)
         options = ["--lite-dir", str(source), "--output-dir", str(made), "--apps", "lab", "--no-sourcemaps"]
         _run([python, "-m", "jupyterlite_core", "build", *options, "--contents", "files"], source)
 
         print_version = "from jupyterlite_pyodide_kernel.constants import PYODIDE_VERSION as it; print(it)"
         pyodide_version = _run([python, "-c", print_version], source).strip()
         _run([npm, "pack", "--silent", f"pyodide@{pyodide_version}"], source)
-        _write_python(made / "static" / "pyodide", next(source.glob("pyodide-*.tgz")))
+        _write_pyodide(made / "static" / "pyodide", next(source.glob("pyodide-*.tgz")))
         site.parent.mkdir(parents=True, exist_ok=True)
         shutil.move(made, site)  # last, so that a failed build leaves no half-made site
 
@@ -89,7 +89,7 @@ def _settings() -> dict[str, Any]:
         "loadPyodideOptions": {"packages": ["jobkit"]},
         "disablePyPIFallback": True,
     }
-    page = {"litePluginSettings": {_KERNEL: python}, "disabledExtensions": _USELESS}
+    page = {"litePluginSettings": {_KERNEL: python}, "disabledExtensions": _DISABLED_EXTENSIONS}
     return {"jupyter-lite-schema-version": 0, "jupyter-config-data": page}
 
 
@@ -103,7 +103,7 @@ def _write_lessons(folder: Path) -> None:
             if cell["cell_type"] == "code":  # the lesson may have been run and saved on this machine
                 cell |= {"outputs": [], "execution_count": None}
         if path.stem.startswith("00_"):
-            lesson["cells"] = list(_replaying(lesson["cells"]))
+            lesson["cells"] = list(_with_recorded_cells(lesson["cells"]))
         if what := NEEDS.get(path.stem):
             note = f"**This lesson needs {what}, which Python in a browser doesn't have.** Read it here. "
             note += "To run it, install the kit and start `jobkit lab`."
@@ -111,7 +111,7 @@ def _write_lessons(folder: Path) -> None:
         (folder / path.name).write_text(json.dumps(lesson), encoding="utf-8")
 
 
-def _replaying(cells: list[dict[str, Any]]) -> Iterator[dict[str, Any]]:
+def _with_recorded_cells(cells: list[dict[str, Any]]) -> Iterator[dict[str, Any]]:
     """Yield lesson 00's cells, replacing each that needs a real worker with a listing and its recording."""
     recorded = json.loads((NOTEBOOKS / "recorded" / "00_cells.json").read_text(encoding="utf-8"))
     for cell in cells:
@@ -121,16 +121,17 @@ def _replaying(cells: list[dict[str, Any]]) -> Iterator[dict[str, Any]]:
         recording = recorded[cell["id"]]
         source = recording["source"]
         title = source
-        if not cell["metadata"]:
+        if not cell["metadata"]:  # not folded, so the reader is meant to see its code
             listing = f"```python\n{source.replace('%%writefile', '#')}\n```"
             yield {"cell_type": "markdown", "id": f"{cell['id']}-code", "metadata": {}, "source": listing}
             title = "# Show the result."
         if recording["outputs"]:
+            # A folded cell shows only its first line, so that line serves as its title.
             replay = f'{title.splitlines()[0]}\nlesson.replay("{cell["id"]}")'
             yield cell | {"source": replay, "metadata": {"jupyter": {"source_hidden": True}}}
 
 
-def _write_python(folder: Path, npm_package: Path) -> None:
+def _write_pyodide(folder: Path, npm_package: Path) -> None:
     """Write Pyodide's runtime, the wheels and their lock file into the folder that the kernel loads."""
     folder.mkdir(parents=True)
     with tarfile.open(npm_package) as package:
@@ -139,6 +140,8 @@ def _write_python(folder: Path, npm_package: Path) -> None:
             assert file is not None  # noqa: S101 - a regular file; for the type checker
             (folder / name).write_bytes(file.read())
     lock = json.loads((folder / _LOCK).read_text(encoding="utf-8"))
+
+    # The npm package has no wheels, so pip downloads them, in the versions that the lock file names.
     known = _kernel_packages(lock["packages"])
     wanted = [f"{entry['name']}=={entry['version']}" for entry in known.values()]
     major, minor, *_ = lock["info"]["python"].split(".")
@@ -146,6 +149,8 @@ def _write_python(folder: Path, npm_package: Path) -> None:
     options = ["--no-deps", *only_pure_python, "--python-version", f"{major}.{minor}", "--dest", str(folder)]
     _run([sys.executable, "-m", "pip", "download", "--quiet", *options, *wanted, *_WIDGETS, _SIMPY], folder)
     _write_kit(folder)
+
+    # The new lock file lists exactly the wheels in this folder.
     lock["packages"] = dict(_lock_entries(folder, known))
     (folder / _LOCK).write_text(json.dumps(lock), encoding="utf-8")
 
@@ -168,7 +173,7 @@ def _write_kit(folder: Path) -> None:
     with zipfile.ZipFile(folder / f"{name}-py3-none-any.whl", "w", zipfile.ZIP_DEFLATED) as wheel:
         for top, base in (("jobqueue", KIT), ("exercises", KIT), ("notebooks", NOTEBOOKS)):
             for path in sorted((KIT / top).rglob("*")):
-                if path.is_file() and _is_of_the_kit(path.relative_to(KIT)):
+                if path.is_file() and _belongs_in_wheel(path.relative_to(KIT)):
                     wheel.write(path, path.relative_to(base))
         about = f"Metadata-Version: 2.1\nName: jobkit\nVersion: {version('jobkit')}\n"
         wheel.writestr(f"{name}.dist-info/METADATA", about)
@@ -177,7 +182,7 @@ def _write_kit(folder: Path) -> None:
         wheel.writestr(f"{name}.dist-info/RECORD", "")
 
 
-def _is_of_the_kit(path: Path) -> bool:
+def _belongs_in_wheel(path: Path) -> bool:
     """Return whether a file goes into the wheel. What a learner or a tool left among the lessons doesn't."""
     if any(part.startswith(".") or part == "__pycache__" for part in path.parts):
         return False
@@ -187,14 +192,17 @@ def _is_of_the_kit(path: Path) -> bool:
 
 
 def _lock_entries(folder: Path, known: dict[str, Any]) -> Iterator[tuple[str, Any]]:
-    """Yield each wheel's package name and its entry for Pyodide's lock file."""
+    """Yield each wheel's package name and its entry for Pyodide's lock file.
+
+    `known` has Pyodide's own entries by file name. The hash is always that of the file in `folder`.
+    """
     needs = {"jobkit": ["ipywidgets", "simpy"], "ipywidgets": ["comm", "jupyterlab-widgets", "ipython"]}
     for path in sorted(folder.glob("*.whl")):
-        module, number = path.name.split("-")[:2]
+        module, wheel_version, *_tags = path.name.split("-")  # as in "comm-0.2.3-py3-none-any.whl"
         name = module.replace("_", "-")
         own_entry = {
             "name": name,
-            "version": number,
+            "version": wheel_version,
             "file_name": path.name,
             "imports": [module],
             "install_dir": "site",

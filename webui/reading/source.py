@@ -28,9 +28,8 @@ def source_files() -> dict[str, Path]:
 def blocks_of(name: str) -> list[list[tuple[int, Markup]]]:
     """Return a file's numbered lines in blocks. Each function is a block, and so is each other line."""
     text = source_files()[name].read_text(encoding="utf-8")
-    function_ends: dict[
-        int, int
-    ] = {}  # each function's last line, by its first line, which can be a decorator's
+    # Each function's last line, by its first line, which can be a decorator's.
+    function_ends: dict[int, int] = {}
     for node in ast.walk(ast.parse(text)):
         if isinstance(node, ast.FunctionDef):
             first = node.decorator_list[0] if node.decorator_list else node

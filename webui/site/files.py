@@ -1,4 +1,8 @@
-"""Writes pages as files, with relative addresses."""
+"""Writes pages as files, with relative addresses.
+
+`build.py` calls `Writer.write` for each address that it finds. An address is a URL of the board, such as
+"/lessons". In a page's text it has `ROOT` in front, until `relocated` replaces it with a file's path.
+"""
 
 import posixpath
 import re
@@ -14,10 +18,12 @@ from webui.site.pages import LITE_FOLDER, Site
 
 _TITLE = re.compile(r"<title>(.*?)(?: - jobkit)?</title>", re.DOTALL)
 _DESCRIPTION = re.compile(r'<meta name="description"\s+content="([^"]*)"')
-_ONLY_PYTHON = re.compile(r"/(play/moves|missions/[^/]+/.*|free/.*|boards|b/.*)")
+_HAS_NO_FILE = re.compile(r"/(play/moves|missions/[^/]+/.*|free/.*|boards|b/.*)")
+"""Matches the addresses that only a running Python can answer, such as a mission's moves. They get no file."""
 _LINK_TO_PYTHON = re.compile(
     rf'(<a\s[^>]*href="{ROOT}/(?:missions|free|open)\b[^>]*>.*?)(\s*(?:</span>\s*)?</a>)', re.DOTALL
 )
+"""Matches a link to a mission or a lab. Group 2 is its closing tags, so that a note can go before them."""
 
 
 class SiteError(Exception):
@@ -47,7 +53,7 @@ class Writer:
         if answer.status_code != 200:  # noqa: PLR2004 - a whole page
             raise SiteError(f"A page links to {address}, which doesn't exist. Correct that link.")
         if answer.mimetype in {"image/gif", "image/webp"}:
-            self._put(file, answer.data)
+            self._write_file(file, answer.data)
             return []
 
         text = self._with_preview(answer.text, file) if answer.mimetype == "text/html" else answer.text
@@ -60,9 +66,9 @@ class Writer:
                 return self._site.base_url + target
             return posixpath.relpath(f"/{target}", posixpath.dirname(f"/{file}"))
 
-        self._put(file, relocated(text, link_to).encode())
+        self._write_file(file, relocated(text, link_to).encode())
         pages = [link for link in addresses_in(text) if not link.startswith(("/static/", f"/{LITE_FOLDER}/"))]
-        return [page for page in pages if not _ONLY_PYTHON.fullmatch(page)]
+        return [page for page in pages if not _HAS_NO_FILE.fullmatch(page)]
 
     def _with_preview(self, page: str, file: str) -> str:
         """Draw a page's preview picture, and return the page with the meta tags for link previews."""
@@ -74,8 +80,9 @@ class Writer:
         if preview.can_draw():
             picture = f"previews/{name}.png"
             story = name.removeprefix("scenarios/") if name.startswith("scenarios/") else "zombie"
+            # A page that isn't a story gets the zombie's timeline. The route is in `webui/released.py`.
             strip = self._app.test_client().get(f"/scenarios/{story}/strip.svg").text
-            self._put(picture, preview.draw(title, description, strip))
+            self._write_file(picture, preview.draw(title, description, strip))
         with self._app.app_context():
             tags = render_template(
                 "site/_preview.html",
@@ -88,7 +95,7 @@ class Writer:
             )
         return page.replace("</head>", f"{tags}</head>", 1)
 
-    def _put(self, file: str, content: bytes) -> None:
+    def _write_file(self, file: str, content: bytes) -> None:
         path = self._folder / file
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_bytes(content)

@@ -34,8 +34,9 @@ _NEED_PYTHON = {
     "files.free_form": ("The free lab", "Set up your own workers, jobs and failures, and play them."),
     "files.open_form": ("Open a saved simulation", "Play a simulation that somebody saved as a file."),
 }
+"""The endpoints that only say "get the kit" on a site without `--lite`, each with a title and a description."""
 
-_PLAYED = {
+_INTERACTIVE = {
     "front.page",
     "front.bare_page",
     "missions.mission",
@@ -66,8 +67,8 @@ class Site:
 
     def waits_for_python(self) -> bool:
         """Return whether the page being written needs Python in the browser before it can react to a click."""
-        is_played = request.endpoint == "load.lab" or (self.has_lite and request.endpoint in _PLAYED)
-        return is_played and not self.is_running
+        is_interactive = request.endpoint == "load.lab" or (self.has_lite and request.endpoint in _INTERACTIVE)
+        return is_interactive and not self.is_running
 
     def paths(self) -> dict[str, object]:
         """Return each learning path's lessons as JSON values, from which the browser picks the next lesson."""
@@ -100,6 +101,7 @@ class Site:
 
         None stands for the end of a path. A static page can't know the reader's path, so it lists them all.
         """
+        # By the following idea's number; "" is the end of a path.
         steps: dict[str, tuple[Idea | None, dict[str, CoursePath]]] = {}
         for name, path in PATHS.items():
             if idea in path.ideas:
@@ -119,12 +121,13 @@ def static_board(site: Site, outputs: Mapping[str, Outputs]) -> Flask:
     """
     app = create_app({"PREFIX": ROOT, "PROPAGATE_EXCEPTIONS": True})
     app.register_blueprint(site_pages)
-    app.extensions["lesson_outputs"] = Background(outputs.__getitem__, outputs.get)
+    app.extensions["lesson_outputs"] = Background(compute=outputs.__getitem__, stored=outputs.get)
+    # Only the views are replaced. The routes stay, so the board's templates can link to them as usual.
     app.view_functions["pages.scenario"] = _story
     if not site.has_lite:
         app.view_functions["missions.mission"] = _mission
         app.view_functions |= dict.fromkeys(("front.page", "front.bare_page"), _front_page)
-        app.view_functions |= dict.fromkeys(_NEED_PYTHON, _lab)
+        app.view_functions |= dict.fromkeys(_NEED_PYTHON, _needs_python_page)
     app.jinja_env.globals["site"] = site
     return app
 
@@ -154,7 +157,7 @@ def _front_page() -> str:
     )
 
 
-def _lab() -> str:
+def _needs_python_page() -> str:
     title, about = _NEED_PYTHON[str(request.endpoint)]
     return render_template("site/get.html", title=title, about=about, needs_python=True)
 
@@ -167,6 +170,7 @@ def _mission(name: str) -> str:
 
 
 def _story(name: str) -> str:
+    """Render a story's page with all its steps and side panels, since no server can send them later."""
     board = Board((Recipe(name),))
     base = url_for("pages.scenario", name=name)
     written = {drawer: render_drawer(board, drawer, base=base) for drawer in _DRAWERS}
