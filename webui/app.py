@@ -48,7 +48,7 @@ DEFAULTS: dict[str, Any] = {
     # Notebooks show the board in a frame: Jupyter's, and VS Code's, whose windows have their own schemes.
     "FRAME_ANCESTORS": ["http://127.0.0.1:*", "http://localhost:*", "vscode-webview:", "vscode-file:"],
     "MAX_CONTENT_LENGTH": 64 * 1024,  # bytes of one form
-    "WORK_FOLDER": None,  # where the learner's answers/ lies; None to run nobody's files
+    "WORK_FOLDER": None,  # the folder that holds the learner's answers/; None to run nobody's files
     "PREFIX": "",  # the folder that a proxy gives us in a larger site, such as /user/ada/jobkit
     "ALLOWED_HOSTS": ("127.0.0.1", "localhost", "::1"),  # the names we answer to; None for all
 }
@@ -67,6 +67,8 @@ def create_app(config: Mapping[str, Any] | None = None, service: Service | None 
     app.config.update(DEFAULTS)
     app.config.update(config or {})
     app.jinja_options = {"trim_blocks": True, "lstrip_blocks": True}
+
+    # Whatever a blueprint keeps between requests is in `app.extensions`, where its routes look it up by name.
     app.extensions["visitors"] = Visitors(MonotonicClock())
     app.register_blueprint(front)
     app.register_blueprint(pages)
@@ -88,7 +90,8 @@ def create_app(config: Mapping[str, Any] | None = None, service: Service | None 
         app.extensions["service"] = service
         api.register(app)
         app.register_blueprint(live)
-    released.register(app)
+    released.register(app)  # after the API, which adds the URL converter "name"
+
     app.register_error_handler(HTTPException, _friendly)
     guard(app)
     app.after_request(compress)
@@ -112,6 +115,6 @@ def _friendly(error: HTTPException) -> Response:
     if api.is_api():
         return api.problem_of(error)
     answer = problem(error.code or 500, *words_of(error))
-    # What the error itself has to say, such as which methods are allowed.
+    # Keep the error's own headers, such as the Allow header of a 405.
     answer.headers.extend((name, value) for name, value in error.get_headers() if name != "Content-Type")
     return answer

@@ -3,6 +3,9 @@
 A token is 256 random bits, so its plain SHA-256 is all that needs to be kept: there is no dictionary to guess
 it from, and a slow hash would only slow down every request. What is configured is the hash; the token itself is
 shown once, to the person who made it.
+
+A server's tokens are either configured (its owner names a token file) or its own (`jobkit board` generates one
+for each role). With its own tokens, it answers only requests from this machine.
 """
 
 import hmac
@@ -108,6 +111,7 @@ def hash_of(token: str) -> str:
 
 
 _OWN_TENANTS = {Role.PRODUCER: frozenset({"default"}), Role.WORKER: None, Role.OPERATOR: None}
+"""The tenants of each token that a server generates; None for all. Such a token is named after its role."""
 
 
 def own_tokens(path: Path) -> tuple[Access, dict[Role, str]]:
@@ -134,7 +138,7 @@ def keep_tokens(path: Path, tokens: Mapping[Role, str]) -> bool:
     text = "\n".join(described(role, role, _OWN_TENANTS[role], token) for role, token in tokens.items())
     try:
         path.parent.mkdir(parents=True, exist_ok=True)
-        # Never over a file that is there: another board has just made it, and printed its tokens.
+        # O_EXCL: if the file exists by now, another board has just written it and printed its tokens.
         handle = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
     except OSError:
         return False
@@ -171,6 +175,7 @@ def read_tokens(path: Path, *, is_configured: bool = True) -> Access:
 
 
 def _entry(path: Path, place: int, entry: Any) -> tuple[str, Grant]:
+    """Validate the file's `[[token]]` table number `place`, and return its hash and its grant."""
     where = f"{path}, token {place}"
     names = {"name", "role", "tenants", "sha256"}
     if not isinstance(entry, dict) or set(entry) != names:

@@ -1,4 +1,8 @@
-"""Computes slow results for pages in the background, once each, however many learners ask for them."""
+"""Computes slow results for pages in the background, once each, however many learners ask for them.
+
+`app.py` makes one `Background` for the lessons' outputs, and one for the load lab's runs. While `find` returns
+None, their pages tell the browser to load them again.
+"""
 
 import io
 import os
@@ -56,15 +60,16 @@ class Background(Generic[K, V]):
         self._compute = compute
         self._stored = stored
         self._most_cached = most_cached
+        # Least recently used first. A future that isn't done is being computed, or waits for a processor.
         self._cache: OrderedDict[K, Future[V]] = OrderedDict()
-        self._lock = Lock()
+        self._lock = Lock()  # guards `_cache`; never held while a result is computed
         self._processors = BoundedSemaphore(at_once or max(1, (os.cpu_count() or 1) - 1))
 
     def find(self, *keys: K) -> list[V] | None:
         """Return the keys' results, computing missing ones; None if they aren't ready within a few seconds."""
         with self._lock:
             futures = [future for key in keys if (future := self._start(key))]
-        if IN_BROWSER:
+        if IN_BROWSER:  # `_start` has started no thread
             for key, future in zip(keys, futures, strict=True):
                 if not future.done():
                     self._run(key, future)
@@ -96,7 +101,10 @@ class Background(Generic[K, V]):
             self._cache.pop(key, None)
 
     def _start(self, key: K) -> Future[V] | None:
-        """Return a key's future, and start to compute it if it's new; None if too many are waiting already."""
+        """Return a key's future, and start to compute it if it's new; None if too many are waiting already.
+
+        The caller holds the lock.
+        """
         if key not in self._cache:
             future: Future[V] = Future()
             if (stored := self._stored(key)) is not None:

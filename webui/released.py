@@ -39,7 +39,7 @@ def _lab(lab_id: str, part: str = "") -> Response | BaseResponse:  # noqa: ARG00
     board = url_for("pages.board", code=encode(decode(state)))
     is_action = request.method == "POST" and part in VERBS
     is_download = request.method != "POST" and (part in _FILES or part.startswith("chart-"))
-    if is_action or is_download:
+    if is_action or is_download:  # a 307 keeps the method and the form; a 303 makes the browser GET the page
         return redirect(f"{board}/{part}", 307)
     return redirect(board, 303)
 
@@ -81,4 +81,5 @@ def _moved_code() -> BaseResponse | None:
 
 
 def _paused(type: str, verb: str) -> BaseResponse:
+    """Redirect a pause or resume that has its job type in the path to the route that takes it in the query."""
     return redirect(url_for("live.set_paused", verb=verb, type=type), 307)

@@ -21,6 +21,7 @@ LOOPBACK = frozenset({"127.0.0.1", "localhost", "::1"})
 
 
 def _notes() -> Path:
+    """Return the folder with one file (a note) for each board, named after its port."""
     # A lab's machines can share home folders, and each has its own 127.0.0.1.
     machine = quote(socket.gethostname(), safe="")
     return own_folder(sys.platform, os.environ, Path.home()) / "boards" / f"on-{machine}"
@@ -33,7 +34,7 @@ def noted(address: str) -> Iterator[None]:
     with suppress(OSError):
         note.parent.mkdir(parents=True, exist_ok=True)
     with ExitStack() as held:
-        held.callback(_remove, note)
+        held.callback(_remove, note)  # registered first, so it runs last: Windows can't remove an open file
         with suppress(OSError):
             file = held.enter_context(note.open("wb", buffering=0))
             if sys.platform != "win32":
@@ -59,6 +60,7 @@ def noted_addresses() -> list[str]:
 
 
 def _is_locked(note: Path) -> bool:
+    """Return whether a running board holds this note. On Windows, the test deletes a note that none holds."""
     try:
         if sys.platform == "win32":
             note.unlink()  # Windows refuses this while the board has the file open

@@ -83,7 +83,7 @@ def _add_headers(response: Response) -> Response:
     response.headers["X-Content-Type-Options"] = "nosniff"
     response.headers["Referrer-Policy"] = "same-origin"
     if request.endpoint != "static":
-        # A board that a back button brings up from a cache would show a moment that is over.
+        # Otherwise the back button would show a cached board, in a state that it has left.
         response.headers.setdefault("Cache-Control", "no-store")
     return response
 
@@ -146,13 +146,13 @@ def compress(response: Response) -> Response:
     is_compressible = is_whole and has_no_secrets and response.mimetype in _TEXT_TYPES
     if not is_compressible or not request.accept_encodings.quality("gzip"):
         return response
-    response.direct_passthrough = False
+    response.direct_passthrough = False  # or Werkzeug refuses to read a static file's content
     content = response.get_data()
     if len(content) >= _LEAST_BYTES:
         response.set_data(_compressed(content) if is_static else gzip.compress(content, 6, mtime=0))
         response.headers["Content-Encoding"] = "gzip"
         etag, _ = response.get_etag()
-        if etag:  # weak: other bytes with the same content, so nobody may put parts of both together
+        if etag:  # a strong ETag would promise the same bytes as the uncompressed file has
             response.set_etag(etag, weak=True)
     response.headers["Vary"] = "Accept-Encoding"
     return response
@@ -160,4 +160,5 @@ def compress(response: Response) -> Response:
 
 @lru_cache(maxsize=64)
 def _compressed(content: bytes) -> bytes:
+    """Gzip a static file. The result is cached, so the slowest and best level is worth its time."""
     return gzip.compress(content, 9, mtime=0)

@@ -21,7 +21,7 @@ class _Quiet(WSGIRequestHandler):
     # A request that isn't HTTP never reaches the application, so the kit's answer comes from here.
     error_content_type = "text/plain; charset=utf-8"
     error_message_format = "This request can't be read (%(code)d %(message)s). Open the board's own address.\n"
-    timeout = 30  # seconds without a byte, after which a slow client is let go
+    timeout = 30  # seconds without a byte, after which the connection is closed
 
     def log(self, *_: object) -> None:
         """Write nothing."""
@@ -43,7 +43,7 @@ def listen(host: str, port: int | None, *, defaults: Sequence[int] = DEFAULT_POR
         try:
             sock.bind((host, candidate))
             sock.listen(128)
-        except (OSError, TypeError, UnicodeError) as error:  # the latter two for what can be no name of a host
+        except (OSError, TypeError, UnicodeError) as error:  # the last two mean a malformed host name
             sock.close()
             reason = error.strerror if isinstance(error, OSError) else str(error)
             failure = error

@@ -15,7 +15,7 @@ def stop_signals() -> list[signal.Signals]:
 
 
 def stop_politely() -> None:
-    """Handle Ctrl-C, `kill` and a closed terminal alike, so that the program can stop its children.
+    """Make Ctrl-C, `kill` and a closed terminal all raise `KeyboardInterrupt`, so that cleanup code runs.
 
     This also works where Ctrl-C was switched off, as a shell does for its background jobs.
     """
@@ -30,7 +30,7 @@ def stop_politely() -> None:
 def wait_for_stop() -> None:
     """Wait until Ctrl-C."""
     try:
-        # In small bits, for Windows; not on a lock, which an exception out of nowhere would leave half done.
+        # Short sleeps let Windows notice a signal. A wait on a lock could be interrupted halfway through.
         while True:
             time.sleep(0.5)
     except KeyboardInterrupt:

@@ -16,6 +16,6 @@ def own_folder(platform: str, environment: Mapping[str, str], home: Path) -> Pat
         base = str(home / "Library" / "Application Support")
     else:
         given = environment.get("XDG_DATA_HOME", "")
-        # The standard says: a relative one is to be ignored.
+        # The XDG standard says to ignore a relative path.
         base = given if given.startswith("/") else str(home / ".local" / "share")
     return Path(base) / "jobkit"

@@ -57,7 +57,7 @@ class Recordings:
     def __init__(self) -> None:
         self._runs: OrderedDict[str, Run] = OrderedDict()
         self._lock = Lock()
-        self.running = BoundedSemaphore(MOST_AT_ONCE)
+        self.running = BoundedSemaphore(MOST_AT_ONCE)  # the route `play` holds it while an answer runs
 
     def keep(self, run: Run) -> str:
         """Keep a run and return its id, which nobody can guess."""
@@ -112,6 +112,7 @@ def play(name: str) -> Response | BaseResponse:
     finally:
         running.release()
     story = story_of_recording(recording)
+    # Open the page at the interesting step: a check's script at its end, a story where a guarantee breaks.
     position = len(story.steps) - 1 if is_check else _first_broken_step(story)
     run_id = _recordings().keep(Run(story, exercise.short, recording.printed))
     return redirect(url_for("answers.run", run_id=run_id, position=max(position, 0)), 303)

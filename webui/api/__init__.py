@@ -1,4 +1,12 @@
-"""The HTTP API: JSON in, JSON out, every route from one table."""
+"""The HTTP API: JSON in, JSON out, every route from one table.
+
+table.py     every route, with its fields and its handler. Read it first
+calls.py     takes a request to its handler: checks the token, then the fields
+bodies.py    parses a body; kinds.py validates its fields
+producers.py, workers.py, operators.py, batches.py   the handlers
+records.py   what they respond with; problems.py turns an exception into a response
+openapi.py   the OpenAPI document, made from the table
+"""
 
 from functools import cache
 from importlib.metadata import version
@@ -50,7 +58,7 @@ class AnyName(PathConverter):
 def register(app: Flask) -> None:
     """Add the API's routes to a Flask application that serves a queue."""
     app.url_map.converters["name"] = AnyName
-    app.url_map.merge_slashes = False  # an empty id is not found, rather than a redirect to another act
+    app.url_map.merge_slashes = False  # an empty id is not found, rather than redirected to another route
     api = Blueprint("api", __name__, url_prefix=PREFIX)
     for route in (*ROUTES, DESCRIPTION):
         view = view_of(route)

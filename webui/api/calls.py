@@ -1,4 +1,8 @@
-"""Defines an API route, and handles each request: authenticate, validate, call the handler, respond."""
+"""Defines an API route, and handles each request: authenticate, validate, call the handler, respond.
+
+`table.py` lists the routes. `view_of` makes a route's Flask view, which passes a `Call` to its handler.
+Two things are called a token: the API token in the Authorization header, and a lease's. Here it's the first.
+"""
 
 import json
 import re
@@ -22,7 +26,10 @@ _LARGEST_READ = 4 * LARGEST_BODY
 """How many bytes of an oversized body are still read: a client that is still sending would miss the 413."""
 
 _VARIABLE = re.compile(r"<(?:\w+:)?(\w+)>")
+"""Matches a variable in a Flask path, such as "<job_id>" or "<name:type>". The group is the variable's name."""
+
 ANYBODY: frozenset[Role] = frozenset()
+"""The `roles` of a route that needs no token."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,7 +59,7 @@ class Call:
             job = self.queue.view(job_id)
             if self.grant.covers(job.tenant):
                 return job
-        # The same words for both, without how many jobs there are: that is the business of other tenants.
+        # One message for both cases, and not the queue's own: that would reveal how many jobs there are.
         raise UnknownJobError(f"no job has the id {job_id[:40]!a}", job_id=job_id)
 
     def job_id(self) -> str:
@@ -71,7 +78,15 @@ class Call:
 
 @dataclass(frozen=True, slots=True)
 class Route:
-    """One API operation: its method and path, the roles that can call it, its fields and its responses."""
+    """One API operation: its method and path, the roles that can call it, its fields and its responses.
+
+    Attributes:
+        path: a Flask rule, below the API's prefix.
+        name: the Flask endpoint, and the OpenAPI operation id.
+        says: the summary in the OpenAPI document.
+        answers: the handler's record class for each status; `str` for plain text. Only the document uses it.
+        problems: the statuses with which a request can be refused. Only the document uses it.
+    """
 
     method: str
     path: str
@@ -162,11 +177,12 @@ def _read_query(route: Route) -> dict[str, Any]:
     if twice is not None:
         raise ProblemError(400, f"{twice[:40]}: is there {len(sent[twice])} times, expected once", twice[:40])
     kinds = {parameter.name: parameter.kind for parameter in route.query}
+    # An unknown name stays in, so that `read_fields` refuses it.
     given = {name: from_query(values[0], kinds[name]) if name in kinds else "" for name, values in sent.items()}
     try:
         return read_fields(route.query, given)
     except ValueError as error:
-        raise TypeError(str(error)) from error
+        raise TypeError(str(error)) from error  # `problem_of` makes a TypeError a 400, and a ValueError a 422
 
 
 def _read_body(route: Route) -> dict[str, Any]:

@@ -2,6 +2,8 @@
 
 Both are in one place, so that the OpenAPI document can't drift from the validation. A wrong type is a
 `TypeError`, a wrong value a `ValueError`, each naming the field, as everywhere in the library.
+`problems.py` turns the first into a 400 and the second into a 422. Values come from `bodies.parse`, so a number
+arrives as `Digits`, its source text.
 """
 
 import re
@@ -21,6 +23,7 @@ Schema = dict[str, Any]
 _WHOLE = re.compile(r"-?(0|[1-9][0-9]*)")
 _LONGEST_NUMBER = 25
 _INSTANT = r"\d{4}-\d{2}-\d{2}[Tt ]\d{2}:\d{2}(:\d{2}(\.\d{1,9})?)?([Zz]|[+-]\d{2}:\d{2})"
+"""Matches "2026-03-29T01:30:00.5Z" or "2026-03-29 01:30+02:00": seconds are optional, the offset isn't."""
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 
 

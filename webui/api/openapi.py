@@ -126,9 +126,10 @@ def _schema(kind: Any, schemas: dict[str, Schema]) -> Schema:
 
 
 def _record(kind: type, schemas: dict[str, Schema]) -> Schema:
+    """Add a dataclass's schema to `schemas`, and return a reference to it. Its docstring describes it."""
     assert is_dataclass(kind), f"no schema for {kind}"  # noqa: S101 - an answer of a new kind
     if kind.__name__ not in schemas:
-        schemas[kind.__name__] = {}  # first, for one that contains itself
+        schemas[kind.__name__] = {}  # a placeholder, so that a record that contains itself ends the recursion
         hints = get_type_hints(kind)
         schemas[kind.__name__] = {
             "type": "object",

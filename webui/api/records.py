@@ -1,4 +1,7 @@
-"""The dataclasses of the API's responses. Both the JSON and the OpenAPI schemas are generated from them."""
+"""The dataclasses of the API's responses. Both the JSON and the OpenAPI schemas are generated from them.
+
+The first line of each class's docstring is its description in the OpenAPI document.
+"""
 
 from dataclasses import dataclass
 from typing import Any

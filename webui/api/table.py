@@ -1,4 +1,8 @@
-"""The table of all API routes, from which both the Flask views and the OpenAPI document are built."""
+"""The table of all API routes, from which both the Flask views and the OpenAPI document are built.
+
+A `Route` reads: method, path, name, summary, handler, the roles that can call it, and its record class for each
+status. A `Field` reads: name, type, description. `problems` only documents the statuses of refusals.
+"""
 
 from jobqueue import JobStatus
 from jobqueue.arguments import HIGHEST_COST
@@ -209,6 +213,7 @@ ROUTES = (
         body=(_GENERATION,),
         problems=_REFUSALS | {404, 409, 413, 422},
     ),
+    # /leases/complete and /leases/fail: each item has a job's id, its generation, and the report's own fields.
     *(
         Route(
             "POST",
@@ -275,6 +280,7 @@ ROUTES = (
         ),
         problems=_REFUSALS | {413, 422},
     ),
+    # Four routes: pause and resume, each with the job type in the body or in the path.
     *(
         Route("POST", path, name, says, handler, OPERATORS, {200: PausedTypes}, body, problems=problems)
         for verb, says, handler in (

@@ -1,4 +1,8 @@
-"""The routes for workers: claim (with long polling), renew and report."""
+"""The routes for workers: claim (with long polling), renew and report.
+
+A claim is a poll for several jobs. Over HTTP, a worker names its lease by the job's id and the `generation`
+(which hand-out of the job it is). The routes rebuild the lease's token from those two.
+"""
 
 import json
 import selectors
@@ -20,7 +24,10 @@ _LONGEST_ESCAPE = len(r"\u0000")  # the most bytes that one character takes in J
 _ENOUGH_CHARACTERS = 1024 * 1024
 """A claim stops leasing further jobs once their payloads total this many characters."""
 _LARGEST_LEASE = LARGEST_ANSWER - (_ENOUGH_CHARACTERS + 200_000) * _LONGEST_ESCAPE
-"""The most bytes of payload and checkpoint that one job can have, so that a claim's response still fits."""
+"""The most bytes of payload and checkpoint that one job can have, so that a claim's response still fits.
+
+It leaves room for the jobs leased before it, and for 200,000 characters of other fields, all fully escaped.
+"""
 
 
 def claim(call: Call) -> Response:
@@ -48,12 +55,12 @@ def _fits_or_fail(call: Call, lease: Lease) -> bool:
     Otherwise each claim would cost the job an attempt, and no handler would ever see it.
     """
     size = len(lease.payload) + len(lease.checkpoint or "")
-    if size * _LONGEST_ESCAPE <= _LARGEST_LEASE:
+    if size * _LONGEST_ESCAPE <= _LARGEST_LEASE:  # it fits however it's escaped, so don't encode it
         return True
     size = len(json.dumps([lease.payload, lease.checkpoint], ensure_ascii=False).encode())
     if size <= _LARGEST_LEASE:
         return True
-    with suppress(JobQueueError):  # its lease may be over already; then the next claim says so
+    with suppress(JobQueueError):  # if its lease has expired already, the next claim fails it
         call.queue.fail(
             lease.job_id,
             lease.token,
@@ -106,7 +113,8 @@ def fail(call: Call) -> Response:
     job_id, token = _id_and_token(call)
     asked = call.asked
     more = {"retry_after_millis": asked["retryAfterMillis"], "traceback": asked["traceback"]}
-    given = {name: value for name, value in more.items() if value is not None}  # so that any queue will do
+    # Passed only if they were sent, so that a queue without these arguments works too.
+    given = {name: value for name, value in more.items() if value is not None}
     call.queue.fail(job_id, token, asked["error"], permanent=asked["permanent"], **given)
     return answer(JobAnswer(call.queue.view(job_id)))
 
@@ -168,6 +176,7 @@ def _is_gone(connection: socket.socket | None) -> bool:
     """Return whether the client has closed its connection; False if the connection isn't known."""
     if connection is None:
         return False
+    # A closed connection is readable, but has no bytes. MSG_PEEK leaves an open one's bytes for the server.
     try:
         with _Selector() as selector:
             selector.register(connection, selectors.EVENT_READ)

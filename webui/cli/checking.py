@@ -72,7 +72,7 @@ def check_answer(
     is_unchanged = progress.of(exercise.id).answer == mark(text)
     progress.note_result(result, text)
     if only_changes_count and is_unchanged:
-        progress.last = last
+        progress.last = last  # `note_result` has set it to this exercise
     challenge.note(progress.of(exercise.id), exercise, result, now())
     warnings = save(progress)
 

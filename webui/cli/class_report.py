@@ -1,4 +1,8 @@
-"""The lines that `jobkit grade` prints: first about the download, then about the grades."""
+"""The lines that `jobkit grade` prints: first about the download, then about the grades.
+
+`classroom.py` calls these in order. `found` is the download, sorted into learners and submissions. A flag is
+something about one learner that the teacher should look at. A doubt is the same for the download as a whole.
+"""
 
 from collections.abc import Iterator, Sequence
 from datetime import datetime

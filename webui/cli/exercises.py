@@ -1,4 +1,8 @@
-"""The exercise commands of `jobkit`: they read the arguments, ask the grader, and print. No rule lives here."""
+"""The exercise commands of `jobkit`: they read the arguments, ask the grader, and print. No rule lives here.
+
+The other command modules share its helpers: `explained` for errors, `keep` to save progress, `chosen` to find
+an exercise, and `graded` to check one. A rehearsal is an exercise against the clock, started with --no-hints.
+"""
 
 import json
 import sys
@@ -127,6 +131,7 @@ def begin(exercise: Exercise, *, clock: bool = False, no_hints: bool = False, mi
     write_conftest(answer.path.parent)
     progress.note_started(exercise.id)
     keep(progress)
+    # The advice on pytest goes in between, so that the command to type next stays below it.
     *introduction, next_command = report.opening(exercise, answer, fresh=fresh)
     show(introduction)
     say(pytest_advice(answer.path))
@@ -252,7 +257,8 @@ def graded(
     """Check an answer, save the progress, and print the report if `tell`. Return the result and progress.
 
     The progress is saved first, so a pipe that closes early, as with `head`, loses only the output.
-    With `pauses`, each of the interviewer's model answers waits for Enter.
+    With `pauses`, each of the interviewer's model answers waits for Enter. `every` and `commands` are passed on
+    to `report.lines`.
     """
     write_conftest(answer.path.parent)
     checked = check_answer(exercise, answer, text)
@@ -290,7 +296,7 @@ def hint(name: str | None) -> None:
     refuse_in_rehearsal(progress, exercise, "hints")
     state = progress.next_hint(exercise)
     show(shown_hints(exercise, state, changed=mark(text) != state.answer))
-    if state.misconception:
+    if state.misconception:  # only then has `next_hint` changed the progress
         keep(progress)
     else:
         warn(progress.warning)

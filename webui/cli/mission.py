@@ -1,4 +1,9 @@
-"""`jobkit mission`: plays a mission in the terminal, move by move, and records wins."""
+"""`jobkit mission`: plays a mission in the terminal, move by move, and records wins.
+
+The rules are in `jobqueue/simulation/missions/`. A game's only state is `made`, the list of moves so far:
+`played` replays it each turn, so an undo only drops the last move. `right` means that the moves are played
+against the correct queue, instead of the flawed one.
+"""
 
 import time
 from collections.abc import Iterator
@@ -145,6 +150,7 @@ def _end(mission: Mission, won: tuple[Move, ...]) -> None:
 
 
 def _card(mission: Mission, won: tuple[Move, ...]) -> Iterator[Line]:
+    """Yield the summary of a win: the broken promise, the missing rule, and the wrong and the right code."""
     broken = played(mission, won).violation
     yield Line()
     yield Line(won_words(mission, len(won)), "good")
@@ -170,6 +176,7 @@ def _card(mission: Mission, won: tuple[Move, ...]) -> Iterator[Line]:
 
 
 def _refusal(mission: Mission, won: tuple[Move, ...]) -> Iterator[Line]:
+    """Yield lines on the first of the winning moves that the correct queue treats differently."""
     found = refusal(mission, won)
     if found:
         yield Line()

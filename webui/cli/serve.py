@@ -132,7 +132,7 @@ def board(
     Behind a proxy (with --prefix) the board accepts any host name, so the live queue needs --token-file to
     keep other sites out.
     """
-    if prefix and token_file is None:
+    if prefix and token_file is None:  # then only the board is served, without a live queue
         if db is not None:
             raise click.ClickException("--db: with --prefix the live queue needs --token-file, too.")
         with _board(host, port, prefix=prefix) as url:

@@ -27,6 +27,7 @@ TONES: dict[str, dict[str, Any]] = {
 }
 LONGEST_ERROR = 2000
 _STRAY_URL = re.compile(r"(Got unexpected extra arguments?) \(.*(?:[@=]|://|:.*:)", re.DOTALL)
+"""Matches Click's error for an extra argument that may be part of a URL: it has @, =, :// or two colons."""
 
 
 def say(text: str = "") -> None:
@@ -92,7 +93,7 @@ def _plain_errors() -> Iterator[None]:
     except click.exceptions.NoArgsIsHelpError:
         raise  # its message is our own help, which has many lines
     except click.ClickException as error:
-        # The attribute is final for its type.
+        # Set through `vars`, because Click declares `message` as final.
         vars(error)["message"] = plain_text(_without_password(error.message), LONGEST_ERROR)
         raise
 

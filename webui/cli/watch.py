@@ -19,6 +19,7 @@ MOST_REREADS = 20
 DEBOUNCE_MILLIS = 200
 
 Looks = Callable[[Path], Iterator[None]]
+"""`polled` or `notified`: an endless generator that blocks until it's time to look at the file again."""
 
 
 def way(*, poll: bool) -> tuple[Looks, str]:
@@ -45,7 +46,7 @@ def notified(path: Path) -> Iterator[None]:
     """Yield whenever the system reports that the file changed, and every few seconds anyway."""
     from watchfiles import watch  # noqa: PLC0415  an extra
 
-    yield
+    yield  # the first look comes at once
     while True:
         try:
             changes = watch(

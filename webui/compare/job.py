@@ -1,6 +1,7 @@
 """The job that every system runs, and the journal in which all processes of a run note what happens.
 
 The driver gives each process its name, the experiment, the settings and the broker's URL in the environment.
+They're read on import, and are empty outside a run. The files are in the current folder, which is the run's.
 """
 
 import json
@@ -71,7 +72,7 @@ def work(should_stop: Callable[[], bool] = lambda: False) -> str:
 def _wait_to_be_frozen() -> None:
     """In the first attempt, block just before the effect until the driver has frozen and woken this worker."""
     try:
-        Path(AT_THE_EFFECT).touch(exist_ok=False)
+        Path(AT_THE_EFFECT).touch(exist_ok=False)  # only the first attempt can create it
     except FileExistsError:
         return
     while '"thawed"' not in Path(JOURNAL).read_text(encoding="utf-8"):

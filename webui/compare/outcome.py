@@ -1,4 +1,8 @@
-"""Interprets an experiment's journal: its outcome, a summary, a sentence per line, and a timeline."""
+"""Interprets an experiment's journal: its outcome, a summary, a sentence per line, and a timeline.
+
+A line's `kind` is a key of `_WORDS`, or "status". The effect is what the job exists to do, such as sending an
+invoice; here it's only a line in the journal. A zombie is a worker that wakes up after it has lost its job.
+"""
 
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
@@ -36,6 +40,7 @@ _WORDS = {
     "thawed": "{who} wakes up",
 }
 _ENDINGS = {"effect": "succeeded", "stops": "failed", "dies": "failed", "killed": "failed"}
+"""The kinds of line that end a worker's bar on the timeline, each with the bar's outcome."""
 
 
 class Line(NamedTuple):

@@ -1,4 +1,8 @@
-"""One process of a run: `python -m webui.compare.process ROLE NAME`, a broker, worker or producer."""
+"""One process of a run: `python -m webui.compare.process ROLE NAME`, a broker, worker or producer.
+
+`driver.py` starts it, and waits for its "ready" line in the journal. A broker adds its URL to that line, and
+which Redis server it is, if any. NAME is the broker's for a broker, and else the system's.
+"""
 
 import os
 import shutil

@@ -21,6 +21,7 @@ WINS_COOKIE, COURSE_COOKIE = "won", "course"
 _A_YEAR = 365 * 86_400
 _MOVES = re.compile(r"[1-9][0-9]{0,2}")
 _MOST_BYTES = 20_000
+"""How far the course's cookie is decompressed. Anybody can send one, and a small one could expand hugely."""
 _writing = Lock()
 
 
@@ -41,8 +42,8 @@ def changing(announced: str = "") -> Iterator[Progress]:
     """Yield the current learner's progress, and save it afterwards if the block has changed it.
 
     Args:
-        announced: the change in a few words, if the learner asked for it. If it can't be saved, the request
-            fails and says so. Other changes, such as a guess, must not stop a page in a read-only folder.
+        announced: the change in a few words, such as "Your path", if the learner asked for it. If that can't be
+            saved, the request fails and says so. Other changes, such as a guess, are then only logged.
     """
     with _writing:  # a page reports a guess and the story's end at nearly the same time
         reached = progress()
@@ -65,6 +66,7 @@ def changing(announced: str = "") -> Iterator[Progress]:
 def _set_cookies(reached: Progress) -> None:
     # Compressed, since a browser drops a cookie of more than 4 KB.
     course = urlsafe_b64encode(zlib.compress(json.dumps(asdict(reached.course)).encode())).decode()
+    # As in "zombie-4.no_cap-7": each mission that was won, with its number of moves.
     wins = ".".join(f"{name}-{moves}" for name, moves in reached.missions.items())
 
     @after_this_request
@@ -86,6 +88,7 @@ def _cookie_wins() -> dict[str, int]:
 
 
 def _cookie_course() -> Standing:
+    """Return the learner's standing in the course, from the cookie; a new one if that's missing or damaged."""
     with suppress(ValueError, zlib.error, RecursionError):
         packed = urlsafe_b64decode(request.cookies.get(COURSE_COOKIE, ""))
         return Standing.read(json.loads(zlib.decompressobj().decompress(packed, _MOST_BYTES)))[0]

@@ -1,4 +1,8 @@
-"""The course's map for one learner: a row for each idea, with a link and a completion state per item."""
+"""The course's map for one learner: a row for each idea, with a link and a completion state per item.
+
+An idea is one topic of the course: a lesson, with its stories, missions and exercises (`exercises/course/`).
+Throughout, `reached` is the learner's progress. `pages.py` renders the rows.
+"""
 
 from dataclasses import dataclass
 from functools import cache
@@ -29,7 +33,10 @@ class Item:
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """A row of the course's map: one idea, and its items in the columns watch, learn, break and build."""
+    """A row of the course's map: one idea, and its items in the columns watch, learn, break and build.
+
+    "learn" always has one item, the lesson. `missed` counts the questions that the review can ask again.
+    """
 
     idea: Idea
     columns: dict[str, list[Item]]

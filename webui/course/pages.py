@@ -87,13 +87,14 @@ def answer() -> str:
 
 
 def _review_page(answered: Question | None, option: str) -> str:
+    """Render the next question to review or, if one was just `answered` with `option`, its feedback."""
     standing = learner.progress().course
     idea = IDEAS.get(request.args.get("lesson", ""))
     left = missed_questions(standing)
     if idea:
         left = [question for question in left if question.name in standing.missed_in(idea)]
     question = answered or next(iter(left), None)
-    asked = request.args.get("asked", 0, type=int)
+    asked = request.args.get("asked", 0, type=int)  # questions answered in a row; the URL carries the count
     if answered:
         asked += 1
     return render_template(
@@ -125,6 +126,7 @@ def guess() -> Response:
 
 
 def _note_guess() -> tuple[Question, str]:
+    """Record the form's guess, whose `option` is an index. Return the question and that option's text."""
     question = find_question(request.form.get("question", ""))
     options = dict(enumerate(question.options if question else ()))
     option = options.get(request.form.get("option", -1, type=int))

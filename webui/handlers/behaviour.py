@@ -1,4 +1,7 @@
-"""Workers that misbehave on purpose, so you can watch how the queue responds."""
+"""Workers that misbehave on purpose, so you can watch how the queue responds.
+
+`jobkit worker --behave` wraps the real handlers (`inner`) in these, and `--pace` wraps them in `paced`.
+"""
 
 import os
 from collections.abc import Callable, Iterator, Mapping
@@ -66,6 +69,7 @@ def _freezing(inner: Handler, queue: Any, lease_millis: int, say: Say) -> Handle
         if ending.error is not None:
             raise RuntimeError(ending.error)
         result = ending.result
+        # Reported here, with the old token, so that the log shows the queue's answer to a zombie.
         try:
             queue.complete(lease.job_id, lease.token, result)
             say(f"{lease.job_id} done")

@@ -43,6 +43,7 @@ finally:
 '''
 """The `lesson.py` beside the copies: VS Code, Notebook 7 and nbconvert can import only from that folder."""
 _MARK = _FINDER.partition("\n")[0]
+"""The first line, by which our `lesson.py` is recognised. If it changed, existing folders would be refused."""
 
 
 def copy_lessons(folder: Path) -> list[str]:

@@ -49,7 +49,7 @@ class EmbeddedBoard:
 
 
 _ours = EmbeddedBoard()
-# A kernel that is asked to end says goodbye to the open pages; one that is killed takes the board along.
+# Stop the server cleanly when the kernel exits. If the kernel is killed, the board's thread dies with it.
 atexit.register(_ours.stop)
 
 
@@ -79,7 +79,8 @@ def _base_url() -> str:
         from jupyter_core.paths import jupyter_runtime_dir  # noqa: PLC0415  there is one only below a Jupyter
     except ImportError:
         return ""
-    # The server need not be the parent: where python is a launcher, that stands in between.
+    # A Jupyter server writes its settings to a file that is named after its process id. Try every ancestor:
+    # where `python` is only a launcher, as in a virtual environment on Windows, the server isn't the parent.
     with suppress(psutil.Error):
         for ancestor in psutil.Process().parents():
             with suppress(OSError, ValueError, LookupError):

@@ -22,12 +22,13 @@ FIRST_PORT = 8888
 _LONGEST_START_SECONDS = 60
 _LONGEST_STOP_SECONDS = 10
 
-# Ends itself when the pipe to its parent closes: also after a kill -9, which leaves no time to say goodbye.
-# Without rfc3987_syntax it starts seconds earlier: on import that builds 38 parsers, for a format of addresses
-# that no schema of Jupyter uses.
-# The pipe is moved away from stdin: on Windows, loading a library waits while another thread reads stdin.
-# The token becomes an argument, since the user's own configuration wins over the variable. That happens in the
-# child, where a list of processes doesn't show it.
+# The program of the child process. It runs JupyterLab, after four preparations:
+# - It moves the pipe from its parent away from stdin. On Windows, loading a library blocks while another thread
+#   reads stdin.
+# - It ends itself when that pipe closes. That also happens if the parent gets a kill -9, and can't clean up.
+# - It blocks the import of rfc3987_syntax, which takes seconds to build 38 parsers that Jupyter never uses.
+# - It makes the token an argument, because the user's own configuration would override the variable. Added here
+#   in the child, the argument doesn't appear in a list of processes.
 _CHILD = """
 import os, signal, sys, threading
 pipe = os.dup(0)
@@ -76,7 +77,7 @@ def jupyter(
         JupyterFailedError: it ended, or did not answer within a minute.
     """
     root = lessons if lessons == work else work / FOLDER  # answers are edited here, too
-    place = "".join(f"{part}/" for part in lessons.relative_to(root).parts)
+    place = "".join(f"{part}/" for part in lessons.relative_to(root).parts)  # such as "lessons/", or ""
     token = secrets.token_hex(16)
     command = [
         *(sys.executable, "-P", "-c", _CHILD),
@@ -166,7 +167,7 @@ _BOARD = f"server-proxy:server-proxy:{NAME}"  # the tab that the launcher's tile
 _LAYOUT = "layout-restorer:data"
 _FILE = "default-37a8.jupyterlab-workspace"  # JupyterLab's own name for the workspace that opens at /lab
 
-# Starts where `jobkit` finds the answers, and with a `jobkit` that can be found.
+# Starts a terminal's shell in the work folder ($1), with the folder of the `jobkit` program ($2) on the PATH.
 _TERMINAL = 'cd "$1"; PATH="$2:$PATH"; export PATH; exec "${SHELL:-/bin/sh}"'
 
 
@@ -213,7 +214,7 @@ def lay_out(lessons: Path, place: str, board_url: str) -> Path:
     except (OSError, ValueError, KeyError, TypeError):
         data = _first_visit(place)
         workspace = {"data": data, "metadata": {"id": "default"}}
-    if _BOARD in data:  # it can be at another port today
+    if _BOARD in data:  # unless the learner has closed its tab; the board can have another port each time
         board = {"id": f"server-proxy:{NAME}", "title": "Queue board", "url": board_url, "newBrowserTab": False}
         data[_BOARD] = {"data": board}
     file.write_text(json.dumps(workspace), encoding="utf-8")
@@ -221,12 +222,13 @@ def lay_out(lessons: Path, place: str, board_url: str) -> Path:
 
 
 def _first_visit(place: str) -> dict[str, Any]:
+    """Return a workspace in JupyterLab's own format: the file browser, the first lesson and the board."""
     lesson = f"notebook:{place}{FIRST_LESSON}"
     tabs = {"type": "tab-area", "currentIndex": 0, "widgets": [lesson, _BOARD]}
     left = {"collapsed": False, "visible": True, "current": "filebrowser", "widgets": ["filebrowser"]}
     return {
         _LAYOUT: {"main": {"dock": tabs, "current": lesson}, "left": left, "relativeSizes": [0.22, 0.78, 0]},
         lesson: {"data": {"path": f"{place}{FIRST_LESSON}", "factory": "Notebook"}},
-        _BOARD: {},
+        _BOARD: {},  # `lay_out` fills it in
         "file-browser-filebrowser:cwd": {"path": place.rstrip("/")},
     }

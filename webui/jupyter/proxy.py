@@ -25,14 +25,15 @@ def server() -> dict[str, Any]:
     Jupyter checks its own token before it forwards a request.
     """
     command = [sys.executable, "-P", "-m", "webui.cli", "board"]
+    # jupyter-server-proxy fills in {port} and {base_url}.
     command += ["--port", "{port}", "--prefix", f"{{base_url}}{NAME}"]
     folder = next((usual for usual in _USUAL_FOLDERS if Path(usual, FIRST_LESSON).is_file()), None)
     icon = Path(__file__).parent.parent / "static" / "img" / "icon.svg"
     return {
         "command": command,
         "environment": {} if folder is None else {LESSONS_VARIABLE: f"{{base_url}}lab/tree/{folder}"},
-        # The whole path comes through, and answers go back as they are; a proxy that cuts the prefix off puts
-        # it before our redirects again, which name it already.
+        # Forward the whole path. A proxy that strips the prefix adds it to each redirect, and ours have it
+        # already.
         "absolute_url": True,
         "timeout": 20,
         "new_browser_tab": False,

@@ -1,4 +1,9 @@
-"""What the load lab draws: three charts of a run, and a frame of numbers and shapes for each second."""
+"""What the load lab draws: three charts of a run, and a frame of numbers and shapes for each second.
+
+The page plays a run by copying one frame after another into `templates/load.html`. A frame's keys are the
+names in that template's `data-text` and `data-set` attributes. The bank is the service that every job calls,
+and the shelf shows the jobs that are backing off.
+"""
 
 import math
 from functools import partial
@@ -22,12 +27,13 @@ def charts_of(run: LoadRun, ghost: LoadRun | None, second: int) -> dict[str, Mar
 
     `ghost` is an earlier run, which is drawn on the same scales.
     """
+    # Each chart is a dict of curves by name. The ghost adds one curve to each.
     backlog, work, wait = curves.backlog(run), curves.attempts(run), curves.waits(run)
     if ghost:
         backlog["before"] = curves.backlog(ghost)["plain"]
         work["before"] = curves.attempts(ghost)["wasted" if is_stuck(ghost) else "good"]
         wait["before"] = curves.waits(ghost)["slowest"]
-    follows = {"x": _playhead(second), "data-set": "x playhead"}
+    follows = {"x": _playhead(second), "data-set": "x playhead"}  # each frame's "playhead" becomes its x
     playhead = tag("rect", cls="playhead", width=2, y="-8%", height="116%", **follows)
     draw = partial(curves.draw, run, front=playhead)
     last = run.samples[-1]
@@ -137,6 +143,7 @@ def _bo_dots(sample: Sample, new: range, per_dot: int, *, takes_turns: bool) -> 
 
     They're before and after acme's burst, or all at the front if tenants take turns.
     """
+    # `new` is the dots of all new jobs. Bo gets some at its start (`ahead`), and some at its end (`behind`).
     ends = (sample.bo_early + sample.bo_late, 0) if takes_turns else (sample.bo_early, sample.bo_late)
     ahead, behind = (min(len(new), math.ceil(jobs / per_dot)) for jobs in ends)
     parts = (new[:ahead], new[len(new) - behind :])
@@ -144,11 +151,12 @@ def _bo_dots(sample: Sample, new: range, per_dot: int, *, takes_turns: bool) -> 
 
 
 def cells(start: int, stop: int, rows: int) -> str:
-    """Return the outline of a range of cells, in a grid that fills column by column.
+    """Return an SVG path around a range of cells, in a grid that fills column by column. A cell is 1 by 1.
 
     >>> cells(0, 5, rows=3)
     'M0 0V3H1V2H2V0H1V0Z'
     """
+    # The range starts in column `first` at row `top`, and ends in column `last` above row `bottom`.
     first, top = divmod(start, rows)
     last, bottom = divmod(stop, rows)
     if first == last:

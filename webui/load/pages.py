@@ -45,6 +45,8 @@ def plot_sheet() -> Response:
 
 
 def _page(preset: str, run: LoadRun, ghost: LoadRun | None, second: int) -> str:
+    """Render a run, with the playhead at `second`. `ghost` is the earlier run that is drawn behind it."""
+
     def address(shown: LoadSettings, before: LoadSettings | None) -> str:
         query = query_of(preset, shown)
         if before:

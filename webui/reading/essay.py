@@ -35,6 +35,13 @@ _PLUMBING = re.compile(
 class Block(NamedTuple):
     """One part of the essay. `lesson.html` has a branch for each kind.
 
+    The kind decides what `content` is:
+
+    - "prose", "code", "html": markup. "text": plain text.
+    - "task", "optional": a list of blocks.
+    - "quiz", "reveal": a `Question`. "guess": a dict with one, and its picture.
+    - "slider": a dict with its label and frames.
+
     `name` is the id of a text's cell, the title of a task, or the name of a slider's radio buttons.
     """
 
@@ -115,7 +122,7 @@ def _task(cells: Iterable[Cell], resolve: LinkResolver) -> Iterator[Block]:
         source = "".join(cell["source"])
         if cell["cell_type"] == "markdown":
             yield Block("prose", prose(without_jupyter(_without_heading(source)), resolve), cell["id"])
-        elif not cell["metadata"] and (code := shown_code(source)):
+        elif not cell["metadata"] and (code := shown_code(source)):  # only a folded cell has metadata
             yield Block("code", coloured(code))
 
 
@@ -141,6 +148,7 @@ def _outputs(cell: str, outputs: Sequence[Any], resolve: LinkResolver) -> Iterat
 def _for_the_page(html: str, resolve: LinkResolver) -> Markup:
     """Return a cell's HTML output with this board's URLs, and without the scripts that only a notebook runs."""
     html = html.replace(BOARD, str(Markup.escape(f"{request.script_root}/")))
+    # A link to another lesson's notebook leads to that lesson's page.
     html = re.sub(r'href="(\w+\.ipynb)"', lambda link: f'href="{resolve(link[1])}"', html)
     html = re.sub(r"\bcell:(\d+)", r"line \1", html)  # a crash test's story names the lines that ran
     html = re.sub(r'<style onload="[^"]*">', "<style>", html)

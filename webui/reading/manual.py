@@ -34,6 +34,7 @@ def manual_folder() -> Path | None:
     clone = NOTEBOOKS.parent
     if (clone / "hatch_build.py").is_file() and (clone / "docs").is_dir():
         return clone
+    # A wheel carries the manual among its metadata: see `extra-metadata` in pyproject.toml.
     try:
         copies = (file for file in files("jobkit") or () if file.match("extra_metadata/README.md"))
     except PackageNotFoundError:

@@ -61,6 +61,7 @@ def lesson(name: str) -> Response:
 
     cells = json.loads((NOTEBOOKS / f"{name}.ipynb").read_text(encoding="utf-8"))["cells"]
     written = with_terms_marked(cells, idea.number, as_link)
+    # A lesson's first cell has its title, then a paragraph of facts about it, then its opening.
     title, first = split_title(without_jupyter("".join(written[0]["source"])))
     facts, _, opening = first.strip().partition("\n\n")
     page = render_template(
@@ -80,7 +81,7 @@ def lesson(name: str) -> Response:
         prose=prose,
     )
     response = make_response(page)
-    # The outputs are the kit's own, made for notebooks, and those have no style sheet.
+    # The outputs are made for notebooks, so their styles are inline. They're the kit's own, so that's safe.
     response.headers["Content-Security-Policy"] = content_policy(inline_styles=True)
     if outputs is None:
         response.headers["Refresh"] = "1"

@@ -93,7 +93,8 @@ def _walk(tokens: list[Token]) -> Iterator[Token]:
 
 
 def _adapt_to_site(token: Token, resolve: LinkResolver) -> None:
-    token.attrs.pop("style", None)
+    """Change a token in place: its heading level, its link's target, or what a keyboard needs."""
+    token.attrs.pop("style", None)  # a table's alignment; the pages' content policy forbids inline styles
     if token.type in {"heading_open", "heading_close"}:
         token.tag = f"h{max(int(token.tag[1:]), HIGHEST_HEADING)}"
     elif token.type == "table_open":
@@ -106,6 +107,7 @@ def _adapt_to_site(token: Token, resolve: LinkResolver) -> None:
 
 
 def _add_anchors(tokens: list[Token]) -> None:
+    """Give each heading an id as GitHub does: "The `poll`" gets "the-poll", and a second one "the-poll-1"."""
     seen = Counter[str]()
     for token, words in pairwise(tokens):
         if token.type == "heading_open":
@@ -130,6 +132,7 @@ def sections(text: str) -> tuple[Section, ...]:
     _add_anchors(tokens)
     found = [Section(level=0, anchor="", heading="", text="")]
     titles = deque[str]()  # of the current table's columns, the next cell's first
+    # The text of a heading or a cell is in the token after its opening tag. A blank token comes first.
     for before, token in pairwise([Token("", "", 0), *tokens]):
         words = _plain_text(token)
         if token.type == "table_open":

@@ -8,6 +8,7 @@ ROOT = "/jobkit-site-root"
 """A placeholder prefix for every URL in the pages. No other text contains it, so it finds the URLs."""
 
 _ADDRESS = re.compile(re.escape(ROOT) + r"""(/load\?preset=\w+(?=")|/[^\s"'<>?#\\]*)""")
+"""Matches `ROOT` and the path after it, without the query. Only a load preset's query is kept."""
 _FILE_TYPES = {".html", ".css", ".js", ".json", ".svg", ".gif", ".webp"}
 
 

@@ -105,6 +105,7 @@ def _write_pages(writer: Writer, first: list[str], report: Callable[[str], None]
 
 def _replace(out: Path, former: list[Path], fresh: Path, old: Path) -> None:
     """Swap the former site for the fresh one, or undo every move. Other files, such as .git, stay."""
+    # The former site moves into `old`, and is deleted with the temporary folder.
     moves = [(path, old / path.name) for path in former]
     moves += [(path, out / path.name) for path in fresh.iterdir()]
     out.mkdir(exist_ok=True)

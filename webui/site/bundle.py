@@ -65,6 +65,7 @@ def _files() -> Iterator[tuple[Path, str]]:
     for package in packages:
         for path in package.rglob("*"):
             name = path.relative_to(package.parent).as_posix()
+            # From an exercise's folder, only the task. A module right in `exercises/` can have that prefix too.
             if name.startswith("exercises/ex"):
                 is_needed = path.name == "task.md" or path.parent == package
             else:

@@ -31,6 +31,7 @@ def draw(title: str, description: str, strip: str) -> bytes:
     pen = ImageDraw.Draw(image, "RGBA")
 
     top = 50
+    # `size` is the font's in pixels, and `letters` is how many fit on a line.
     for text, size, colour, letters, most_lines in (
         ("jobkit", 34, _FAINT, 10, 1),
         (title, 64, _INK, 32, 2),

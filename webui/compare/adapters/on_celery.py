@@ -42,6 +42,7 @@ def submit(delay_seconds: int) -> Any:
 def look(task: Any) -> Status:
     """Return the task's state. A lost task reads PENDING like a waiting one, so ask Redis too."""
     with Redis.from_url(BROKER) as redis:
+        # The list "celery" has the waiting messages, and the hash "unacked" those that workers have taken.
         is_kept = any(redis.pipeline().llen("celery").hlen("unacked").execute())
     state = task.state
     return Status(state, is_kept, state == "FAILURE", task.result if state == "SUCCESS" else None)

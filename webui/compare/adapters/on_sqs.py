@@ -1,4 +1,7 @@
-"""A standard queue of SQS, with a worker written by hand. The address is moto's, and the keys are made up."""
+"""A standard queue of SQS, with a worker written by hand. The address is moto's, and the keys are made up.
+
+Importing this creates both queues, if they don't exist yet. Only `process.py` imports it.
+"""
 
 import json
 import threading
