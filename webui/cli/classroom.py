@@ -280,7 +280,7 @@ def _exit_code(run: Run) -> int:
 
 @click.command(
     epilog=examples(
-        "jobkit notebook ex03 ex03.ipynb            target hand out",
+        "jobkit notebook ex03 ex03.ipynb            to hand out",
         "jobkit notebook --all FOLDER               every exercise",
         "jobkit notebook ex03 source/ex03.ipynb --source    for `nbgrader generate_assignment`",
     )
