@@ -9,10 +9,10 @@ from itertools import pairwise
 from jobqueue.testing.player import Player
 from jobqueue.testing.story import CRASH, Plan, Story
 
-_JUST_BEFORE = 60
+_JUST_BEFORE_SECONDS = 60
 """A run starts this many seconds before midnight. Its lease and its backoff take 90, so the retry is after."""
 
-_WELL_BEFORE = 1500
+_WELL_BEFORE_SECONDS = 1500
 """For comparison, a run starts this many seconds before midnight, and retries within the same hour."""
 
 
@@ -33,8 +33,8 @@ def check(player: Player, plain: Story) -> None:
             findings.notes[f"The job reads the clock ({where}), but no retry after midnight was tried."] = None
             continue
         midnight, usual = found
-        for plan in _crashes(plain):
-            if extra := _extra(player, midnight, plan, usual):
+        for plan in _crash_plans(plain):
+            if extra := _extra_subjects(player, midnight, plan, usual):
                 findings.warnings["midnight"] = (
                     f"If midnight passes before a retry, the job has an extra effect: {', '.join(extra)}. It "
                     f"reads the clock at {where}. Derive keys and names from the job's arguments, and pass the "
@@ -48,7 +48,7 @@ def _usable_midnight(
 ) -> tuple[float, Counter[str]] | None:
     """Return a midnight just before which the job makes its usual steps, and how many effects it has then."""
     for midnight in _midnights(zone):
-        story, effects = player.play_at(midnight - _JUST_BEFORE, ())
+        story, effects = player.play_at(midnight - _JUST_BEFORE_SECONDS, ())
         if effects is not None and story.points == plain.points:
             return midnight, effects
     return None
@@ -61,12 +61,12 @@ def _midnights(zone: datetime.tzinfo | None) -> Iterator[float]:
     """
     now = datetime.datetime.fromtimestamp(time.time(), zone)
     today = now.replace(hour=0, minute=0, second=0, microsecond=0)
-    yield today.replace(2024, 1, 1).timestamp()  # a Monday, so the week, the month and the year all change
+    yield today.replace(year=2024, month=1, day=1).timestamp()  # a Monday: week, month and year all change
     yield today.replace(day=1).timestamp()
     yield today.timestamp()
 
 
-def _crashes(plain: Story) -> Iterator[Plan]:
+def _crash_plans(plain: Story) -> Iterator[Plan]:
     """Yield a plan for the crash after each step that changes something."""
     changing = {"COMMIT"} | {line.name for line in plain.steps if line.changed or line.key}
     for index, (previous, point) in enumerate(pairwise(plain.points), 1):
@@ -74,10 +74,12 @@ def _crashes(plain: Story) -> Iterator[Plan]:
             yield ((index, CRASH),)
 
 
-def _extra(player: Player, midnight: float, plan: Plan, usual: Counter[str]) -> list[str]:
+def _extra_subjects(player: Player, midnight: float, plan: Plan, usual: Counter[str]) -> list[str]:
     """Return the tables or services that get extra effects only if midnight passes before the retry."""
-    _, late = player.play_at(midnight - _JUST_BEFORE, plan)
+    _, late = player.play_at(midnight - _JUST_BEFORE_SECONDS, plan)
     if late is None or not late - usual:
         return []
-    _, early = player.play_at(midnight - _WELL_BEFORE, plan)  # a repeated mail or a lock is extra here too
+    _, early = player.play_at(
+        midnight - _WELL_BEFORE_SECONDS, plan
+    )  # a repeated mail or a lock is extra here too
     return [] if early is None else list(late - (early | usual))

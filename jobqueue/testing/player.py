@@ -25,7 +25,7 @@ from jobqueue.testing.workers.delivery import Delivery, NeverCompletesError
 
 __tracebackhide__ = True  # pytest shows the story, not the player
 
-_OUTLIVES = (
+_LEFTOVER_STATE_ADVICE = (
     "Something outlives a story, such as a fake's data or a module's variable, or the test's data varies. "
     "Set it in the test's body, or name it in ignore=[...]."
 )
@@ -110,7 +110,7 @@ class Player:
         """
         garbage.start_run()
         if self._time is not None:
-            self._time.reach_calendar()
+            self._time.patch_calendar()
         delivery = Delivery(Story(plan), self.usual, self._hang_millis, explains=True)
         world = World(delivery, replace(self.findings, notes={}, warnings={}))
         try:
@@ -132,13 +132,13 @@ class Player:
             plain: the second run, which has just been played.
         """
         plain_outcome = self.outcome
-        shifted_outcome = self._without_fault(frozenset(), SHIFT_SECONDS)
+        shifted_outcome = self._without_fault(left_out=frozenset(), shift_seconds=SHIFT_SECONDS)
         try:
             self._judge = self._new_judge(first, plain, [plain_outcome, first_outcome, shifted_outcome])
         except CrashTestError as error:
             sentences = [f"{self.name}: {error}"]
             if isinstance(error, UnsteadyError) and not self.findings.has_random_data:
-                sentences.append(_OUTLIVES)
+                sentences.append(_LEFTOVER_STATE_ADVICE)
             if cause := chance.cause(self.findings):
                 sentences.append(cause)
             raise CrashTestError(f"{' '.join(sentences)}\n\n{story_text(plain)}") from None
@@ -173,7 +173,7 @@ class Player:
         if not only_first or _only_in(plain, first) or not plain_outcome.effects:
             return None
         try:
-            another_outcome = self._without_fault(frozenset(), 0)
+            another_outcome = self._without_fault(left_out=frozenset(), shift_seconds=0)
             judge = Judge([plain_outcome, another_outcome, shifted_outcome], self._without_fault, self.findings)
         except CrashTestError:
             return None
@@ -227,7 +227,7 @@ class Player:
         started = time.time()
         if self._time is not None:
             self._time.shift_seconds = shift_seconds
-            self._time.reach_modules()
+            self._time.patch_imported_names()
         try:
             # The world is restored after the test's own connections have closed, and before its folder goes.
             with ExitStack() as folders, world.entered(), ExitStack() as cleanup:

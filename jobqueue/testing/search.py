@@ -261,7 +261,8 @@ class Search:
         branches = deque([self._extensions(plain)])
         for plan, expected_points in _drain(branches):
             kinds = frozenset(faults_of(plan))
-            if any(known <= kinds for known in failed):
+            has_failing_faults = any(known <= kinds for known in failed)
+            if has_failing_faults:
                 continue
             if tried == self.bounds.max_stories:
                 return self._report(plain, list(failed.values()), tried, stopped_at=len(plan))

@@ -101,7 +101,7 @@ class Trial:
                 tables = restore_later(self._world, database)
                 tables.changes_unseen = True
                 if self._world.skips_ids and attempt:
-                    engine.rewrite = tables.skipping_ids
+                    engine.rewrite = tables.with_unusual_id
 
             if attempt is None:
                 self._cleanup.callback(engine.close)
@@ -127,7 +127,7 @@ class Trial:
         submitted_before = self._delivery.submitted if world.auto else 0
         for given in _with_payloads(jobs):
             number = submitted_before + len(ready) + 1
-            ready += [replace(job, call=job.call or _call_of(given)) for job in self._jobs(given, number)]
+            ready += [replace(job, call=job.call or _call_identity(given)) for job in self._jobs(given, number)]
         if not retry:
             ready = [world.producer(replace(job, retries=False), index) for index, job in enumerate(ready)]
 
@@ -188,7 +188,7 @@ class Trial:
                     if (jobs := adapter(self._world, job, number)) is not None:
                         return jobs
                 if callable(job):
-                    return [Job("job", "", lambda *_: job())]
+                    return [Job(type="job", payload="", work=lambda *_: job())]
 
         if inspect.iscoroutine(job):
             job.close()  # or Python warns that it was never awaited
@@ -268,16 +268,16 @@ def _library_of(thing: object) -> str:
     return str(module).partition(".")[0]
 
 
-def _call_of(job: object) -> object:
+def _call_identity(job: object) -> object:
     """Return a value that is equal for two jobs that make the same call, such as two equal lambdas."""
     if type(job) is partial:
-        return job.func, _call_of((*job.args, *job.keywords.values()))
+        return job.func, _call_identity((*job.args, *job.keywords.values()))
     if type(job) is FunctionType:
         code = job.__code__
         variables = [id(cell) for cell in job.__closure__ or ()]
-        return code.co_code, code.co_consts, code.co_names, _call_of(job.__defaults__), variables
+        return code.co_code, code.co_consts, code.co_names, _call_identity(job.__defaults__), variables
     if type(job) is tuple:
-        return list(map(_call_of, job))
+        return list(map(_call_identity, job))
     # Another object's `==` or `repr` could query a database.
     return job if type(job) in {str, bytes, int, float, dict, list, MethodType} else id(job)
 

@@ -232,10 +232,11 @@ class _OfSession(Proxy):
     """The base of the connection and cursor proxies: it turns the `execute` methods into steps."""
 
     _proxy_session: Session
+    _proxy_unwraps_as_argument = True  # a driver's C code takes no proxy
 
     def __init__(self, target: object, session: Session) -> None:
         super().__init__(target, session.name, session.watcher)
-        vars(self)["_proxy_session"] = session
+        vars(self)["_proxy_session"] = session  # an assignment would go to the target
 
     def __getattr__(self, name: str) -> Any:
         value = super().__getattr__(name)

@@ -66,7 +66,7 @@ class PostgresTables(Tables):
             # Rows that swapped unique values have to go first. That needs foreign keys off, and a superuser.
             self._connection.rollback()
             self._run("SET LOCAL session_replication_role = replica")
-            self._restore_in_place([_unpaired(*change) for change in changes])
+            self._restore_in_place([_as_deletes_and_inserts(*change) for change in changes])
 
     def _restore_in_place(self, changes: list[Change]) -> None:
         """Restore the changed rows in a single statement.
@@ -94,7 +94,7 @@ class PostgresTables(Tables):
 
 
 def _delete_new_rows(table: Table, old: dict[object, Row], now: dict[object, Row]) -> str | None:
-    addresses = [_text(row.address) for key, row in now.items() if key not in old]
+    addresses = [_literal(row.address) for key, row in now.items() if key not in old]
     if not addresses:
         return None
     return f"DELETE FROM ONLY {table.sql} WHERE ctid IN ({', '.join(addresses)})"
@@ -102,7 +102,7 @@ def _delete_new_rows(table: Table, old: dict[object, Row], now: dict[object, Row
 
 def _update_changed_rows(table: Table, old: dict[object, Row], now: dict[object, Row]) -> str | None:
     values = [
-        f"({_text(now[key].address)}::tid, {_text(row.value.text)}::{table.sql})"
+        f"({_literal(now[key].address)}::tid, {_literal(row.value.text)}::{table.sql})"
         for key, row in old.items()
         if key in now and now[key].value != row.value
     ]
@@ -117,7 +117,7 @@ def _update_changed_rows(table: Table, old: dict[object, Row], now: dict[object,
 
 
 def _insert_deleted_rows(table: Table, old: dict[object, Row], now: dict[object, Row]) -> str | None:
-    values = [f"({_text(row.value.text)}::{table.sql})" for key, row in old.items() if key not in now]
+    values = [f"({_literal(row.value.text)}::{table.sql})" for key, row in old.items() if key not in now]
     if not values:
         return None
     columns = [quoted(column) for column in table.columns]
@@ -128,7 +128,7 @@ def _insert_deleted_rows(table: Table, old: dict[object, Row], now: dict[object,
     )
 
 
-def _unpaired(table: Table, old: dict[object, Row], now: dict[object, Row]) -> Change:
+def _as_deletes_and_inserts(table: Table, old: dict[object, Row], now: dict[object, Row]) -> Change:
     """Return a change in which each updated row looks like a deleted one and a new one."""
     unchanged = {key for key, row in now.items() if key in old and old[key].value == row.value}
     # No old row has an address as its key.
@@ -136,6 +136,6 @@ def _unpaired(table: Table, old: dict[object, Row], now: dict[object, Row]) -> C
     return Change(table, old, rekeyed)
 
 
-def _text(value: str) -> str:
+def _literal(value: str) -> str:
     """Return text as an SQL string literal, since the drivers differ in how they write parameters."""
     return "'" + value.replace("'", "''") + "'"

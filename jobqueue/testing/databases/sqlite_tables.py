@@ -1,4 +1,8 @@
-"""Reads and restores the tables of a SQLite database."""
+"""Reads and restores the tables of a SQLite database, so that each run of a test starts with the same rows.
+
+tables.py compares the rows and opens the transactions; this file has the SQL. SQLite gives each row a hidden
+number, its rowid, unless the table is declared WITHOUT ROWID. An INTEGER PRIMARY KEY is another name for it.
+"""
 
 # ruff: noqa: S608 - the names come from the database's own catalogue, and are quoted
 
@@ -8,6 +12,7 @@ from collections.abc import Iterator
 from jobqueue.testing.databases.tables import Change, Row, Table, Tables, quoted
 from jobqueue.testing.outside.effects import Fields
 
+# In "INSERT INTO orders (item, n) VALUES (?, ?)", `columns` is "item, n" and `rest` is "?, ?)".
 _INSERT = re.compile(
     r"""
     \s* (?:INSERT (?:\s+OR\s+\w+)? | REPLACE) \s+ INTO \s+ "?(?P<table>\w+)"?
@@ -16,33 +21,42 @@ _INSERT = re.compile(
     """,
     re.VERBOSE | re.IGNORECASE | re.DOTALL,
 )
+# The end of a definition such as "CREATE TABLE tags (name TEXT PRIMARY KEY) WITHOUT ROWID".
 _WITHOUT_ROWID = re.compile(r"(?i)\)[^)]*WITHOUT\s+ROWID[^)]*$")
-_SKIPPED_IDS = 1000
+_ID_GAP = 1000
 
 
 class SqliteTables(Tables):
     """Reads and restores SQLite's tables. A row's value is a tuple, and its address is its rowid."""
 
-    def skipping_ids(self, sql: str) -> str:
-        """Return an INSERT of one row with an id far above the last one; any other statement as it is."""
+    _tables_without_rowid: set[str]
+    """The tables whose rows are found by their primary key. `_tables` sets this before any row is read."""
+
+    def with_unusual_id(self, sql: str) -> str:
+        """Return an INSERT of one row with an id far above the last one; any other statement as it is.
+
+        "INSERT INTO t (a) VALUES (?)" becomes "INSERT INTO t (rowid, a) VALUES (<highest rowid + 1000>, ?)".
+        verdict/judge.py asks for one run like that: the values that change in it are ids.
+        """
         insert = _INSERT.fullmatch(sql)
         if insert is None or (table := self.tables.get(insert["table"])) is None:
             return sql
 
         named_columns = set(re.findall(r"\w+", insert["columns"].lower()))
         sets_id = any(column.lower() in named_columns for column in (*table.key, "rowid"))
-        has_several_rows = re.search(r"\)\s*,\s*\(", insert["rest"])
-        if sets_id or has_several_rows or table.name in self._without_rowid:
+        has_several_rows = re.search(r"\)\s*,\s*\(", insert["rest"])  # as in "(1), (2)"
+        if sets_id or has_several_rows or table.name in self._tables_without_rowid:
             return sql
 
-        new_id = f"(SELECT ifnull(max(rowid), 0) + {_SKIPPED_IDS} FROM {table.sql})"
-        return f"{sql[: insert.start('columns')]}rowid, {insert['columns']}) VALUES ({new_id}, {insert['rest']}"
+        new_id = f"(SELECT ifnull(max(rowid), 0) + {_ID_GAP} FROM {table.sql})"
+        before_columns = sql[: insert.start("columns")]
+        return f"{before_columns}rowid, {insert['columns']}) VALUES ({new_id}, {insert['rest']}"
 
     def _tables(self) -> Iterator[Table]:
         definitions = dict(
             self._run("SELECT name, sql FROM sqlite_master WHERE type = 'table' AND name NOT GLOB 'sqlite_*'")
         )
-        self._without_rowid = {name for name, sql in definitions.items() if _WITHOUT_ROWID.search(sql)}
+        self._tables_without_rowid = {name for name, sql in definitions.items() if _WITHOUT_ROWID.search(sql)}
         # A virtual table, such as one for full-text search, keeps its data in tables that start with its name.
         virtual = [name for name, sql in definitions.items() if sql.upper().startswith("CREATE VIRTUAL")]
         shadow_prefixes = tuple(f"{name}_" for name in virtual)
@@ -62,9 +76,9 @@ class SqliteTables(Tables):
 
     def _rows(self) -> Iterator[tuple[Table, tuple[object, ...], Row]]:
         for table in self.tables.values():
-            # With the plus, the driver converts nothing, so each value goes back exactly as it was.
+            # `+column` has no declared type, so the driver converts nothing and a value is restored exactly.
             columns = ", ".join(f"+{quoted(column)}" for column in table.columns)
-            rowid = "NULL" if table.name in self._without_rowid else "rowid"
+            rowid = "NULL" if table.name in self._tables_without_rowid else "rowid"
             key_indexes = [table.columns.index(column) for column in table.key]
             for address, *values in self._run(f"SELECT {rowid}, {columns} FROM {table.sql}"):
                 key = tuple(values[index] for index in key_indexes)
@@ -74,36 +88,44 @@ class SqliteTables(Tables):
         return dict(zip(table.columns, row.value, strict=False))
 
     def _restore(self, changes: list[Change]) -> None:
-        # Without foreign keys and triggers, deleting a row touches no other one.
-        self._run("PRAGMA foreign_keys = OFF")
-        self._run("PRAGMA synchronous = OFF")
+        """Give these tables their old rows again, in a transaction that `Tables` commits or rolls back."""
+        # The pragmas come first, because they can't be changed inside a transaction.
+        self._run("PRAGMA foreign_keys = OFF")  # or deleting a row could cascade to others
+        self._run("PRAGMA synchronous = OFF")  # a test's data needn't wait for the disk
         self._run("BEGIN IMMEDIATE")
+
+        # A trigger would change other rows too, so the triggers are dropped now and created again at the end.
         triggers = self._run("SELECT name, sql FROM sqlite_master WHERE type = 'trigger'")
         for name, _ in triggers:
             self._run(f"DROP TRIGGER {quoted(name)}")
 
-        for table, old, now in changes:
-            for key, row in now.items():
-                if old.get(key) != row:
-                    self._delete(table, key, row)
-            for key, row in old.items():
-                if now.get(key) != row:
-                    self._insert(table, row)
+        for change in changes:
+            self._restore_table(change)
 
         for _, definition in triggers:
             self._run(definition)
 
+    def _restore_table(self, change: Change) -> None:
+        """Delete the new and the changed rows, which frees their keys, and then insert the old versions."""
+        for key, row in change.now.items():
+            if change.old.get(key) != row:
+                self._delete(change.table, key, row)
+        for key, row in change.old.items():
+            if change.now.get(key) != row:
+                self._insert(change.table, row)
+
     def _delete(self, table: Table, key: object, row: Row) -> None:
-        if table.name in self._without_rowid:
+        if table.name in self._tables_without_rowid:
             where = " AND ".join(f"{quoted(column)} = ?" for column in table.key)
             self._run(f"DELETE FROM {table.sql} WHERE {where}", key)
         else:
             self._run(f"DELETE FROM {table.sql} WHERE rowid = ?", (row.address,))
 
     def _insert(self, table: Table, row: Row) -> None:
+        """Insert a row with its old rowid, so that it keeps its place in the table's order."""
         columns = [quoted(column) for column in table.columns]
         values = row.value
-        if table.name not in self._without_rowid:
+        if table.name not in self._tables_without_rowid:
             columns = ["rowid", *columns]
             values = (row.address, *values)
         placeholders = ", ".join("?" for _ in columns)

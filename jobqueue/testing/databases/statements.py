@@ -22,7 +22,7 @@ from jobqueue.wording import plural
 
 CONTROL = {"BEGIN", "SAVEPOINT", "RELEASE", "ROLLBACK", "PRAGMA", "SET", "SHOW", "RESET"}
 # The statements that change nothing but rows.
-_DATA = {
+_ROW_STATEMENTS = {
     "SELECT",
     "INSERT",
     "UPDATE",
@@ -80,10 +80,10 @@ class Link:
         verb, table, writes = parsed(sql)
         if self.world.auto:
             tables = restore_later(self.world, self.database)
-            if verb not in _DATA and verb not in CONTROL:  # such as CREATE TABLE
+            if verb not in _ROW_STATEMENTS and verb not in CONTROL:  # such as CREATE TABLE
                 tables.is_stale = True
         if verb in CONTROL:
-            return self._control(verb, sql, run)
+            return self._run_control(verb, sql, run)
         self._refuse_beyond_rows(verb, sql)
 
         locks = locks or " FOR UPDATE" in sql
@@ -95,21 +95,21 @@ class Link:
                     self._start_writing(table, locks=locks)
                 result = self._patiently(run, table)
                 if verb in {"COMMIT", "END"}:
-                    self._ended(is_committed=True)
+                    self._end_transaction(is_committed=True)
                 elif writes:
                     # With RETURNING, SQLite knows the count only when the rows have been fetched.
-                    self._wrote(line, -1 if "RETURNING" in sql else cursor.rowcount, is_open=is_open)
+                    self._record_write(line, -1 if "RETURNING" in sql else cursor.rowcount, is_open=is_open)
                     if is_emulated_transaction and verb == "INSERT":
                         self.new_ids.add(str(cursor.lastrowid))
                 return result
         except Killed:
-            self._abandon()
+            self._roll_back_quietly()
             raise
 
     def _refuse_beyond_rows(self, verb: str, sql: str) -> None:
         """Refuse a job's statement that changes more than rows."""
         notifies = "pg_notify" in sql
-        if self.attempt and (notifies or (verb and verb not in _DATA)):
+        if self.attempt and (notifies or (verb and verb not in _ROW_STATEMENTS)):
             what = "pg_notify" if notifies else verb
             self.world.unsupported(f"the job runs {what}, which can't be compared or undone,")
 
@@ -139,15 +139,15 @@ class Link:
                         # A deferred constraint can wait for a lock too, and a COMMIT can't be tried again.
                         self._patiently(partial(self._execute, "SET CONSTRAINTS ALL IMMEDIATE"))
                     run()
-                self._ended(is_committed=True)
+                self._end_transaction(is_committed=True)
         except BaseException:
             # Or `atomic()` on SQLite commits as it unwinds, and SQLAlchemy pools the open transaction.
-            self._abandon()
+            self._roll_back_quietly()
             raise
 
     def rolled_back(self) -> None:
         """Reset the transaction's state; for a dead worker, also release PostgreSQL's advisory locks."""
-        self._ended(is_committed=False)
+        self._end_transaction(is_committed=False)
         if self.attempt and self.attempt.is_dead and self.database.vendor == POSTGRES:
             with muted(), suppress(Exception):
                 self._execute("SELECT pg_advisory_unlock_all()")
@@ -158,13 +158,13 @@ class Link:
         """Whether this is a job's SQLite connection that is made to behave like PostgreSQL."""
         return self.world.auto and self.attempt is not None and self.database.vendor == SQLITE
 
-    def _control(self, verb: str, sql: str, run: Callable[[], Any]) -> Any:
+    def _run_control(self, verb: str, sql: str, run: Callable[[], Any]) -> Any:
         """Run a control statement such as BEGIN or SAVEPOINT. It touches no rows, so it isn't a step."""
         if self.attempt and self.attempt.is_dead and self.world.auto:
             self.attempt.die()
         if verb == "ROLLBACK" and not re.search(r"(?i)\bTO\b", sql):
             was_postponed = bool(self.postponed)
-            self._ended(is_committed=False)
+            self._end_transaction(is_committed=False)
             if was_postponed:
                 return None
         elif self._is_emulated and not self.driver.in_transaction:
@@ -188,7 +188,7 @@ class Link:
             for savepoint in savepoints:
                 self._execute(savepoint)
 
-    def _wrote(self, line: Line, rows: int, *, is_open: bool) -> None:
+    def _record_write(self, line: Line, rows: int, *, is_open: bool) -> None:
         """Record a write of this many rows; -1 if that is unknown. In a transaction it isn't final yet."""
         if rows >= 0:
             line.outcome = f"-> {plural(rows, 'row')}"
@@ -197,14 +197,14 @@ class Link:
         elif rows:
             line.changed = True
 
-    def _ended(self, *, is_committed: bool) -> None:
+    def _end_transaction(self, *, is_committed: bool) -> None:
         for line in self.uncommitted:
             line.changed = is_committed
         self.uncommitted = []
         self.postponed = []
         self.new_ids = set()
 
-    def _abandon(self) -> None:
+    def _roll_back_quietly(self) -> None:
         with muted(), suppress(Exception):
             self.connection.rollback()
         self.rolled_back()
@@ -225,7 +225,7 @@ class Link:
                 self.world.delivery,
                 attempt,
                 partial(self._without_waiting, run),
-                partial(self._waits, attempt, table),
+                partial(self._on_lock_wait, attempt, table),
             )
         except Exception as error:
             # It counts as our fault: with locks on rows, there might have been no deadlock.
@@ -251,7 +251,7 @@ class Link:
         finally:
             self._execute(reset)
 
-    def _waits(self, attempt: Attempt, table: str) -> None:
+    def _on_lock_wait(self, attempt: Attempt, table: str) -> None:
         """Handle a wait for SQLite's write lock: note it in the report, and check for an early sub-task.
 
         The run fails if a sub-task waits for a table in which its parent job has uncommitted rows. PostgreSQL

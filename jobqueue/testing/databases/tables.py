@@ -84,7 +84,7 @@ class Tables(ABC):
         self.is_stale = True
         self.changes_unseen = False
         try:
-            self._connection = self._do(connect)
+            self._connection = self._in_own_thread(connect)
         except BaseException:
             self._thread.shutdown()
             raise
@@ -92,7 +92,7 @@ class Tables(ABC):
     def close(self, last: Callable[[], object] = lambda: None) -> None:
         """Close the connection, and call `last` in its thread."""
         with muted(), self._thread:
-            self._do(self._connection.close)
+            self._in_own_thread(self._connection.close)
             self._thread.submit(last).result()
 
     def read(self) -> Rows:
@@ -138,7 +138,7 @@ class Tables(ABC):
             fields = {} if table.key else flat(self._fields(table, old[key]))
             yield Effect(table.name, _label(table, key), {"deleted": True, **fields})
 
-    def skipping_ids(self, sql: str) -> str:
+    def with_unusual_id(self, sql: str) -> str:
         """Return a statement that gives its new row another id than usual. A sequence does that by itself."""
         return sql
 
@@ -178,7 +178,7 @@ class Tables(ABC):
                 rows[table.name][f"{row.value} {seen[table.name, row.value]}"] = row
         return rows
 
-    def _do(self, work: Callable[[], T]) -> T:
+    def _in_own_thread(self, work: Callable[[], T]) -> T:
         """Do some work in the connection's thread, with the hooks off, and wait for its result."""
 
         def quietly() -> T:
@@ -190,7 +190,7 @@ class Tables(ABC):
             return self._thread.submit(quietly).result()
 
     def _transaction(self, work: Callable[[], T]) -> T:
-        """Like `_do`, and commit. Any error becomes a `CrashTestError`."""
+        """Like `_in_own_thread`, and commit. Any error becomes a `CrashTestError`."""
 
         def run() -> T:
             try:
@@ -205,7 +205,7 @@ class Tables(ABC):
                 ) from error
             return result
 
-        return self._do(run)
+        return self._in_own_thread(run)
 
     def _run(self, sql: str, *parameters: Any) -> list[Any]:
         with closing(self._connection.cursor()) as cursor:

@@ -26,7 +26,7 @@ from jobqueue.testing.workers.wording import call_words
 _ERRORS = EndpointConnectionError(endpoint_url="AWS"), ReadTimeoutError(endpoint_url="AWS")
 _READS = ("Get", "Head", "List", "Describe", "Query", "Scan", "Select", "BatchGet", "TransactGet", "AssumeRole")
 # Nobody sees the parts of an upload until it's completed.
-_PARTS = {"CreateMultipartUpload", "UploadPart", "UploadPartCopy", "AbortMultipartUpload"}
+_MULTIPART_STEPS = {"CreateMultipartUpload", "UploadPart", "UploadPartCopy", "AbortMultipartUpload"}
 _OBJECT_WRITES = {"PutObject", "CopyObject", "CompleteMultipartUpload", "DeleteObject"}
 _REPEATABLE = {"CreateBucket", "PutObjectTagging", "PutObjectAcl", "CreateQueue", "CreateTopic"}
 _TOKENS = ("MessageDeduplicationId", "ClientToken", "ClientRequestToken", "IdempotencyToken")
@@ -44,7 +44,7 @@ def _call(world: World, real: Callable[..., Any], client: Any, operation: str, g
     """Stand in for `_make_api_call`. `given` has the operation's parameters."""
     service = client.meta.service_model.service_name
     name = f"{service}.{operation}"
-    if world.auto and not _is_safe(client):
+    if world.auto and not _is_mocked_or_local(client):
         world.unsupported(f"{name} would go to {client.meta.endpoint_url}", "Use moto, or a local endpoint.")
     if owner.get() and service == "sqs" and operation.startswith(("Receive", "DeleteMessage", "Purge")):
         cure = "Test the function that gets the message."
@@ -64,8 +64,8 @@ def _call(world: World, real: Callable[..., Any], client: Any, operation: str, g
         fields = _mail_fields(given) if subject == MAIL else _fields(given)
         with world.changing(line, entries):
             reply = real(client, operation, given)
-        if not (entries or reads or operation in _PARTS):
-            _record(world, line, given, fields, token)
+        if not (entries or reads or operation in _MULTIPART_STEPS):
+            _record_write(world, line, given, fields, token)
     return reply
 
 
@@ -80,7 +80,7 @@ def _target(given: dict[str, Any]) -> str:
     return "/".join(str(given[key]) for key in ("Bucket", "TableName", "Key") if key in given)
 
 
-def _record(world: World, line: Line, given: dict[str, Any], fields: Fields, token: str | None) -> None:
+def _record_write(world: World, line: Line, given: dict[str, Any], fields: Fields, token: str | None) -> None:
     """Record a write that changes no object or item, such as a message."""
     name = line.name
     operation = name.rpartition(".")[2]
@@ -93,10 +93,10 @@ def _record(world: World, line: Line, given: dict[str, Any], fields: Fields, tok
         for message in given["Entries"]:
             key = message.get("MessageDeduplicationId")
             message_fields = _fields({**message, "Id": ""})  # that id only numbers the batch's messages
-            _check(world, line, queue, key, message_fields)
+            _check_token_reuse(world, line, queue, key, message_fields)
             world.record(line, Effect(name, "", message_fields), key and (queue, key))
     else:
-        _check(world, line, (name, queue, given.get("TopicArn")), token, fields)
+        _check_token_reuse(world, line, (name, queue, given.get("TopicArn")), token, fields)
         world.record(line, Effect(line.subject, "", fields), token and (name, queue, token))
 
     if token:
@@ -104,7 +104,7 @@ def _record(world: World, line: Line, given: dict[str, Any], fields: Fields, tok
         world.note(f"It assumes that {name} drops a duplicate with the same token, however late it comes.")
 
 
-def _is_safe(client: Any) -> bool:
+def _is_mocked_or_local(client: Any) -> bool:
     """Return whether moto is active, or the client's endpoint is on this machine.
 
     If moto is active but lets a call through, sockets.py refuses the connection.
@@ -118,7 +118,7 @@ def _host(client: Any) -> str:
     return str(urlsplit(client.meta.endpoint_url).hostname or "?")
 
 
-def _check(world: World, line: Line, receiver: object, token: str | None, fields: Fields) -> None:
+def _check_token_reuse(world: World, line: Line, receiver: object, token: str | None, fields: Fields) -> None:
     """Mark the run as unsafe if one attempt sends two different messages with the same token."""
     if token and world.auto and (attempt := owner.get()) is not None:
         words = f"{call_words(line.name, (), fields)[:_LONGEST_WORDS]} at {line.where}"
@@ -144,19 +144,19 @@ def _mail_fields(given: dict[str, Any]) -> Fields:
 def _entries(client: Any, operation: str, given: dict[str, Any]) -> Iterator[Entry]:
     """Yield the objects and items that a call can change."""
     if operation in _OBJECT_WRITES and "Bucket" in given:
-        yield _object(client, given["Bucket"], given["Key"])
+        yield _s3_entry(client, given["Bucket"], given["Key"])
     elif operation == "DeleteObjects":
         for deleted in given["Delete"]["Objects"]:
-            yield _object(client, given["Bucket"], deleted["Key"])
+            yield _s3_entry(client, given["Bucket"], deleted["Key"])
     elif operation in {"PutItem", "UpdateItem", "DeleteItem"}:
-        yield _item(client, given["TableName"], given)
+        yield _dynamodb_entry(client, given["TableName"], given)
     elif operation == "TransactWriteItems":
         for request in _requests(given["TransactItems"]):
-            yield _item(client, request["TableName"], request)
+            yield _dynamodb_entry(client, request["TableName"], request)
     elif operation == "BatchWriteItem":
         for table, wrapped in given["RequestItems"].items():
             for request in _requests(wrapped):
-                yield _item(client, table, request)
+                yield _dynamodb_entry(client, table, request)
 
 
 def _requests(wrapped: list[dict[str, Any]]) -> Iterator[dict[str, Any]]:
@@ -165,7 +165,7 @@ def _requests(wrapped: list[dict[str, Any]]) -> Iterator[dict[str, Any]]:
         yield from wrapper.values()
 
 
-def _object(client: Any, bucket: str, key: str) -> Entry:
+def _s3_entry(client: Any, bucket: str, key: str) -> Entry:
     address = {"Bucket": bucket, "Key": key}
 
     def get() -> dict[str, Any] | None:
@@ -187,7 +187,7 @@ def _object(client: Any, bucket: str, key: str) -> Entry:
     return Entry("s3", f"{bucket}/{key}", "s3", read, save)
 
 
-def _item(client: Any, table: str, request: dict[str, Any]) -> Entry:
+def _dynamodb_entry(client: Any, table: str, request: dict[str, Any]) -> Entry:
     schema = client.describe_table(TableName=table)["Table"]["KeySchema"]
     given = request.get("Key") or request["Item"]
     key = {part["AttributeName"]: given[part["AttributeName"]] for part in schema}
@@ -214,7 +214,9 @@ def _item(client: Any, table: str, request: dict[str, Any]) -> Entry:
 
 def _undo(client: Any, restore: Callable[[], object]) -> Callable[[], None]:
     def undo() -> None:
-        if _is_safe(client):  # a mock that the test's body started has ended by now, and its data with it
+        if _is_mocked_or_local(
+            client
+        ):  # a mock that the test's body started has ended by now, and its data with it
             with suppress(ClientError):  # so can the bucket
                 restore()
 

@@ -83,10 +83,10 @@ class _Message:
         delay = round(self._delay_seconds() * 1000)
         name = self.task.name.rpartition(".")[2]
         return Job(
-            "job",
-            "",
-            lambda *_: self._deliver(),
-            name,
+            type="job",
+            payload="",
+            work=lambda *_: self._deliver(),
+            name=name,
             delay_millis=delay,
             max_attempts=POLICY.max_attempts,
             call=(self.task.name, list(self.args), self.kwargs),
@@ -152,6 +152,7 @@ class _Message:
     def _request(self) -> dict[str, Any]:
         """Return what the task sees as `self.request`."""
         options = self.options
+        expected_deliveries = options.get("retries", 0) + 1  # any further one is a redelivery
         return {
             **{key: options.get(key) for key in ("root_id", "parent_id", "headers", "group_index")},
             "chain": list(options.get("chain") or ()),  # a copy: some versions take the next task out of it
@@ -162,7 +163,7 @@ class _Message:
             "group": options.get("group_id"),
             "retries": options.get("retries", 0),
             "hostname": "crash-test",
-            "delivery_info": {"redelivered": len(self.deliveries) > options.get("retries", 0) + 1},
+            "delivery_info": {"redelivered": len(self.deliveries) > expected_deliveries},
         }
 
     def _delay_seconds(self) -> float:

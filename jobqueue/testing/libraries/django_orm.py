@@ -27,7 +27,7 @@ from jobqueue.testing.story import CrashTestError
 from jobqueue.testing.workers.attempt import Killed, owner
 from jobqueue.testing.workers.call_sites import users_line
 
-_TRANSACTIONAL = (
+_TRANSACTION_PROBLEM = (
     "the test runs inside a transaction. Workers have connections of their own: they wouldn't see its rows, "
     "and would commit for real. Use @pytest.mark.django_db(transaction=True), or TransactionTestCase."
 )
@@ -54,7 +54,7 @@ def _find_transactions(world: World) -> None:
     aliases.update(wrapper.alias for wrapper in wrappers if wrapper.in_atomic_block)
 
 
-def _is_shut_out(world: World, wrapper: Any) -> bool:
+def _job_meets_tests_transaction(world: World, wrapper: Any) -> bool:
     """Return whether a job uses a database on which the test has a transaction open."""
     return owner.get() is not None and wrapper.alias in world.once("in a transaction", set[str])
 
@@ -62,11 +62,11 @@ def _is_shut_out(world: World, wrapper: Any) -> bool:
 def _connect(world: World, real: Callable[..., Any], wrapper: Any) -> None:
     """Stand in for `connect`: give a worker an idle connection if there is one, and release it at the end."""
     attempt = owner.get()
-    if world.auto and _is_shut_out(world, wrapper):
-        world.refuse(CrashTestError(_TRANSACTIONAL))
+    if world.auto and _job_meets_tests_transaction(world, wrapper):
+        world.refuse(CrashTestError(_TRANSACTION_PROBLEM))
     if attempt is not None and attempt.is_own_thread():
         attempt.cleanup.callback(_release, world, wrapper)
-        if idle := _idle(world, wrapper):
+        if idle := _idle_connections(world, wrapper):
             wrapper.get_new_connection = lambda _: idle.pop()
     try:
         with muted():
@@ -75,7 +75,7 @@ def _connect(world: World, real: Callable[..., Any], wrapper: Any) -> None:
         vars(wrapper).pop("get_new_connection", None)
 
 
-def _idle(world: World, wrapper: Any) -> list[Any]:
+def _idle_connections(world: World, wrapper: Any) -> list[Any]:
     """Return the list of idle connections that earlier workers left; reusing them saves much time."""
 
     def new() -> list[Any]:
@@ -104,7 +104,7 @@ def _release(world: World, wrapper: Any) -> None:
                 )
                 # A server-side cursor can be closed much later, when the next worker has the connection.
                 if not getattr(wrapper, "pool", None) and not getattr(wrapper, "_named_cursor_idx", 0):
-                    _idle(world, wrapper).append(connection)
+                    _idle_connections(world, wrapper).append(connection)
                     wrapper.connection = None
         BaseDatabaseWrapper.close(wrapper)  # SQLite's own `close` leaves a database in memory open
 
@@ -155,17 +155,17 @@ def _execute(world: World, real: Callable[..., Any], cursor: Any, sql: Any, *arg
     """Stand in for a cursor's `execute` and `executemany`."""
     wrapper = cursor.db
     if world.auto and any(getattr(block, "_from_testcase", False) for block in wrapper.atomic_blocks):
-        world.refuse(CrashTestError(_TRANSACTIONAL))
+        world.refuse(CrashTestError(_TRANSACTION_PROBLEM))
     text = sql if isinstance(sql, str) else sql.as_string(wrapper.connection)
     parameters = next(iter([*args, *kwargs.values()]), None)
     locks = vars(wrapper).pop("crash_test_locks", False)  # from `_run_query`
 
-    if not world.auto and _is_shut_out(world, wrapper):
+    if not world.auto and _job_meets_tests_transaction(world, wrapper):
         verb, _, writes = parsed(text)
         if locks or (writes and verb not in CONTROL):
-            world.refuse(CrashTestError(_TRANSACTIONAL))
+            world.refuse(CrashTestError(_TRANSACTION_PROBLEM))
         where = users_line(inspect.currentframe())
-        world.warn(f"The job reads the database at {where}, but {_TRANSACTIONAL}", about="transaction")
+        world.warn(f"The job reads the database at {where}, but {_TRANSACTION_PROBLEM}", about="transaction")
 
     run = partial(real, cursor, sql, *args, **kwargs)
     try:
@@ -180,8 +180,8 @@ def _execute(world: World, real: Callable[..., Any], cursor: Any, sql: Any, *arg
 def _call_procedure(
     world: World, real: Callable[..., Any], cursor: Any, name: str, *args: Any, **kwargs: Any
 ) -> Any:
-    if _is_shut_out(world, cursor.db):
-        world.refuse(CrashTestError(_TRANSACTIONAL))
+    if _job_meets_tests_transaction(world, cursor.db):
+        world.refuse(CrashTestError(_TRANSACTION_PROBLEM))
     run = partial(real, cursor, name, *args, **kwargs)
     return _link(world, cursor.db).statement(f"CALL {name}", (), run, cursor, locks=False)
 

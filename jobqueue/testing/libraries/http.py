@@ -122,12 +122,12 @@ def _replied(world: World, line: Line, sent: _Request, response: Any) -> None:
 
     is_ignored = is_named(world.findings.ignore, sent.subject, sent.subject + sent.parts.path)
     if _is_judged(world, line) and not is_ignored:
-        _doubt_method(world, line, sent)
+        _warn_of_action(world, line, sent)
         content = getattr(response, "_content", None)  # only if the client has read it already
-        _doubt_mock(world, line, sent, content if reads else sent.body)
-        _doubt_delete(world, line, sent)
+        _warn_of_static_mock(world, line, sent, content if reads else sent.body)
+        _warn_of_repeated_delete(world, line, sent)
     if not reads:
-        _record(world, line, sent)
+        _record_effect(world, line, sent)
 
 
 def _is_judged(world: World, line: Line) -> bool:
@@ -135,14 +135,14 @@ def _is_judged(world: World, line: Line) -> bool:
     return world.auto and bool(line.where)
 
 
-def _record(world: World, line: Line, sent: _Request) -> None:
+def _record_effect(world: World, line: Line, sent: _Request) -> None:
     """Record a request's effect: the last PUT or DELETE of a URL, the first for each key, and all others."""
     key = sent.key
     query = flat(sent.query, "query") if sent.query else {}
     effect = Effect(sent.subject, sent.parts.path, query | sent.fields)
     own_content = None
     if key and _is_judged(world, line):
-        own_content = _check(world, line, sent.parts.netloc, key, effect)
+        own_content = _check_idempotency_key(world, line, sent.parts.netloc, key, effect)
 
     if sent.method in _REPLACING_METHODS:
         world.note(f"It assumes that repeating a {sent.method} to {sent.host} does no harm.")
@@ -155,7 +155,9 @@ def _record(world: World, line: Line, sent: _Request) -> None:
         world.record(line, effect)
 
 
-def _check(world: World, line: Line, receiver: str, key: guesses.Key, effect: Effect) -> str | None:
+def _check_idempotency_key(
+    world: World, line: Line, receiver: str, key: guesses.Key, effect: Effect
+) -> str | None:
     """Check an idempotency key that a job has sent: for an uncommitted row id in it, and for reuse.
 
     Returns:
@@ -177,7 +179,7 @@ def _check(world: World, line: Line, receiver: str, key: guesses.Key, effect: Ef
     return None
 
 
-def _doubt_method(world: World, line: Line, sent: _Request) -> None:
+def _warn_of_action(world: World, line: Line, sent: _Request) -> None:
     """Warn of a GET, PUT or DELETE whose URL or field names suggest that repeating it does harm."""
     if sent.key or sent.method not in {"GET", "PUT", "DELETE"}:
         return
@@ -199,7 +201,7 @@ class _Transfer(NamedTuple):
     data: object
 
 
-def _doubt_mock(world: World, line: Line, sent: _Request, data: object) -> None:
+def _warn_of_static_mock(world: World, line: Line, sent: _Request, data: object) -> None:
     """Warn if a static HTTP mock may hide a double update.
 
     The sign is a retry that writes again after a GET returned the same data as before the first write. A real
@@ -245,7 +247,7 @@ def _builds_on(write: _Transfer, read: _Transfer) -> bool:
     )
 
 
-def _doubt_delete(world: World, line: Line, sent: _Request) -> None:
+def _warn_of_repeated_delete(world: World, line: Line, sent: _Request) -> None:
     """Warn if a retry's DELETE succeeds again, and the code that sends it doesn't mention the status 404."""
     if sent.method != "DELETE":
         return

@@ -24,7 +24,7 @@ from jobqueue.testing.workers.wording import returned
 
 REDIS = "redis"
 _ERRORS = redis.ConnectionError, redis.TimeoutError
-_ADDRESS = ("host", "port", "path", "db", "username", "password", "server")
+_ADDRESS_OPTIONS = ("host", "port", "path", "db", "username", "password", "server")
 # These commands change more than the keys that they name.
 _BEYOND_KEYS = {"FLUSHDB", "FLUSHALL", "SWAPDB", "MOVE", "SELECT", "MIGRATE"}
 _LONGEST_KEY = 512
@@ -178,11 +178,11 @@ class _Server:
         save = partial(self._save, key)
         world.remember((self, text_of(key)), save)
         if not self._is_fake:  # fakeredis reads the simulated clock by itself
-            self._age(world, key)
+            self._shorten_timeout(world, key)
         read = partial(self._read, key)
         return Entry(REDIS, text_of(key), self, read, save, expires=lambda: self.client.pttl(key) > 0)
 
-    def _age(self, world: World, key: bytes) -> None:
+    def _shorten_timeout(self, world: World, key: bytes) -> None:
         """Shorten a key's timeout by the simulated time that has passed since the run last used the key."""
         last_used = world.once(self, dict[bytes, int])
         now = world.delivery.now()
@@ -223,7 +223,9 @@ def _hash_fields(values: dict[bytes, bytes]) -> Fields:
 def _server(world: World, client: Any) -> _Server:
     """Return our own connection to a client's server; refuse a server on another machine."""
     pool = client.connection_pool
-    address = {name: value for name in _ADDRESS if (value := pool.connection_kwargs.get(name)) is not None}
+    address = {
+        name: value for name in _ADDRESS_OPTIONS if (value := pool.connection_kwargs.get(name)) is not None
+    }
     is_fake = any(kind.__module__.startswith("fakeredis") for kind in pool.connection_class.__mro__)
     if is_fake and "server" not in address:  # ask a connection, so that we surely read the same data
         connection = world.shared(pool, partial(pool.connection_class, **pool.connection_kwargs))

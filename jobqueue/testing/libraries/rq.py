@@ -47,7 +47,7 @@ class _NoConnection:
         return World.active.refuse(error)
 
 
-class _Current(RqJob):
+class _CurrentJob(RqJob):
     """What `get_current_job()` returns in one attempt. The next attempt gets the `meta` that it has saved."""
 
     world: World
@@ -77,7 +77,7 @@ class _Current(RqJob):
 
 def _perform(world: World, job: Any, saved: dict[str, Any], work: Callable[[], object]) -> object:
     """Do `work` through RQ's `perform`, so that `get_current_job()` returns a copy of `job` meanwhile."""
-    current_job: Any = _Current.__new__(_Current)
+    current_job: Any = _CurrentJob.__new__(_CurrentJob)
     vars(current_job).update(vars(job), world=world, saved=saved, work=work)
     current_job.refresh()
     return current_job.perform()
@@ -86,15 +86,15 @@ def _perform(world: World, job: Any, saved: dict[str, Any], work: Callable[[], o
 def _jobs_of(world: World, job: Any, number: int) -> list[Job] | None:
     """Convert an RQ job or a plain function to a `Job`; None for anything else."""
     if isinstance(job, RqJob):
-        return [_enqueued(world, job)]
+        return [_from_rq_job(world, job)]
     if not callable(job) or isinstance(job, dict):  # a Celery signature is a callable dict
         return None
     stand_in = RqJob(f"job-{number}", _NoConnection())  # type: ignore[arg-type]
     saved: dict[str, Any] = {"meta": {}}
-    return [Job("job", "", lambda *_: _perform(world, stand_in, saved, job))]
+    return [Job(type="job", payload="", work=lambda *_: _perform(world, stand_in, saved, job))]
 
 
-def _enqueued(world: World, job: Any, delay_millis: int = 0) -> Job:
+def _from_rq_job(world: World, job: Any, delay_millis: int = 0) -> Job:
     """Convert an RQ job to the crash test's `Job`, which is retried as the job's `Retry` says."""
     if any(getattr(job, name, None) for name in _NOT_FOLLOWED):
         world.refuse(
@@ -132,7 +132,13 @@ def _enqueued(world: World, job: Any, delay_millis: int = 0) -> Job:
         return result
 
     return Job(
-        "job", "", deliver, name, delay_millis=delay_millis, max_attempts=POLICY.max_attempts, call=job.data
+        type="job",
+        payload="",
+        work=deliver,
+        name=name,
+        delay_millis=delay_millis,
+        max_attempts=POLICY.max_attempts,
+        call=job.data,
     )
 
 
@@ -156,7 +162,7 @@ def _schedule(
 def _submit(world: World, job: Any, delay_millis: int, pipeline: Any = None, *_: Any, **options: Any) -> Any:
     if pipeline is not None or options.get("unique"):
         world.unsupported("the job enqueues with a pipeline or unique=True, which isn't followed,")
-    ours = _enqueued(world, job, delay_millis)
+    ours = _from_rq_job(world, job, delay_millis)
     sub_tasks.submit(world, ours, sub_tasks.words_of(ours.name, job.args, job.kwargs), _ERRORS)
     return job
 

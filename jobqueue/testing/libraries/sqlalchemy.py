@@ -22,7 +22,7 @@ from jobqueue.testing.outside.world import World, inside, muted
 from jobqueue.testing.story import CrashTestError
 from jobqueue.testing.workers.attempt import owner
 
-_SHARED = (
+_SHARING_PROBLEM = (
     "the job uses a connection or a session that it didn't open. Workers share none: open the session "
     "inside the job, and bind it to an engine, not to the test's connection."
 )
@@ -41,8 +41,8 @@ def install(hooks: Hooks) -> None:
         hooks.findings.cleanup.callback(event.remove, Engine, method, listener)
     if hooks.auto:
         hooks.before_run.append(_check_committed)
-        event.listen(Session, "after_begin", _begin)
-        hooks.findings.cleanup.callback(event.remove, Session, "after_begin", _begin)
+        event.listen(Session, "after_begin", _refuse_shared_session)
+        hooks.findings.cleanup.callback(event.remove, Session, "after_begin", _refuse_shared_session)
 
 
 def _check_committed(world: World) -> None:
@@ -67,17 +67,17 @@ def _unpooled(engine: Any) -> Any:
     return pool.connect()
 
 
-def _begin(session: Any, *_: Any) -> None:
+def _refuse_shared_session(session: Any, *_: Any) -> None:
     """Refuse a session that two workers use. In production each is a process, with a session of its own."""
     if (world := World.active) is not None:
         users = world.shared("sessions", WeakKeyDictionary[Any, Any])
         if users.setdefault(session, owner.get()) is not owner.get():
-            world.refuse(CrashTestError(_SHARED))
+            world.refuse(CrashTestError(_SHARING_PROBLEM))
 
 
 def _connect(world: World, real: Callable[..., Any], connection: Any, *args: Any, **kwargs: Any) -> None:
     real(connection, *args, **kwargs)
-    _by_connection(world)[connection.connection.dbapi_connection] = _new_link(world, connection)
+    _links_by_connection(world)[connection.connection.dbapi_connection] = _new_link(world, connection)
     if world.auto and (attempt := owner.get()) is not None:
         attempt.cleanup.callback(_close, connection)
 
@@ -94,7 +94,7 @@ def _close(connection: Any) -> None:
             connection.close()
 
 
-def _by_connection(world: World) -> dict[Any, Link]:
+def _links_by_connection(world: World) -> dict[Any, Link]:
     """Return this run's links, by their DB-API connections."""
     return world.once("sqlalchemy", dict[Any, Link])
 
@@ -111,7 +111,9 @@ def _new_link(world: World, connection: Any) -> Link:
 
     error = engine.dialect.loaded_dbapi.OperationalError
     database = world.once(engine, partial(_database, engine))
-    return Link(world, "sqlalchemy", database, raw, driver, in_transaction, error)
+    return Link(
+        world, "sqlalchemy", database, connection=raw, driver=driver, in_transaction=in_transaction, error=error
+    )
 
 
 def _has_one_connection(engine: Any) -> bool:
@@ -153,24 +155,24 @@ def _execute(method: str, cursor: Any, sql: str, *rest: Any) -> bool:
 
     connection = context.root_connection
     raw = connection.connection.dbapi_connection
-    link = _by_connection(world).get(raw)
+    link = _links_by_connection(world).get(raw)
     if link is None or link.attempt is not owner.get():
         if world.auto and owner.get() is not None:
-            world.refuse(CrashTestError(_SHARED))
+            world.refuse(CrashTestError(_SHARING_PROBLEM))
         link = _new_link(world, connection)
-        _by_connection(world)[raw] = link
+        _links_by_connection(world)[raw] = link
 
     query = getattr(context.compiled, "statement", None)
     locks = getattr(query, "_for_update_arg", None) is not None  # SQLite's SQL leaves it out
     if world.skips_ids and link.attempt:
-        sql = restore_later(world, link.database).skipping_ids(sql)
+        sql = restore_later(world, link.database).with_unusual_id(sql)
     run = partial(getattr(context.dialect, method), cursor, sql, *rest)
     link.statement(sql, parameters[0] if parameters else (), run, cursor, locks=locks)
     return True
 
 
 def _commit(world: World, real: Callable[..., Any], dialect: Any, connection: Any) -> None:
-    if link := _by_connection(world).get(getattr(connection, "dbapi_connection", connection)):
+    if link := _links_by_connection(world).get(getattr(connection, "dbapi_connection", connection)):
         link.commit(partial(real, dialect, connection))
     else:
         real(dialect, connection)
@@ -178,5 +180,5 @@ def _commit(world: World, real: Callable[..., Any], dialect: Any, connection: An
 
 def _rollback(world: World, real: Callable[..., Any], dialect: Any, connection: Any) -> None:
     real(dialect, connection)
-    if link := _by_connection(world).get(getattr(connection, "dbapi_connection", connection)):
+    if link := _links_by_connection(world).get(getattr(connection, "dbapi_connection", connection)):
         link.rolled_back()

@@ -13,7 +13,7 @@ from jobqueue.testing.workers.attempt import owner
 from jobqueue.testing.workers.call_sites import users_line
 
 # What these draw isn't the test's data: it's a file's name, an id or a backoff's jitter.
-_NO_DATA = (*files.PLUMBING, "tempfile.", "uuid.", "email.", "celery.", "jobqueue.retry.")
+_NOT_TEST_DATA = (*files.PLUMBING, "tempfile.", "uuid.", "email.", "celery.", "jobqueue.retry.")
 
 
 def install(hooks: Hooks) -> None:
@@ -30,9 +30,10 @@ def _draw(world: World, real: Callable[..., Any], *args: Any) -> Any:
     """Record the first line that draws random data. A line of the test replaces one of a job."""
     findings = world.findings
     is_tests_own = world.is_tests_thread()
-    is_first = not findings.has_random_data if is_tests_own else owner.get() is not None and not findings.chance
+    is_first_of_the_test = is_tests_own and not findings.has_random_data
+    is_first_of_a_job = not is_tests_own and owner.get() is not None and not findings.chance
     frame = inspect.currentframe()
-    if is_first and not is_plumbing(frame, _NO_DATA):
+    if (is_first_of_the_test or is_first_of_a_job) and not is_plumbing(frame, _NOT_TEST_DATA):
         findings.chance = f"at {users_line(frame)}"
         findings.has_random_data = is_tests_own
     return real(*args)

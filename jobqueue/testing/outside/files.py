@@ -63,7 +63,7 @@ class _Files:
     def __init__(self, world: World) -> None:
         self._original: dict[Path, _State | None] = {}  # before the test or a job changed it
         self._before_job: dict[Path, tuple[_State | None, str]] = {}  # with the call site that changed it
-        world.readers.append(self._read)
+        world.readers.append(self._add_effects)
         world.remember(FILE, lambda: self._restore)
 
     def save(self, paths: Iterable[Path], site: str) -> None:
@@ -74,7 +74,7 @@ class _Files:
             if owner.get() is not None and path not in self._before_job:
                 self._before_job[path] = _state(path), site
 
-    def _read(self, outcome: Outcome) -> None:
+    def _add_effects(self, outcome: Outcome) -> None:
         """Add an effect to `outcome` for each file or link that the jobs have changed."""
         for path, (old, site) in self._before_job.items():
             new = _state(path)
@@ -85,7 +85,9 @@ class _Files:
             new_data = new.data if new else None
             if new_data != old_data:
                 created_at = site if old is None else ""
-                outcome.effects += [Effect(FILE, str(path), part, created_at) for part in _parts(new_data)]
+                outcome.effects += [
+                    Effect(FILE, str(path), part, created_at) for part in _content_fields(new_data)
+                ]
 
     def _restore(self) -> None:
         """Delete what has changed, a folder's contents first. Then put back what was there, a folder first."""
@@ -102,7 +104,7 @@ class _Files:
                 _put_back(path, old)
 
 
-def _parts(data: bytes | Path | None) -> list[Fields]:
+def _content_fields(data: bytes | Path | None) -> list[Fields]:
     """Return the fields of the effects that stand for a path's new content."""
     if isinstance(data, bytes):
         return content(data)
@@ -174,13 +176,15 @@ def install(hooks: Hooks) -> None:
         for shortcut in ("_USE_CP_SENDFILE", "_USE_CP_COPY_FILE_RANGE", "_HAS_FCOPYFILE"):
             hooks.replace(shutil, shortcut, value=False)  # these copy a file without a `write`
         with suppress(ImportError):  # Windows has none
-            hooks.wrap(importlib.import_module("fcntl"), "flock", _lock, any_thread=True)
+            hooks.wrap(importlib.import_module("fcntl"), "flock", _flock, any_thread=True)
 
 
 def audit(world: World, event: str, args: tuple[Any, ...]) -> None:
     """Make a step of a file operation that is about to happen, and save what it changes."""
-    is_descriptor = isinstance(args[0], int)
-    if is_descriptor or (event == "open" and not open_flags(args) & (os.O_WRONLY | os.O_RDWR | os.O_CREAT)):
+    if isinstance(args[0], int):  # a descriptor has no path to save
+        return
+    only_reads = event == "open" and not open_flags(args) & (os.O_WRONLY | os.O_RDWR | os.O_CREAT)
+    if only_reads:
         return
     frame = inspect.currentframe()
     if not (owner.get() or world.is_tests_thread()) or is_plumbing(frame, PLUMBING):
@@ -224,7 +228,7 @@ def is_unwatched(file: io.IOBase, frame: FrameType) -> bool:
 def _save(world: World, event: str, paths: list[Path]) -> None:
     if not world.auto:
         return
-    site = _site(inspect.currentframe()) if event == "open" else ""
+    site = _call_site(inspect.currentframe()) if event == "open" else ""
     with muted():
         if event in {"os.rename", "shutil.rmtree"} and paths[0].is_dir():
             contents = [path.relative_to(paths[0]) for path in paths[0].rglob("*")]
@@ -232,7 +236,7 @@ def _save(world: World, event: str, paths: list[Path]) -> None:
         world.once(FILE, lambda: _Files(world)).save(paths, site)
 
 
-def _site(frame: FrameType | None) -> str:
+def _call_site(frame: FrameType | None) -> str:
     """Return a key for the call site: the user's line, plus the line numbers inside libraries below it."""
     lines = []
     while frame is not None and not is_users(frame.f_code.co_filename):
@@ -254,7 +258,7 @@ def _state(path: Path) -> _State | None:
     return _State(None, permissions)
 
 
-def _lock(world: World, real: Callable[..., Any], file: object, operation: int) -> Any:
+def _flock(world: World, real: Callable[..., Any], file: object, operation: int) -> Any:
     """Stand in for `fcntl.flock`: while the other worker holds the lock, let that worker run."""
     attempt = owner.get()
     without_waiting = sys.modules["fcntl"].LOCK_NB

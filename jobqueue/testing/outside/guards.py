@@ -53,10 +53,10 @@ _PLUMBING = (
 
 def install(hooks: Hooks) -> None:
     """Install the audit hook and the wrappers that detect sockets, threads, thread pools and mocks."""
-    _listen()
+    _add_audit_hook()
     sockets.install(hooks, _audit)
-    hooks.wrap(threading.Thread, "start", _start, any_thread=True)
-    hooks.wrap(ThreadPoolExecutor, "submit", _submit, any_thread=True)
+    hooks.wrap(threading.Thread, "start", _start_thread, any_thread=True)
+    hooks.wrap(ThreadPoolExecutor, "submit", _submit_to_pool, any_thread=True)
     if hooks.auto:
         hooks.wrap(ThreadPoolExecutor, "shutdown", _shut_down, any_thread=True)
         hooks.wrap(mock.CallableMixin, "__call__", _call_mock, any_thread=True)
@@ -75,7 +75,7 @@ def notice(world: World, what: str, cure: str = WATCH_IT) -> None:
 
 
 @cache  # an audit hook can't be removed, so there is only one
-def _listen() -> None:
+def _add_audit_hook() -> None:
     sys.addaudithook(_audit)
 
 
@@ -93,7 +93,7 @@ def _audit(event: str, args: tuple[Any, ...]) -> None:
         files.audit(world, event, args)
 
 
-def _start(world: World, real: Callable[..., Any], thread: threading.Thread) -> Any:
+def _start_thread(world: World, real: Callable[..., Any], thread: threading.Thread) -> Any:
     """Stand in for `Thread.start`."""
     cure = "Do that work in the job's own thread, or watch the function that starts it."
     notice(world, "starts a thread", cure)
@@ -102,7 +102,9 @@ def _start(world: World, real: Callable[..., Any], thread: threading.Thread) -> 
     return real(thread)
 
 
-def _submit(world: World, real: Callable[..., Any], pool: Any, work: Any, /, *args: Any, **kwargs: Any) -> Any:
+def _submit_to_pool(
+    world: World, real: Callable[..., Any], pool: Any, work: Any, /, *args: Any, **kwargs: Any
+) -> Any:
     """Stand in for an executor's `submit`: with `auto` run a job's work at once, and otherwise notice it."""
     # `asyncio.to_thread` takes the attempt along, so calls that the test watches by hand are steps there too.
     keeps_attempt = isinstance(work, partial) and isinstance(getattr(work.func, "__self__", None), Context)
@@ -110,7 +112,7 @@ def _submit(world: World, real: Callable[..., Any], pool: Any, work: Any, /, *ar
         cure = "Those run in another thread: test the sync code."
         notice(world, "uses sync_to_async or Django's async ORM", cure)
     elif world.auto and current.get() is not None:
-        return pools.submit(world, pool, partial(work, *args, **kwargs), partial(_set_up, pool))
+        return pools.submit(world, pool, partial(work, *args, **kwargs), partial(_call_initializer, pool))
     elif world.auto or not keeps_attempt:
         cure = "Do that work in the job's own thread, or watch the function around it."
         notice(world, "uses a thread pool", cure)
@@ -127,7 +129,7 @@ def _as_helper(helpers: set[threading.Thread], work: Callable[..., Any], /, *arg
     return work(*args, **kwargs)
 
 
-def _set_up(pool: Any) -> None:
+def _call_initializer(pool: Any) -> None:
     """Call a `ThreadPoolExecutor`'s initializer, which is in a private attribute that Python 3.14 changed."""
     if create := getattr(pool, "_create_worker_context", None):
         create().initialize()

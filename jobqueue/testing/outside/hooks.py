@@ -47,9 +47,8 @@ class Hooks:
         self.adapters: list[Callable[[World, Any, int], list[Job] | None]] = []
         self.before_run: list[Callable[[World], object]] = []
         self._wrapped: dict[tuple[Any, str], _Hook] = {}  # by the class or module, and the function's name
-        self._waiting: dict[
-            str, str
-        ] = {}  # the libraries that aren't imported yet, each with its module of ours
+        # The libraries that aren't imported yet, each with the module of ours that hooks it.
+        self._waiting: dict[str, str] = {}
 
     @contextmanager
     def installed(self, libraries: Mapping[str, str]) -> Iterator[None]:

@@ -34,7 +34,7 @@ def probe(frame: FrameType, event: str, function: Any) -> None:
     if inside.get() is not None or (world := World.active) is None:
         return
     if event == "return":
-        _returns(world, frame)
+        _check_return(world, frame)
     if event not in {"call", "c_call"}:
         return
 
@@ -42,14 +42,14 @@ def probe(frame: FrameType, event: str, function: Any) -> None:
     if caller is not None and is_users(caller.f_code.co_filename):
         world.findings.lines_run.add(place(caller))
         if world.auto and current.get() is not None:
-            _users_call(world, caller, frame, function)
+            _check_users_call(world, caller, frame, function)
     if event == "c_call":
-        _call_into_c(world, frame, function)
-    elif (world.findings.unfit or _sends(frame.f_code.co_name)) and current.get() is not None:
-        _call(world, frame, str(frame.f_globals.get("__name__")))
+        _check_c_call(world, frame, function)
+    elif (world.findings.unfit or _is_named_like_a_send(frame.f_code.co_name)) and current.get() is not None:
+        _check_python_call(world, frame, str(frame.f_globals.get("__name__")))
 
 
-def _users_call(world: World, caller: FrameType, frame: FrameType, function: Any) -> None:
+def _check_users_call(world: World, caller: FrameType, frame: FrameType, function: Any) -> None:
     """Notice a job's line that reads the clock, makes a random value, or calls a fake that isn't watched."""
     findings = world.findings
     name = frame.f_code.co_name if function is None else function.__name__
@@ -63,59 +63,60 @@ def _users_call(world: World, caller: FrameType, frame: FrameType, function: Any
         unwatched_fakes.calls_builtin(world, caller, function)
 
 
-def _call(world: World, frame: FrameType, module: str) -> None:
+def _check_python_call(world: World, frame: FrameType, module: str) -> None:
     """Report a call that can't be watched: into an unsupported library version, or to send a message.
 
     The second case covers queue and mail libraries for which the crash test has no hooks.
     """
     unfit = [words for name, words in world.findings.unfit.items() if f"{module}.".startswith(f"{name}.")]
-    sender = _sender(frame.f_code, module)
+    sender = _sending_library(frame.f_code, module)
     if not (unfit or sender) or is_plumbing(frame, files.PLUMBING):
         return
     if unfit and world.auto:
-        where = _entry(frame, module.partition(".")[0])
+        where = _line_that_called(frame, module.partition(".")[0])
         words = f"{unfit[0]}. The job uses it at {where}. Its calls would go unseen"
         world.refuse(CrashTestError(f"{words}, so there is no verdict."))
     elif unfit:
         world.unwatched(unfit[0])
     elif guesses.KNOWN_SENDER.match(module):
-        _warn(world, frame, sender)
+        _warn_of_sender(world, frame, sender)
     else:  # it may only wrap a library that has a hook, and then it makes a step
-        _sending(world)[frame] = _Sending(sender, len(world.delivery.story.lines))
+        _sends_in_progress(world)[frame] = _Sending(sender, len(world.delivery.story.lines))
 
 
-def _returns(world: World, frame: FrameType) -> None:
+def _check_return(world: World, frame: FrameType) -> None:
     """Warn if a fake or a library has acted without making a step."""
     if is_users(frame.f_code.co_filename):
         unwatched_fakes.left(world, frame)
-    call = _sending(world).pop(frame, None) if _sends(frame.f_code.co_name) else None
+    call = _sends_in_progress(world).pop(frame, None) if _is_named_like_a_send(frame.f_code.co_name) else None
     if call is not None and call.lines_before == len(world.delivery.story.lines):
-        _warn(world, frame, call.library)
+        _warn_of_sender(world, frame, call.library)
 
 
-def _sending(world: World) -> dict[FrameType, _Sending]:
+def _sends_in_progress(world: World) -> dict[FrameType, _Sending]:
     return world.once("sending", dict[FrameType, _Sending])
 
 
-def _warn(world: World, frame: FrameType, sender: str) -> None:
+def _warn_of_sender(world: World, frame: FrameType, sender: str) -> None:
     if not world.auto:
         world.unwatched(f"sends through {sender}")
         return
+    where = _line_that_called(frame, sender)
     world.warn(
-        f"The job sends through {sender} at {_entry(frame, sender)}, and the crash test has no hook for that. "
+        f"The job sends through {sender} at {where}, and the crash test has no hook for that. "
         "A lost or repeated message can go unnoticed. Watch the function that sends, with "
         'trial.patch("module.function", Mock()).'
     )
 
 
 @cache  # the probe asks at each call and each return
-def _sends(function: str) -> bool:
+def _is_named_like_a_send(function: str) -> bool:
     return guesses.SENDING_FUNCTION.fullmatch(function) is not None
 
 
-def _sender(code: CodeType, module: str) -> str:
+def _sending_library(code: CodeType, module: str) -> str:
     """Return the library's name if this function sends a message for a queue or mail library; else ""."""
-    if not _sends(code.co_name):
+    if not _is_named_like_a_send(code.co_name):
         return ""
     if known := guesses.KNOWN_SENDER.match(module):
         return known[0]
@@ -124,14 +125,14 @@ def _sender(code: CodeType, module: str) -> str:
     return ""
 
 
-def _entry(frame: FrameType, library: str) -> str:
+def _line_that_called(frame: FrameType, library: str) -> str:
     """Return the user's line that called a library, even if the library is vendored in the user's project."""
     while frame.f_back and str(frame.f_globals.get("__name__")).startswith(library):
         frame = frame.f_back
     return users_line(frame)
 
 
-def _call_into_c(world: World, frame: FrameType, function: Any) -> None:
+def _check_c_call(world: World, frame: FrameType, function: Any) -> None:
     """Record it if a job's call of a C function does something that the crash test can't watch or imitate.
 
     That's a call of a database driver or another client, a write to a file that was already open, or `getpid`.

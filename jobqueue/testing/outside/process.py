@@ -29,7 +29,7 @@ def install(hooks: Hooks) -> None:
     for holder, name, in_a_job in (
         (native, "signal", _set_handler),
         (native, "getsignal", _get_handler),
-        (signal, "raise_signal", _raise),
+        (signal, "raise_signal", _raise_signal),
         (os, "kill", _kill),
         # In a job these do nothing, and answer that no timer or descriptor was set before.
         (signal, "alarm", lambda *_: 0),
@@ -38,11 +38,11 @@ def install(hooks: Hooks) -> None:
         (signal, "siginterrupt", lambda *_: None),
     ):
         if hasattr(holder, name):  # Windows lacks some
-            hooks.wrap(holder, name, partial(_in_a_job, in_a_job), any_thread=True)
-    hooks.wrap(logging.Handler, "handle", partial(_handle, hooks), any_thread=True)
+            hooks.wrap(holder, name, partial(_ours_in_a_job, in_a_job), any_thread=True)
+    hooks.wrap(logging.Handler, "handle", partial(_handle_log_record, hooks), any_thread=True)
 
 
-def _in_a_job(
+def _ours_in_a_job(
     ours: Callable[..., Any], world: World, real: Callable[..., Any], *args: Any, **kwargs: Any
 ) -> Any:
     """Call `ours` in a job, and the real function anywhere else."""
@@ -52,7 +52,7 @@ def _in_a_job(
 # -- signals -------------------------------------------------------------------------------------------------
 
 
-def _handlers(world: World) -> dict[int, Any]:
+def _signal_handlers(world: World) -> dict[int, Any]:
     """Return the running attempt's signal handlers, by the signals' numbers."""
     return world.once(("signals", owner.get()), dict[int, Any])
 
@@ -64,7 +64,7 @@ def _set_handler(world: World, _real: object, number: int, handler: object) -> o
         # `from signal import alarm` gets past the hook, and a real alarm would end the test's process.
         attempt.cleanup.callback(_reset_timer, signal.getitimer(signal.ITIMER_REAL))
     old = _get_handler(world, None, number)
-    _handlers(world)[number] = handler
+    _signal_handlers(world)[number] = handler
     return old
 
 
@@ -74,13 +74,13 @@ def _reset_timer(timer: tuple[float, float]) -> None:
 
 
 def _get_handler(world: World, _real: object, number: int) -> object:
-    return _handlers(world).get(number, int(signal.SIG_DFL))
+    return _signal_handlers(world).get(number, int(signal.SIG_DFL))
 
 
-def _raise(world: World, real: Callable[[int], object], number: int) -> None:
-    if number not in _handlers(world):
+def _raise_signal(world: World, real: Callable[[int], object], number: int) -> None:
+    if number not in _signal_handlers(world):
         real(number)
-    elif callable(handler := _handlers(world)[number]):
+    elif callable(handler := _signal_handlers(world)[number]):
         handler(number, inspect.currentframe())
 
 
@@ -88,7 +88,7 @@ def _kill(world: World, real: Callable[[int, int], object], pid: int, number: in
     if pid != os.getpid():
         real(pid, number)
     elif number:
-        _raise(world, partial(real, pid), number)
+        _raise_signal(world, partial(real, pid), number)
     else:  # signal 0 asks whether a process lives
         world.reads_pid_at = users_line(inspect.currentframe())
 
@@ -114,7 +114,7 @@ def notice_read(world: World, file: object) -> None:
 # -- logging -------------------------------------------------------------------------------------------------
 
 
-class _HandlersLock:
+class _SkippedLock:
     """A logging handler's lock that workers skip. A worker that froze while it logs would stop the others."""
 
     def __init__(self, lock: Any) -> None:
@@ -134,8 +134,10 @@ class _HandlersLock:
     __exit__ = release
 
 
-def _handle(hooks: Hooks, _world: World, real: Callable[..., Any], handler: Any, record: object) -> Any:
+def _handle_log_record(
+    hooks: Hooks, _world: World, real: Callable[..., Any], handler: Any, record: object
+) -> Any:
     """Stand in for a logging handler's `handle`: replace the handler's lock when a job first logs."""
-    if owner.get() is not None and handler.lock and not isinstance(handler.lock, _HandlersLock):
-        hooks.replace(handler, "lock", _HandlersLock(handler.lock))
+    if owner.get() is not None and handler.lock and not isinstance(handler.lock, _SkippedLock):
+        hooks.replace(handler, "lock", _SkippedLock(handler.lock))
     return real(handler, record)

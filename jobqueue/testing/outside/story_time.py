@@ -1,4 +1,12 @@
-"""With `auto`: makes the clocks that a job reads follow simulated time, so its locks expire without a wait."""
+"""With `auto`: makes the clocks that a job reads follow simulated time, so its locks expire without a wait.
+
+A story is one run of the test, and its simulated time is `Delivery.now()`: milliseconds that jump ahead when a
+lease expires or a retry backs off. A patched clock returns the real time plus that. player.py creates one
+`StoryTime` for each search.
+
+The functions of `time` are replaced in their module. The module `datetime` stays as it is. Instead, a user's
+module that has imported it or its classes gets stand-ins, which read the patched `time.time`.
+"""
 
 import asyncio
 import datetime
@@ -13,33 +21,38 @@ from jobqueue.testing.outside.world import World
 from jobqueue.testing.workers.attempt import current
 from jobqueue.testing.workers.call_sites import is_users
 
-_DATE = datetime.date
-_DATETIME = datetime.datetime
+_REAL_DATE = datetime.date
+_REAL_DATETIME = datetime.datetime
 
 
-class _LikeItsBase(type):
-    """Makes `isinstance` and `issubclass` treat a stand-in as the class that it replaces."""
+class _PassesForRealClass(type):
+    """A metaclass that makes `isinstance` and `issubclass` treat a stand-in as the class that it replaces.
+
+    Stand-ins create only real dates and datetimes. Without this, a job's `isinstance(value, datetime)` would
+    be false for all of them.
+    """
 
     def __instancecheck__(cls, value: object) -> bool:
         return issubclass(value.__class__, cls)
 
     def __subclasscheck__(cls, kind: type) -> bool:
-        return issubclass(kind, _DATETIME if issubclass(cls, _DATETIME) else _DATE)
+        real_class = _REAL_DATETIME if issubclass(cls, _REAL_DATETIME) else _REAL_DATE
+        return issubclass(kind, real_class)
 
 
-class _StoryDate(_DATE, metaclass=_LikeItsBase):
+class _StoryDate(_REAL_DATE, metaclass=_PassesForRealClass):
     """Stands in for `date`. From Python 3.14 on, only a subclass's `today` calls `time.time`."""
 
     def __new__(cls, *args: Any, **kwargs: Any) -> Any:
-        return _DATE(*args, **kwargs)
+        return _REAL_DATE(*args, **kwargs)
 
 
-class StoryDatetime(_DATETIME, metaclass=_LikeItsBase):
+class StoryDatetime(_REAL_DATETIME, metaclass=_PassesForRealClass):
     """Stands in for `datetime`, whose `now` is written in C and doesn't call `time.time`."""
 
     def __new__(cls, *args: Any, **kwargs: Any) -> Any:
         """Return a plain `datetime`."""
-        return _DATETIME(*args, **kwargs)
+        return _REAL_DATETIME(*args, **kwargs)
 
     @classmethod
     def now(cls, tz: datetime.tzinfo | None = None) -> Self:
@@ -63,23 +76,30 @@ class StoryTime:
         self.shift_seconds = 0
         self._hooks = hooks
         self._patched_modules: set[str] = set()
+        # What a user's `import datetime` is replaced with: a copy of the module, with our class in it.
         self._datetime_module = ModuleType("datetime")
         vars(self._datetime_module).update(vars(datetime), datetime=StoryDatetime)
-        # By the id of the real class, module or function.
-        self._stand_ins: dict[int, object] = {id(_DATETIME): StoryDatetime, id(datetime): self._datetime_module}
+        # The key is the `id` of the real class, module or function. A module's values aren't all hashable.
+        self._stand_ins_by_id: dict[int, object] = {
+            id(_REAL_DATETIME): StoryDatetime,
+            id(datetime): self._datetime_module,
+        }
 
         clocks: dict[str, Callable[..., Any]] = {
-            "time": self._time,
-            "time_ns": self._time_ns,
-            "monotonic": self._monotonic,
-            "sleep": self._sleep,
+            "time": self._simulated_time,
+            "time_ns": self._simulated_time_ns,
+            "monotonic": self._simulated_monotonic,
+            "sleep": self._simulated_sleep,
         }
         for name, clock in clocks.items():
-            self._replace(name, clock)
-        hooks.before_run.append(lambda _: self.reach_modules())
+            self._patch_time_function(name, clock)
+        hooks.before_run.append(lambda _: self.patch_imported_names())
 
-    def reach_modules(self) -> None:
-        """Patch the clock functions that the user's modules and Django's `timezone` imported by name."""
+    def patch_imported_names(self) -> None:
+        """Put the stand-ins into the user's modules and Django's `timezone`, if that hasn't happened yet.
+
+        After `from time import time`, a module has its own reference, which patching `time` doesn't change.
+        """
         for name in sys.modules.keys() - self._patched_modules:
             self._patched_modules.add(name)
             module = sys.modules[name]
@@ -88,44 +108,66 @@ class StoryTime:
             path = vars(module).get("__file__")
             if name in {"__main__", "django.utils.timezone"} or (path and is_users(path)):
                 for key, value in list(vars(module).items()):
-                    if id(value) in self._stand_ins:
-                        self._hooks.replace(module, key, self._stand_ins[id(value)])
+                    if id(value) in self._stand_ins_by_id:
+                        self._hooks.replace(module, key, self._stand_ins_by_id[id(value)])
 
-    def reach_calendar(self) -> None:
-        """Also patch `date.today`, and the functions of `time` that read the clock when given no instant."""
-        if id(_DATE) in self._stand_ins:
+    def patch_calendar(self) -> None:
+        """Also patch `date.today`, and the functions of `time` that read the clock when given no instant.
+
+        Only midnight.py's runs ask for this. It lasts until the search ends.
+        """
+        is_already_patched = id(_REAL_DATE) in self._stand_ins_by_id
+        if is_already_patched:
             return
-        self._stand_ins[id(_DATE)] = _StoryDate
+        self._stand_ins_by_id[id(_REAL_DATE)] = _StoryDate
         vars(self._datetime_module)["date"] = _StoryDate
-        for name in ("gmtime", "localtime"):
-            self._replace(name, lambda _, real, seconds=None: real(time.time() if seconds is None else seconds))
-        self._replace("strftime", lambda _, real, form, parts=None: real(form, parts or time.localtime()))
-        self._patched_modules.clear()  # they may have imported the new ones too
+        self._patch_time_function("gmtime", _simulated_struct_time)
+        self._patch_time_function("localtime", _simulated_struct_time)
+        self._patch_time_function("strftime", _simulated_strftime)
+        self._patched_modules.clear()  # so `patch_imported_names` gives each module the new stand-ins too
 
-    def _replace(self, name: str, clock: Callable[..., Any]) -> None:
-        """Replace a function of `time`. During a run, `clock` also gets the world and the real function."""
+    def _patch_time_function(self, name: str, clock: Callable[..., Any]) -> None:
+        """Replace a function of `time`. During a run it calls `clock(world, real_function, *args)`."""
         real = getattr(time, name)
 
         def read_clock(*args: Any) -> Any:
             return real(*args) if World.active is None else clock(World.active, real, *args)
 
-        self._stand_ins[id(real)] = read_clock
+        self._stand_ins_by_id[id(real)] = read_clock
         self._hooks.replace(time, name, read_clock)
 
-    def _time(self, world: World, real: Callable[[], float]) -> float:
+    def _simulated_time(self, world: World, real: Callable[[], float]) -> float:
+        """Stand in for `time.time`, in the test too, so that the test and its jobs agree on the time."""
         return real() + self.shift_seconds + world.delivery.now() / 1000
 
-    def _time_ns(self, world: World, real: Callable[[], int]) -> int:
+    def _simulated_time_ns(self, world: World, real: Callable[[], int]) -> int:
         return real() + (self.shift_seconds * 1000 + world.delivery.now()) * 1_000_000
 
-    def _monotonic(self, world: World, real: Callable[[], float]) -> float:
+    def _simulated_monotonic(self, world: World, real: Callable[[], float]) -> float:
+        """Stand in for `time.monotonic`. Only a job's own code sees simulated time here."""
         # An event loop's timers stay real: a frozen worker's would all fire at once.
-        if current.get() is None or asyncio._get_running_loop() is not None:  # noqa: SLF001 - exported
+        is_in_event_loop = asyncio._get_running_loop() is not None  # noqa: SLF001 - exported
+        if current.get() is None or is_in_event_loop:
             return real()
         return real() + world.delivery.now() / 1000
 
-    def _sleep(self, world: World, real: Callable[[float], None], seconds: float) -> None:
+    def _simulated_sleep(self, world: World, real: Callable[[float], None], seconds: float) -> None:
+        """Stand in for `time.sleep`. A job's sleep advances simulated time, and returns at once."""
         if current.get() is None:
             real(seconds)
         else:
             world.delivery.sleep(round(seconds * 1000))
+
+
+def _simulated_struct_time(
+    _world: World, real: Callable[[float], time.struct_time], seconds: float | None = None
+) -> time.struct_time:
+    """Stand in for `time.gmtime` or `time.localtime`, which would read the real clock by default."""
+    return real(time.time() if seconds is None else seconds)
+
+
+def _simulated_strftime(
+    _world: World, real: Callable[..., str], template: str, parts: time.struct_time | None = None
+) -> str:
+    """Stand in for `time.strftime`, which would read the real clock by default."""
+    return real(template, parts or time.localtime())

@@ -34,7 +34,7 @@ def entered(world: World, frame: FrameType, caller: FrameType) -> None:
         data = [frame.f_locals.get(name) for name in ("self", *code.co_freevars)]
         used_globals = [frame.f_globals.get(name) for name in code.co_names]
         data += [value for value in used_globals if not callable(value)]
-        _running(world)[frame] = _Call(data, state_of(data), len(world.delivery.story.lines))
+        _calls_in_progress(world)[frame] = _Call(data, state_of(data), len(world.delivery.story.lines))
 
 
 def left(world: World, frame: FrameType) -> None:
@@ -42,7 +42,7 @@ def left(world: World, frame: FrameType) -> None:
 
     There is no warning if the fake made a watched call.
     """
-    if (call := _running(world).pop(frame, None)) is None or (caller := frame.f_back) is None:
+    if (call := _calls_in_progress(world).pop(frame, None)) is None or (caller := frame.f_back) is None:
         return
     name = _called_name(caller)
     verb = name.rpartition(".")[2].partition("_")[0]  # "send" in "mailer.send_receipt"
@@ -79,5 +79,5 @@ def _called_name(frame: FrameType) -> str:
     return found[1] if found else ""
 
 
-def _running(world: World) -> dict[FrameType, _Call]:
+def _calls_in_progress(world: World) -> dict[FrameType, _Call]:
     return world.once("unwatched fakes", dict[FrameType, _Call])

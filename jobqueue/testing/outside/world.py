@@ -30,7 +30,7 @@ inside: ContextVar[str | None] = ContextVar("inside", default=None)
 ORM = "orm"
 """The tag of a watched call into an ORM. Unlike a fake's method it isn't atomic: it runs several statements."""
 
-_FUNCTIONS: dict[tuple[str, str], str] = {}  # the cache of `_library_function`
+_LIBRARY_FUNCTIONS: dict[tuple[str, str], str] = {}  # the cache of `_library_function`
 
 WATCH_IT = 'Watch the function that does it, or a fake of it: trial.patch("module.function", fake).'
 
@@ -239,7 +239,7 @@ class World:
             host: where the call goes, unless a mock answers.
         """
         line = Line(words, name, subject=subject, tags=frozenset(tags))
-        attempt = self._stepping(name)
+        attempt = self._attempt_to_step(name)
         if attempt is None:
             with muted(host):
                 yield line
@@ -247,10 +247,10 @@ class World:
         line.where = users_line(inspect.currentframe())
         error, lost = errors
         possible = faults if self.auto else (CRASH, ZOMBIE)
-        with Watcher(self.delivery, error, lost=lost).making(attempt, line, possible), muted(host):
+        with Watcher(self.delivery, error, lost=lost).record_step(attempt, line, possible), muted(host):
             yield line
 
-    def _stepping(self, name: str) -> Attempt | None:
+    def _attempt_to_step(self, name: str) -> Attempt | None:
         """Return the running attempt if this library call should be a step of it; otherwise None.
 
         Without `auto`, also record the call as unwatched I/O for the report.
@@ -302,9 +302,9 @@ class World:
             for entry, old in before:
                 if (new := entry.state()) != old:
                     line.changed = True
-                    self._changed(entry, old, new, line.where)
+                    self._record_change(entry, old, new, line.where)
 
-    def _changed(self, entry: Entry, old: list[Fields], new: list[Fields], where: str) -> None:
+    def _record_change(self, entry: Entry, old: list[Fields], new: list[Fields], where: str) -> None:
         """Record a key's new value as the run's effect on it, in place of any earlier value."""
         key = entry.store, entry.label
         original, created_at = self._first_changes.setdefault(key, (old, "" if old else where))
@@ -386,10 +386,10 @@ def _library_function(frame: FrameType) -> str:
     """
     path = frame.f_code.co_filename
     function = frame.f_code.co_name
-    name = _FUNCTIONS.get((path, function))
+    name = _LIBRARY_FUNCTIONS.get((path, function))
     if name is None:
         name = "" if is_users(path) else f"{frame.f_globals.get('__name__')}.{function}"
-        _FUNCTIONS[path, function] = name
+        _LIBRARY_FUNCTIONS[path, function] = name
     return name
 
 

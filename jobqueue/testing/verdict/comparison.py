@@ -107,7 +107,7 @@ class Reference:
         ]
         return (
             list(self._described(_Unmatched(extra, missing), outcome))
-            or list(self._mixed_up(outcome))
+            or list(self._too_few_distinct_values(outcome))
             or list(self._shared.differences(values_by_field(outcome.effects)))
         )
 
@@ -169,14 +169,14 @@ class Reference:
                 return False
             return all(self._patterns.fits(pattern[name], value, outcome) for name, value in fields.items())
 
-        pairs = _most_pairs(len(expected), len(found), fits)
+        pairs = _maximum_matching(len(expected), len(found), fits)
         paired = set(pairs.values())
         return _Unmatched(
             extra=[effect for index, effect in enumerate(found) if index not in pairs],
             missing=[effect for index, (effect, _) in enumerate(expected) if index not in paired],
         )
 
-    def _mixed_up(self, outcome: Outcome) -> Iterator[Difference]:
+    def _too_few_distinct_values(self, outcome: Outcome) -> Iterator[Difference]:
         """Yield a difference for each field that has fewer distinct values than in any run without a fault.
 
         Ids and tokens change from run to run, so they can't be compared directly. Counting them still finds two
@@ -206,7 +206,7 @@ class Reference:
                 yield _extra_or_missing("missing", expected)
             else:
                 extra.remove(closest)
-                yield _different(closest, expected, self._unfitting(expected, closest, outcome))
+                yield _different(closest, expected, self._mismatched_fields(expected, closest, outcome))
         for effect in extra:
             yield _extra_or_missing("extra", effect)
 
@@ -215,11 +215,14 @@ class Reference:
         near = [
             effect
             for effect in candidates
-            if effect.subject == expected.subject and LABEL not in self._unfitting(expected, effect, outcome)
+            if effect.subject == expected.subject
+            and LABEL not in self._mismatched_fields(expected, effect, outcome)
         ]
-        return min(near, key=lambda effect: len(self._unfitting(expected, effect, outcome)), default=None)
+        return min(
+            near, key=lambda effect: len(self._mismatched_fields(expected, effect, outcome)), default=None
+        )
 
-    def _unfitting(self, expected: Effect, found: Effect, outcome: Outcome) -> list[str]:
+    def _mismatched_fields(self, expected: Effect, found: Effect, outcome: Outcome) -> list[str]:
         """Return the names of the fields in which `found` doesn't match `expected`, a fault-free effect."""
         pattern = self._patterns.of(expected)
         fields = found.labelled()
@@ -231,7 +234,7 @@ class Reference:
         return names
 
 
-def _most_pairs(patterns: int, effects: int, fits: Callable[[int, int], bool]) -> dict[int, int]:
+def _maximum_matching(patterns: int, effects: int, fits: Callable[[int, int], bool]) -> dict[int, int]:
     """Pair as many patterns as possible with an effect each, by their indexes. Return each effect's pattern.
 
     An effect can fit several patterns, so the first fit isn't always right. This is bipartite matching: a

@@ -58,17 +58,17 @@ _IDIOMS = {
 def cures(story: Story, plain: Story) -> list[str]:
     """Return advice for each known cause of failure that a run shows; `plain` is the run without faults."""
     found = (
-        _took_a_503(story)
-        or _too_early(story)
-        or _other_arguments(story, plain)
+        _ignored_a_503(story)
+        or _sub_task_too_early(story)
+        or _sub_task_with_other_arguments(story, plain)
         or _for_each_difference(story, plain)
-        or _skipped(story, plain)
+        or _skipped_effect(story, plain)
         or caught(story)
     )
     return list(dict.fromkeys(found))
 
 
-def _took_a_503(story: Story) -> list[str]:
+def _ignored_a_503(story: Story) -> list[str]:
     """Return advice if an attempt completed although a request got a 503; otherwise []."""
     for request in story.steps:
         if UNAVAILABLE in request.tags and completed_after(story, request):
@@ -81,7 +81,7 @@ def _took_a_503(story: Story) -> list[str]:
     return []
 
 
-def _too_early(story: Story) -> list[str]:
+def _sub_task_too_early(story: Story) -> list[str]:
     """Return advice if a sub-task started before the job that submitted it had committed; otherwise []."""
     for index, submit in enumerate(story.lines):
         if "uncommitted" not in submit.tags or not submit.changed:
@@ -97,7 +97,7 @@ def _too_early(story: Story) -> list[str]:
     return []
 
 
-def _other_arguments(story: Story, plain: Story) -> list[str]:
+def _sub_task_with_other_arguments(story: Story, plain: Story) -> list[str]:
     """Return advice if two attempts submitted a sub-task with different arguments; otherwise []."""
     usual_submits = Counter(step.where for step in plain.steps if SUB_TASK in step.tags)
     submits = [step for step in story.steps if SUB_TASK in step.tags and step.changed]
@@ -231,7 +231,7 @@ def _cure_for_repeat(step: Line, first: Line, difference: Difference) -> str:
     return cure
 
 
-def _skipped(story: Story, plain: Story) -> list[str]:
+def _skipped_effect(story: Story, plain: Story) -> list[str]:
     """Return advice if no attempt made an effect that the fault-free run has; otherwise []."""
     done = {(step.name, step.where) for step in story.steps if step.changed}
     skipped = next((step for step in plain.steps if step.changed and (step.name, step.where) not in done), None)

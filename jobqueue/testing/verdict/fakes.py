@@ -19,7 +19,9 @@ class Fakes:
 
     def __init__(self, *, asserts: bool) -> None:
         self._asserts = asserts
-        self._changing: set[str] = set()  # the names of the calls that have changed a fake, and of those fakes
+        self._known_to_change: set[str] = (
+            set()
+        )  # the names of the calls that have changed a fake, and of those fakes
         # From the latest run without a fault:
         self._usual_counts: Counter[str] = Counter()
         self._suspects: dict[str, Line] = {}  # by name, the calls that nothing may check
@@ -40,13 +42,13 @@ class Fakes:
             elif line.key:
                 world.note(f"It assumes that {line.name} honours its idempotency key.")
 
-            is_own_effect = self._check_key(world, line, uses)
+            counts_despite_key = self._check_key(world, line, uses)
             effect = Effect(line.name, "", {"call": line.words})
             if line.doubtful_key_name and not line.changed:
                 # Only a guess says that this call changes anything. If it's repeated, `check` warns.
                 effects[line.name] = Effect(line.name, "", {})
             elif line.key:
-                effects.setdefault((line.name, line.words if is_own_effect else line.key), effect)
+                effects.setdefault((line.name, line.words if counts_despite_key else line.key), effect)
             else:
                 effects[line] = effect
         return [] if self._asserts else list(effects.values())
@@ -74,11 +76,11 @@ class Fakes:
         calls = _calls(world)
         for line in calls:
             if line.changed:
-                self._changing |= {line.name, line.fake}
+                self._known_to_change |= {line.name, line.fake}
 
         has_fault = bool(world.delivery.story.plan)
         if world.auto:  # only then does every run know which calls changed something
-            calls = [line for line in calls if line.changed or line.name not in self._changing]
+            calls = [line for line in calls if line.changed or line.name not in self._known_to_change]
         elif not has_fault:  # a fake that reads the clock ends differently in each run
             world.unread -= {line.fake for line in calls if TIMED in line.tags}
         counts = Counter(line.name for line in _without_repeated_keys(calls))
@@ -97,7 +99,7 @@ class Fakes:
         """Warn once of a call that a fault made more or less frequent, unless its fake ends up the same."""
         if more_calls == 0 or (more_calls < 0 and world.producers):  # a producer can fail as a whole
             return
-        if line.name not in self._changing:
+        if line.name not in self._known_to_change:
             why = "Its fake keeps nothing, so nothing compared the calls. Give it a fake that keeps them"
         elif state_of(world.fakes.get(line.fake)) != self._usual_states[line.fake]:
             why = "That changed the fake, and no assertion objected. Assert on what the fake holds"
@@ -118,7 +120,7 @@ class Fakes:
             return False
         if not world.auto and (line.fake not in world.unread or line.key):
             return False
-        if line.name in self._changing:
+        if line.name in self._known_to_change:
             return self._asserts or not world.auto
 
         # The call has changed nothing. Perhaps it only reads, or perhaps its fake doesn't keep it.
@@ -126,10 +128,10 @@ class Fakes:
         if type(fake).__module__ == "builtins" and not callable(fake):
             return False  # a list or a dict hides nothing
         if not world.auto:
-            return line.fake in world.patched and line.fake not in self._changing
+            return line.fake in world.patched and line.fake not in self._known_to_change
         # A fake that keeps other calls only answers this one, unless its name says otherwise.
         method = line.name.rpartition(".")[2]
-        return line.fake not in self._changing or guesses.ACTION_VERB.match(method) is not None
+        return line.fake not in self._known_to_change or guesses.ACTION_VERB.match(method) is not None
 
 
 def _calls(world: World) -> list[Line]:

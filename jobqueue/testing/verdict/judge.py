@@ -93,7 +93,7 @@ class Judge:
         if not any(isinstance(row_id, int) for row_id in ids_in_all_runs):
             return None
         with suppress(CrashTestError):  # more than the ids has changed
-            return Reference([self._play(frozenset(), 0, skips_ids=True), *self._runs])
+            return Reference([self._play(left_out=frozenset(), shift_seconds=0, skips_ids=True), *self._runs])
         return None
 
     def _warn_of_doubts(self, story: Story, outcome: Outcome) -> None:
@@ -130,10 +130,10 @@ class Judge:
         failed = [index for index, job in enumerate(producers) if job in struck_jobs]
         for size in range(1, len(failed) + 1):
             for left_out in combinations(failed, size):
-                if reference := self._without(frozenset(left_out)):
+                if reference := self._reference_without(frozenset(left_out)):
                     yield reference
 
-    def _without(self, left_out: frozenset[int]) -> Reference | None:
+    def _reference_without(self, left_out: frozenset[int]) -> Reference | None:
         """Return the reference for runs in which these producers do nothing; None if the others need them."""
         if left_out not in self._by_left_out:
             try:

@@ -77,7 +77,7 @@ class Attempt:
         self.locks: list[Any] = []
         self.repeats: dict[tuple[str, str], int] = {}
         self.blocked_at: int | None = None
-        self._caught = 0
+        self._times_killed = 0
         # The two threads signal each other with these.
         # Unlike `Semaphore`, `SimpleQueue` is written in C, and every story waits on these.
         self._turn: SimpleQueue[None] = SimpleQueue()
@@ -153,8 +153,8 @@ class Attempt:
     def die(self) -> NoReturn:
         """Simulate the worker's death by raising `Killed`; any step in a `finally` block raises it again."""
         self.is_dead = True
-        self._caught += 1
-        if self._caught > _MOST_CAUGHT and self.is_own_thread():
+        self._times_killed += 1
+        if self._times_killed > _MOST_CAUGHT and self.is_own_thread():
             # A loop around a bare `except:` catches this forever. A trace function can raise in the handler.
             sys.settrace(lambda *_: None)
             for frame, _ in traceback.walk_stack(inspect.currentframe()):

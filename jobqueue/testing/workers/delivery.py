@@ -103,7 +103,7 @@ class Delivery:
         self.open_steps = 0
         self.profile: Profile | None = None
 
-        self._moves = dict(story.plan)
+        self._planned_moves = dict(story.plan)
         self._usual = usual
         self._hang_millis = hang_millis
         self._clock = ManualClock()
@@ -116,10 +116,10 @@ class Delivery:
         self._zombie: Attempt | None = None  # or the slow worker's attempt
         self._running: Attempt | None = None  # whose turn it is
         self._newest: Attempt | None = None  # the latest holder that has reached a step
-        self._stop: BaseException | None = None  # the error that ends the run
+        self._stop_error: BaseException | None = None  # the error that ends the run
         self._lost_workers = 0
         self._progress = 0  # counts steps and reports, to tell whether anything has happened
-        self._polled_millis = 0
+        self._waited_millis = 0
 
     def now(self) -> int:
         """Return the simulated time that jobs see, in milliseconds.
@@ -127,11 +127,11 @@ class Delivery:
         It includes the time that jobs spent sleeping or polling. That time doesn't count against a lease,
         because a live worker would renew it.
         """
-        return self._clock.now() + self._polled_millis
+        return self._clock.now() + self._waited_millis
 
     def sleep(self, millis: int) -> None:
         """Advance the time that jobs see by `millis`, without using up any lease."""
-        self._polled_millis += millis
+        self._waited_millis += millis
 
     def submit(self, job: Job) -> int:
         """Submit a job, and return its number. A running job can do that too."""
@@ -175,7 +175,7 @@ class Delivery:
                 self._give_turn(attempt)
                 if attempt.has_ended:
                     self._finish(attempt)
-                    attempt = self._next(attempt)
+                    attempt = self._next_to_run(attempt)
                 elif attempt is self._holder:
                     attempt = self._zombie
                 else:
@@ -186,7 +186,7 @@ class Delivery:
                 millis = min(1000, self._hang_millis) if is_running else self._hang_millis
                 survivor.kill(millis, is_running=is_running)
 
-    def _next(self, ended: Attempt) -> Attempt | None:
+    def _next_to_run(self, ended: Attempt) -> Attempt | None:
         """Return the attempt to run after one has ended. A zombie stays frozen for as long as possible."""
         if self._zombie and ended.error and ended.lease.attempt >= WAKES_AFTER:
             return self._zombie
@@ -214,7 +214,7 @@ class Delivery:
         self._holder = Attempt(lease, self._numbers[lease.job_id], work, self.profile)
         if len(self._jobs) > 1 or lease.attempt > 1:
             name = f" ({job.name})" if job.name and len(self._jobs) > 1 else ""
-            self._say(self._holder, f"takes {lease.job_id}{name}, attempt {lease.attempt}")
+            self._record_event(self._holder, f"takes {lease.job_id}{name}, attempt {lease.attempt}")
         return self._holder
 
     def _give_turn(self, attempt: Attempt) -> None:
@@ -230,8 +230,8 @@ class Delivery:
                 raise self._hang_error(attempt)
             last_progress = self._progress
         self._running = None
-        if self._stop is not None:
-            raise self._stop
+        if self._stop_error is not None:
+            raise self._stop_error
 
     def _hang_error(self, attempt: Attempt) -> CrashTestError:
         advice = "If it's only slow, raise hang_millis."
@@ -244,9 +244,9 @@ class Delivery:
         """Handle an attempt that has ended: its worker reports to the queue, unless it crashes."""
         self._progress += 1
         has_lease = self.has_lease(attempt)
-        if has_lease and not attempt.is_dead and self._move(REPORT, (CRASH,)) == CRASH:
+        if has_lease and not attempt.is_dead and self._reach_point(REPORT, (CRASH,)) == CRASH:
             attempt.is_dead = True
-            self._say(attempt, "crashes before it reports", CRASH)
+            self._record_event(attempt, "crashes before it reports", CRASH)
 
         if attempt is self._holder:
             self._holder = None
@@ -276,14 +276,14 @@ class Delivery:
                     lease.job_id, lease.token, error, permanent=is_final or is_last, retry_after_millis=millis
                 )
         except StaleTokenError:
-            self._say(attempt, "reports, and is refused")
+            self._record_event(attempt, "reports, and is refused")
             return
 
         if error is None:
-            self._say(attempt, COMPLETES)
+            self._record_event(attempt, COMPLETES)
             self._unfinished -= 1
             return
-        self._say(attempt, f"fails: {error_text(error)}")
+        self._record_event(attempt, f"fails: {error_text(error)}")
         self.failed.append(attempt)
         if is_final:
             self._unfinished -= 1
@@ -313,9 +313,9 @@ class Delivery:
 
         # A worker that has paused comes back to the same step, which is then a new point.
         while True:
-            move = self._move(line.name, self._possible_moves(attempt, faults))
+            move = self._reach_point(line.name, self._possible_moves(attempt, faults))
             if move == CRASH:
-                self._say(attempt, f"crashes before {line.name}", CRASH, line.where)
+                self._record_event(attempt, f"crashes before {line.name}", CRASH, line.where)
                 attempt.die()
             if move == ZOMBIE:
                 self._freeze(attempt)
@@ -361,7 +361,7 @@ class Delivery:
         # A repeat counts as a poll only if a run without faults doesn't make the call that often.
         polls = times - max(1, self._usual[line.name])
         if polls > 0:
-            self._polled_millis += MINUTE
+            self._waited_millis += MINUTE
         if polls > POLLS_BEFORE_YIELDING and self._other(attempt):
             self.wait_for_other(attempt)
         elif polls > MOST_POLLS:
@@ -372,7 +372,7 @@ class Delivery:
         if self._other(attempt) is None:
             return False
         attempt.blocked_at = self._progress
-        self._say(attempt, "waits for the other worker")
+        self._record_event(attempt, "waits for the other worker")
         attempt.pause()
         return True
 
@@ -382,11 +382,11 @@ class Delivery:
 
     def stop(self, attempt: Attempt, error: BaseException) -> NoReturn:
         """End the run with an error, which the test's thread raises: the job can't catch it."""
-        self._stop = error
+        self._stop_error = error
         attempt.die()
 
     def _freeze(self, attempt: Attempt) -> None:
-        self._say(attempt, "freezes; its lease expires", ZOMBIE)
+        self._record_event(attempt, "freezes; its lease expires", ZOMBIE)
         self._note(attempt, "froze")
         self._holder = None
         self._zombie = attempt
@@ -395,7 +395,7 @@ class Delivery:
         self._note(attempt, "thawed")
 
     def _slow_down(self, attempt: Attempt) -> None:
-        self._say(attempt, "is slow, but keeps its lease", OVERLAP)
+        self._record_event(attempt, "is slow, but keeps its lease", OVERLAP)
         self._holder = None
         self._zombie = attempt
         attempt.is_slow = True
@@ -412,9 +412,9 @@ class Delivery:
         other = self._zombie if attempt is self._holder else self._holder
         return other if other and other.blocked_at != self._progress else None
 
-    def _move(self, what: str, moves: tuple[str, ...]) -> str | None:
+    def _reach_point(self, what: str, moves: tuple[str, ...]) -> str | None:
         """Record that these faults or worker switches are possible here; return the planned one, or None."""
-        move = self._moves.get(len(self.story.points))
+        move = self._planned_moves.get(len(self.story.points))
         self.story.points.append(Point(what, moves))
         return move if move in moves else None  # the search notices a plan that doesn't fit
 
@@ -429,7 +429,7 @@ class Delivery:
             self._queue.cancel(holder.lease.job_id)
             self._unfinished -= 1
 
-    def _say(self, attempt: Attempt, words: str, fault: str | None = None, where: str = "") -> None:
+    def _record_event(self, attempt: Attempt, words: str, fault: str | None = None, where: str = "") -> None:
         self._record(attempt, Line(words, where=where, fault=fault))
 
     def _record(self, attempt: Attempt, line: Line) -> None:

@@ -29,7 +29,7 @@ def slip_in(error: BaseException, attempt: Attempt) -> Slip | None:
     # Celery's errors and our two ask the queue for something. A clean-up that finds no file does no harm.
     if package == "celery" or isinstance(error, PermanentError | RetryAfter | FileNotFoundError):
         return None
-    handler = _handler(error, attempt)
+    handler = _handling_entry(error, attempt)
     if handler is None or error.__traceback__ is None:
         return None
 
@@ -54,7 +54,7 @@ def line_of(error: BaseException) -> str:
     return "an unknown line"
 
 
-def _handler(error: BaseException, attempt: Attempt) -> TracebackType | None:
+def _handling_entry(error: BaseException, attempt: Attempt) -> TracebackType | None:
     """Return the traceback entry of the user's code that was handling an injected fault; else None."""
     later = error
     while (earlier := later.__context__) is not None and not _is_fault(later, attempt):

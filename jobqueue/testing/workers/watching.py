@@ -1,4 +1,11 @@
-"""Turns a job's calls into steps: `Watched` stands in for an object, and `Watcher` makes each step."""
+"""Turns a job's calls into steps. A step is one call to the outside world, at which a fault can be injected.
+
+`trial.watch` wraps an object in `Watched`, a proxy that hands each call to a `Watcher`. The watcher asks
+delivery.py whether the run's plan has a fault for this step, makes the call, and records it as a `Line`.
+The hooks of libraries need no proxy: they reach `Watcher.record_step` through outside/world.py.
+
+A call is a step only while `current` (attempt.py) holds an attempt. The test's own calls go straight through.
+"""
 
 import inspect
 import operator
@@ -29,8 +36,8 @@ COMPARED = "compared"
 TIMED = "timed"
 """The tag of a watched call that reads the simulated clock, as a lock with a timeout does."""
 
-_ROUTINES = {FunctionType, MethodType, BuiltinMethodType}
-_LOST = "goes through; the reply is lost"
+_FUNCTION_TYPES = {FunctionType, MethodType, BuiltinMethodType}
+_LOST_REPLY_OUTCOME = "goes through; the reply is lost"
 _MODULES_OF_DATA = {"builtins", "collections", "datetime", "decimal", "fractions", "pathlib", "uuid"}
 
 
@@ -39,6 +46,7 @@ class Watcher:
     """Turns the calls to one watched object into steps, and injects their faults.
 
     Args:
+        delivery: runs the workers, and has the plan of faults.
         raises: what an error or a lost reply raises.
         root: the thing whose state shows whether a step changed something.
         lost: what a lost reply raises, if that isn't `raises`.
@@ -67,54 +75,85 @@ class Watcher:
         if key is not None:
             line.key = key.value
             line.doubtful_key_name = "" if key.is_certain else key.name
-        return self.making(attempt, line)
+        return self.record_step(attempt, line)
 
     @contextmanager
-    def making(self, attempt: Attempt, line: Line, faults: tuple[str, ...] = FAULTS) -> Iterator[Line]:
-        """Like `step`, but for a `Line` that the caller has built, and with only these faults possible."""
-        self.delivery.begin(attempt, line, faults)
-        if line.fault == ERROR and UNAVAILABLE not in line.tags:  # for a 503, the body makes up the reply
+    def record_step(self, attempt: Attempt, line: Line, faults: tuple[str, ...] = FAULTS) -> Iterator[Line]:
+        """Like `step`, but for a `Line` that the caller has built, and with only these faults possible.
+
+        The block makes the real call. What happens to it depends on the planned fault:
+
+            crash       `begin` raises `Killed`, so the block doesn't run
+            zombie      `begin` waits until the worker wakes up, and then the block runs
+            error       the block doesn't run, and the injected error is raised
+            503         the block runs, and must make up the reply instead of calling
+            lost reply  the block runs, and the injected error replaces its result or its exception
+        """
+        self.delivery.begin(attempt, line, faults)  # this sets `line.fault`
+        if line.fault == ERROR and UNAVAILABLE not in line.tags:
             line.outcome = "raises; no effect"
             self.delivery.end(attempt, line)
             raise self._inject(line)
 
         state_before = state_of(self.root) if self.delivery.explains else None
-        token = current.set(None)  # what the fake calls in turn belongs to this step
-        outer_call = attempt.call
-        attempt.call = line
-        self.delivery.open_steps += 1
+        leave_step = self._enter_step(attempt, line)
         try:
             yield line
         except Exception as error:
+            # The call's own exception is a reply too, so a lost reply hides it from the job.
             if line.fault != LOST_REPLY:
                 line.outcome = f"raises {error_text(error)}"
                 raise
         finally:
+            leave_step()
+            self._record_result(attempt, line, state_before)
+
+        if line.fault == LOST_REPLY:
+            raise self._inject(line)
+
+    def _enter_step(self, attempt: Attempt, line: Line) -> Callable[[], None]:
+        """Mark a step as in progress, and return the function that takes the marks away again.
+
+        outside/world.py reads them to decide what a library's call during the step belongs to.
+        """
+        token = current.set(None)  # what the fake calls in turn belongs to this step
+        outer_call = attempt.call
+        attempt.call = line
+        self.delivery.open_steps += 1
+
+        def leave_step() -> None:
             current.reset(token)
             attempt.call = outer_call
             self.delivery.open_steps -= 1
-            if self.delivery.explains and not line.changed:
-                line.changed = state_of(self.root) != state_before
-            if line.fault == LOST_REPLY:
-                line.outcome = _LOST
-            if not attempt.is_dead:
-                self.delivery.end(attempt, line)
+
+        return leave_step
+
+    def _record_result(self, attempt: Attempt, line: Line, state_before: object) -> None:
+        """Finish a step's line, and add it to the story unless the worker has died during the step."""
+        if self.delivery.explains and not line.changed:
+            line.changed = state_of(self.root) != state_before
         if line.fault == LOST_REPLY:
-            raise self._inject(line)
+            line.outcome = _LOST_REPLY_OUTCOME
+        if not attempt.is_dead:
+            self.delivery.end(attempt, line)
 
     def call(
         self, name: str, words: Callable[[], str], function: Callable[[], Any], key: Key | None = None
     ) -> Any:
-        """Call a function and return its result. Inside a job the call is a step, and can get a fault."""
+        """Call a function and return its result. Inside a job the call is a step, and can get a fault.
+
+        Args:
+            name: what is called, such as "bank.charge".
+            words: returns the call as a report shows it. It's only called for a step.
+            function: makes the real call.
+            key: the call's idempotency key, if it has one.
+        """
         if (attempt := current.get()) is None:
             return function()
         with self.step(attempt, name, words(), key) as line:
             result = function()
             if line.fault == LOST_REPLY and inspect.isawaitable(result):
-                # A plain function returned the real work. It has to happen before the reply gets lost.
-                line.fault = None
-                line.outcome = _LOST
-                return self._lose_reply(result, line)
+                return self._postpone_lost_reply(result, line)
             line.outcome = returned(result)
         return result
 
@@ -129,10 +168,22 @@ class Watcher:
             line.outcome = returned(result)
         return result
 
-    async def _lose_reply(self, work: Awaitable[object], line: Line) -> None:
-        await work
-        line.fault = LOST_REPLY
-        raise self._inject(line)
+    def _postpone_lost_reply(self, work: Awaitable[object], line: Line) -> Awaitable[None]:
+        """Return an awaitable that does `work`, and only then raises the lost reply's error.
+
+        A plain function can return a coroutine, whose effect happens when the job awaits it. Raising at the end
+        of the step would prevent that effect. So the fault is taken off the line, where `record_step` looks for
+        it, and put back after the work.
+        """
+
+        async def lose_reply() -> None:
+            await work
+            line.fault = LOST_REPLY
+            raise self._inject(line)
+
+        line.fault = None
+        line.outcome = _LOST_REPLY_OUTCOME
+        return lose_reply()
 
     def _inject(self, line: Line) -> BaseException:
         """Return the error to raise for a step's fault, and remember that it's ours."""
@@ -142,13 +193,14 @@ class Watcher:
         return error
 
     def _exception(self, line: Line) -> BaseException:
+        """Return the configured exception for a step's fault, or else a built-in one."""
         raises = self.raises if self.lost is None or line.fault == ERROR else self.lost
         if isinstance(raises, BaseException):
-            return raises.with_traceback(None)
+            return raises.with_traceback(None)  # the same object can have been raised before
         kind = raises or (ConnectionError if line.fault == ERROR else TimeoutError)
         try:
             return kind(line.name)
-        except TypeError:  # many clients' exceptions want a request and a response
+        except TypeError:  # many clients' exceptions want a request and a response, so skip `__init__`
             return kind.__new__(kind, line.name)
 
 
@@ -159,6 +211,8 @@ class Proxy:
     _proxy_target: Any
     _proxy_name: str
     _proxy_watcher: Watcher
+    _proxy_unwraps_as_argument = False
+    """Whether a watched call that gets this proxy as an argument passes on the target instead."""
 
     def __init__(self, target: object, name: str, watcher: Watcher) -> None:
         # Not by assignment: `__setattr__` would pass them on.
@@ -193,7 +247,11 @@ class Proxy:
 
 
 def _as_step(function: Callable[..., Any], form: str) -> Callable[..., Any]:
-    """Return an operator method for `Watched` that makes a step; `form` is its template in reports."""
+    """Return an operator method for `Watched` that makes a step.
+
+    `form` is its template in reports, filled with the proxy's name and then the operands: "{}[{}]" becomes
+    "cache['a']". The step's name leaves the operands out, as in "cache[...]".
+    """
 
     def method(self: Proxy, *args: object) -> Any:
         def words() -> str:
@@ -208,6 +266,7 @@ def _as_step(function: Callable[..., Any], form: str) -> Callable[..., Any]:
 class Watched(Proxy):
     """An object or function whose calls are steps, also those through its attributes: `client.orders.add()`."""
 
+    # Python looks operators up on the class, so `__getattr__` never sees them.
     __getitem__ = _as_step(operator.getitem, "{}[{}]")
     __setitem__ = _as_step(operator.setitem, "{}[{}] = {}")
     __delitem__ = _as_step(operator.delitem, "del {}[{}]")
@@ -216,11 +275,12 @@ class Watched(Proxy):
     __len__ = _as_step(len, "len({})")
 
     def __getattr__(self, name: str) -> Any:
+        """Return the target's attribute: watched if a job can make calls through it, and otherwise as it is."""
         value = super().__getattr__(name)
         if name.startswith("__"):
             return value
         name = f"{self._proxy_name}.{name}"
-        if type(value) in _ROUTINES:  # nearly every step comes this way
+        if type(value) in _FUNCTION_TYPES:  # nearly every step comes this way
             return Watched(value, name, self._proxy_watcher)
         if _is_data(value):
             return value
@@ -296,6 +356,7 @@ class WatchedLock(Proxy):
         name = f"{self._proxy_name}.acquire"
         line = Line(f"{name}()", name, place(inspect.currentframe()))
         delivery.begin(attempt, line, (CRASH, ZOMBIE))
+        # A real wait would hang, because only one worker runs at a time. With a timeout, it fails at once.
         while not (is_taken := lock.acquire(blocking=False)) and blocking and not has_timeout:
             if not delivery.wait_for_other(attempt):
                 delivery.give_up(attempt, f"it waits forever for {self._proxy_name}, at {line.where}")
@@ -342,9 +403,10 @@ def _named_values(
 
 
 def _unwrapped(argument: object) -> object:
-    """Return an argument unchanged, but unwrap a watched connection or cursor: C code takes no proxy."""
-    is_connection = isinstance(argument, Proxy) and "_proxy_session" in vars(argument)
-    return argument._proxy_target if is_connection else argument  # type: ignore[attr-defined] # noqa: SLF001
+    """Return an argument unchanged, unless it's a proxy that asks to be replaced by its target."""
+    if isinstance(argument, Proxy) and argument._proxy_unwraps_as_argument:  # noqa: SLF001 - a helper of the class
+        return argument._proxy_target  # noqa: SLF001
+    return argument
 
 
 def _watched_result(proxy: Proxy, value: object) -> object:
@@ -376,7 +438,11 @@ def _is_data(value: object) -> bool:
 
 
 def state_of(thing: object, depth: int = 5) -> object:
-    """Return a copy of the data that a fake holds, to compare before and after a step."""
+    """Return a copy of the data that a fake holds, to compare before and after a step.
+
+    The copy is nested lists of texts. It stops at `depth`, which also ends cycles. It leaves out proxies,
+    because reading one can be a step, and the `Delivery`, which changes at every step.
+    """
     if depth == 0 or isinstance(thing, Proxy | Delivery | ModuleType):
         return None
     if isinstance(thing, Mapping):
