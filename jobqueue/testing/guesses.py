@@ -68,6 +68,7 @@ _ACTION_URL = re.compile(
     """,
     re.VERBOSE | re.IGNORECASE,
 )
+# A field that changes a value by an amount, such as "delta", "$inc" or "stock_increment".
 _RELATIVE_FIELD = re.compile(r"(?i)(^|[._$])(delta|inc|(in|de)cr(ement)?|add|append|adjust|adjustment)([._]|$)")
 _RECIPIENT_FIELDS = {"to", "phone", "mobile"}
 _MESSAGE_FIELDS = {"text", "message", "msg"}
@@ -95,6 +96,7 @@ def is_retrying_transport(class_name: str) -> bool:
 ACTION_VERB = re.compile("send|charge|pay|refund|transfer|create|post|publish|notify|submit|enqueue|delay")
 """Matches the name of a fake's method that would change something in production."""
 
+# A job can call an unwatched mock with one of these names: it stands for a clock or a logger.
 HARMLESS_MOCKS = {"sleep", "now", "utcnow", "today", "time", "debug", "info", "warning", "error", "exception"}
 
 _TEST_FILE = re.compile(r"test_.*|.*_test|tests?|conftest|(fake|stub|mock)s?(_.*)?")
@@ -114,6 +116,7 @@ def is_test_code(qualified_name: str) -> bool:
 # -- libraries without a hook --------------------------------------------------------------------------------
 
 DATABASE_DRIVERS = {"sqlite3", "psycopg2", "MySQLdb", "pyodbc", "duckdb", "_duckdb", "oracledb", "apsw"}
+# Like those drivers, these do their I/O in C, where Python's audit events miss it.
 C_CLIENTS = {"grpc", "cimpl", "confluent_kafka", "pycurl", "zmq", "pylibmc", "_pylibmc", "_dbm", "_gdbm"}
 
 KNOWN_SENDER = re.compile(
@@ -122,6 +125,7 @@ KNOWN_SENDER = re.compile(
 )
 """Matches a queue's or a mailer's module. In a test these keep messages in memory, where no guard sees them."""
 
+# A package that may be one of those, such as "aiokafka", and the names of their functions that send.
 LIKELY_SENDER = re.compile(r"(?!jobqueue)\w*(mail|queue|task|kafka|sms|mq)")
 SENDING_FUNCTION = re.compile(
     r"(a|group_)?(send|enqueue|defer|publish|produce|submit|schedule)(_\w+)?|kiq|async_task|add_job"

@@ -1,4 +1,8 @@
-"""Tries a retry on the next day, which finds a key or a marker that a job makes from the date or the hour."""
+"""Tries a retry on the next day, which finds a key or a marker that a job makes from the date or the hour.
+
+search.py calls `check` after a search without a failure, if the job reads the clock. `plain` is the run without
+faults. A crash is played twice: with midnight between the attempts, and without. Only the difference counts.
+"""
 
 import datetime
 import time

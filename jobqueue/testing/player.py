@@ -1,4 +1,10 @@
-"""Runs the test function once for a given plan of faults, and checks the result."""
+"""Runs the test function once for a given plan of faults, and checks the result.
+
+search.py creates one `Player` for a search, and calls `play` with each plan. Each run gets a new `Delivery`
+(the queue and the workers), a new `World` (what the job changes) and a new `Trial`. `Findings` lasts for the
+search. With `auto`, `learn` comes after the first two runs. From then on a `Judge` compares each run's
+effects.
+"""
 
 import time
 from collections import Counter
@@ -65,6 +71,7 @@ class Player:
         self._fakes = Fakes(asserts=asserts)
         self._time = StoryTime(hooks) if hooks.auto else None
 
+        # These patch the whole process. `Hooks.installed` undoes them when the search ends.
         self.findings.cleanup.enter_context(garbage.collector_off(is_struck))
         guards.install(hooks)
         files.install(hooks)
@@ -112,11 +119,12 @@ class Player:
         if self._time is not None:
             self._time.patch_calendar()
         delivery = Delivery(Story(plan), self.usual, self._hang_millis, explains=True)
+        # This run isn't judged, so its notes and warnings must stay out of the report.
         world = World(delivery, replace(self.findings, notes={}, warnings={}))
         try:
             self._play(world, round(start_seconds - time.time()))
         except CrashTestError:
-            if not world.is_restored:
+            if not world.is_restored:  # then no later run could be trusted
                 raise
             return delivery.story, None
         if not world.has_outcome:
@@ -180,7 +188,8 @@ class Player:
 
         for line in only_first:
             note = f"Only the first run made {line.name} ({line.where}), so no fault struck there."
-            # A line that ran again has left the decision to a library.
+            # If the user's line ran again and made no step, a library has cached the result: that's only
+            # a note. If it didn't run, the user's own state has skipped it.
             if line.where in self.findings.lines_run:
                 self.findings.notes[note] = None
             else:

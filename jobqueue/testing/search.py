@@ -1,4 +1,9 @@
-"""`crash_test`: runs a test once for each plan of faults, starting with the shortest plans."""
+"""`crash_test`: runs a test once for each plan of faults, starting with the shortest plans.
+
+It starts with a run without faults, called `plain`, which shows the points at which a fault can strike. Each
+run that passes is then extended by one more move. story.py explains those words, and player.py plays each
+run.
+"""
 
 import functools
 import inspect
@@ -203,7 +208,7 @@ def _search_unwatched_calls(player: Player, bounds: Bounds) -> Report | None:
     if not player.findings.has_library_calls or not faults:
         return None
     player.steps_unwatched = True
-    player.usual = None
+    player.usual = None  # the library calls are new steps, so `Search` has to count again
     try:
         report = Search(player, replace(bounds, faults=faults, max_switches=0)).run()
     except Exception:  # nothing resets what those calls write, so this search can be impossible
@@ -252,17 +257,18 @@ class Search:
         After a failure, it skips plans with the same kinds of fault and goes on with the others.
         """
         plain = self._start()
-        if plain.harm:
+        if plain.harm:  # unsafe even without a fault, so there is nothing to search
             plain.failure = AssertionError(plain.harm)
             return Report(self.name, self.bounds, 1, plain, plain, ((),))
 
         failed: dict[frozenset[str], Story] = {}  # the first failing run with each set of faults
         tried = 1
+        # A branch yields the extensions of one run that passed. The loop adds branches while it drains them.
         branches = deque([self._extensions(plain)])
         for plan, expected_points in _drain(branches):
             kinds = frozenset(faults_of(plan))
             has_failing_faults = any(known <= kinds for known in failed)
-            if has_failing_faults:
+            if has_failing_faults:  # it would only show a known failure again
                 continue
             if tried == self.bounds.max_stories:
                 return self._report(plain, list(failed.values()), tried, stopped_at=len(plan))
@@ -313,6 +319,7 @@ class Search:
         return plain
 
     def _without_fault(self, *, probes: bool = False) -> Story:
+        """Play a run without faults and return it. If it fails, raise its failure or the likely cause."""
         plain = self.player.play((), explains=True, probes=probes)
         if plain.failure is None:
             return plain
@@ -393,6 +400,7 @@ class Search:
         )
 
     def _no_steps(self) -> CrashTestError:
+        """Return the error for a job that made no step, with advice on how to watch its calls."""
         findings = self.player.findings
         cure = "Give trial.run a job that calls something from trial.watch, trial.patch or trial.connect."
         if self.bounds.auto:

@@ -1,4 +1,9 @@
-"""The kinds of fault, the plan that says where to inject them, and `Story`, the record of one run."""
+"""The kinds of fault, the plan that says where to inject them, and `Story`, the record of one run.
+
+A story is one run of the test. Before each step, and before a worker reports, the run passes a point. A move is
+what can happen at a point: a fault, or a switch to the other worker. A plan says which move to make at which
+point. search.py makes the plans, and workers/delivery.py follows one and fills in the story.
+"""
 
 import re
 from dataclasses import astuple, dataclass, field
@@ -176,7 +181,7 @@ def faults_of(plan: Plan) -> tuple[str, ...]:
 
 
 def plan_text(plan: Plan) -> str:
-    """Return a plan as `crash_test(story=...)` takes it."""
+    """Return a plan as `crash_test(story=...)` takes it, such as "zombie@2". The text counts points from 1."""
     return " ".join(f"{move}@{point + 1}" for point, move in plan)
 
 

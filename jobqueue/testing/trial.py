@@ -1,4 +1,9 @@
-"""`Trial`, the object that a crash test's function uses to watch the outside world and run jobs."""
+"""`Trial`, the object that a crash test's function uses to watch the outside world and run jobs.
+
+player.py creates one for each run, and calls `_join` before the test gets it. `watch` and `connect` return
+proxies from workers/watching.py and databases/connections.py, and `run` hands the jobs to
+workers/delivery.py.
+"""
 
 import inspect
 import tempfile
@@ -41,6 +46,7 @@ class Trial:
     def __init__(self, delivery: Delivery, cleanup: ExitStack) -> None:
         self._delivery = delivery
         self._cleanup = cleanup
+        # `_join` replaces the world, the hooks and `_folders` with the run's own.
         self._world = World(delivery, Findings())
         self._hooks = Hooks(self._world.findings)
         self._connects: list[object] = []
@@ -99,7 +105,7 @@ class Trial:
                 with muted():
                     database = database_of(engine, partial(factory, *args, **kwargs))
                 tables = restore_later(self._world, database)
-                tables.changes_unseen = True
+                tables.changes_unseen = True  # these connections don't report a CREATE TABLE
                 if self._world.skips_ids and attempt:
                     engine.rewrite = tables.with_unusual_id
 
@@ -138,7 +144,7 @@ class Trial:
             self._delivery.run(ready)
 
         pools.check(world)
-        if self.story.plan:
+        if self.story.plan:  # the rest checks only a run without faults
             return
         if not world.auto and world.fakes:
             world.unread = reach.unread_fakes(world.fakes, _tests_frames())
@@ -269,7 +275,10 @@ def _library_of(thing: object) -> str:
 
 
 def _call_identity(job: object) -> object:
-    """Return a value that is equal for two jobs that make the same call, such as two equal lambdas."""
+    """Return a value that is equal for two jobs that make the same call, such as two equal lambdas.
+
+    verdict/doubts.py uses it to tell the same work, submitted twice, from two different jobs.
+    """
     if type(job) is partial:
         return job.func, _call_identity((*job.args, *job.keywords.values()))
     if type(job) is FunctionType:

@@ -1,6 +1,10 @@
 """A worker's database connection: statements and commits are steps, and a dead worker commits nothing.
 
 An `Engine` knows how to make a statement fail instead of waiting for a lock, without importing a driver.
+
+`trial.connect` builds three layers. The job holds a `Connection`, or its `Cursor`, which is a proxy. That
+passes statements and commits to a `Session`, which makes the steps. The session runs them through the
+`Engine`.
 """
 
 import re
@@ -204,7 +208,7 @@ class Session:
                         if not self.engine.in_transaction():
                             self._committed()
             except BaseException:
-                del self.engine.uncommitted[earlier_writes:]
+                del self.engine.uncommitted[earlier_writes:]  # the block's own writes are rolled back
                 raise
 
     def watched_cursor(self, cursor: object) -> Any:
@@ -224,6 +228,7 @@ class Session:
         return attempt
 
     def _committed(self) -> None:
+        """Mark the transaction's writes as changes, now that they are final."""
         while self.engine.uncommitted:
             self.engine.uncommitted.pop().changed = True
 

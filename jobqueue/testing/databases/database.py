@@ -1,4 +1,7 @@
-"""Checks that a database is a test's, and arranges that each run's rows are compared and restored."""
+"""Checks that a database is a test's, and arranges that each run's rows are compared and restored.
+
+The ORMs' hooks and `trial.connect` describe their database as a `Database`, and pass it to `restore_later`.
+"""
 
 import tempfile
 from collections.abc import Callable
@@ -50,6 +53,7 @@ def restore_later(world: World, database: Database) -> Tables:
 
 
 def _watch(world: World, database: Database) -> Tables:
+    """Read the database's rows, and register with the world how to compare and restore them."""
     if database.vendor not in {SQLITE, POSTGRES}:
         world.unsupported(f"the test uses {database.vendor}", "auto=True restores only PostgreSQL and SQLite.")
     if database.problem:
@@ -67,6 +71,7 @@ def _watch(world: World, database: Database) -> Tables:
         if not world.has_run:  # what the test's body has written so far is no effect of the jobs
             before_jobs = tables.read()
 
+    # Undo functions run in reverse order, so this one runs before `_open`'s closes the connection.
     world.remember(database.address, lambda: partial(tables.restore, original))
     world.before_run.append(read_before_jobs)
     world.readers.append(lambda outcome: tables.effects(original, before_jobs, outcome))

@@ -1,4 +1,9 @@
-"""Reads and restores the tables of a PostgreSQL database."""
+"""Reads and restores the tables of a PostgreSQL database.
+
+tables.py compares the rows and opens the transactions; this file has the SQL. A ctid is a row's physical
+address, which changes with each update. `ONLY` leaves out the rows of child tables, which are read
+separately.
+"""
 
 # ruff: noqa: S608 - the names come from the database's own catalogue, and are quoted
 
@@ -20,6 +25,8 @@ class _Value(NamedTuple):
 class PostgresTables(Tables):
     """Reads and restores PostgreSQL's tables. A row's value is a `_Value`, and its address is its ctid."""
 
+    # For each ordinary table that we can read and that no extension owns: its name for reports, its quoted
+    # name, its writable columns, its primary key's columns, and whether it has enabled triggers of the user's.
     _CATALOG = """
         SELECT CASE WHEN pg_table_is_visible(c.oid) THEN relname::text ELSE nspname || '.' || relname END,
             quote_ident(nspname) || '.' || quote_ident(relname),
@@ -44,6 +51,7 @@ class PostgresTables(Tables):
         tables = list(self.tables.values())
         if not tables:
             return
+        # One query reads all tables. With each row as text, their different columns fit into one UNION.
         selects = [
             f"SELECT {index}, ctid::text, (t.*)::text, to_jsonb(t.*)::text FROM ONLY {table.sql} t"
             for index, table in enumerate(tables)
@@ -63,7 +71,8 @@ class PostgresTables(Tables):
         try:
             self._restore_in_place(changes)
         except Exception:
-            # Rows that swapped unique values have to go first. That needs foreign keys off, and a superuser.
+            # An UPDATE fails if rows have swapped unique values, so delete and insert them instead. That
+            # needs foreign keys off, which the role `replica` does. Setting it takes a superuser.
             self._connection.rollback()
             self._run("SET LOCAL session_replication_role = replica")
             self._restore_in_place([_as_deletes_and_inserts(*change) for change in changes])
@@ -83,17 +92,19 @@ class PostgresTables(Tables):
         for table in with_triggers:
             self._run(f"ALTER TABLE ONLY {table.sql} DISABLE TRIGGER USER")
 
+        # As in: WITH part0 AS (DELETE ... RETURNING 1), part1 AS (...) SELECT (SELECT count(*) FROM part0), ...
         # Counting each part's rows makes the parts run in this order, which unique constraints need.
         named_parts = ", ".join(f"part{index} AS ({part} RETURNING 1)" for index, part in enumerate(parts))
         counts = ", ".join(f"(SELECT count(*) FROM part{index})" for index in range(len(parts)))
         self._run(f"WITH {named_parts} SELECT {counts}")
 
         for table in with_triggers:
-            self._run("SET CONSTRAINTS ALL IMMEDIATE")
+            self._run("SET CONSTRAINTS ALL IMMEDIATE")  # a table with deferred checks can't be altered
             self._run(f"ALTER TABLE ONLY {table.sql} ENABLE TRIGGER USER")
 
 
 def _delete_new_rows(table: Table, old: dict[object, Row], now: dict[object, Row]) -> str | None:
+    """Return a DELETE of the rows that `old` lacks; None if there are none."""
     addresses = [_literal(row.address) for key, row in now.items() if key not in old]
     if not addresses:
         return None
@@ -101,6 +112,11 @@ def _delete_new_rows(table: Table, old: dict[object, Row], now: dict[object, Row
 
 
 def _update_changed_rows(table: Table, old: dict[object, Row], now: dict[object, Row]) -> str | None:
+    """Return an UPDATE that gives the changed rows their old values; None if there are none.
+
+    `was` is a list of values with one entry for each row: `at` is its present ctid, and `r` is the whole old
+    row, written as in '(17,paid)'::orders.
+    """
     values = [
         f"({_literal(now[key].address)}::tid, {_literal(row.value.text)}::{table.sql})"
         for key, row in old.items()
@@ -117,6 +133,7 @@ def _update_changed_rows(table: Table, old: dict[object, Row], now: dict[object,
 
 
 def _insert_deleted_rows(table: Table, old: dict[object, Row], now: dict[object, Row]) -> str | None:
+    """Return an INSERT of the rows that are gone, with their old ids; None if there are none."""
     values = [f"({_literal(row.value.text)}::{table.sql})" for key, row in old.items() if key not in now]
     if not values:
         return None

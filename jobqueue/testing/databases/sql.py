@@ -1,4 +1,8 @@
-"""Parses SQL text for its verb and table, and shortens it for reports. Changes are read from the tables."""
+"""Parses SQL text for its verb and table, and shortens it for reports. Changes are read from the tables.
+
+These are regular expressions and no parser, so an unusual statement can get the wrong table. They name
+and tag steps, and tell a read from a write.
+"""
 
 import re
 from collections.abc import Iterator, Mapping
@@ -7,6 +11,7 @@ from typing import Any, NamedTuple
 
 from jobqueue.testing.workers.wording import shown
 
+# A /* block */, or a line that starts with --.
 _COMMENT = re.compile(r"(?s)/\*.*?\*/|(?m:^\s*--.*?$)")
 _TABLE = r'\s+(?:"?\w+"?\.)?"?(?P<table>\w+)'  # with or without quotes and a schema
 _READ_TABLE = re.compile(rf"(?i)\bFROM{_TABLE}")
@@ -20,7 +25,8 @@ _PARAMETER = re.compile(
     """,
     re.VERBOSE,
 )
-# It stops at a parameter: without that one, the later ones would get the wrong values.
+# The column list in "SELECT a, b FROM t". It stops at a parameter: without that one,
+# the later ones would get the wrong values.
 _SELECTED_COLUMNS = re.compile(r"^SELECT (?:(?!%s|\?|\$\d|%\().)*? FROM ")
 _CLUTTER = re.compile(
     "|".join(
@@ -57,7 +63,10 @@ def parsed(sql: str) -> Statement:
 
 
 def update_tags(sql: str) -> Iterator[str]:
-    """Yield tags for an UPDATE: "many columns" if it sets several, "relative" if it computes a value."""
+    """Yield tags for an UPDATE: "many columns" if it sets several, "relative" if it computes a value.
+
+    "SET stock = stock - 1" is relative. verdict/cures.py chooses its advice for a lost update by these tags.
+    """
     update = re.match(r"(?is)\s*UPDATE\b.*?\bSET\b(?P<assignments>.*?)(?:\bWHERE\b|$)", sql)
     if update is None:
         return

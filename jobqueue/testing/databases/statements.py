@@ -2,6 +2,15 @@
 
 SQLite lets only one transaction write, and ignores `FOR UPDATE`. With `auto` it's made to behave more like
 PostgreSQL: a transaction starts with its first write or locking read, so earlier reads can go stale.
+
+libraries/django_orm.py and libraries/sqlalchemy.py keep a `Link` for each connection. They call its
+`statement`, `commit` and `rolled_back`. On SQLite with `auto`, a job's link is in one of three states:
+
+    idle       no transaction has begun
+    postponed  the ORM has begun one, but SQLite hasn't: any BEGIN and savepoints wait in `postponed`
+    writing    `_start_writing` has taken SQLite's write lock and emptied `postponed`
+
+`_end_transaction` leads back to idle.
 """
 
 import re
@@ -20,6 +29,7 @@ from jobqueue.testing.workers.attempt import Attempt, Killed, owner
 from jobqueue.testing.workers.watching import Raises
 from jobqueue.wording import plural
 
+# The statements that touch no rows, and so aren't steps.
 CONTROL = {"BEGIN", "SAVEPOINT", "RELEASE", "ROLLBACK", "PRAGMA", "SET", "SHOW", "RESET"}
 # The statements that change nothing but rows.
 _ROW_STATEMENTS = {
@@ -102,7 +112,7 @@ class Link:
                     if is_emulated_transaction and verb == "INSERT":
                         self.new_ids.add(str(cursor.lastrowid))
                 return result
-        except Killed:
+        except Killed:  # a crashed worker's transaction ends, and frees its locks
             self._roll_back_quietly()
             raise
 
@@ -114,6 +124,7 @@ class Link:
             self.world.unsupported(f"the job runs {what}, which can't be compared or undone,")
 
     def _step(self, sql: str, parameters: Any, *, locks: bool, is_open: bool) -> AbstractContextManager[Line]:
+        """Return the step for a statement. `is_open` says that it belongs to a transaction."""
         verb, table, writes = parsed(sql)
         tags = {self.library, verb if writes else "read", *update_tags(sql)}
         text = words(sql, parameters) if self.attempt else ""
@@ -165,9 +176,9 @@ class Link:
         if verb == "ROLLBACK" and not re.search(r"(?i)\bTO\b", sql):
             was_postponed = bool(self.postponed)
             self._end_transaction(is_committed=False)
-            if was_postponed:
+            if was_postponed:  # SQLite never saw the BEGIN, so there is nothing to roll back
                 return None
-        elif self._is_emulated and not self.driver.in_transaction:
+        elif self._is_emulated and not self.driver.in_transaction:  # postpone it until the first write
             if sql.upper().split() in (["BEGIN"], ["BEGIN", "DEFERRED"]):
                 self.postponed = [sql]
                 return None
@@ -198,6 +209,7 @@ class Link:
             line.changed = True
 
     def _end_transaction(self, *, is_committed: bool) -> None:
+        """Forget the transaction's state. Its writes count as changes only if it was committed."""
         for line in self.uncommitted:
             line.changed = is_committed
         self.uncommitted = []
@@ -228,7 +240,7 @@ class Link:
                 partial(self._on_lock_wait, attempt, table),
             )
         except Exception as error:
-            # It counts as our fault: with locks on rows, there might have been no deadlock.
+            # Treat it like an injected error: with PostgreSQL's row locks, there might be no deadlock.
             if vendor == SQLITE and is_lock_error(error):
                 attempt.met_error = True
             raise

@@ -2,6 +2,9 @@
 
 It reads every table, because triggers and cascades change tables that no statement names. It has a connection
 and a thread of its own, so it sees only what is committed, and works beside an event loop.
+
+database.py calls `read` when a run first uses the database, `effects` when the jobs have ended, and `restore`
+when the run ends. A subclass for each database system has the SQL.
 """
 
 import operator
@@ -33,7 +36,7 @@ class Table:
         sql: as a statement names it.
         columns: those that can be written.
         key: the primary key's columns, if it has one.
-        references: on SQLite, the table that each foreign key points to.
+        references: on SQLite, each foreign key's column, and the table that it points to.
     """
 
     name: str
@@ -127,6 +130,7 @@ class Tables(ABC):
             outcome.effects += self._effects_on(Change(self.tables[name], before.get(name, {}), rows), added)
 
     def _effects_on(self, change: Change, added: dict[str, set[object]]) -> Iterator[Effect]:
+        """Yield an effect for each row of one table that is new, changed or gone. `added` has the new keys."""
         table, old, now = change
         for key, row in now.items():
             if key not in old:
@@ -139,7 +143,11 @@ class Tables(ABC):
             yield Effect(table.name, _label(table, key), {"deleted": True, **fields})
 
     def with_unusual_id(self, sql: str) -> str:
-        """Return a statement that gives its new row another id than usual. A sequence does that by itself."""
+        """Return a statement that gives its new row another id than usual.
+
+        Only SQLite needs a change. PostgreSQL's sequences aren't restored, so its ids differ in each run
+        anyway.
+        """
         return sql
 
     def _inserted(self, table: Table, row: Row, added: dict[str, set[object]]) -> Fields:
@@ -164,6 +172,7 @@ class Tables(ABC):
         )
 
     def _all_rows(self) -> Rows:
+        """Return all rows by table and key, after reading the list of tables again if it can have changed."""
         if self.is_stale or self.changes_unseen:
             self.tables = {table.name: table for table in self._tables()}
             self.is_stale = False
@@ -208,6 +217,7 @@ class Tables(ABC):
         return self._in_own_thread(run)
 
     def _run(self, sql: str, *parameters: Any) -> list[Any]:
+        """Run a statement, and return its rows if it has any. Call it only in the connection's thread."""
         with closing(self._connection.cursor()) as cursor:
             cursor.execute(sql, *parameters)
             return list(cursor.fetchall()) if cursor.description else []

@@ -2,6 +2,9 @@
 
 S3's objects and DynamoDB's items are compared by their last value, and restored. Any other call that writes
 counts each time, unless it has a deduplication id or a client token.
+
+An operation is AWS's name for a call, such as "PutObject", and `given` is the dict of its parameters. An
+`Entry` (outside/effects.py) tells the world how to read and restore one object or item.
 """
 
 import sys
@@ -24,11 +27,14 @@ from jobqueue.testing.workers.attempt import owner
 from jobqueue.testing.workers.wording import call_words
 
 _ERRORS = EndpointConnectionError(endpoint_url="AWS"), ReadTimeoutError(endpoint_url="AWS")
+# An operation whose name starts with one of these changes nothing.
 _READS = ("Get", "Head", "List", "Describe", "Query", "Scan", "Select", "BatchGet", "TransactGet", "AssumeRole")
 # Nobody sees the parts of an upload until it's completed.
 _MULTIPART_STEPS = {"CreateMultipartUpload", "UploadPart", "UploadPartCopy", "AbortMultipartUpload"}
 _OBJECT_WRITES = {"PutObject", "CopyObject", "CompleteMultipartUpload", "DeleteObject"}
+# Repeating one of these leaves the same result, so only the last call on a resource counts.
 _REPEATABLE = {"CreateBucket", "PutObjectTagging", "PutObjectAcl", "CreateQueue", "CreateTopic"}
+# The parameters that are idempotency keys.
 _TOKENS = ("MessageDeduplicationId", "ClientToken", "ClientRequestToken", "IdempotencyToken")
 _LONGEST_WORDS = 150
 _OBJECT_DETAILS = ("ContentType", "ContentEncoding", "ContentDisposition", "CacheControl", "Metadata")
@@ -70,6 +76,7 @@ def _call(world: World, real: Callable[..., Any], client: Any, operation: str, g
 
 
 def _subject(service: str, operation: str) -> str:
+    """Return the name under which a call's effects are compared, and which `ignore` takes."""
     if service in {"ses", "sesv2"} and operation.startswith("Send"):
         return MAIL
     return service if service in {"s3", "dynamodb"} else f"{service}.{operation}"
@@ -81,7 +88,10 @@ def _target(given: dict[str, Any]) -> str:
 
 
 def _record_write(world: World, line: Line, given: dict[str, Any], fields: Fields, token: str | None) -> None:
-    """Record a write that changes no object or item, such as a message."""
+    """Record a write that changes no object or item, such as a message.
+
+    Of the calls with one token only the first counts. Without a token `record` gets no key, so each counts.
+    """
     name = line.name
     operation = name.rpartition(".")[2]
     queue = given.get("QueueUrl")
@@ -213,11 +223,13 @@ def _dynamodb_entry(client: Any, table: str, request: dict[str, Any]) -> Entry:
 
 
 def _undo(client: Any, restore: Callable[[], object]) -> Callable[[], None]:
+    """Return a function that calls `restore`, unless that call would go to the real AWS by then."""
+
     def undo() -> None:
         if _is_mocked_or_local(
             client
         ):  # a mock that the test's body started has ended by now, and its data with it
-            with suppress(ClientError):  # so can the bucket
+            with suppress(ClientError):  # the bucket or the table can be gone too
                 restore()
 
     return undo

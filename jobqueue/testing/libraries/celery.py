@@ -2,6 +2,10 @@
 
 The tracer calls the task's class, its hooks and signals, and sends the next task of a chain. Nothing reaches a
 broker or a result backend.
+
+There are two ways in. `trial.run` turns a signature into jobs with `_jobs_of`, and a running task's own
+messages arrive in `_send_task`. Either way a `_Message` becomes a job, and each attempt at it calls
+`_deliver`. A wrapper gets the run's `World`, the library's real function, and then the call's own arguments.
 """
 
 import inspect
@@ -32,7 +36,7 @@ from jobqueue.testing.workers.delivery import POLICY, Job
 from jobqueue.testing.workers.error_handling import line_of
 
 _ERRORS = OperationalError, OperationalError
-_REQUEUE_SECONDS = 1  # at once, no lock would ever expire
+_REQUEUE_SECONDS = 1  # without a delay, no time would pass and no lock would ever expire
 _HOOK_FAILED = "hook failed"  # a state of our own: a worker only logs the error of a hook, such as `on_success`
 _ON_ERROR = ("on_retry", "on_failure")
 _TASK_HOOKS = ("before_start", "on_success", *_ON_ERROR, "after_return")
@@ -64,8 +68,11 @@ class _Message:
     """A task with its arguments and options, through all its deliveries.
 
     Attributes:
+        task: Celery's `Task`.
+        options: those of `apply_async`, such as "task_id", "countdown" and "retries".
         retry: the message that the task has sent in this delivery to retry itself.
-        wants_retry: whether it has called `retry` in this delivery. Without `retry`, its retries are used up.
+        wants_retry: whether it has called `retry` in this delivery. If so, and the attribute `retry` is None,
+            its retries are used up.
         deliveries: the attempts that have got this message.
     """
 
@@ -133,6 +140,7 @@ class _Message:
         except Reject as reject:
             return states.REJECTED, reject
         except Exception as error:
+            # The tracer returns the task's own errors. This one is from a hook, or from sending a message.
             has_next_task = self.options.get("chain") or self.options.get("link")
             next_task_not_sent = has_next_task and isinstance(error, OperationalError)
             if self.world.delivery.story.plan and not next_task_not_sent:
@@ -167,6 +175,7 @@ class _Message:
         }
 
     def _delay_seconds(self) -> float:
+        """Return how long the message waits before its delivery, from its countdown or its ETA."""
         if countdown := self.options.get("countdown"):
             return float(countdown)
         eta: Any = self.options.get("eta")
@@ -213,6 +222,7 @@ def _jobs_of(world: World, signature: Any, number: int) -> list[Job] | None:
 
 
 def _retry(_world: World, real: Callable[..., Any], *args: Any, **kwargs: Any) -> Any:
+    """Stand in for `Task.retry`: record that the running task asks for a retry."""
     if message := _delivering.get():
         message.wants_retry = True
     return real(*args, **kwargs)
@@ -264,6 +274,7 @@ def _apply_async(
 ) -> Any:
     """Stand in for `apply_async`: capture a task's own retry, which `_deliver` then schedules."""
     message = _delivering.get()
+    # `Task.retry` sends the same task id again, with a higher count of retries.
     if (
         message
         and options.get("task_id") == message.options["task_id"]

@@ -1,4 +1,7 @@
-"""Django's in-memory cache: each call is a step, as it would be with the cache server in production."""
+"""Django's in-memory cache: each call is a step, as it would be with the cache server in production.
+
+It reads two private dicts of `LocMemCache`: the pickled values, and the times at which they expire.
+"""
 
 import pickle
 from collections.abc import Callable
@@ -33,7 +36,8 @@ def _call(method: str, world: World, real: Callable[..., Any], cache: Any, *args
     name = f"{CACHE}.{method}"
     words = call_words(name, args[:1], {"key": kwargs["key"]} if "key" in kwargs else {})
     reads = method in _READS
-    faults = (CRASH, ERROR, ZOMBIE) if reads else FAULTS
+    faults = (CRASH, ERROR, ZOMBIE) if reads else FAULTS  # a read's lost reply is the same as an error
+    # With (None, None), a fault raises the built-in `ConnectionError` or `TimeoutError`.
     with world.step(
         name, words, (None, None), subject=CACHE, tags=["read"] if reads else [], faults=faults
     ) as line:
@@ -54,6 +58,8 @@ def _call(method: str, world: World, real: Callable[..., Any], cache: Any, *args
 
 
 def _entry(values: dict[str, bytes], timeouts: dict[str, float | None], key: str) -> Entry:
+    """Return the `Entry` through which the world compares one key before and after a call."""
+
     def read() -> list[Fields]:
         return [flat(pickle.loads(values[key]), "value")] if key in values else []  # noqa: S301 - the test's own
 

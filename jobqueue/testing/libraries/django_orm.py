@@ -1,6 +1,9 @@
 """Django's ORM: statements and commits are steps, and each worker has connections of its own.
 
 A `wrapper` is Django's `DatabaseWrapper`, known as `django.db.connection`. Its `connection` is the driver's.
+
+Each connection gets a `Link` (databases/statements.py), which makes the steps. Each hook's function gets the
+run's `World`, Django's real function, and then the call's own arguments.
 """
 
 import inspect
@@ -67,6 +70,7 @@ def _connect(world: World, real: Callable[..., Any], wrapper: Any) -> None:
     if attempt is not None and attempt.is_own_thread():
         attempt.cleanup.callback(_release, world, wrapper)
         if idle := _idle_connections(world, wrapper):
+            # This hides Django's method for one call. The `finally` below takes it away again.
             wrapper.get_new_connection = lambda _: idle.pop()
     try:
         with muted():
@@ -97,6 +101,7 @@ def _release(world: World, wrapper: Any) -> None:
     with muted():
         if wrapper.vendor == POSTGRES:
             with suppress(Exception):  # the job can have closed it
+                # Reset the session, so that the next worker can use the connection like a new one.
                 connection.rollback()
                 connection.autocommit = True
                 connection.cursor().execute(
@@ -110,6 +115,8 @@ def _release(world: World, wrapper: Any) -> None:
 
 
 def _link(world: World, wrapper: Any) -> Link:
+    """Return the link of a wrapper's present connection. A new connection gets a new link."""
+
     def new() -> Link:
         return Link(
             world,
@@ -125,6 +132,8 @@ def _link(world: World, wrapper: Any) -> Link:
 
 
 def _database(wrapper: Any) -> Database:
+    """Describe a wrapper's database, with how to open our own connection to it."""
+
     def open_tables(kind: type[Tables]) -> tuple[Tables, Callable[[], object]]:
         parameters = wrapper.get_connection_params()
         if wrapper.vendor == SQLITE:  # it needs Django's SQL functions
@@ -154,12 +163,14 @@ def _scratch_problem(options: dict[str, Any]) -> str:
 def _execute(world: World, real: Callable[..., Any], cursor: Any, sql: Any, *args: Any, **kwargs: Any) -> Any:
     """Stand in for a cursor's `execute` and `executemany`."""
     wrapper = cursor.db
+    # Django marks the atomic block that its `TestCase` puts around a test.
     if world.auto and any(getattr(block, "_from_testcase", False) for block in wrapper.atomic_blocks):
         world.refuse(CrashTestError(_TRANSACTION_PROBLEM))
     text = sql if isinstance(sql, str) else sql.as_string(wrapper.connection)
     parameters = next(iter([*args, *kwargs.values()]), None)
     locks = vars(wrapper).pop("crash_test_locks", False)  # from `_run_query`
 
+    # Without `auto`, such a job can still read, with a warning. A write would be committed for real.
     if not world.auto and _job_meets_tests_transaction(world, wrapper):
         verb, _, writes = parsed(text)
         if locks or (writes and verb not in CONTROL):

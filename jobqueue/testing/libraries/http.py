@@ -1,4 +1,10 @@
-"""What requests and httpx share: which requests are effects, and when two of them count as one."""
+"""What requests and httpx share: which requests are effects, and when two of them count as one.
+
+requests.py and httpx.py send each request inside `request`. A GET is no effect. Of the PUTs and DELETEs to
+one URL only the last counts, and of the requests with one idempotency key only the first. Any other counts
+each time. Those are assumptions about the server, so the `_warn_of_...` functions look for signs that one is
+wrong.
+"""
 
 import inspect
 import re
@@ -140,7 +146,7 @@ def _record_effect(world: World, line: Line, sent: _Request) -> None:
     key = sent.key
     query = flat(sent.query, "query") if sent.query else {}
     effect = Effect(sent.subject, sent.parts.path, query | sent.fields)
-    own_content = None
+    own_content = None  # set if requests with this key still count separately, by their content
     if key and _is_judged(world, line):
         own_content = _check_idempotency_key(world, line, sent.parts.netloc, key, effect)
 
@@ -256,6 +262,7 @@ def _warn_of_repeated_delete(world: World, line: Line, sent: _Request) -> None:
         return
 
     stack = [frame.f_code for frame, _ in traceback.walk_stack(inspect.currentframe())]
+    # A function's constants and names show a `404` or a `NOT_FOUND` without its source.
     used = [(code.co_consts, code.co_names) for code in stack if is_users(code.co_filename)]
     if not guesses.mentions_404(repr(used)):
         world.warn(

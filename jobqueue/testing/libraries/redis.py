@@ -2,6 +2,9 @@
 
 Any argument could be a key. So each is read before and after the command, on a connection of our own, and
 restored when the run ends. No other key is touched.
+
+A wrapper gets the run's `World`, the library's real function, and then the call's own arguments.
+A command is a sequence of its verb and its arguments, such as ("SET", "lock", "1", "NX").
 """
 
 import inspect
@@ -105,7 +108,7 @@ async def _script_async(
 
 def _client_of(script: Any, *args: Any, client: Any = None, **_: Any) -> Any:
     """Return the client on which to load a script, given the arguments of its call: keys, args and client."""
-    client = client or next(iter(args[2:]), None)
+    client = client or next(iter(args[2:]), None)  # by keyword, or as the third argument
     is_pipeline = hasattr(client, "command_stack")
     return script.registered_client if client is None or is_pipeline else client
 
@@ -116,6 +119,7 @@ def _replied(line: Line, command: Sequence[Any], reply: Any) -> Any:
     verb = command[0]
     options = command[3:]  # of a SET, after its key and its value
     if verb == "SETNX" or (verb == "SET" and "NX" in options):
+        # verdict/cures.py looks for a retry that finds a lock taken.
         line.tags |= {"takes lock" if reply else "finds lock"}
     return reply
 
@@ -125,7 +129,7 @@ def _step(world: World, client: Any, commands: list[Sequence[Any]]) -> Iterator[
     """Make one step of a command or of a pipeline's commands, and record the keys that it changes."""
     verbs = [_text(command[0]).upper() for command in commands]
     server = _server(world, client) if world.auto else None
-    if not commands or verbs[0].startswith(("SCRIPT", "SENTINEL")):
+    if not commands or verbs[0].startswith(("SCRIPT", "SENTINEL")):  # these touch no key, so they are no step
         with muted():
             yield Line("")
         return
@@ -192,6 +196,7 @@ class _Server:
             self.client.pexpire(key, left - passed)  # that deletes it if its time is up
 
     def _read(self, key: bytes) -> list[Fields]:  # noqa: PLR0911 - one for each type
+        """Return a key's value as fields: one set for each member of a collection, and [] if it's missing."""
         client = self.client
         match _text(client.type(key)):
             case "none":
@@ -211,8 +216,10 @@ class _Server:
         return [flat(client.dump(key), "value")]
 
     def _save(self, key: bytes) -> Callable[[], object]:
+        """Return the function that gives a key its present value and timeout again."""
         if (dump := self.client.dump(key)) is None:
             return partial(self.client.delete, key)
+        # PTTL is -1 for a key without a timeout, and RESTORE wants 0 for that.
         return partial(self.client.restore, key, max(0, self.client.pttl(key)), dump, replace=True)
 
 

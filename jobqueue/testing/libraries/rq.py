@@ -1,4 +1,9 @@
-"""RQ: `get_current_job()` works, and with `auto` a job that another job enqueues goes to the run's queue."""
+"""RQ: `get_current_job()` works, and with `auto` a job that another job enqueues goes to the run's queue.
+
+`trial.run` converts its arguments with `_jobs_of`. No RQ worker runs: each attempt calls RQ's `Job.perform`
+on a `_CurrentJob`. Here `RqJob` is RQ's class, and `Job` is the crash test's. A wrapper gets the run's
+`World`, the library's real function, and then the call's own arguments.
+"""
 
 import copy
 import inspect
@@ -48,7 +53,12 @@ class _NoConnection:
 
 
 class _CurrentJob(RqJob):
-    """What `get_current_job()` returns in one attempt. The next attempt gets the `meta` that it has saved."""
+    """What `get_current_job()` returns in one attempt. The next attempt gets the `meta` that it has saved.
+
+    Attributes:
+        saved: stands in for the job's record in Redis. All attempts share it, and its only key is "meta".
+        work: calls the job's function.
+    """
 
     world: World
     meta: dict[str, Any]
@@ -56,6 +66,7 @@ class _CurrentJob(RqJob):
     work: Callable[[], object]
 
     def _execute(self) -> object:
+        # This overrides the private method through which RQ's `perform` calls the job's function.
         return finished(self.work())
 
     def save_meta(self) -> None:
@@ -77,6 +88,7 @@ class _CurrentJob(RqJob):
 
 def _perform(world: World, job: Any, saved: dict[str, Any], work: Callable[[], object]) -> object:
     """Do `work` through RQ's `perform`, so that `get_current_job()` returns a copy of `job` meanwhile."""
+    # Skip `__init__`, and copy the real job's attributes instead.
     current_job: Any = _CurrentJob.__new__(_CurrentJob)
     vars(current_job).update(vars(job), world=world, saved=saved, work=work)
     current_job.refresh()
@@ -111,6 +123,7 @@ def _from_rq_job(world: World, job: Any, delay_millis: int = 0) -> Job:
         return job.func(*job.args, **job.kwargs)
 
     def deliver(*_: object) -> object:
+        """Make one attempt. RQ retries after an error, and also when the function returns `Retry`."""
         nonlocal returned_retries
         try:
             result = _perform(world, job, saved, work)
@@ -124,6 +137,7 @@ def _from_rq_job(world: World, job: Any, delay_millis: int = 0) -> Job:
         if not isinstance(result, rq.Retry):
             return result
         if returned_retries < result.max:
+            # The last interval repeats if there are more retries than intervals.
             seconds = result.intervals[min(returned_retries, len(result.intervals) - 1)]
             returned_retries += 1
             raise sub_tasks.Retry(seconds, None)
@@ -160,6 +174,7 @@ def _schedule(
 
 
 def _submit(world: World, job: Any, delay_millis: int, pipeline: Any = None, *_: Any, **options: Any) -> Any:
+    """Give an RQ job that a running job enqueues to the run's queue, as a step."""
     if pipeline is not None or options.get("unique"):
         world.unsupported("the job enqueues with a pipeline or unique=True, which isn't followed,")
     ours = _from_rq_job(world, job, delay_millis)

@@ -1,4 +1,9 @@
-"""SQLAlchemy: statements and commits are steps. An async engine goes through the same functions."""
+"""SQLAlchemy: statements and commits are steps. An async engine goes through the same functions.
+
+Each connection gets a `Link` (databases/statements.py), which makes the steps. Statements arrive through
+SQLAlchemy's events. Connecting, committing and rolling back arrive through wrappers.
+A wrapper gets the run's `World`, the library's real function, and then the call's own arguments.
+"""
 
 import asyncio
 from collections.abc import Callable
@@ -46,6 +51,7 @@ def install(hooks: Hooks) -> None:
 
 
 def _check_committed(world: World) -> None:
+    """Before the jobs start, refuse a test that has written rows and hasn't committed them."""
     if any(link.library == "sqlalchemy" and link.attempt is None and link.uncommitted for link in links(world)):
         raise CrashTestError(
             "the test hasn't committed its rows, so no worker can see them. Commit before trial.run."
@@ -53,6 +59,7 @@ def _check_committed(world: World) -> None:
 
 
 def _check_out(world: World, real: Callable[..., Any], engine: Any) -> Any:
+    """Stand in for `Engine.raw_connection`. What the pool does to connect makes no step."""
     with muted():
         # An async connection belongs to one event loop, and each attempt has its own.
         if engine.dialect.is_async and world.auto and not _has_one_connection(engine):
@@ -76,6 +83,7 @@ def _refuse_shared_session(session: Any, *_: Any) -> None:
 
 
 def _connect(world: World, real: Callable[..., Any], connection: Any, *args: Any, **kwargs: Any) -> None:
+    """Stand in for `Connection.__init__`: give it a link, and with `auto` close it with its attempt."""
     real(connection, *args, **kwargs)
     _links_by_connection(world)[connection.connection.dbapi_connection] = _new_link(world, connection)
     if world.auto and (attempt := owner.get()) is not None:
@@ -106,6 +114,7 @@ def _new_link(world: World, connection: Any) -> Link:
 
     def in_transaction() -> bool:
         if engine.dialect.name == SQLITE:
+            # Unless `isolation_level` is None, sqlite3 begins a transaction at the next write.
             return bool(driver.in_transaction) or raw.isolation_level is not None
         return not getattr(raw, "autocommit", False)
 
@@ -125,9 +134,11 @@ def _has_one_connection(engine: Any) -> bool:
 
 
 def _database(engine: Any) -> Database:
+    """Describe an engine's database, with how to open our own connection to it."""
     url = engine.url
     vendor = engine.dialect.name
     name = (url.database or "").removeprefix("file:")
+    # For SQLite without a name, the message says that each worker needs its own connection.
     problem = scratch_problem(SQLITE, "") if _has_one_connection(engine) else scratch_problem(vendor, name)
 
     def open_tables(kind: type[Tables]) -> tuple[Tables, Callable[[], object]]:

@@ -1,4 +1,8 @@
-"""What the Celery and RQ hooks share: submitting sub-tasks, and handling errors that aren't retried."""
+"""What the Celery and RQ hooks share: submitting sub-tasks, and handling errors that aren't retried.
+
+A sub-task is a job that a running job submits. celery.py and rq.py end an attempt by raising `Retry` if their
+queue would retry it, and by calling `give_up` if it wouldn't.
+"""
 
 from typing import NoReturn
 
@@ -33,6 +37,7 @@ def submit(world: World, job: Job, words: str, errors: tuple[Raises, Raises]) ->
     orms_with_open_writes = [
         link.library for link in links(world) if link.attempt is attempt and link.uncommitted
     ]
+    # A sub-task that is submitted before the commit can start too early. verdict/cures.py reads these tags.
     tags = {SUB_TASK}
     if orms_with_open_writes:
         tags |= {"uncommitted", *orms_with_open_writes}
@@ -66,7 +71,8 @@ def give_up(world: World, queue: str, name: str, error: BaseException, *, retrie
         if world.delivery.has_lease(attempt):  # a zombie's failure counts for nothing
             _judge(world, attempt, name, error, retries)
         if world.auto and attempt.met_error and not world.delivery.story.harm:
-            # Or every job without automatic retries would be unsafe, and its real bugs would stay hidden.
+            # Raising the error itself makes the run's queue retry it. Otherwise every job without automatic
+            # retries would be unsafe, and its real bugs would stay hidden.
             world.note(
                 f"{queue} wouldn't retry {name} after some errors. The test ran it again, as you would by hand."
             )

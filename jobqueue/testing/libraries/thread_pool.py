@@ -27,6 +27,7 @@ def _create(world: World, real: Function, pool: Any, *args: Any, **kwargs: Any) 
     if current.get() is None or type(pool) is not ThreadPool:
         real(pool, *args, **kwargs)
     else:
+        # The object exists already, so change its class. The real `__init__` would start threads.
         object.__setattr__(pool, "__class__", _Pool)
         _Pool.__init__(cast("_Pool", pool), world, *args, **kwargs)
 
@@ -61,6 +62,7 @@ class _Pool:
             return result
 
         future = pools.submit(self._world, self, work, self._set_up)
+        # Stands in for an `AsyncResult`. Each of these counts as waiting for the work.
         return SimpleNamespace(
             get=future.result,
             wait=lambda timeout=None: wait([future], timeout),
@@ -71,10 +73,11 @@ class _Pool:
     def starmap_async(self, func: Function, iterable: Iterable[Any], *args: Any, **named: Any) -> Any:
         named.pop("chunksize", None)  # it's also the first of `args`; the callbacks follow
         results = [self.apply_async(func, item) for item in iterable]  # one error doesn't stop the others
+        # One more piece of work gathers the results, and has the callbacks.
         return self.apply_async(lambda: [result.get() for result in results], (), None, *args[1:], **named)
 
     def map_async(self, func: Function, iterable: Iterable[Any], *args: Any, **kwargs: Any) -> Any:
-        return self.starmap_async(func, zip(iterable), *args, **kwargs)
+        return self.starmap_async(func, zip(iterable), *args, **kwargs)  # `zip` puts each item in a tuple
 
     def imap(self, func: Function, iterable: Iterable[Any], chunksize: object = None) -> Iterator[Any]:  # noqa: ARG002
         results = [self.apply_async(func, (item,)) for item in iterable]

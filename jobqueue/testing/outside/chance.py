@@ -1,4 +1,7 @@
-"""Notices random data in a test or a job. Two runs can then differ without any fault being the cause."""
+"""Notices random data in a test or a job. Two runs can then differ without any fault being the cause.
+
+The search doesn't stop the randomness. It replays a failure more often, and names the line in its errors.
+"""
 
 import inspect
 import random

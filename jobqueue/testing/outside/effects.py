@@ -1,4 +1,8 @@
-"""An effect is what a job leaves behind: a row, a request, a mail, a key or a file, as a flat record."""
+"""An effect is what a job leaves behind: a row, a request, a mail, a key or a file, as a flat record.
+
+The hooks create effects, `World` collects those of one run in an `Outcome`, and verdict/comparison.py compares
+outcomes. A new row could be `Effect(subject="shop_invoice", label="", fields={"id": "new", "total": 17})`.
+"""
 
 import gzip
 import hashlib
@@ -131,6 +135,7 @@ def flat(value: object, name: str = "") -> Fields:
 
 
 def _scalar(value: object) -> object:
+    """Return a value as text, a number, a bool or None, in a form that is the same in each run."""
     if isinstance(value, bytes | bytearray | memoryview):
         return text_of(bytes(value))
     if isinstance(value, float) or type(value).__name__ == "Decimal":
@@ -145,6 +150,7 @@ def text_of(data: bytes) -> str:
     with suppress(UnicodeDecodeError):
         if "\0" not in (text := data.decode()):
             return text
+    # verdict/comparison.py reads the size back from this form.
     return f"binary-{hashlib.sha256(data).hexdigest()[:16]}-{len(data)}"
 
 
@@ -165,9 +171,9 @@ def content(data: bytes) -> list[Fields]:
     """
     members: list[Fields] = []
     with suppress(OSError, EOFError, zlib.error, zipfile.BadZipFile):  # a broken archive is only bytes
-        if data.startswith(b"\x1f\x8b"):
+        if data.startswith(b"\x1f\x8b"):  # gzip
             data = gzip.decompress(data)
-        elif data.startswith(b"PK\x03\x04"):
+        elif data.startswith(b"PK\x03\x04"):  # zip
             with zipfile.ZipFile(io.BytesIO(data)) as archive:
                 members = [{"member": name} for name in archive.namelist()]
 

@@ -2,6 +2,9 @@
 
 A write is a step when Python's buffer goes to the operating system. So a crash can leave an empty or half
 file, and it loses what was still in the buffer, as a real one does.
+
+There are two ways in. guards.py passes Python's audit events to `audit`, just before a path is opened,
+renamed or deleted. Writes have no audit event, so `open` is hooked too, and gives a job a `_SteppingFile`.
 """
 
 import builtins
@@ -63,6 +66,7 @@ class _Files:
     def __init__(self, world: World) -> None:
         self._original: dict[Path, _State | None] = {}  # before the test or a job changed it
         self._before_job: dict[Path, tuple[_State | None, str]] = {}  # with the call site that changed it
+        # Creating this object registers it: the world asks for the effects, and restores when the run ends.
         world.readers.append(self._add_effects)
         world.remember(FILE, lambda: self._restore)
 
@@ -78,7 +82,7 @@ class _Files:
         """Add an effect to `outcome` for each file or link that the jobs have changed."""
         for path, (old, site) in self._before_job.items():
             new = _state(path)
-            if old is None and new is None:
+            if old is None and new is None:  # created and removed again, so it was a temporary file
                 outcome.scratch_sites.add(site)
                 continue
             old_data = old.data if old else None
@@ -160,6 +164,7 @@ class _SteppingFile(io.FileIO):
             return True
         if self._opener is None or not self._opener.is_dead:
             return False
+        # A dead worker opened this file. A later attempt of the same run can still use it on purpose.
         stack = traceback.walk_stack(inspect.currentframe())
         return self._world is not World.active or any(frame.f_code.co_name == "__del__" for frame, _ in stack)
 
@@ -170,7 +175,7 @@ def install(hooks: Hooks) -> None:
     Other file operations reach `audit` through the audit hook in guards.py.
     """
     if hooks.auto:
-        tempfile.gettempdir()  # its first call writes a file
+        tempfile.gettempdir()  # its first call writes a file, which mustn't become a job's step
         hooks.wrap(builtins, "open", _open, any_thread=True)
         hooks.wrap(io, "open", _open, any_thread=True)
         for shortcut in ("_USE_CP_SENDFILE", "_USE_CP_COPY_FILE_RANGE", "_HAS_FCOPYFILE"):
@@ -226,6 +231,7 @@ def is_unwatched(file: io.IOBase, frame: FrameType) -> bool:
 
 
 def _save(world: World, event: str, paths: list[Path]) -> None:
+    """With `auto`, remember what is at these paths, and inside a folder that is moved or deleted."""
     if not world.auto:
         return
     site = _call_site(inspect.currentframe()) if event == "open" else ""
@@ -237,7 +243,10 @@ def _save(world: World, event: str, paths: list[Path]) -> None:
 
 
 def _call_site(frame: FrameType | None) -> str:
-    """Return a key for the call site: the user's line, plus the line numbers inside libraries below it."""
+    """Return a key for the call site: the user's line, plus the line numbers inside libraries below it.
+
+    One line of the user's can make a library create both a temporary file and a lasting one.
+    """
     lines = []
     while frame is not None and not is_users(frame.f_code.co_filename):
         lines.append(frame.f_lineno)
@@ -246,6 +255,7 @@ def _call_site(frame: FrameType | None) -> str:
 
 
 def _state(path: Path) -> _State | None:
+    """Return what is at a path now; None if nothing is."""
     try:
         mode = path.lstat().st_mode
     except OSError:
@@ -290,13 +300,13 @@ def _open(_world: World, real: Callable[..., Any], /, *args: Any, **kwargs: Any)
         return _lost_in_a_crash(attempt, buffered)
     options: dict[str, Any] = {name: given.get(name) for name in ("encoding", "errors", "newline")}
     text = io.TextIOWrapper(buffered, line_buffering=given["buffering"] == 1, **options)
-    vars(text)["mode"] = mode
+    vars(text)["mode"] = mode  # the real `open` sets this too
     return _lost_in_a_crash(attempt, text)
 
 
 def _lost_in_a_crash(attempt: Attempt, file: io.IOBase) -> io.IOBase:
     """Return the file, after arranging that its unflushed buffer is discarded if the worker crashes."""
-    reference = weakref.ref(file)
+    reference = weakref.ref(file)  # a file that the job drops must still close at once
 
     def lose_buffer() -> None:
         if attempt.is_dead and (still_open := reference()) is not None:

@@ -1,6 +1,9 @@
 """Notices what no hook turns into a step: sockets, subprocesses, threads, database drivers and mocks.
 
 Python's audit events report most of it. They miss C code and what is already open: probe.py looks for that.
+
+player.py installs these guards for each search. What they find goes to `notice`: with `auto` it stops the
+search, since a pass would prove nothing, and otherwise it lists the call in the report as not watched.
 """
 
 import inspect
@@ -138,6 +141,7 @@ def _call_initializer(pool: Any) -> None:
 
 
 def _shut_down(world: World, real: Callable[..., Any], pool: object, wait: bool = True, **options: Any) -> Any:  # noqa: FBT001, FBT002
+    """Stand in for an executor's `shutdown`, which with `wait` counts as waiting for all its work."""
     if wait:
         pools.join(world, pool)
     return real(pool, wait, **options)

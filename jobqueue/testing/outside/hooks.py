@@ -1,4 +1,8 @@
-"""Wraps libraries' functions for the duration of one search, and restores them afterwards."""
+"""Wraps libraries' functions for the duration of one search, and restores them afterwards.
+
+A hook is a wrapper of ours in place of a library's function. Each module in libraries/ has an `install` that
+calls `wrap`. `Hooks` is also an import finder, to hook a library that is imported in the middle of a search.
+"""
 
 import importlib
 import importlib.util
@@ -92,6 +96,7 @@ class Hooks:
             yield
 
     def _wrap(self, holder: Any, name: str, wrapper: Wrapper, until: ExitStack, *, any_thread: bool) -> object:
+        """Put the wrapper in place until `until` closes, and return the function that now stands there."""
         real = getattr(holder, name)
         what = f"{holder.__name__}.{name}"
 
@@ -106,6 +111,7 @@ class Hooks:
         return call
 
     def _install(self, library: str, ours: str) -> None:
+        """Call `install` in our module for a library. If that fails, record the library as unfit."""
         try:
             with muted():
                 importlib.import_module(ours).install(self)

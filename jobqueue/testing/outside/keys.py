@@ -1,4 +1,8 @@
-"""Detects an idempotency key that is used for two different requests."""
+"""Detects an idempotency key that is used for two different requests.
+
+A receiver acts only on the first request with a key, so the second one would be lost. The hooks for HTTP and
+AWS, and verdict/fakes.py, each pass the keys that they see through a `FirstUses`.
+"""
 
 from collections.abc import Hashable
 

@@ -1,6 +1,9 @@
 """With `auto`: work that a job gives to a thread pool runs at once in the job's thread, where it makes steps.
 
 That's true to life only if the job waits for the work, so a job that doesn't is refused.
+
+guards.py and libraries/thread_pool.py call `submit` in place of the pool's own.
+trial.py calls `check` when the jobs have ended.
 """
 
 import asyncio
@@ -41,7 +44,8 @@ class Work(Future[Any]):
 
     @property
     def _condition(self) -> Any:
-        # `wait` and `as_completed` call no method of a future, but each way to wait takes this lock.
+        # This property replaces a private attribute of `Future`, its lock. `wait` and `as_completed` call
+        # no method of a future, but each way to wait takes this lock.
         if self._counts_waits and is_plumbing(inspect.currentframe(), _WAITING):
             self.awaited()
         return vars(self)["condition"]

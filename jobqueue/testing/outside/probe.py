@@ -1,6 +1,13 @@
 """A profile function that sees each call of a job, and notices those that no hook or audit event reports.
 
 It's slow, so it usually watches only one run, without a fault.
+
+Python calls `probe` at each call and return in a worker's thread (see `Attempt._run`). It looks for:
+
+- a job's line that reads the clock, makes a random value, or calls a fake that isn't watched;
+- a call into an unfit library: one whose version lacks a function that we hook;
+- a sender: a queue or mail library without hooks, which guesses.py recognizes by its names;
+- I/O in C code, such as a database driver's.
 """
 
 import io
@@ -80,7 +87,7 @@ def _check_python_call(world: World, frame: FrameType, module: str) -> None:
         world.unwatched(unfit[0])
     elif guesses.KNOWN_SENDER.match(module):
         _warn_of_sender(world, frame, sender)
-    else:  # it may only wrap a library that has a hook, and then it makes a step
+    else:  # it may only wrap a library that has a hook, so `_check_return` warns only if it made no step
         _sends_in_progress(world)[frame] = _Sending(sender, len(world.delivery.story.lines))
 
 

@@ -1,6 +1,9 @@
 """Gives each simulated worker, which is a thread, its own signal handlers and logging locks.
 
 A real worker is a process. A thread can't have its own process id, so a run that depends on one isn't judged.
+
+In a job, `signal.signal` only stores the handler for that attempt, and a signal that the job sends to its own
+process calls the stored handler. player.py installs these hooks, and acts on `World.reads_pid_at`.
 """
 
 import inspect
@@ -20,7 +23,7 @@ from jobqueue.testing.outside.world import World, muted
 from jobqueue.testing.workers.attempt import owner
 from jobqueue.testing.workers.call_sites import users_line
 
-_LONGEST_LOCK_FILE = 1000
+_LONGEST_LOCK_FILE = 1000  # bytes
 
 
 def install(hooks: Hooks) -> None:
@@ -58,6 +61,7 @@ def _signal_handlers(world: World) -> dict[int, Any]:
 
 
 def _set_handler(world: World, _real: object, number: int, handler: object) -> object:
+    """Stand in for `signal.signal`: store the handler for this attempt, and return the old one."""
     where = users_line(inspect.currentframe())
     world.note(f"The job sets a signal handler at {where}. The test sends no signal, and no alarm goes off.")
     if (attempt := owner.get()) is not None and number == getattr(signal, "SIGALRM", None):
@@ -78,6 +82,7 @@ def _get_handler(world: World, _real: object, number: int) -> object:
 
 
 def _raise_signal(world: World, real: Callable[[int], object], number: int) -> None:
+    """Stand in for `raise_signal`: call the attempt's handler. A signal that it hasn't set is really sent."""
     if number not in _signal_handlers(world):
         real(number)
     elif callable(handler := _signal_handlers(world)[number]):
@@ -85,6 +90,7 @@ def _raise_signal(world: World, real: Callable[[int], object], number: int) -> N
 
 
 def _kill(world: World, real: Callable[[int, int], object], pid: int, number: int) -> None:
+    """Stand in for `os.kill`. Only a signal to this process is simulated."""
     if pid != os.getpid():
         real(pid, number)
     elif number:

@@ -2,6 +2,9 @@
 
 Each run would repeat the call on a real service. Both the host's name and its address must be local: a real
 service's name can lead to a tunnel or a proxy on this machine.
+
+guards.py calls `keep_local` with each of the audit events in `EVENTS`. Their arguments start with the socket
+and the address, or for "socket.getaddrinfo" with the host.
 """
 
 import inspect
@@ -35,6 +38,7 @@ def install(hooks: Hooks, audit: Callable[[str, tuple[Any, ...]], None]) -> None
 
     def reporting(real: Callable[..., Any], event: str) -> Callable[..., Any]:
         def call(*args: Any, **kwargs: Any) -> Any:
+            # The first argument is the socket, or a look-up's host. None stands for the connected address.
             audit(event, (args[0] if args else kwargs.get("host"), None))
             return real(*args, **kwargs)
 
@@ -54,9 +58,9 @@ def is_local(host: str) -> bool:
     """Return whether a host is this machine."""
     try:
         address = ipaddress.ip_address(host)
-    except ValueError:
+    except ValueError:  # it's a name, such as "localhost" or "api.localhost."
         return not host or host.lower().rstrip(".").rpartition(".")[2] == "localhost"
-    address = getattr(address, "ipv4_mapped", None) or address
+    address = getattr(address, "ipv4_mapped", None) or address  # as in ::ffff:127.0.0.1
     return address.is_loopback or address.is_unspecified
 
 

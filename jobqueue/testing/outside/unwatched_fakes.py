@@ -1,4 +1,8 @@
-"""Warns of fakes installed with `monkeypatch` or `mock.patch`, whose calls the crash test doesn't watch."""
+"""Warns of fakes installed with `monkeypatch` or `mock.patch`, whose calls the crash test doesn't watch.
+
+probe.py calls `entered` and `left` around each call that the job's code makes in the probed run. Whether a
+function is a fake is guessed from its name and its file's name, so the result is only a warning.
+"""
 
 import linecache
 import re
@@ -30,7 +34,7 @@ def entered(world: World, frame: FrameType, caller: FrameType) -> None:
     enters_test_file = guesses.is_test_file(code.co_filename) and not guesses.is_test_file(calling.co_filename)
     is_fake = guesses.is_test_code(code.co_qualname) or enters_test_file
     if is_fake and not guesses.is_test_code(calling.co_qualname):
-        # A plain argument is the job's own data.
+        # A fake keeps its data in `self`, its closure or its globals. An argument is the job's own data.
         data = [frame.f_locals.get(name) for name in ("self", *code.co_freevars)]
         used_globals = [frame.f_globals.get(name) for name in code.co_names]
         data += [value for value in used_globals if not callable(value)]

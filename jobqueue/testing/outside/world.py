@@ -2,6 +2,13 @@
 
 With `auto`, a library's call is a step, its effect is recorded, and what it changed is restored when the run
 ends. Without `auto`, the call goes through and is only noticed.
+
+player.py creates one for each run. A hook calls `step` around a library's call, `record` or `changing` for its
+effect, and `remember` for how to undo it. It keeps its own state in `once` (for the run) or `shared` (for the
+search). A producer is a job that runs only once, from `trial.run(retry=False)`.
+
+Three context variables say who is calling. `owner` is set anywhere in an attempt. `current` is set there too,
+except inside a step. `inside` is set while the hooks are off.
 """
 
 import inspect
@@ -42,9 +49,9 @@ class Findings:
     Attributes:
         unwatched: the I/O that no fault could reach, each with its line.
         has_library_calls: whether some of that I/O could be steps.
-        notes: what a verdict assumes.
+        notes: what a verdict assumes. Like `reads_clock_at`, it's a dict that serves as an ordered set.
         warnings: why a pass may be wrong, each by what it's about.
-        kept: connections that last for the search; `cleanup` closes them.
+        kept: the values of `World.shared`, such as connections, which `cleanup` closes.
         unfit: for each library whose version lacks a hook, a message that says so.
         failing: without `auto`, why each task that fails even without a fault does so.
         lines_run: the user's lines that made a call while probe.py's profile function was on.
@@ -308,7 +315,7 @@ class World:
         """Record a key's new value as the run's effect on it, in place of any earlier value."""
         key = entry.store, entry.label
         original, created_at = self._first_changes.setdefault(key, (old, "" if old else where))
-        if not new:
+        if not new:  # the key is gone again, so the line that created it makes temporary keys
             self._scratch_sites.add(created_at)
         if new == original:
             self._effects[key] = []
@@ -371,7 +378,10 @@ class World:
 
 
 def is_plumbing(frame: FrameType | None, modules: tuple[str, ...]) -> bool:
-    """Return whether the call at `frame` came through one of these modules since it left the user's code."""
+    """Return whether the call at `frame` came through one of these modules since it left the user's code.
+
+    Each of `modules` is a prefix of "module.function", such as "logging." or "shutil.rmtree".
+    """
     while frame is not None and (name := _library_function(frame)):
         if name.startswith(modules):
             return True

@@ -1,6 +1,9 @@
 """Derives advice for a failing run by comparing its effects with those of the run without a fault.
 
 An effect is a step that changed a fake, or a committed row. A run that fits no known pattern gets no advice.
+
+report.py calls `advice` if the job uses no hooked library, and otherwise cures.py, which shares some rules from
+here. In both, `story` is the failing run and `plain` is the run without a fault.
 """
 
 import json
@@ -25,6 +28,7 @@ def repeats(story: Story, plain: Story) -> dict[Line, Line]:
     for line in _effects(plain):
         usual[site_of(line)][line.words] += 1
 
+    # An effect is a repeat once its line has already made that call as often as it does without a fault.
     earlier: dict[object, list[Line]] = defaultdict(list)
     repeated = {}
     for line in _effects(story):
@@ -164,6 +168,7 @@ def _effects(story: Story) -> list[Line]:
 
 
 def _site(line: Line) -> tuple[int, str, str]:
+    """Return what identifies a call across runs, whatever its arguments: its job, its name and its line."""
     return line.job, line.name, line.where
 
 

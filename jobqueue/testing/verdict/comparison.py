@@ -1,4 +1,9 @@
-"""The default assertion of `auto`: a run with faults has the same effects as a run without faults."""
+"""The default assertion of `auto`: a run with faults has the same effects as a run without faults.
+
+judge.py builds a `Reference` from the runs without a fault. Each effect of the first one becomes a pattern, in
+which ids, times and tokens can vary (patterns.py). A run passes if its effects pair up with those patterns.
+An effect's subject is its table or service, and its site is the line that created it (outside/effects.py).
+"""
 
 import re
 from collections import Counter, defaultdict
@@ -63,7 +68,8 @@ class Reference:
         lasting_sites = {effect.site for effect in self._first.effects}
         self._scratch_sites = self._first.scratch_sites - lasting_sites - {""}
 
-        if self._learn():  # that has loosened the patterns that didn't fit, so try once more
+        # If some run doesn't fit, `_learn` has loosened the patterns. A run that still doesn't is an error.
+        if self._learn():
             for run, unmatched in self._learn():
                 difference = next(self._described(unmatched, run))
                 raise UnsteadyError(f"two runs without a fault have different effects ({difference.words}).")
@@ -98,6 +104,7 @@ class Reference:
         `faults` is the number of faults in the run. One duplicate mail is allowed for each.
         """
         variants = self._without_repeats(outcome, faults)
+        # The variant that fits best counts.
         extra, missing = min(map(self._unmatched, variants), key=_Unmatched.size)
 
         # A dead worker leaves its lock and its temporary file behind. They do no harm if nothing is missing.
@@ -157,6 +164,7 @@ class Reference:
             else:
                 expected.append((effect, pattern))
 
+        # The rest need their patterns matched.
         found: list[Effect] = []
         for effects in equal_effects.values():
             found += effects
@@ -185,6 +193,7 @@ class Reference:
         found = values_by_field(outcome.effects)
         for field in self._patterns.steady_words:
             values = found[field]
+            # A timestamp, or a time of day such as 9:30.
             if any(self._patterns.instant(value) or re.search(r"\d:\d\d", str(value)) for value in values):
                 continue
             usual = min(len(run[field]) for run in self._patterns.values)
@@ -259,7 +268,10 @@ def _maximum_matching(patterns: int, effects: int, fits: Callable[[int, int], bo
 
 
 def _binary_sizes(effects: list[Effect]) -> Counter[str]:
-    """Return how many bytes of binary data the effects hold, for each table or service."""
+    """Return how many bytes of binary data the effects hold, for each table or service.
+
+    `text_of` in outside/effects.py has turned such data into "binary-<hash>-<size>".
+    """
     sizes = Counter[str]()
     for effect in effects:
         for value in effect.fields.values():

@@ -1,6 +1,10 @@
 """With `auto`: suggests a fix for a failing run, in terms of the library that the job uses.
 
 Each rule needs evidence from both the differences and the steps. A run that fits no rule gets no advice.
+
+report.py calls `cures`. A difference is an effect that is extra, missing or different (comparison.py). The
+rules read the tags that the hooks put on steps, such as "read", "keyed" or "UPDATE", and some read a line's
+words.
 """
 
 import re
@@ -57,6 +61,7 @@ _IDIOMS = {
 
 def cures(story: Story, plain: Story) -> list[str]:
     """Return advice for each known cause of failure that a run shows; `plain` is the run without faults."""
+    # The first rule that has advice wins.
     found = (
         _ignored_a_503(story)
         or _sub_task_too_early(story)
@@ -86,10 +91,11 @@ def _sub_task_too_early(story: Story) -> list[str]:
     for index, submit in enumerate(story.lines):
         if "uncommitted" not in submit.tags or not submit.changed:
             continue
-        task_name = submit.name.split()[-1]
+        task_name = submit.name.split()[-1]  # the step's name is as in "submit send_receipt"
         for line in story.lines[index + 1 :]:
             if line.name == "COMMIT" and line.is_same_attempt(submit) and line.fault != ERROR:
                 break
+            # workers/delivery.py words a lease as in "takes J2 (send_receipt), attempt 1".
             if line.words.startswith("takes") and f"({task_name})" in line.words:
                 cause = f"The sub-task is submitted at {submit.where}, inside a transaction"
                 cure = f"Submit it afterwards, with {_idioms(submit).after_commit}."
@@ -128,6 +134,7 @@ def _half_done(difference: Difference) -> list[str]:
     if difference.how == DISAGREES:
         cure = "Store one first, unless one is stored already. Then read it back, and use that."
         return [f"Each attempt made its own random value. {cure}"]
+    # That's how comparison.py words a field that an effect lacks.
     if difference.subject == "redis" and difference.words.endswith(f": {TIMEOUT} is untouched, not True"):
         return [
             "The key never expires. Set a value and its timeout in one step: set(..., ex=...), or a pipeline."
@@ -192,6 +199,7 @@ def _duplicate(
 
 
 def _cure_for_repeat(step: Line, first: Line, difference: Difference) -> str:
+    """Return the advice for a step that took effect again; `first` is the step that it repeats."""
     start = f"{named(step)} took effect again"
     has_other_arguments = step.words != first.words
     # The words of a call to AWS don't show its token.
@@ -269,6 +277,7 @@ def _skipped_effect(story: Story, plain: Story) -> list[str]:
 
 
 def _cure_for_early_mark(mark: Line, skipped: Line) -> str:
+    """Return the advice for a job that marks its work as done before it has done it."""
     if skipped.subject == MAIL:
         return "Send the mail first: a fault can then repeat it, but can't lose it."
     if mark.name == "open file" and skipped.name == "write file":
@@ -287,6 +296,7 @@ def _endpoint(line: Line) -> str:
 
 
 def _path(request: Line) -> str:
+    """Return a request's path from its words: "/charges" for "POST bank.test/charges?a=1"."""
     return re.split(r"[? ]", request.words.removeprefix(request.subject))[0]
 
 

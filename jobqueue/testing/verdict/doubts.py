@@ -1,4 +1,7 @@
-"""Looks at a run that passed for signs of harm that no comparison can show, and warns of each."""
+"""Looks at a run that passed for signs of harm that no comparison can show, and warns of each.
+
+player.py calls `check` after each such run. A story with an empty `plan` is a run without faults.
+"""
 
 import re
 
@@ -8,6 +11,7 @@ from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import ERROR, Line
 from jobqueue.testing.workers.error_handling import line_of, slip_in
 
+# These match a step's words from libraries/redis.py: "redis TTL lock -> 30" and "redis EXPIRE lock 60".
 _READS_TIMEOUT = re.compile(r"redis P?(?:TTL|EXPIRETIME) (?P<key>\S+) -> \d+")
 _SETS_TIMEOUT = re.compile(r"\b(?:P?EXPIRE(?:AT)?|P?SETEX|SET) (?P<key>\S+)")
 
@@ -28,7 +32,7 @@ def _check_shared_keys(world: World) -> None:
     steps = world.delivery.story.steps
     jobs = world.delivery.jobs
     changed_fakes = {line.fake for line in steps if line.changed}
-    first_calls: dict[tuple[str, str], Line] = {}
+    first_calls: dict[tuple[str, str], Line] = {}  # by the key and the call's words
     for line in steps:
         if not line.key or line.outcome.startswith("raises") or is_named(world.findings.ignore, line.name):
             continue

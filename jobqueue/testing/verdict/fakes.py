@@ -1,4 +1,9 @@
-"""Checks the fakes that a test watches by hand: turns their calls into effects, or warns if unchecked."""
+"""Checks the fakes that a test watches by hand: turns their calls into effects, or warns if unchecked.
+
+player.py has one `Fakes` for a search. With `auto` it calls `effects` after each run, and it calls `check`
+after each run that passed. A suspect is a call that neither an assertion nor the comparison seems to check.
+The runs without a fault find the suspects. A later run warns if it calls one more or less often.
+"""
 
 from collections import Counter
 
@@ -35,7 +40,7 @@ class Fakes:
         calls = [line for line in calls if line.changed or (line.key and line.fake not in changing)]
 
         uses = FirstUses()
-        effects: dict[object, Effect] = {}
+        effects: dict[object, Effect] = {}  # calls with the same dict key count as one effect
         for line in calls:
             if self._asserts:
                 world.note(f"Only your own assertions judge {line.name}.")

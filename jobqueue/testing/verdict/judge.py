@@ -1,4 +1,8 @@
-"""With `auto`: decides whether a run's effects are right."""
+"""With `auto`: decides whether a run's effects are right.
+
+player.py creates the `Judge` once it has three runs without a fault, and then calls `judge` after each run.
+comparison.py's `Reference` does the comparing. The judge plays further runs when it needs another reference.
+"""
 
 from collections.abc import Iterator
 from contextlib import suppress
@@ -137,6 +141,7 @@ class Judge:
         """Return the reference for runs in which these producers do nothing; None if the others need them."""
         if left_out not in self._by_left_out:
             try:
+                # As for the usual reference: three runs, with the clock set ahead in one.
                 runs = [self._play(left_out, shift) for shift in (0, SHIFT_SECONDS, 0)]
                 self._by_left_out[left_out] = Reference(runs)
             except CrashTestError:

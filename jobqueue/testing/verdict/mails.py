@@ -1,7 +1,8 @@
 """Warns of a repeated mail that the job could have avoided.
 
 No order of steps sends a mail exactly once, so the comparison lets each fault repeat one. But two kinds of run
-have no mail in flight when their fault strikes, and a job can get through those without a duplicate.
+have no mail in flight when their fault strikes, and a job can get through those without a duplicate. In one,
+two jobs only overlap. In the other, the worker crashes after its last step, before it reports.
 """
 
 from collections import Counter

@@ -2,6 +2,10 @@
 
 Ids, times and random tokens differ from run to run anyway. So those runs are compared with each other, word by
 word, and each effect becomes a pattern in which only the words that differ can vary.
+
+If two runs store "receipt 17 for Ann" and "receipt 18 for Ann", the pattern accepts any word in place of the
+number: that's a gap. The other words are steady. An instant is a timestamp, which must fit the run's clock.
+Only comparison.py uses this file. It also fills `Patterns.loose`, when a pattern turns out too strict.
 """
 
 import datetime
@@ -13,6 +17,7 @@ from jobqueue.testing.outside.effects import LABEL, Effect, Field, Fields, Outco
 from jobqueue.testing.story import CrashTestError
 from jobqueue.testing.verdict.shared_tokens import is_shared
 
+# As in 2024-01-01T09:30:00.5+01:00. The fraction and the zone are optional.
 _INSTANT = r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:?\d\d)?"
 _WORD = re.compile(
     "|".join(
@@ -30,7 +35,7 @@ _FRACTION_OF_A_SECOND = re.compile(r":\d\d\.\d*[1-9]")
 _UNSET = (None, "")
 _YEAR_SECONDS = 366 * 86_400
 _NOW_SECONDS = 60  # an instant this close to a run is a reading of the clock
-_SLACK_SECONDS = 2
+_SLACK_SECONDS = 2  # a timestamp can be rounded to seconds
 _MOST_GAPS = 10  # with more, a text's pattern accepts any text
 
 Words = set[tuple[int, str]]
@@ -103,6 +108,7 @@ class Patterns:
         if isinstance(value, str):
             return _seconds(value) if re.fullmatch(_INSTANT, value) else None
         if isinstance(value, int | float):
+            # It's a timestamp if, as seconds, milli-, micro- or nanoseconds, it's within a year of the run.
             for seconds in (value, value / 1e3, value / 1e6, value / 1e9):
                 if abs(seconds - self._first.started) < _YEAR_SECONDS:
                     return seconds
@@ -112,6 +118,7 @@ class Patterns:
         """Return whether an instant is the first run's, or is later by as much as `outcome`'s clock can be."""
         if instant is None:
             return False
+        # Each instant was read some time during its run, which bounds how far apart the two can be.
         least = outcome.started - self._first.ended - _SLACK_SECONDS
         most = outcome.ended - self._first.started + _SLACK_SECONDS
         return instant == usual or least <= instant - usual <= most
@@ -210,7 +217,7 @@ def _with_gaps(text: str, steady: Words) -> _Varying:
             parts.append(re.escape(word))
         elif word.isalpha():  # a random name can have more words next time
             parts.append(".+?")
-            gaps += 2
+            gaps += 2  # it counts double, because this wildcard accepts the most
         else:
             parts.append(r"[\w:.+/=-]+?")
             if not word.isdigit():

@@ -1,4 +1,9 @@
-"""Finds the fakes that the rest of a test can't read, so that no assertion can be about them."""
+"""Finds the fakes that the rest of a test can't read, so that no assertion can be about them.
+
+trial.py asks after `trial.run`, without `auto`. This file reads the names in the test's remaining bytecode, and
+follows their values to every object that they hold. A fake is unread if it shares no object with those.
+If there are too many objects to follow, every fake counts as read. fakes.py uses the result for a warning.
+"""
 
 import dis
 import gc
@@ -65,14 +70,17 @@ def _reachable(start: list[object], names: set[str]) -> set[int] | None:
         if issubclass(kind, ModuleType | type):
             waiting += [value for name, value in vars(thing).items() if name in names]
         elif str(kind.__module__).startswith("jobqueue.testing"):  # the trial leads to every fake
+            # So of our own objects, follow only a proxy, to its target (workers/watching.py).
             waiting.append(getattr(thing, "_proxy_target", None))
         elif kind is FunctionType and not is_users(thing.__code__.co_filename):
+            # A library's function, such as a decorator's wrapper, can hold a fake in its closure.
             waiting += thing.__closure__ or ()
         elif kind is FunctionType:
             found.add(id(thing))
             names.update(thing.__code__.co_names)
             waiting += parts_of(thing)
         elif kind is not BuiltinFunctionType or not isinstance(thing.__self__, ModuleType):
+            # Any other object, except a module's built-in function such as `len`.
             found.add(id(thing))
             waiting += gc.get_referents(thing)
 

@@ -1,4 +1,8 @@
-"""Checks that effects which share a random token still agree, such as a mailed code and the stored one."""
+"""Checks that effects which share a random token still agree, such as a mailed code and the stored one.
+
+A token is a word that differs between the runs without a fault. If a retry draws a new code, it can mail one
+and leave the other stored. Each effect then fits its own pattern, so comparison.py asks here about the pairs.
+"""
 
 import hashlib
 import re
@@ -14,6 +18,7 @@ DISAGREES = "disagrees"
 # A whole word that isn't part of a decimal number or of a time of day.
 _TOKEN = re.compile(r"(?<![\w.:-])[\w-]{6,}(?![\w:-]|\.\d)")
 _SHORT_TOKEN = re.compile(r"(?<![\w.:-])[\w-]{4,}(?![\w:-]|\.\d)")  # such as a PIN; enough for a warning
+# Seconds since 1970 or finer, or a word with a date in it.
 _TIMESTAMP = re.compile(r"\d{10,}|.*\d{4}-\d\d-\d\d.*")
 
 
@@ -30,7 +35,7 @@ class SharedTokens:
 
     def __init__(self, outcomes: Sequence[Outcome], varying: set[Field]) -> None:
         runs = [values_by_field(outcome.effects) for outcome in outcomes]
-        self._fixed_words: dict[Field, set[str]] = {}
+        self._fixed_words: dict[Field, set[str]] = {}  # those that every run has, which are no tokens
         for field in varying:
             self._fixed_words[field] = set.intersection(*(_words(run[field]) for run in runs))
 
@@ -40,6 +45,7 @@ class SharedTokens:
             ids.update(map(str, outcome.ids))
         with_tokens = sorted(field for field in varying if self._tokens(runs[0], field) - ids)
 
+        # For each pair of fields: how many tokens they share at least, in a run without a fault.
         self._usual_counts: dict[tuple[Field, Field], int] = {}
         for source, target in permutations(with_tokens, 2):
             if count := min(self._count_shared(run, source, target) for run in runs):

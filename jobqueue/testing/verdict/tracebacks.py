@@ -12,6 +12,7 @@ def keep_users_frames(error: BaseException) -> None:
     An earlier error that never reached the user's code is dropped, such as urllib3's behind one of requests.
     """
     errors = chain(error)
+    # By id, because an exception can be unhashable.
     shortened = {id(link): _users_entries(link.__traceback__) for link in errors}
     for link in errors:
         link.__traceback__ = shortened[id(link)] or link.__traceback__
@@ -19,6 +20,7 @@ def keep_users_frames(error: BaseException) -> None:
         earlier = _led_to(link)
         if earlier is None or shortened[id(earlier)]:
             continue
+        # Skip ahead to the next error that has a frame of the user's.
         link.__cause__ = next((cause for cause in chain(earlier) if shortened[id(cause)]), None)
 
 

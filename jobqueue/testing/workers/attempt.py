@@ -2,6 +2,10 @@
 
 A thread is how Python freezes a function in the middle. Only one thread runs at a time, so the operating
 system's scheduler decides nothing, and a run is the same on every machine.
+
+delivery.py creates the attempts. The test's thread calls `resume` and blocks in `wait`, until the attempt's
+thread calls `pause` or ends. A crash is the exception `Killed`: the job's stack unwinds, but no further step
+takes effect.
 """
 
 import contextlib
@@ -131,7 +135,8 @@ class Attempt:
             if self.has_ended:
                 copy_context().run(self._collect)
         if is_running and self._thread.is_alive():
-            # Until some thread gets such an exception, Python 3.11 spins in every thread that is profiled.
+            # The stuck thread hasn't received its interrupt. Until some thread receives one, Python 3.11
+            # spins in every thread that is profiled. So interrupt this thread, and loop until that arrives.
             with contextlib.suppress(Killed):
                 _interrupt(threading.get_ident())
                 while True:
@@ -160,7 +165,7 @@ class Attempt:
             for frame, _ in traceback.walk_stack(inspect.currentframe()):
                 if file_name(frame.f_code.co_filename):
                     frame.f_trace = _raise_on_a_line
-        self.injected.append(Killed())
+        self.injected.append(Killed())  # kept, so that `_collect` can clear the frames in its traceback
         raise self.injected[-1]
 
     def _run(self, work: Callable[[], object], profile: Profile | None, context: Context) -> None:

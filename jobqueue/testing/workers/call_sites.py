@@ -1,4 +1,8 @@
-"""Finds the line of the user's code that made a call, to name it in a report."""
+"""Finds the line of the user's code that made a call, to name it in a report.
+
+`place` skips only the crash test's own frames, so it can name a library's file. `users_line` also skips
+libraries.
+"""
 
 import asyncio
 import contextlib
@@ -11,6 +15,7 @@ from types import FrameType
 from jobqueue.handler_threads import finished
 
 _CRASH_TEST = Path(__file__).parents[1]
+# The files outside this package whose frames stand between a job and a step, or below the job.
 _PLUMBING = {contextlib.__file__, threading.__file__, finished.__code__.co_filename}
 
 

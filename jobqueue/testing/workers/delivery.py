@@ -3,6 +3,10 @@
 At most two attempts are alive: the lease holder and one zombie. A slow worker takes the zombie's place, but
 keeps its lease. The test's thread decides whose turn it is.
 The attempt's own thread calls `begin` and `end` around each step, so most steps need no thread switch.
+
+An attempt starts as `_holder`. The faults "zombie" and "overlap" move it to `_zombie`, which frees `_holder`
+for the next lease. It leaves its place when it ends. Only one thread runs at a time, so no field needs a
+lock. player.py creates a `Delivery` for each run, and story.py explains points, moves and plans.
 """
 
 from collections import Counter
@@ -110,16 +114,16 @@ class Delivery:
         self._queue = JobQueue(self._clock, POLICY, log=story.log if explains else None)
         self._jobs: dict[str, Job] = {}  # by id
         self._numbers: dict[str, int] = {}  # by id
-        self._unfinished = 0
+        self._unfinished = 0  # the jobs that still need an attempt, or are in one
 
         self._holder: Attempt | None = None
         self._zombie: Attempt | None = None  # or the slow worker's attempt
         self._running: Attempt | None = None  # whose turn it is
         self._newest: Attempt | None = None  # the latest holder that has reached a step
         self._stop_error: BaseException | None = None  # the error that ends the run
-        self._lost_workers = 0
+        self._lost_workers = 0  # crashed, frozen or slow; it picks the next worker's letter
         self._progress = 0  # counts steps and reports, to tell whether anything has happened
-        self._waited_millis = 0
+        self._waited_millis = 0  # spent in sleeps and polls; the queue's clock leaves it out
 
     def now(self) -> int:
         """Return the simulated time that jobs see, in milliseconds.
@@ -176,7 +180,7 @@ class Delivery:
                 if attempt.has_ended:
                     self._finish(attempt)
                     attempt = self._next_to_run(attempt)
-                elif attempt is self._holder:
+                elif attempt is self._holder:  # it has paused, to let the other worker run
                     attempt = self._zombie
                 else:
                     attempt = self._holder or self._lease_next() or self._zombie
@@ -209,6 +213,7 @@ class Delivery:
             self._clock.advance_to(due[0])
 
         job = self._jobs[lease.job_id]
+        # No thread drives this heartbeat. A handler's context needs it, as for a checkpoint.
         heart = Heartbeat(self._queue, LEASE_MILLIS, 0, self._clock, lambda *_: None)
         work = partial(job.work, heart.add(lease, self._clock.now()), heart)
         self._holder = Attempt(lease, self._numbers[lease.job_id], work, self.profile)
@@ -218,7 +223,7 @@ class Delivery:
         return self._holder
 
     def _give_turn(self, attempt: Attempt) -> None:
-        """Let an attempt run until it pauses or ends."""
+        """Let an attempt run until it pauses or ends; raise if it makes no step for `hang_millis`."""
         self._running = attempt
         last_progress = self._progress
         patience = _IMPORT_PATIENCE
@@ -342,6 +347,7 @@ class Delivery:
         if ZOMBIE in moves and self._unfinished > 1:
             moves += (OVERLAP,)
         # Switching back without a step in between would only repeat another story.
+        # `repeats` is empty until the attempt has made a step in this turn.
         if self._other(attempt) and (attempt.repeats or attempt is self._holder):
             moves += (SWITCH,)
         return moves
@@ -386,6 +392,7 @@ class Delivery:
         attempt.die()
 
     def _freeze(self, attempt: Attempt) -> None:
+        """Turn the holder into the zombie, and block its thread until it gets another turn."""
         self._record_event(attempt, "freezes; its lease expires", ZOMBIE)
         self._note(attempt, "froze")
         self._holder = None
@@ -395,6 +402,7 @@ class Delivery:
         self._note(attempt, "thawed")
 
     def _slow_down(self, attempt: Attempt) -> None:
+        """Like `_freeze`, but the attempt keeps its lease."""
         self._record_event(attempt, "is slow, but keeps its lease", OVERLAP)
         self._holder = None
         self._zombie = attempt
@@ -430,6 +438,7 @@ class Delivery:
             self._unfinished -= 1
 
     def _record_event(self, attempt: Attempt, words: str, fault: str | None = None, where: str = "") -> None:
+        """Add a line to the story that isn't a step, such as "takes J1, attempt 2"."""
         self._record(attempt, Line(words, where=where, fault=fault))
 
     def _record(self, attempt: Attempt, line: Line) -> None:
@@ -439,4 +448,5 @@ class Delivery:
         self.story.lines.append(line)
 
     def _note(self, attempt: Attempt, kind: str) -> None:
+        """Record a crash, a freeze or a thaw for the story's timeline."""
         self.story.notes.append(Note(self._clock.now(), kind, attempt.lease.worker_id, attempt.lease.job_id))

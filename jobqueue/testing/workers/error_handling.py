@@ -1,4 +1,8 @@
-"""Notices when a job's own `except` or `finally` block breaks on an error that the crash test has raised."""
+"""Notices when a job's own `except` or `finally` block breaks on an error that the crash test has raised.
+
+Such a bug is called a slip: say, an `except` block that uses a variable which the failed call never assigned.
+verdict/doubts.py and libraries/sub_tasks.py ask about the error that ended an attempt.
+"""
 
 import dis
 import traceback
@@ -35,6 +39,7 @@ def slip_in(error: BaseException, attempt: Attempt) -> Slip | None:
 
     origin = _innermost(error.__traceback__)
     code = origin.tb_frame.f_code
+    # The last instruction tells a `raise` statement from an accident, such as a `NameError`.
     is_from_raise = dis.opname[code.co_code[origin.tb_lasti]] == "RAISE_VARARGS"
     # `raise ... from ...` turns one error into another on purpose. The ORMs do that with any failing statement.
     is_translated = error.__suppress_context__ and package not in {"django", "sqlalchemy"}
@@ -56,6 +61,7 @@ def line_of(error: BaseException) -> str:
 
 def _handling_entry(error: BaseException, attempt: Attempt) -> TracebackType | None:
     """Return the traceback entry of the user's code that was handling an injected fault; else None."""
+    # Go back through the errors that were being handled, to the first one that the user's code caught.
     later = error
     while (earlier := later.__context__) is not None and not _is_fault(later, attempt):
         caught = earlier.__traceback__  # it starts at the frame that handles it
