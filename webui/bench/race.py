@@ -143,7 +143,7 @@ def _run_round(race: Race, lane: _Lane, payloads: list[str], *, is_warm_up: bool
     done = lane.work(race.batch)
     ended = perf_counter()
 
-    in_any_order = race.batch if race.workers == 1 else race.jobs  # several workers keep no order at all
+    in_any_order = race.batch if race.workers == 1 else race.jobs  # several workers keep no order
     lane.result.fault = fault_of(payloads, done, in_any_order)
     if not is_warm_up:
         lane.result.submit.append(submitted - began)
