@@ -3,6 +3,10 @@
 `endings.py` adds the errors that the queue can explain. All other errors keep their traceback. `import lesson`
 turns this on, and so does `startup.py` before any cell has run. That's why this module imports the kit only
 when it has something to show.
+
+Throughout, `ran` is the source of each cell that this kernel has run, with the current cell last. The kernel
+doesn't say which notebook is open, so `_lesson_of` guesses it from those sources. A *step* is a cell that
+changes the lesson's state, so its order matters; a *place* is an index in a list of cells.
 """
 
 import ast
@@ -22,9 +26,10 @@ Explainer = Callable[[BaseException, Sequence[str]], str | None]
 """Takes an error and the sources of the cells that have run. Returns what to show in place of a traceback."""
 
 CLOCK_ERROR = re.compile(r"the clock is at (\d+) and can't go back to (\d+)")
+"""Matches the error of `ManualClock.advance_to`. The groups are the present and the wanted instant, in ms."""
 
 _LESSONS = Path(__file__).parents[1]
-_OF_THE_MACHINE = (ImportError, OSError, MemoryError)
+_MACHINE_ERRORS = (ImportError, OSError, MemoryError)
 """Errors caused by the machine, not by the order of cells. A plain `RuntimeError` counts as one too."""
 _STARTS_AFRESH = re.compile(r"^(import lesson|\w+ = JobQueue\()", re.MULTILINE)
 """Matches a cell that starts a lesson or makes a new queue. What ran before it no longer matters."""
@@ -89,10 +94,11 @@ def _wait_for_run_all() -> None:
 
 def history(shell: Any) -> list[str]:
     """Return the sources of the cells that have run, up to the current one, without its own failed tries."""
-    sources = list(shell.history_manager.input_hist_raw)  # IPython's first entry is empty
+    sources = list(shell.history_manager.input_hist_raw)
+    # While the entry before the last is this same cell and failed, drop one: a second try is no repetition.
     while len(sources) - 2 in _FAILED and sources[-2] == sources[-1]:
         sources.pop()
-    return sources[1:] or [""]
+    return sources[1:] or [""]  # IPython's first entry is empty, and callers need a last one
 
 
 def reason(error: BaseException, ran: Sequence[str]) -> str | None:
@@ -110,7 +116,8 @@ def reason(error: BaseException, ran: Sequence[str]) -> str | None:
         too_late = f"This cell belongs at {wanted}, but the clock is already at {now}"
         return f"{too_late}: a cell ran twice or too early." if disorder(ran) else None
     is_edited = ran[-1] not in _lesson_of(ran)
-    if is_edited or isinstance(error, _OF_THE_MACHINE) or type(error) is RuntimeError:
+    # An edited cell can have a mistake of its own, which needs the traceback.
+    if is_edited or isinstance(error, _MACHINE_ERRORS) or type(error) is RuntimeError:
         return None
     return disorder(ran)
 
@@ -118,10 +125,10 @@ def reason(error: BaseException, ran: Sequence[str]) -> str | None:
 def _missing_name(name: str | None, ran: Sequence[str]) -> str | None:
     """Return a sentence on a name that a cell above defines; None for any other name."""
     cells = _lesson_of(ran)
-    above = cells[: _place(ran[-1], cells) or 0]
-    if name != "lesson" and not any(name in _names(cell) for cell in above):
+    above = cells[: _place_in_lesson(ran[-1], cells) or 0]
+    if name != "lesson" and not any(name in _names_defined_by(cell) for cell in above):
         return None
-    if any(name in _names(source) for source in ran[:-1]):
+    if any(name in _names_defined_by(source) for source in ran[:-1]):
         return f"This cell needs `{name}` from a cell above, which stopped with an error."
     return f"This cell needs `{name}` from a cell above, which hasn't run since Python started."
 
@@ -136,22 +143,23 @@ def disorder(ran: Sequence[str]) -> str | None:
     cells = _lesson_of(ran)
     current = ran[-1]
 
-    def has_a_place(source: str) -> bool:
+    def is_step(source: str) -> bool:
         return not _only_shows(source) and cells.count(source) <= 1  # we can't tell equal cells apart
 
-    steps = [source for source in ran[start:-1] if has_a_place(source)]
+    steps = [source for source in ran[start:-1] if is_step(source)]
     if current in steps:
         return "This cell has run before, and the lesson has moved on since."
 
-    found = [_place(source, cells) for source in (*steps, current)]
+    found = [_place_in_lesson(source, cells) for source in (*steps, current)]
+    # Without a sure place for the current cell, there is no order to judge.
     if found[-1] is None or cells.count(current) > 1:
         return None
     places = [place for place in found if place is not None]
     is_in_order = places == sorted(set(places))
     skipped = [place for place in range(places[0], places[-1]) if place not in places]
     # A cell that we don't recognise may stand for one that looks skipped.
-    is_whole = None in found or not any(has_a_place(cells[place]) for place in skipped)
-    if is_in_order and is_whole:
+    is_none_skipped = None in found or not any(is_step(cells[place]) for place in skipped)
+    if is_in_order and is_none_skipped:
         return None
     return "This cell builds on the cells above, but one of them ran twice or out of order."
 
@@ -162,7 +170,7 @@ def is_changed(ran: Sequence[str]) -> bool:
     cells = _lesson_of(ran)
     if ran[-1] not in cells:  # a cell of the learner's own, or a copy from another release
         return False
-    latest = {_place(source, cells): source for source in ran}
+    latest = {_place_in_lesson(source, cells): source for source in ran}
     steps = [place for place in range(cells.index(ran[-1])) if not _only_shows(cells[place])]
     return any(latest[place] != cells[place] for place in steps if place in latest)
 
@@ -175,11 +183,12 @@ def _only_shows(source: str) -> bool:
         statements = ast.parse(source).body
     except SyntaxError:  # a cell with a magic
         return False
+    # Matches a statement such as `lesson.timeline(log)` or `display(x)`, or a bare name.
     shows = r"(lesson\.(predict|reveal|scene|timeline|life|story|board|code)\(|display\(|\w+$)"
     return all(re.match(shows, ast.unparse(statement)) for statement in statements)
 
 
-def _place(source: str, cells: Sequence[str]) -> int | None:
+def _place_in_lesson(source: str, cells: Sequence[str]) -> int | None:
     """Return the place of a cell in its lesson, also if it was edited; None if no cell is like it."""
     if source in cells:
         return cells.index(source)
@@ -188,7 +197,11 @@ def _place(source: str, cells: Sequence[str]) -> int | None:
 
 
 def _lesson_of(ran: Sequence[str]) -> list[str]:
-    """Return the cells of the lesson that has most of the cells that ran, then most lines of the last one."""
+    """Guess which lesson is open, and return its cells.
+
+    It's the lesson that contains most of the cells that ran. In a tie, it's the one with a cell that shares
+    most lines with the current cell.
+    """
     lines = set(ran[-1].splitlines())
 
     def fit(cells: list[str]) -> tuple[int, int]:
@@ -208,7 +221,7 @@ def _lessons() -> list[list[str]]:
     ]
 
 
-def _names(source: str) -> set[str]:
+def _names_defined_by(source: str) -> set[str]:
     """Return the names that a cell assigns or imports at its top level."""
     try:
         symbols = symtable(source, "cell", "exec").get_symbols()

@@ -22,15 +22,16 @@ def define(shell: Any, source: str, file: Path) -> str:
     """
     names: dict[str, Any] = {"__name__": "__main__", "__file__": str(file)}
     # The shell's cache keeps these lines for tracebacks, also after the file has changed.
-    place = shell.compile.cache(source)
+    cached_name = shell.compile.cache(source)
     try:
         with _importing_from(file.parent):
-            exec(compile(source, place, "exec", dont_inherit=True), names)  # noqa: S102 - the learner's cell
+            exec(compile(source, cached_name, "exec", dont_inherit=True), names)  # noqa: S102 - the learner's cell
     except SystemExit:  # a demo can end with it
         pass
     except (Exception, KeyboardInterrupt):  # the report still has to appear
         shell.showtraceback()
-    kept = []
+
+    kept = []  # names whose imported value the notebook keeps
     for name, value in names.items():
         if name.startswith("__") or shell.user_ns.get(name, _MISSING) is value:
             continue

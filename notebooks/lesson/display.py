@@ -1,4 +1,8 @@
-"""The building blocks of a lesson's outputs: HTML with a text fallback, cards, and sliders."""
+"""The building blocks of a lesson's outputs: HTML with a text fallback, cards, and sliders.
+
+A *still* is plain HTML that stands in for a widget where none works: in a saved notebook, or in a test.
+The *reader* is a person at the notebook, as opposed to a program that runs it.
+"""
 
 import builtins
 import os
@@ -94,7 +98,7 @@ _FRONTENDS = ("JPY_SESSION_NAME", "VSCODE_PID", "VSCODE_CWD")
 In a kernel that a program runs, nobody can click, and buttons would only hide the question.
 """
 
-_WRAPPED = """
+_WIDGET_STYLE = """
 .jobkit button{white-space:normal;height:auto;min-height:28px;line-height:1.4}
 .jobkit .widget-html-content{line-height:1.5}
 .jobkit .jobkit-option{min-height:2.7em;margin:.25em .6em .25em 0;padding:.2em 1em;border:2px solid;
@@ -107,7 +111,7 @@ font-size:14px;font-weight:700}
 An option looks as it does in a story, but has no key: in Jupyter, a digit turns a cell into a heading.
 """
 
-_KEYS = """
+_KEY_HANDLER = """
 window.jobkitKeys ??= window.addEventListener("keydown", event => {
   const widget = event.target.closest?.(".jobkit")
   if (!widget) return
@@ -123,6 +127,7 @@ focus moves only on Shift+Enter, so a keyboard user stays among the buttons.
 """
 
 _LIVE = ":not(.jupyter-widgets-disconnected)"
+"""A CSS selector for a widget that is still connected to its kernel."""
 _NO_DEAD_WIDGET = (
     f".jp-OutputArea-child:has(.jobkit-still)+.jp-OutputArea-child:not(:has(.jobkit{_LIVE})){{display:none}}"
 )
@@ -131,7 +136,7 @@ _NO_DEAD_WIDGET = (
 GO_ON = "click this cell, choose *Run, Run All Above Selected Cell*, and then run this cell"
 """The instruction, used in messages, for restoring a lesson's state up to the current cell."""
 
-_FEW = 4
+_MOST_STILLS = 4
 """How many of a slider's values are shown as still pictures where widgets don't work."""
 
 
@@ -158,22 +163,23 @@ def widgets_work() -> bool:
 @contextmanager
 def status_line() -> Iterator[Callable[[str], None]]:
     """Yield a function that tells the reader what a slow cell is doing, in a line that is cleared later."""
-    line: list[Any] = []
+    line: Any = None  # IPython's handle on the output, from the first call on
 
     def say(words: str) -> None:
+        nonlocal line
         if not has_reader():
             return
         from IPython.display import Pretty, display  # noqa: PLC0415 - only a notebook gets here
 
-        if line:
-            line[0].update(Pretty(words))
+        if line is None:
+            line = display(Pretty(words), display_id=True)
         else:
-            line.append(display(Pretty(words), display_id=True))
+            line.update(Pretty(words))
 
     try:
         yield say
     finally:
-        if line:
+        if line is not None:
             say("")
 
 
@@ -191,11 +197,13 @@ def show_widget(widget: Any, still: Shown | str, metadata: dict[str, Any] | None
     name = widget.model_id
     widget.add_class("jobkit").add_class(f"live-{name}")
     hides = f"body:has(.live-{name}{_LIVE}) .still-{name}{{display:none}}"
-    widget.children += (ipywidgets.HTML(tag("style", raw=_WRAPPED + hides, onload=_KEYS)),)
+    # A script tag in a widget doesn't run, so the JavaScript is the `onload` of the style.
+    widget.children += (ipywidgets.HTML(tag("style", raw=_WIDGET_STYLE + hides, onload=_KEY_HANDLER)),)
     note = tag("p", raw=rich(f"**To go on from here,** {GO_ON}."), cls="jobkit-go-on")
     page = tag("div", raw=still.html + note, cls=f"jobkit-still still-{name}")
     bundle = {"text/html": tag("style", raw=_NO_DEAD_WIDGET) + page, "text/plain": still.text}
     display(bundle, metadata=metadata, raw=True)
+    # No text of its own: the still page has it.
     display({**widget._repr_mimebundle_(), "text/plain": ""}, raw=True)
 
 
@@ -263,17 +271,22 @@ class Drag:
         """Return at most `most` of the slider's values, evenly spread, and including the start value."""
         if len(self.values) <= most:
             return self.values
+        # `most - 1` places from the first to the last, which leaves room for the start value.
+        # The 0.01 makes a half round up, where `round` would go to the even number.
         places = {round(step * (len(self.values) - 1) / (most - 2) + 0.01) for step in range(most - 1)}
         return [value for place, value in enumerate(self.values) if place in places or value == self.start]
 
-    def _still(self) -> list[tuple[str, Shown]]:
-        return [(f"{self.label}: {self.words(value)}", self.draw(value)) for value in self.some_values(_FEW)]
+    def _stills(self) -> list[tuple[str, Shown]]:
+        """Return a title and a picture for a few values, to show in place of the slider."""
+        return [
+            (f"{self.label}: {self.words(value)}", self.draw(value)) for value in self.some_values(_MOST_STILLS)
+        ]
 
     def __repr__(self) -> str:
-        return "\n\n".join(f"{title}\n{shown.text}" for title, shown in self._still())
+        return "\n\n".join(f"{title}\n{shown.text}" for title, shown in self._stills())
 
     def _repr_html_(self) -> str:
-        return "".join(tag("h4", title) + shown.html for title, shown in self._still())
+        return "".join(tag("h4", title) + shown.html for title, shown in self._stills())
 
 
 def drag(

@@ -1,6 +1,9 @@
 """Box diagrams for lessons: a queue's parts, a band cycle's rounds, a crash between steps, and row locks.
 
 They use the board's colours: a box's body says its state, and its cap says who it is.
+
+Numbers are SVG pixels from the top left. The helpers at the end take them in this order:
+`_box(words, x, y, width, height, look)`, `_text(words, x, y)` and `_arrow(words, from x, to x, y)`.
 """
 
 import re
@@ -147,16 +150,17 @@ def locks(said: Sequence[Sequence[str]], rows: Sequence[Sequence[str]]) -> Shown
     lines = []
     y = 52
     for who, sql, result in said:
-        told = _in_brief(sql)
+        statement = _in_brief(sql)
         if result not in {"", "done"}:
-            told += f"  → {result}"
+            statement += f"  → {result}"
+        # A normal result is "done" or numbers, such as "1, 2". Anything else, like "waits", is drawn in red.
         is_trouble = sql == "crash" or not re.fullmatch(r"done|[\d, ]+", result)
         shapes += [tag("rect", cls="cap-other", x=16, y=y - 15, width=24, height=20, rx=4)]
         shapes += [_text(who, 28, y, "on-cap", "middle")]
-        for line in wrap(told, 56):
+        for line in wrap(statement, 56):
             shapes.append(_text(line, 50, y, "dr-code dr-red dr-bold" if is_trouble else "dr-code"))
             y += 24
-        lines.append(f"{who}  {told}")
+        lines.append(f"{who}  {statement}")
     if rows:
         shapes.append(_text("Table jobs now, as committed", 520, 24, "dr-bold"))
     for place, (number, status, worker, holder) in enumerate(rows):
@@ -182,8 +186,8 @@ def _in_brief(sql: str) -> str:
     ('SELECT … FOR UPDATE', 'COMMIT')
     """
     verb, _, rest = sql.partition(" ")
-    telling = re.findall(r"count\(\*\)|FOR UPDATE(?: SKIP LOCKED| NOWAIT)?", rest, re.IGNORECASE)
-    return " ".join([verb, "…", *telling]) if rest else verb
+    clauses = re.findall(r"count\(\*\)|FOR UPDATE(?: SKIP LOCKED| NOWAIT)?", rest, re.IGNORECASE)
+    return " ".join([verb, "…", *clauses]) if rest else verb
 
 
 def _drawing(shapes: Iterable[str], height: int, words: str, width: int = _WIDTH) -> Shown:

@@ -53,7 +53,8 @@ def explain(error: BaseException, ran: Sequence[str]) -> str | None:
 def _too_late(error: BaseException, now: int, wanted: int) -> str:
     """Return why the clock would have to go back, although the cells ran in order."""
     sentences = [f"This step belongs at {seconds(wanted)}, but the steps before it take until {seconds(now)}."]
-    queue = _variables(error).get("queue")
+    # The lessons call their queue `queue`. Under another name, the jobs go unmentioned.
+    queue = _variables_at(error).get("queue")
     if isinstance(queue, JobQueue):
         statuses = {job.status for job in queue.list_jobs()}
         if statuses and statuses.isdisjoint({JobStatus.PENDING, JobStatus.RUNNING}):
@@ -62,7 +63,7 @@ def _too_late(error: BaseException, now: int, wanted: int) -> str:
     return " ".join([*sentences, _ENDS_HERE])
 
 
-def _variables(error: BaseException) -> dict[str, Any]:
+def _variables_at(error: BaseException) -> dict[str, Any]:
     """Return the variables of the cell that failed, and of the functions that it was in."""
     variables: dict[str, Any] = {}
     for frame, _ in traceback.walk_tb(error.__traceback__):
@@ -87,12 +88,12 @@ def _empty_poll(error: BaseException, ran: Sequence[str]) -> str | None:
     """Return why a poll got no job, if the error comes from using its None as a lease."""
     if not (isinstance(error, AttributeError) and error.name in _LEASE_FIELDS and "'NoneType'" in str(error)):
         return None
-    variables = _variables(error)
+    variables = _variables_at(error)
     for poll in _polls(ran):
         queue = variables.get(poll.queue)
         got_none = poll.lease is None or variables.get(poll.lease, "unset") is None
         if got_none and isinstance(queue, JobQueue):
-            return f"{_whose(poll, variables)} poll returned None: {_where_jobs_stand(queue)}."
+            return f"{_possessive_of_worker(poll, variables)} poll returned None: {_where_jobs_stand(queue)}."
     return None
 
 
@@ -102,19 +103,21 @@ def _polls(ran: Sequence[str]) -> Iterator[Poll]:
         with suppress(SyntaxError):  # a cell with a magic
             for node in ast.walk(ast.parse(source)):
                 match node:
-                    case ast.Assign(targets=[ast.Name(id=lease)], value=call):
+                    case ast.Assign(targets=[ast.Name(id=lease)], value=call):  # lease = queue.poll(...)
                         yield from _as_poll(call, lease)
-                    case ast.Attribute(value=call) if source == ran[-1]:
+                    case ast.Attribute(value=call) if source == ran[-1]:  # queue.poll(...).token
                         yield from _as_poll(call, None)
 
 
 def _as_poll(call: ast.expr, lease: str | None) -> Iterator[Poll]:
+    """Yield a `Poll` if `call` has the form `queue.poll(worker, ...)`, and nothing otherwise."""
     match call:
         case ast.Call(func=ast.Attribute(value=ast.Name(id=queue), attr="poll"), args=[worker, *_]):
             yield Poll(lease, queue, worker)
 
 
-def _whose(poll: Poll, variables: Mapping[str, Any]) -> str:
+def _possessive_of_worker(poll: Poll, variables: Mapping[str, Any]) -> str:
+    """Return how a sentence about a poll begins: "A's" if the worker's name is known, or else "The"."""
     match poll.worker:
         case ast.Constant(value=str(name)):
             return f"{name}'s"
@@ -129,13 +132,13 @@ def _where_jobs_stand(queue: JobQueue) -> str:
     if not jobs:
         return "the queue has no jobs"
     named = [job for job in jobs if job.status is not JobStatus.SUCCEEDED] or jobs
-    states = [_state(queue, job) for job in named[:_MOST_JOBS]]
+    states = [_why_unavailable(queue, job) for job in named[:_MOST_JOBS]]
     if len(named) > _MOST_JOBS:
         states.append("there are more jobs")
     return ", and ".join(states)
 
 
-def _state(queue: JobQueue, job: JobView) -> str:
+def _why_unavailable(queue: JobQueue, job: JobView) -> str:
     """Return why a worker can't have this job, such as "A holds J1 until 60.0 s"."""
     if job.lease_until is not None:
         return f"{job.worker_id} holds {job.id} until {seconds(job.lease_until)}"
@@ -145,6 +148,7 @@ def _state(queue: JobQueue, job: JobView) -> str:
     if job.status is not JobStatus.PENDING:
         return f"{job.id} is {job.status}"
     why = queue.why_not(job.id)
+    # These are the words of `JobQueue.why_not`.
     if why.startswith("due in") or why == "it is next":  # it can have become due since the poll
         return f"{job.id} is ready from {seconds(job.next_run_at)}"
     return f"{job.id} has to wait ({why})"

@@ -42,15 +42,15 @@ def exercise(line: str, cell: str) -> Shown:
         is_empty = not cell.strip()
         if is_empty or (_is_starter(cell, found) and _has_other_work(answer, found)):
             return _fill(answer, found, with_task=is_empty)
-        kept = _write(answer, cell, found)
+        notes = _write(answer, cell, found)
     except (ExerciseError, OSError) as problem:
         return Shown(card([listing(str(problem))], right=False), str(problem))
     words, code = _jobkit("check", found.short, "--in-cell")
     if (shell := display.shell()) is not None:
-        kept += define(shell, cell, answer.path) if code in _RAN_TO_ITS_END else _NOT_RUN
+        notes += define(shell, cell, answer.path) if code in _RAN_TO_ITS_END else _NOT_RUN
     if code == 0:
-        return passed(kept + words, found, folder())
-    return FailedCheck(kept + words, found.short, lambda: _jobkit("hint", found.short)[0])
+        return passed(notes + words, found, folder())
+    return FailedCheck(notes + words, found.short, hint=lambda: _jobkit("hint", found.short)[0])
 
 
 def _jobkit(*arguments: str) -> tuple[str, int]:
@@ -101,19 +101,20 @@ def _with_a_body(lines: list[str]) -> list[str]:
 
 def _write(answer: AnswerFile, cell: str, found: Exercise) -> str:
     """Write the cell to the answer file. Back up work from elsewhere first, and return a note on that."""
-    backups: list[Path] = []
+    backup: Path | None = None
     needs_backup = _has_other_work(answer, found) and _text_of(answer).strip() != cell.strip()
 
     def keep_other_work() -> None:
+        nonlocal backup
         if needs_backup:
-            backups.append(answer.keep())
+            backup = answer.keep()
 
     try:
         write_whole(answer.path, cell, before_replacing=keep_other_work)  # on a full disk, nothing moves
     except OSError as problem:
         raise ExerciseError(f"This answer wasn't saved or checked: {problem}") from problem
     _WRITTEN[answer.path] = cell
-    return f"What was in {answer.path.name} is now in {backups[0].name}.\n\n" if backups else ""
+    return f"What was in {answer.path.name} is now in {backup.name}.\n\n" if backup else ""
 
 
 def _text_of(answer: AnswerFile) -> str:

@@ -1,4 +1,8 @@
-"""The course in a notebook: its paths, the next lesson, and the progress that board and terminal share."""
+"""The course in a notebook: its paths, the next lesson, and the progress that board and terminal share.
+
+An `Idea` is a lesson's entry in the course, and a *path* is a list of them (see `exercises/course`). Nothing is
+read or saved unless a person runs the kernel, so a test or a lesson's page leaves the progress alone.
+"""
 
 import json
 from collections.abc import Callable
@@ -17,7 +21,7 @@ from lesson.display import Shown, card, has_reader
 from lesson.exercise_report import exercise_link, path_done
 from lesson.workplace import folder
 
-_CHOSEN = ".guesses.json"
+_GUESSES_FILE = ".guesses.json"
 _JUDGED: set[str] = set()
 """The questions whose first guess this kernel has recorded. Later guesses don't count."""
 
@@ -27,9 +31,12 @@ def course(path: str | None = None) -> Shown:
     if path is not None and path not in PATHS:
         words = f"There is no path {path!r}. Choose from: {', '.join(PATHS)}."
         return Shown(card([tag("div", words)], right=False), words)
-    progress, problem = _change(lambda standing: setattr(standing, "path", path)) if path else (_read(), "")
-    if problem:
-        return _not_saved("Your path", problem)
+    if path:
+        progress, problem = _update_progress(lambda standing: setattr(standing, "path", path))
+        if problem:
+            return _not_saved("Your path", problem)
+    else:
+        progress = _read_progress()
     chosen = progress.course.chosen
 
     items, lines = [], []
@@ -46,7 +53,7 @@ def course(path: str | None = None) -> Shown:
 
 def finish(number: str) -> Shown:
     """Mark the lesson of this number as finished, and show what comes next."""
-    progress, problem = _change(lambda standing: standing.note_finished(number))
+    progress, problem = _update_progress(lambda standing: standing.note_finished(number))
     idea, standing = IDEAS[number], progress.course
     ahead = outlook(progress, after=idea)
     path = ahead.path
@@ -83,32 +90,32 @@ def note_guess(question: str, *, is_right: bool) -> None:
     """Keep a first guess in the progress, so that a wrong one can be tried again later."""
     if has_reader() and question not in _JUDGED:
         _JUDGED.add(question)
-        _change(lambda standing: standing.note_guess(question, is_right=is_right))
+        _update_progress(lambda standing: standing.note_guess(question, is_right=is_right))
 
 
 def keep_answer(question: str, option: str) -> None:
     """Save the option last chosen for a question, so that it survives a kernel restart."""
     if has_reader():
         with suppress(OSError):  # a lesson also works in a folder that is read-only
-            write_whole(folder() / FOLDER / _CHOSEN, json.dumps(kept_answers() | {question: option}))
+            write_whole(folder() / FOLDER / _GUESSES_FILE, json.dumps(kept_answers() | {question: option}))
 
 
 def kept_answers() -> dict[str, str]:
     """Return the options that `keep_answer` has kept, by their questions."""
     if has_reader():
         with suppress(OSError, ValueError, TypeError):
-            return dict(json.loads((folder() / FOLDER / _CHOSEN).read_text(encoding="utf-8")))
+            return dict(json.loads((folder() / FOLDER / _GUESSES_FILE).read_text(encoding="utf-8")))
     return {}
 
 
-def _read() -> Progress:
+def _read_progress() -> Progress:
     """Return the learner's progress. A program that runs a lesson has none."""
     return Progress.read(folder()) if has_reader() else Progress(Path())
 
 
-def _change(change: Callable[[Standing], None]) -> tuple[Progress, str]:
+def _update_progress(change: Callable[[Standing], None]) -> tuple[Progress, str]:
     """Apply `change` to the learner's course progress and save it. Return the progress, and any save error."""
-    progress = _read()
+    progress = _read_progress()
     change(progress.course)
     try:
         if has_reader():

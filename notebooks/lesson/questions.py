@@ -69,7 +69,7 @@ class Box:
         """Record an answer; you can change it until you run the next cell."""
         said = _matching_option(str(answer), self.options)
         if said not in self.options:
-            return _card(f"“{said}” isn't one of the options: {self._listed()}.")
+            return _card(f"“{said}” isn't one of the options: {self._quoted_options()}.")
         _ANSWERS[self.name] = said
         keep_answer(self.name, said)
         return self.heard()
@@ -84,27 +84,30 @@ class Box:
         if self.picture:
             display(self.picture)
         if widgets_work():
-            show_widget(buttons(self), Shown(self._still(""), repr(self)))
+            show_widget(buttons(self), Shown(self._static_html(""), repr(self)))
         else:
             display({"text/html": self._repr_html_(), "text/plain": repr(self)}, raw=True)
 
     def __repr__(self) -> str:
         said = self.nothing_said if self.said is None else self.heard().text
-        return f"{self.question} ({self._listed()})\n{said} To answer: {self._example()}"
+        return f"{self.question} ({self._quoted_options()})\n{said} To answer: {self._example()}"
 
     def _repr_html_(self) -> str:
-        return self._still(tag("small", self.nothing_said + " ") if self.said is None else self.heard().html)
+        return self._static_html(
+            tag("small", self.nothing_said + " ") if self.said is None else self.heard().html
+        )
 
-    def _still(self, said: str) -> str:
+    def _static_html(self, said: str) -> str:
         """Return the question as static HTML, without buttons. `said` is the HTML about the current guess."""
         listed = tag("ul", raw="".join(tag("li", option) for option in self.options), style="margin:4px 0")
         call = tag("small", raw=f"No buttons here? In a new cell: {tag('code', self._example())}")
         return card([tag("b", raw=rich(self.question)), listed, said, call])
 
-    def _listed(self) -> str:
+    def _quoted_options(self) -> str:
         return ", ".join(f"“{option}”" for option in self.options)
 
     def _example(self) -> str:
+        """Return the call that answers this question without buttons."""
         return f'lesson.predict("{self.name}").guess("{self.options[0]}")'
 
 
@@ -142,7 +145,9 @@ class GoneQuiz(Quiz):
     _WORDS = "This question is no longer in the lesson. Delete your copy of the lesson to get today's."
 
     def __init__(self, name: str) -> None:
-        self.name, self.options = name, ()
+        # No `super().__init__`: `feedback/` has nothing under this name.
+        self.name = name
+        self.options = ()
 
     def guess(self, answer: object) -> Shown:  # noqa: ARG002 - there is nothing to compare it with
         """Say that the question is gone."""
@@ -170,16 +175,16 @@ def predict(*args: Any, **named: Any) -> Box:
 
 def quiz(*names: str) -> Questions:
     """Return questions from a lesson's end by their names, such as "03/same_name"."""
-    return Questions(Quiz(today) if (today := name_today(name)) else GoneQuiz(name) for name in names)
+    return Questions(Quiz(current) if (current := current_name(name)) else GoneQuiz(name) for name in names)
 
 
-def name_today(name: str) -> str | None:
+def current_name(name: str) -> str | None:
     """Return a question's current name, or None if it's gone. Some moved to lessons 02b and 05b."""
     number, _, section = name.partition("/")
-    for today in (name, f"{number}b/{section}"):
-        with suppress(KeyError, ValueError):
-            written(today)
-            return today
+    for candidate in (name, f"{number}b/{section}"):
+        with suppress(KeyError, ValueError):  # no such question, or no such lesson
+            written(candidate)
+            return candidate
     return None
 
 
@@ -206,11 +211,11 @@ def reveal(name: str, found: object) -> Reveal:
             words_found += f" {wrong_order} To go on, {GO_ON}."
         shown = _card(words_found)
         return Reveal(shown.html, shown.text)
-    held = box.said == box.answer
+    is_right = box.said == box.answer
     box.note_for_review()
     if box.said is None:
         verdict = "You made no guess this time."
-    elif held:
+    elif is_right:
         verdict = "That's what you guessed."
     else:
         verdict = f"You guessed “**{box.said}**”. {box.why[box.said]}"
@@ -218,7 +223,7 @@ def reveal(name: str, found: object) -> Reveal:
     if _lesson_is_changed():  # a changed story can reach the same answer for another reason
         why.insert(0, "A cell above differs from the lesson as written. There, this is the reason:")
     shown = _card(
-        f"The answer is “**{box.answer}**”. {verdict}", *why, right=None if box.said is None else held
+        f"The answer is “**{box.answer}**”. {verdict}", *why, right=None if box.said is None else is_right
     )
     return Reveal(shown.html, shown.text, name)
 
@@ -228,7 +233,12 @@ def _lesson_is_changed() -> bool:
 
 
 def written(name: str) -> Mapping[str, Any]:
-    """Return a question's table from its lesson's TOML file in `feedback/`, by a name like "03/lease_end"."""
+    """Return a question's table from its lesson's TOML file in `feedback/`, by a name like "03/lease_end".
+
+    The table has the `question`, its `options`, the right `answer`, and in `why` what each wrong option
+    overlooks. A prediction also has `because`, which `reveal` shows, and can have a `picture` for
+    `scenes.setup`.
+    """
     number, _, section = name.partition("/")
     (path,) = FEEDBACK.glob(f"{number}_*.toml")
     found: Mapping[str, Any] = tomllib.loads(path.read_text(encoding="utf-8"))[section]
@@ -260,8 +270,12 @@ def _card(*paragraphs: str, right: bool | None = None) -> Shown:
 
 def _matching_option(answer: str, known: tuple[str, ...]) -> str:
     """Return the option that matches an answer, ignoring case and spaces; else the answer, stripped."""
-    squeezed = "".join(answer.split()).casefold()
     for option in known:
-        if "".join(option.split()).casefold() == squeezed:
+        if squeezed(option) == squeezed(answer):
             return option
     return answer.strip()
+
+
+def squeezed(answer: str) -> str:
+    """Return an answer without its spaces and its case, so that "30 S" equals "30s"."""
+    return "".join(answer.split()).casefold()

@@ -18,6 +18,9 @@ from lesson.display import Drag, Shown
 from lesson.props.l00_recording import is_recorded, recorded_outputs
 from lesson.questions import Box, Questions, Reveal
 
+_MOST_FRAMES = 9
+"""How many of a slider's pictures are drawn in advance for the page, which has no kernel to draw more."""
+
 
 @dataclass
 class Session:
@@ -33,17 +36,18 @@ class Session:
         if is_recorded(cell_id, source):  # these cells need a kernel
             shown += [*recorded_outputs(cell_id), ""]
             return
-        if source.startswith("%%shop "):
+        if source.startswith("%%shop "):  # there are no magics here, so call the magic's function
             name, _, file_text = source.removeprefix("%%shop ").partition("\n")
             source = f"lesson.DjangoShop.write({name!r}, {file_text!r})"
+
         self.names["display"] = shown.append
-        file = f"{cell_id}/cell"  # a crash test's story names a line by the last part
+        file = f"{cell_id}/cell"  # a crash test's story shows only the part after the slash
         # As IPython does, so that a traceback or a race's trace can quote the cell's lines.
         linecache.cache[file] = (len(source), None, source.splitlines(keepends=True), file)
         *statements, last = ast.parse(source).body
         try:
             with contextlib.redirect_stdout(io.StringIO()) as printed:
-                if isinstance(last, ast.Expr):
+                if isinstance(last, ast.Expr):  # as in Jupyter, a cell shows its last expression
                     exec(compile(ast.Module(statements, []), file, "exec"), self.names)  # noqa: S102
                     shown.append(eval(compile(ast.Expression(last.value), file, "eval"), self.names))  # noqa: S307
                 else:
@@ -58,7 +62,11 @@ class Session:
 
 
 def outputs_of(notebook: Path) -> dict[str, list[tuple[str, Any]]]:
-    """Run a lesson, and return each code cell's outputs by its id. An output is its kind and its content."""
+    """Run a lesson, and return each code cell's outputs by its id. An output is its kind and its content.
+
+    The kinds are "text", "html" and "picture"; "guess", "reveal" and "quiz", each with a question's name;
+    "slider", with its frames; and "whole", which has no content.
+    """
     session, outputs = Session(), {}
     for cell in json.loads(notebook.read_text(encoding="utf-8"))["cells"]:
         if cell["cell_type"] == "code":
@@ -76,6 +84,7 @@ def outputs_of(notebook: Path) -> dict[str, list[tuple[str, Any]]]:
 
 
 def _outputs(value: object) -> Iterator[tuple[str, Any]]:
+    """Yield the outputs for one value that a cell showed, each as its kind and its content."""
     if isinstance(value, Questions):
         yield from (("quiz", question.name) for question in value)
     elif isinstance(value, Box):
@@ -86,7 +95,8 @@ def _outputs(value: object) -> Iterator[tuple[str, Any]]:
         yield "reveal", value.question
     elif isinstance(value, Drag):
         frames = [
-            (value.words(stop), value.draw(stop).html, stop == value.start) for stop in value.some_values(9)
+            (value.words(stop), value.draw(stop).html, stop == value.start)
+            for stop in value.some_values(_MOST_FRAMES)
         ]
         yield "slider", {"label": value.label, "frames": frames, "has_names": value.has_names}
     elif isinstance(value, Shown):

@@ -2,6 +2,9 @@
 
 `scene` draws a log. `setup` draws the facts of a question, as its file in `feedback/` lists them. Both are
 HTML, so their words wrap on a phone; `scene.css` has the looks, and `time_axis` draws the lanes.
+
+A *look* is the name of a colour in `scene.css`, such as "ready" or "dead". An *actor* is a row of the right
+half: a worker, or a receiver such as a bank.
 """
 
 import re
@@ -41,13 +44,15 @@ _STATES = {
     "crashed": Look("crashed", "crashed", "hangs"),
     "zombie": Look("zombie", "is a zombie", "snapped"),
 }
-_ENDS = {"done": ("ok", "✓ done"), "dead": ("dead", "✗ dead"), "cancelled": ("wait", "cancelled")}
+_LAST_WORDS = {"done": ("ok", "✓ done"), "dead": ("dead", "✗ dead"), "cancelled": ("wait", "cancelled")}
+"""For each way in which a job ends, the look and the word after its last bar."""
 _GAPS = {
     "scheduled": ("wait", "scheduled"),
     "backoff": ("wait", "backs off"),
     "ready": ("ready", "ready"),
     "dead": ("dead", "dead"),
 }
+"""For each kind of wait between attempts, the look and the label of its bar."""
 _LOOKS = ("ready", "run", "ok", "dead", "wait", "ghost", "open", "plain")
 _TITLES = ("What the queue knows", "What really happens")
 _COLOURS = "".join(
@@ -93,21 +98,21 @@ def scene(
     if now is None:
         now = log.events[-1].at if log.events else 0
     events = [event for event in log if event.at <= now]
-    lived = timeline(events, (), now)
-    rows = _job_lanes(events, lived, leases=leases)
+    history = timeline(events, (), now)
+    rows = _job_lanes(events, history, leases=leases)
 
     actors = []
-    for name, part in _cast(others, lived).items():
+    for name, part in _actors_by_name(others, history).items():
         state, remark = part
-        if state not in _STATES:
+        if state not in _STATES:  # a receiver, whose "state" is its icon
             actors.append(_actor(state, name.replace("_", " "), remark))
             continue
-        attempts = [attempt for attempt in lived.bars if attempt.worker == name]
+        attempts = [attempt for attempt in history.bars if attempt.worker == name]
         latest = attempts[-1] if attempts else None
         true_state = _true_state(state, latest, now)
         if true_state == "idle" and state != "idle":
             remark = ""  # it was about a job that the worker doesn't have
-        hand = ""
+        hand = ""  # the HTML of the job that the worker holds, or thinks it holds
         if latest and true_state not in {"idle", "polls"}:
             token = tag("code", latest.token) if leases else ""
             hand = tag("span", raw=_icon(rows[latest.job_id].icon) + token, cls="jk-hand")
@@ -115,13 +120,13 @@ def scene(
     return halves(lanes(list(rows.values()), now), actors)
 
 
-def _cast(others: Mapping[str, str | Sequence[str]], lived: Timeline) -> dict[str, Sequence[str]]:
+def _actors_by_name(others: Mapping[str, str | Sequence[str]], history: Timeline) -> dict[str, Sequence[str]]:
     """Return each actor's state and remark, by the names that the workers have in the log.
 
     A worker that the learner renamed takes the part of one that should have had a job and never did.
     Any other worker is added while it holds a job.
     """
-    workers = list(dict.fromkeys(attempt.worker for attempt in lived.bars))
+    workers = list(dict.fromkeys(attempt.worker for attempt in history.bars))
     unnamed = [worker for worker in workers if worker not in others]
     cast: dict[str, Sequence[str]] = {}
     for name, given in others.items():
@@ -129,7 +134,7 @@ def _cast(others: Mapping[str, str | Sequence[str]], lived: Timeline) -> dict[st
         had_a_job = state in _STATES and state not in {"idle", "polls"}
         is_renamed = had_a_job and name not in workers and unnamed
         cast[unnamed.pop(0) if is_renamed else name] = (state, remark)
-    holders = {attempt.worker for attempt in lived.bars if attempt.end is None}
+    holders = {attempt.worker for attempt in history.bars if attempt.end is None}
     if cast:  # a scene without actors shows only the queue's half
         cast |= {worker: ("working", "") for worker in unnamed if worker in holders}
     return cast
@@ -152,12 +157,12 @@ def _true_state(claimed: str, latest: Attempt | None, now: int) -> str:
     return claimed
 
 
-def _job_lanes(events: Sequence[Event], lived: Timeline, *, leases: bool) -> dict[str, Lane]:
+def _job_lanes(events: Sequence[Event], history: Timeline, *, leases: bool) -> dict[str, Lane]:
     """Return a lane for each job, by its id."""
     submits = (event for event in events if event.kind is EventKind.SUBMITTED)
     priorities = {event.job_id: event.detail["priority"] for event in submits}
     rows = {}
-    for job in lived.jobs:
+    for job in history.jobs:
         notes = []
         if leases:
             notes.append(f"job {job.job_id}")
@@ -165,24 +170,26 @@ def _job_lanes(events: Sequence[Event], lived: Timeline, *, leases: bool) -> dic
             notes.append(f"priority {priorities[job.job_id]}")
         icon = job.type if f"icon-{job.type}" in SYMBOLS else kind_of(job.type)[0]
         rows[job.job_id] = Lane(icon, f"The {job.type}", ", ".join(notes))
-        _add_bars(rows[job.job_id], job, lived, leases=leases)
+        _add_bars(rows[job.job_id], job, history, leases=leases)
     return rows
 
 
-def _add_bars(lane: Lane, job: Life, lived: Timeline, *, leases: bool) -> None:
+def _add_bars(lane: Lane, job: Life, history: Timeline, *, leases: bool) -> None:
     """Add a bar to the lane for each wait and each attempt of the job, and label its final state."""
-    now, bars = lived.now, lane.bars
+    now, bars = history.now, lane.bars
     for gap in job.gaps:
         look, words = _GAPS[gap.kind]
         is_secret = gap.kind == "backoff" and not leases  # its end can be what a question asks for
         bars.append(Bar(look, gap.start, min(gap.end, now) if is_secret else gap.end, words))
-    lane.last = _ENDS.get(job.ending, lane.last)
-    for attempt in (bar for bar in lived.bars if bar.job_id == job.job_id):
+    lane.last = _LAST_WORDS.get(job.ending, lane.last)
+
+    for attempt in (bar for bar in history.bars if bar.job_id == job.job_id):
         worker, start, until = attempt.worker, attempt.start, attempt.lease_until
         if attempt.end is not None:
             words = {"succeeded": " works", "failed": " fails"}.get(attempt.outcome, "'s lease")
             bars.append(Bar("run", start, attempt.end, worker + words))
         elif leases or until <= now:
+            # Draw the whole lease. The "?" covers the time since its end, about which the log says nothing.
             bars += [Bar("run", start, until, f"{worker}'s lease"), Bar("open", until, now, "?")]
             lane.last = ("run" if until > now else "plain", "")
             if until == now:  # the bar with the question mark has no length yet
@@ -190,6 +197,8 @@ def _add_bars(lane: Lane, job: Life, lived: Timeline, *, leases: bool) -> None:
         else:
             bars.append(Bar("run", start, now, f"{worker} works"))
             lane.last = ("run", f"{worker} has it")
+
+    # This also drops the "?" bar of a lease that hasn't ended.
     bars[:] = sorted((bar for bar in bars if bar.end > bar.start), key=lambda bar: bar.start)
     if not bars and not lane.last[1]:
         lane.last = ("ready", "ready")
@@ -206,7 +215,7 @@ def lanes(rows: Sequence[Lane], now: int | None = None) -> Shown:
         ticks.insert(0, time_axis.Line(now, (f"{brief(now)} now",), "now"))
     first = min((tick.at for tick in ticks), default=0)
     last = max((tick.at for tick in ticks), default=0)
-    tracks = [_drawn(row, now) for row in rows]
+    tracks = [_as_axis_row(row, now) for row in rows]
     axis = time_axis.TimeAxis(tracks, last, first, ticks)
 
     html = [tag("div", raw=tag("div", cls="jk-label") + axis.axis_html(), cls="jk-row jk-axis")]
@@ -228,14 +237,17 @@ def _in_words(row: Lane) -> str:
     return f"{title}: {'; '.join(parts)}."
 
 
-def _drawn(row: Lane, now: int | None) -> time_axis.Row:
-    """Convert a lane to a row for `time_axis`, with shorter labels to use where a bar is narrow."""
+def _as_axis_row(row: Lane, now: int | None) -> time_axis.Row:
+    """Convert a lane to a row for `time_axis`, with shorter labels to use where a bar is narrow.
+
+    A lease and a failure are recognised by the last word of their label, which `_add_bars` writes.
+    """
     spans = []
     for bar in row.bars:
         length = brief(bar.end - bar.start)
         words: time_axis.Words = (bar.words,)
         if bar.look == "run":
-            words = (bar.words, re.split("[ ']", bar.words)[0])
+            words = (bar.words, re.split("[ ']", bar.words)[0])  # "A's lease" and "A works" shrink to "A"
         if bar.look == "wait" and bar.end != now:
             words = (f"{bar.words} until {brief(bar.end)}", bar.words, length)
         elif bar.look == "ready":
@@ -271,6 +283,7 @@ def setup(facts: Mapping[str, Any]) -> Shown:
 
 
 def _boxes(written: Sequence[str]) -> Iterator[tuple[str, str]]:
+    """Yield the look and the words of each box: "ready: 12 photos" gives ("ready", "12 photos")."""
     for box in written:
         look, _, words = box.partition(": ")
         if look in _LOOKS:

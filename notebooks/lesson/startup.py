@@ -8,9 +8,11 @@ def _explain_errors() -> None:
     from pathlib import Path  # noqa: PLC0415 - leaves no name
     from runpy import run_path  # noqa: PLC0415
 
+    # A function's code knows its file, however this script was run.
+    this_file = Path((lambda: None).__code__.co_filename)
     # By its path: an import would load `lesson`, and with it the whole kit, into every kernel.
-    path = Path((lambda: None).__code__.co_filename).with_name("cell_errors.py")
-    run_path(str(path))["explain_errors"](globals()["get_ipython"]())
+    cell_errors = run_path(str(this_file.with_name("cell_errors.py")))
+    cell_errors["explain_errors"](globals()["get_ipython"]())
 
 
 if "get_ipython" in globals():

@@ -118,7 +118,7 @@ class TinyQueue:
     def complete(self, now: int, worker: str, token: str) -> bool:
         """Report success; return whether the queue accepts the report."""
         self.sweep(now)
-        job = self._named(token)
+        job = self._job_of(token)
         if not self.believes(job, worker, token):
             self._tell(now, EventKind.REFUSED, job, worker, operation="complete", token=token, message="stale")
             return False
@@ -135,7 +135,7 @@ class TinyQueue:
     def fail(self, now: int, worker: str, token: str) -> bool:
         """End an attempt as failed. Return whether the queue accepted the report."""
         self.sweep(now)
-        job = self._named(token)
+        job = self._job_of(token)
         if self.believes(job, worker, token):
             self._tell(now, EventKind.FAILED, job, worker, token=token, error="failed")
             self._end(job, now)
@@ -145,7 +145,7 @@ class TinyQueue:
     def renew(self, now: int, worker: str, token: str, lease_millis: int) -> bool:
         """Ask for a longer lease."""
         self.sweep(now)
-        job = self._named(token)
+        job = self._job_of(token)
         if self.believes(job, worker, token):
             job.lease_until = self.new_end(job, now, lease_millis)
             self._tell(now, EventKind.RENEWED, job, worker, token=token, lease_until=job.lease_until)
@@ -155,7 +155,7 @@ class TinyQueue:
     def redrive(self, now: int, job_id: str) -> None:
         """Make a DEAD job ready again."""
         self.sweep(now)
-        job = self._named(job_id)
+        job = self._job_of(job_id)
         job.status = "PENDING"
         job.run_at = now
         self.start_over(job)
@@ -179,11 +179,14 @@ class TinyQueue:
             job.status = "PENDING"
             self._tell(at, EventKind.RETRY_SCHEDULED, job, run_at=job.run_at)
 
-    def _named(self, token: str) -> TinyJob:
+    def _job_of(self, token: str) -> TinyJob:
+        """Return the job of a token such as "J1:2", or of a plain id such as "J1"."""
         return next(job for job in self.jobs if job.id == token.partition(":")[0])
 
     def _tell(self, at: int, kind: EventKind, job: TinyJob, worker: str | None = None, **detail: Any) -> None:
+        """Log an event about a job. `worker` is who made the call; by default the job's holder."""
         generation = job.generation
+        # An event with a token has that token's generation, which for a zombie is an old one.
         if "token" in detail:
             generation = int(detail["token"].partition(":")[2])
         who = None if kind in {EventKind.SUBMITTED, EventKind.REDRIVEN} else worker or job.worker
@@ -207,12 +210,12 @@ def play(
         by: "band", to mark each bar with it.
         follow: the ids of jobs whose wait is drawn too.
     """
-    # By their instants, since an edit can move one. The last argument of a poll or a renewal is its length.
-    calls = sorted(story, key=lambda call: call[0])
+    calls = sorted(story, key=lambda call: call[0])  # by their instants, since a learner can edit one
+    # The last argument of a poll or a renewal is the length of the lease.
     longest = max(arguments[-1] for _, name, *arguments in calls if name in {"poll", "renew"})
     checker = GuaranteeChecker(Promises(policy=policy, longest_lease_millis=longest))
     queue = kind()
-    for rule in ("failed_at", "backoff", "new_end"):
+    for rule in ("failed_at", "backoff", "new_end"):  # the rules that return a time
         setattr(queue, rule, _in_millis(getattr(queue, rule)))
 
     overdue: list[Flag] = []
@@ -223,7 +226,7 @@ def play(
             getattr(queue, name)(now, *arguments)
         except Exception as error:
             stop = f"✗ At {seconds(now)} the queue stops with {type(error).__name__}: {error}."
-            return _said([stop, _advice(error)], right=False)
+            return _verdict_card([stop, _advice(error)], right=False)
         for event in queue.log.since(seen):
             checker.see(event)
         checker.look(now, {job.id: job.status for job in queue.jobs})
@@ -238,7 +241,7 @@ def play(
     complaints = _broken_lines(checker.violations)
     if not complaints:
         complaints = [f"{lanes.wait_words(wait)}. No guarantee forbids that." for wait in starved]
-    verdict = _said(complaints or ["✓ Every guarantee held."], right=not complaints)
+    verdict = _verdict_card(complaints or ["✓ Every guarantee held."], right=not complaints)
     return Shown(lanes.html() + verdict.html, f"{lanes.summary()}\n{verdict.text}")
 
 
@@ -288,7 +291,7 @@ def own(answer: Callable[..., Any], key: Callable[..., Any], cases: Mapping[str,
     """
     tried = {name: _result(answer, arguments) for name, arguments in cases.items()}
     if all(result is None for result in tried.values()):
-        return _said(
+        return _verdict_card(
             ["Not written yet. Fill in your function above, run its cell, and then run this one again."]
         )
     for number, (name, arguments) in enumerate(cases.items()):
@@ -297,8 +300,8 @@ def own(answer: Callable[..., Any], key: Callable[..., Any], cases: Mapping[str,
             call = f"{answer.__name__}({', '.join(map(repr, arguments))})"
             found = result if isinstance(result, _Raised) else f"gives {result!r}"
             parts = [f"✗ Not yet. Case “{name}”:", f"Yours: {call} {found}.", f"The queue says: {right!r}."]
-            return _said([*parts, f"That's case {number + 1} of {len(cases)}."], right=False)
-    return _said([f"✓ All {len(cases)} cases match the queue. Well done."], right=True)
+            return _verdict_card([*parts, f"That's case {number + 1} of {len(cases)}."], right=False)
+    return _verdict_card([f"✓ All {len(cases)} cases match the queue. Well done."], right=True)
 
 
 class _Raised(str):
@@ -316,5 +319,5 @@ def _result(answer: Callable[..., Any], arguments: tuple[Any, ...]) -> Any:
         return _Raised(f"stops with {type(error).__name__}: {error}")
 
 
-def _said(lines: list[str], *, right: bool | None = None) -> Shown:
+def _verdict_card(lines: list[str], *, right: bool | None = None) -> Shown:
     return Shown(card([tag("div", line) for line in lines], right=right), "\n".join(lines))

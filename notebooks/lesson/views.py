@@ -23,6 +23,7 @@ from lesson.workplace import folder
 
 _BOARD_HEIGHT = "680px"
 _LAB_HEIGHT = "980px"
+# In these two, the factor 999 makes `clamp` jump between its bounds as the notebook's width (100cqw) changes.
 _MISSION_HEIGHT = "clamp(760px, (801px - 100cqw) * 999, 1130px)"
 """The CSS height of a mission's frame; taller in a narrow notebook, where the moves are below the picture."""
 _PLAY_HEIGHT = "clamp(900px, (1024px - 100cqw) * 999, 1240px)"
@@ -135,13 +136,13 @@ def timeline(
         follow: the ids of jobs whose wait is marked.
     """
     if isinstance(source, World):
-        events, held = source.log.events, source.timeline()
+        events, history = source.log.events, source.timeline()
     else:
         events = source.events
         latest = events[-1].at if events else 0
         workers = dict.fromkeys(e.worker_id for e in events if e.worker_id)
-        held = timeline_of(events, workers, latest if now is None else now, zombies)
-    lanes = drawn(held, events, by, follow)
+        history = timeline_of(events, workers, latest if now is None else now, zombies)
+    lanes = drawn(history, events, by, follow)
     if says:
         return Shown(lanes.html() + card([tag("div", says)]), f"{lanes.summary()}\n{says}")
     return Shown(lanes.html(), lanes.summary())
@@ -186,7 +187,9 @@ def code(part: Callable[..., Any]) -> Shown:
     lines, first = inspect.getsourcelines(part)
     file = f"{part.__module__.replace('.', '/')}.py"
     where = f"{file}, line {first}"
-    text = re.sub(r"# noqa: \w+( - )?", "# ", inspect.cleandoc("\n" + "".join(lines)))  # that is for our tools
+    text = inspect.cleandoc("\n" + "".join(lines))  # the newline makes it dedent the first line with the rest
+    # Drop the linter's markers. A marker's reason stays as a comment, and a comment without one goes.
+    text = re.sub(r"# noqa: \w+( - )?", "# ", text)
     text = re.sub(r" +# $", "", text, flags=re.MULTILINE)
     html = tag("small", raw=_link(file, where, f"#L{first}")) + tag("pre", raw=coloured(text), style=_LISTING)
     return Shown(html, f"{where}\n\n{text}")
@@ -241,7 +244,7 @@ def board(name: str | None = None) -> Shown | Drag:
     starts one in the notebook's process.
     """
     if IN_BROWSER:
-        return _by_hand(name or "life_of_a_job")
+        return _as_slider(name or "life_of_a_job")
     if name is None:
         return _framed("play", "The board", _PLAY_HEIGHT)
     return _framed(f"scenarios/{find_scenario(name).name}", f"The board: {name}", query="?bare=1")
@@ -287,7 +290,7 @@ def _framed(path: str, title: str, height: str = _BOARD_HEIGHT, query: str = "")
     return Shown(page, f"{title.partition(':')[0]}: {address}")
 
 
-def _by_hand(name: str) -> Drag:
+def _as_slider(name: str) -> Drag:
     """Show a story as a slider over its instants, for a browser's Python, which can't serve the board."""
     instants = list(dict.fromkeys(event.at for event in scenario(name).chronicle.entries))
 

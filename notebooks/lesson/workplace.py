@@ -8,4 +8,5 @@ from exercises.grader.judging.answers import work_folder
 def folder() -> Path:
     """Return the folder that contains the learner's `answers/`, judging by the notebook's current folder."""
     here = Path.cwd()
-    return here.parent if here == Path(__file__).parents[1] else work_folder(here)
+    is_in_the_kit = here == Path(__file__).parents[1]  # the kit's own notebooks/, with answers/ beside it
+    return here.parent if is_in_the_kit else work_folder(here)

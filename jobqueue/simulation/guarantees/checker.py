@@ -1,4 +1,8 @@
-"""Checks each event and view of a queue against all invariants, and records the violations."""
+"""Checks each event and view of a queue against all invariants, and records the violations.
+
+A caller passes every event to `see`, in order, and the jobs' statuses to `look` or `glance` whenever it has
+them. An *invariant* is the check for one guarantee, and a *lamp* is how the board shows whether it holds.
+"""
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
@@ -44,7 +48,7 @@ class GuaranteeChecker:
         self.ledger = Ledger()
         self._watched = [invariant for invariant in INVARIANTS if invariant.promised(promises)]
         self._violations: list[Violation] = []
-        self._reported: set[tuple[str, str]] = set()
+        self._reported: set[tuple[str, str]] = set()  # the invariant and sentence of each finding in statuses
 
     @property
     def violations(self) -> tuple[Violation, ...]:
@@ -55,34 +59,35 @@ class GuaranteeChecker:
         """Check an event against the events before it, then add it to the ledger."""
         for invariant in self._watched:
             if invariant.judge and (wrong := invariant.judge(self.ledger, event, self.promises)):
-                self._keep(Violation(invariant, event.seq, event.at, wrong))
+                self._record(Violation(invariant, event.seq, event.at, wrong))
         self.ledger.note(event)
 
     def look(self, now: int, statuses: Mapping[str, str]) -> None:
         """Check the statuses of all jobs, by id, at the instant `now`; a repeated finding is recorded once."""
-        self._look(self.ledger, now, statuses)
+        self._check_statuses(self.ledger, now, statuses)
 
     def glance(self, now: int, job_id: str, status: str) -> None:
         """Check the status of a single job, when the other jobs' statuses aren't available."""
+        # A ledger with only this job, or `nothing_lost` would miss all the others.
         alone = Ledger()
         if job_id in self.ledger.jobs:
             alone.jobs = {job_id: self.ledger.jobs[job_id]}
             alone.submitted = 1
-        self._look(alone, now, {job_id: status})
+        self._check_statuses(alone, now, {job_id: status})
 
-    def _look(self, ledger: Ledger, now: int, statuses: Mapping[str, str]) -> None:
+    def _check_statuses(self, ledger: Ledger, now: int, statuses: Mapping[str, str]) -> None:
         for invariant in self._watched:
             if invariant.look is None or (wrong := invariant.look(ledger, now, statuses)) is None:
                 continue
             if (invariant.name, wrong) not in self._reported:
                 self._reported.add((invariant.name, wrong))
-                self._keep(Violation(invariant, self.ledger.last_seq, now, wrong))
+                self._record(Violation(invariant, self.ledger.last_seq, now, wrong))
 
     def lamps(self) -> list[Guarantee]:
         """Return the current status of every guarantee, for the board's indicator lamps."""
         return guarantees_after(self.promises, self._violations)
 
-    def _keep(self, violation: Violation) -> None:
+    def _record(self, violation: Violation) -> None:
         if len(self._violations) < MOST_VIOLATIONS:
             self._violations.append(violation)
 

@@ -1,4 +1,8 @@
-"""The guarantees about who is next: band slots, tenant turns and limits, judged by hand-outs alone."""
+"""The guarantees about who is next: band slots, tenant turns and limits, judged by hand-outs alone.
+
+Each check is a `Judge`, as `invariants.py` describes it. `promises.bands` is the scheduler with the band cycle,
+or None if fairness can't be checked. The counts that the checks read are `Ledger.passed` and `Ledger.gained`.
+"""
 
 from jobqueue.events import Event, EventKind
 from jobqueue.model import JobStatus
@@ -27,7 +31,7 @@ def tenants_take_turns(ledger: Ledger, event: Event, promises: Promises) -> str 
     if job is None or promises.bands is None:
         return None
     order = promises.bands.tenants
-    highest_costs: dict[str, int] = {}
+    highest_costs: dict[str, int] = {}  # for each other tenant that waits in this band
     for other in ledger.ready(event.at):
         if other.band == job.band and other.tenant != job.tenant:
             highest_costs[other.tenant] = max(highest_costs.get(other.tenant, 0), other.cost)
@@ -53,9 +57,10 @@ def _job_handed_out(ledger: Ledger, event: Event) -> JobRecord | None:
 
 def _most_cost_meanwhile(ledger: Ledger, quantum: int, waiting_cost: int) -> int:
     """Return the most work that one tenant can get while another saves up for a job of `waiting_cost`."""
-    turns_to_save_up = (waiting_cost + quantum - 1) // quantum
+    turns_to_save_up = (waiting_cost + quantum - 1) // quantum  # rounded up
     # Credit left over from earlier turns is less than the cost of the job that it couldn't pay for.
     left_over = max(job.cost for job in ledger.jobs.values()) - 1
+    # An upper bound: a quantum for each of those turns, and one to spare.
     return (turns_to_save_up + 1) * quantum + left_over
 
 

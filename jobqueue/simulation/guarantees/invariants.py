@@ -37,7 +37,9 @@ _ENDS = {
 
 
 Judge = Callable[[Ledger, Event, Promises], str | None]
+"""Checks the next event against the ledger, which doesn't include it yet. None means that nothing is wrong."""
 Look = Callable[[Ledger, int, Mapping[str, str]], str | None]
+"""Checks the jobs' statuses, by id, at an instant against the ledger. None means that nothing is wrong."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -150,6 +152,7 @@ def lease_length(ledger: Ledger, event: Event, promises: Promises) -> str | None
     until = event.detail["lease_until"]
     if event.kind is EventKind.RENEWED and until < job.lease_until:
         return f"a renewal shortens the lease on {job.id} from {seconds(job.lease_until)} to {seconds(until)}"
+    # A renewal that asks for less than is left keeps the old end, which can be further away than it asked.
     is_as_before = event.kind is EventKind.RENEWED and until == job.lease_until
     if longest is None or until - event.at <= longest or is_as_before:
         return None
@@ -189,7 +192,9 @@ def rests(ledger: Ledger, event: Event, promises: Promises) -> str | None:
     if event.kind is not EventKind.RETRY_SCHEDULED or job is None or promises.policy is None:
         return None
     rule = RetryRule(promises.policy, promises.jitter)
+    # At least attempt 1: a flawed queue can schedule a retry for a job with no attempt counted.
     due = rule.delay_millis(job.id, max(1, job.attempts), job.generation, job.rest_millis)
+    # The queue caps `run_at` at the largest integer that it can store.
     if event.detail["run_at"] == min(event.at + due, LARGEST_INTEGER):
         return None
     found = event.detail["run_at"] - event.at
@@ -244,8 +249,8 @@ INVARIANTS = (
         "ends_in_time",
         "Leases expire on time",
         "a lease expires exactly at its end, even if nobody polls until later",
-        ends_in_time,
-        none_runs_past_its_end,
+        judge=ends_in_time,
+        look=none_runs_past_its_end,
         promised=lambda promises: promises.leases_end,
     ),
     Invariant(

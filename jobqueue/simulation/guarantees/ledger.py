@@ -16,7 +16,16 @@ ENDINGS = frozenset({EventKind.COMPLETED, EventKind.FAILED, EventKind.LEASE_EXPI
 
 @dataclass(slots=True)
 class JobRecord:
-    """One job according to the events so far. `is_open` while an attempt has begun and not ended."""
+    """One job according to the events so far.
+
+    Attributes:
+        token: that of the latest hand-out. Like `worker` and `lease_until`, it stays after the attempt has
+            ended.
+        is_open: whether an attempt has begun and not ended. `status` can't tell: after a failure, it stays
+            RUNNING until the next event says whether the job is retried or dead.
+        rest_millis: the latest backoff, on which the next one can depend; None before the first and after a
+            redrive.
+    """
 
     id: str
     type: str
@@ -44,10 +53,13 @@ class Ledger:
     """All jobs according to the events so far, and how often each band and tenant was passed over.
 
     Attributes:
-        jobs: by id, those that were dropped left out.
+        jobs: by id, without those that retention has dropped.
         tokens: every token that was ever handed out.
         passed: for each band, the hand-outs to others in a row while it had a ready job.
         gained: for each (band, waiting tenant), the (jobs, cost) that each other tenant got during that wait.
+        paused: the job types that are paused.
+        submitted: how many jobs were ever submitted; `dropped` counts those that retention has deleted.
+        last_seq: the number of the latest event.
     """
 
     def __init__(self) -> None:
@@ -77,7 +89,7 @@ class Ledger:
         self.last_seq = event.seq
         match event.kind:
             case EventKind.SUBMITTED:
-                self._submitted(event)
+                self._add_job(event)
             case EventKind.PAUSED:
                 self.paused.add(event.detail["type"])
             case EventKind.RESUMED:
@@ -88,28 +100,28 @@ class Ledger:
             case EventKind.REFUSED:
                 pass  # a refused call has changed nothing
             case _ if (job := self.job_of(event)) is not None:
-                self._changed(job, event)
+                self._update_job(job, event)
 
-    def _submitted(self, event: Event) -> None:
+    def _add_job(self, event: Event) -> None:
         detail, job_id = event.detail, str(event.job_id)
         run_at = event.at if detail.get("run_at_millis") is None else detail["run_at_millis"]
         self.submitted += 1
         self.jobs[job_id] = JobRecord(
-            job_id,
-            detail["type"],
-            detail.get("tenant", "default"),
-            detail.get("priority", 0),
-            detail.get("cost", 1),
-            run_at,
-            max(run_at, event.at),
+            id=job_id,
+            type=detail["type"],
+            tenant=detail.get("tenant", "default"),
+            priority=detail.get("priority", 0),
+            cost=detail.get("cost", 1),
+            run_at=run_at,
+            ready_since=max(run_at, event.at),
         )
 
-    def _changed(self, job: JobRecord, event: Event) -> None:
+    def _update_job(self, job: JobRecord, event: Event) -> None:
         if event.kind in ENDINGS:
             job.is_open = False
         match event.kind:
             case EventKind.LEASED:
-                self._leased(job, event)
+                self._note_hand_out(job, event)
             case EventKind.RENEWED:
                 # A worker that renews an expired lease holds the job again, rightly or not.
                 job.status = JobStatus.RUNNING
@@ -118,7 +130,7 @@ class Ledger:
                 job.status = JobStatus.SUCCEEDED
             case EventKind.RELEASED:
                 job.status = JobStatus.PENDING
-                job.attempts -= 1
+                job.attempts -= 1  # a released attempt doesn't count
             case EventKind.RETRY_SCHEDULED:
                 _wait_again(job, event)
                 job.rest_millis = job.run_at - event.at
@@ -131,7 +143,7 @@ class Ledger:
                 job.attempts = 0
                 job.rest_millis = None
 
-    def _leased(self, job: JobRecord, event: Event) -> None:
+    def _note_hand_out(self, job: JobRecord, event: Event) -> None:
         # A hand-out that doesn't count for fairness passes over nobody, which resets every counter.
         waiting = []
         if self.is_open_hand_out(event):

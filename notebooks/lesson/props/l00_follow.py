@@ -57,29 +57,29 @@ def follow(queue: JobQueue, job: str, until: str = "") -> None:
     from IPython.display import display  # noqa: PLC0415 - only a notebook calls this
 
     deadline = time.monotonic() + _LONGEST_SECONDS
-    output = None
-    drawn = None
+    output = None  # IPython's handle on the picture, to redraw it in place
+    drawn = None  # the moment that the picture shows
     while True:
         has_worker = any(worker.is_running for worker in WORKERS.values())
-        seen = queue.view(job)
-        moment = _moment(queue, seen)
-        has_ended = seen.status not in {JobStatus.PENDING, JobStatus.RUNNING}
-        is_stuck = seen.status is JobStatus.PENDING and not has_worker
+        view = queue.view(job)
+        moment = _moment(queue, view)
+        has_ended = view.status not in {JobStatus.PENDING, JobStatus.RUNNING}
+        is_stuck = view.status is JobStatus.PENDING and not has_worker
         has_said_it = bool(until) and until in "\n".join([*moment.attempts, *moment.log])
         is_over = has_ended or is_stuck or has_said_it
 
-        if shell() is None:
+        if shell() is None:  # outside a notebook nothing can be redrawn, so print only the last moment
             if is_over:
                 print(draw(moment).text)
         elif moment != drawn:
-            kept: dict[str, Any] = {"metadata": {"jobkit": {"moment": moment._asdict()}}}
+            for_recording: dict[str, Any] = {"metadata": {"jobkit": {"moment": moment._asdict()}}}
             if output is None:
-                output = display(draw(moment), display_id=True, **kept)
+                output = display(draw(moment), display_id=True, **for_recording)
             else:
-                output.update(draw(moment), **kept)
+                output.update(draw(moment), **for_recording)
             drawn = moment
         if not has_ended:
-            _raise_for_trouble(seen)
+            _raise_for_trouble(view)
         if is_over:
             return
         if time.monotonic() > deadline:
@@ -90,7 +90,7 @@ def follow(queue: JobQueue, job: str, until: str = "") -> None:
         time.sleep(_LOOK_SECONDS)
 
 
-def _raise_for_trouble(seen: JobView) -> None:
+def _raise_for_trouble(view: JobView) -> None:
     """Raise `LessonError` with the worker's log if the worker has exited, or has no handler for the job."""
     running = [worker for worker in WORKERS.values() if worker.is_running]
     for worker in WORKERS.values():
@@ -99,7 +99,8 @@ def _raise_for_trouble(seen: JobView) -> None:
                 "The worker has stopped. Fix what it says below, and run `worker.restart()`.",
                 worker.log[-_MOST_LOG_LINES:],
             )
-    refusal = f"no handler for its type {seen.type!a}"
+    # The words of the worker's log for a job that it can't run.
+    refusal = f"no handler for its type {view.type!a}"
     if running and all(any(refusal in line for line in worker.log) for worker in running):
         raise LessonError(
             "The name in `@handler(...)` has to be the one in `queue.submit(...)`. Fix it, run the cell "
@@ -108,51 +109,54 @@ def _raise_for_trouble(seen: JobView) -> None:
         )
 
 
-def _moment(queue: JobQueue, seen: JobView) -> Moment:
-    history = queue.history(seen.id)[: seen.generation]  # the worker may have gone on since `seen`
-    ended = history[:-1] if seen.status is JobStatus.RUNNING else history
-    attempts = [_sentence(attempt, is_last=attempt is history[-1], seen=seen) for attempt in ended]
+def _moment(queue: JobQueue, view: JobView) -> Moment:
+    history = queue.history(view.id)[: view.generation]  # the worker may have gone on since `view`
+    ended = history[:-1] if view.status is JobStatus.RUNNING else history
+    attempts = [_sentence(attempt, is_last=attempt is history[-1], view=view) for attempt in ended]
     remark = {
-        JobStatus.PENDING: "backing off" if seen.attempts else "ready",
-        JobStatus.RUNNING: f"attempt {seen.attempts}",
-        JobStatus.SUCCEEDED: f"result {seen.result}",
-    }.get(seen.status, "")
-    log = [line for worker in WORKERS.values() for line in _about(seen.id, worker.log)]
-    return Moment(seen.id, str(seen.status), remark, _worker(seen), attempts, log[-_MOST_LOG_LINES:])
+        JobStatus.PENDING: "backing off" if view.attempts else "ready",
+        JobStatus.RUNNING: f"attempt {view.attempts}",
+        JobStatus.SUCCEEDED: f"result {view.result}",
+    }.get(view.status, "")
+    log = [line for worker in WORKERS.values() for line in _log_since_lease(view.id, worker.log)]
+    return Moment(view.id, str(view.status), remark, _worker_row(view), attempts, log[-_MOST_LOG_LINES:])
 
 
-def _sentence(attempt: Attempt, *, is_last: bool, seen: JobView) -> str:
-    """Return a sentence on how an attempt ended, and what the queue did next."""
+def _sentence(attempt: Attempt, *, is_last: bool, view: JobView) -> str:
+    """Return a sentence on how an attempt ended, and what the queue did next.
+
+    It saves the latest attempt's backoff in `_BACKOFFS`, so that the sentence stays the same after the retry.
+    """
     if attempt.error is None:
         return f"attempt {attempt.attempt} {attempt.outcome}."
     failed = f"attempt {attempt.attempt} failed: {attempt.error.partition(':')[0]}."
-    if is_last and seen.status is JobStatus.DEAD:
-        if seen.dead_reason == "permanent":
+    if is_last and view.status is JobStatus.DEAD:
+        if view.dead_reason == "permanent":
             return f"{failed} The job is dead."
         return (
             f"{failed} The job is dead. The worker's log below has the whole error."
-            f' Fix the cause, and run `worker.restart()` and `queue.retry_dead("{seen.id}")`.'
+            f' Fix the cause, and run `worker.restart()` and `queue.retry_dead("{view.id}")`.'
         )
     if is_last and attempt.ended_at is not None:
-        _BACKOFFS[attempt] = seen.next_run_at - attempt.ended_at
+        _BACKOFFS[attempt] = view.next_run_at - attempt.ended_at
     return f"{failed} Next try in {_BACKOFFS[attempt] / 1000:g} s." if attempt in _BACKOFFS else failed
 
 
-def _worker(seen: JobView) -> list[str]:
+def _worker_row(view: JobView) -> list[str]:
     """Return the worker process's real state for the picture: an icon or state, a title and a remark."""
     running = [worker for worker in WORKERS.values() if worker.is_running]
-    is_leased = seen.status is JobStatus.RUNNING
+    is_leased = view.status is JobStatus.RUNNING
     if not running:
         if any(worker.log for worker in WORKERS.values()):
             return ["crashed", "The worker crashed", "start a new one with `worker.start()`"]
         return ["clock", "No worker", "has been started"]
-    leased = f"{seen.id} leased: {seen.type}, attempt {seen.attempts},"
+    leased = f"{view.id} leased: {view.type}, attempt {view.attempts},"
     if is_leased and any(line.startswith(leased) for worker in running for line in worker.log):
         return ["working", "The worker is working", "it runs your function"]
     return ["idle", "The worker is idle", "it waits for a lease to expire" if is_leased else "it polls"]
 
 
-def _about(job: str, log: list[str]) -> list[str]:
+def _log_since_lease(job: str, log: list[str]) -> list[str]:
     """Return the lines of a worker's log from its first lease of this job onwards."""
     lines = list(log)  # the worker may be writing
     for place, line in enumerate(lines):

@@ -22,6 +22,7 @@ _LONGEST_START_SECONDS = 120
 _MADE_BY_CELLS = ("jobs.db", "jobs.db-wal", "jobs.db-shm", "mails.txt", "Ada.txt", "Bo.txt", "Cy.txt")
 """What a fresh start deletes, beside the reports. Learners' older copies name a report after its person."""
 _TIME_AND_NAME = re.compile(r"^\d{4}-\d\d-\d\dT\S+ (\S+: )?")
+"""Matches the timestamp and the worker's name at the start of a line of its log."""
 
 # The worker exits when the pipe from the kernel closes. The system closes it however the kernel ends.
 # The pipe is moved away from stdin: on Windows, loading a library waits while another thread reads stdin.
@@ -132,6 +133,7 @@ def _read(
     with process.stdout:
         for line in process.stdout:
             log.append(_TIME_AND_NAME.sub("", line.rstrip()))
+            # `jobkit worker` prints this line when it has started.
             if log[-1].startswith("works on "):
                 has_answered.set()
     has_exited.set()

@@ -30,6 +30,7 @@ from kombu.exceptions import EncodeError
 MAIL_SECONDS = 2
 PATIENCE_SECONDS = 30
 ASKED = json.loads(sys.argv[1])
+"""What to do: "do" is "test" or "order". An order also has the arguments of `DjangoShop.place_order`."""
 STEPS: list[tuple[str, str, str]] = []
 """The recorded steps, each as (who: "view" or "worker", colour, description)."""
 SUBMITTED: dict[str, threading.Event] = {}
@@ -37,6 +38,7 @@ SUBMITTED: dict[str, threading.Event] = {}
 MAY_START = threading.Event()
 """The worker waits for this event, so that the order of the steps is the same in every run."""
 RUNNING = ExitStack()
+"""Keeps the worker running. It's never closed: the worker ends with the process."""
 WAITS: list[float] = []
 """The seconds for which the view waited for a fast worker; they don't count as the view's own time."""
 
@@ -97,6 +99,7 @@ def listen() -> None:
             note("ready", f"submits {sender.rpartition('.')[2]}({', '.join(arguments)})")
 
     def submitted(headers: Any, **_: Any) -> None:
+        """Let a "fast" worker run the task to its end while the view's transaction is still open."""
         if ASKED["worker"] == "fast" and connection.in_atomic_block and not MAY_START.is_set():
             began = time.monotonic()
             MAY_START.set()
@@ -111,6 +114,7 @@ def listen() -> None:
         if state != "RETRY":
             SUBMITTED[task_id].set()
 
+    # Django has no signal for a commit, so wrap the method. The default argument keeps the original.
     def commit(commit_now: Any = connection.commit) -> None:
         commit_now()
         note("plain", "commits")
@@ -160,7 +164,11 @@ def place_order() -> dict[str, Any]:
 
 
 def crash_test() -> dict[str, Any]:
-    """Run the first crash test of `tests.py`."""
+    """Run the first crash test of `tests.py`.
+
+    `@crash_test` gives a test the attribute `report`, which runs it. Functions come before a test case's
+    methods.
+    """
     set_up("django.core.mail.backends.locmem.EmailBackend")
     found = list(vars(import_module("shop.tests")).values())
     tests = [test.report for test in found if hasattr(test, "report")]

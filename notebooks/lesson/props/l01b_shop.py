@@ -39,13 +39,13 @@ class DjangoShop:
         results: what each run found, by a hash of its files and its options. That's what gets recorded.
     """
 
-    _newest: ClassVar[list["DjangoShop"]] = []
+    _newest: ClassVar["DjangoShop | None"] = None
 
     def __init__(self) -> None:
         self.files: dict[str, str] = {}
         self.results: dict[str, Any] = {}
         self._has_said_recorded = False
-        self._newest[:] = [self]
+        DjangoShop._newest = self
 
     def notice(self) -> Shown | None:
         """Say that the runs are recorded, and how to get live ones. Show nothing if they're live."""
@@ -62,9 +62,9 @@ class DjangoShop:
         """Save a cell as one of the shop's files: this is the magic `%%shop tasks.py`."""
         if name.strip() not in FILES:
             return _problem(f"After %%shop, name one of the shop's files: {', '.join(FILES)}.")
-        if not cls._newest:
+        if cls._newest is None:
             return _problem("There is no shop yet. Run the cells above this one first.")
-        cls._newest[0].files[name.strip()] = source.strip() + "\n"
+        cls._newest.files[name.strip()] = source.strip() + "\n"
         return None
 
     def place_order(self, worker: str = "later", mail_failures: int = 0) -> ShopRun:
@@ -79,6 +79,7 @@ class DjangoShop:
         found = self._run({"do": "order", "worker": worker, "mail_failures": mail_failures})
         if isinstance(found, ShopRun):
             return found
+        # Rows for `scenes.setup`: an icon, a title, and then a box for each step.
         rows = {"view": ["code", "The view"], "worker": ["job", "The worker"]}
         for number, (who, look, words) in enumerate(found["steps"], start=1):
             rows[who].append(f"{look}: {number}. {words}")
@@ -114,7 +115,11 @@ class DjangoShop:
         return ShopRun(shown.html, shown.text, outcome)
 
     def _run(self, asked: dict[str, Any]) -> dict[str, Any] | ShopRun:
-        """Return the result of a live or recorded run of the shop; a `ShopRun` with a message on failure."""
+        """Return the result of a live or recorded run of the shop; a `ShopRun` with a message on failure.
+
+        `asked` is the argument of `l01b_process.py`. The result is what its `place_order` or `crash_test`
+        returns.
+        """
         key = sha256(json.dumps([self.files, asked], sort_keys=True).encode()).hexdigest()[:16]
         if why := why_not_live():
             recorded: dict[str, Any] | None = _recorded().get(key)

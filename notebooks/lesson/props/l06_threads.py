@@ -1,6 +1,10 @@
 """Finds race conditions in a learner's class for lesson 06, by trying the interleavings of its threads.
 
 It uses the grader's search, which is deterministic: the same class gives the same finding each time.
+
+The search is in `exercises/grader/races`. A *schedule* says in which order the threads start, and after how
+many steps each is interrupted (its *switches*). `Play.tell` runs one schedule and returns its `Outcome`. In
+that, `calls` has each thread's replies, and `end` is None unless the threads couldn't finish.
 """
 
 import linecache
@@ -22,21 +26,25 @@ from lesson.display import PRE, Shown, card, coloured, not_in_browser
 from lesson.scenes import setup
 
 _TINTS = ("rgba(36,86,199,.11)", "rgba(168,31,114,.11)", "rgba(11,95,107,.14)")
+"""The background of each thread's column."""
 _CUT_LINE = re.compile(r"(\d+)  (?!end of).*\.\.\.")
+"""Matches a source line that `two_column_trace` has cut short, such as "12  job = self.rea..."."""
 
 
 class Race:
     """The result of a search for a race. `found` describes the threads' wrong results; "" if there is none."""
 
     def __init__(self, kind: type, call: str, threads: str) -> None:
-        self._play, self._story, self._source = _play(kind, call, threads)
+        self._play, self._story, self._source = _prepare(kind, call, threads)
         self.found = ""
         self.tried = 0
         with patched():
-            self._wrong = self._search()
-            if self._wrong is not None:
-                self._wrong = self._play.tell(self._wrong.schedule, watch=True)  # once more, noting its lines
-                self.found = _words(self._wrong)
+            self._failing = self._search()
+            if self._failing is not None:
+                self._failing = self._play.tell(
+                    self._failing.schedule, watch=True
+                )  # once more, noting its lines
+                self.found = _results_in_words(self._failing)
 
     def _search(self) -> Outcome | None:
         """Try all schedules, count them in `tried`, and return the first one that goes wrong."""
@@ -49,21 +57,23 @@ class Race:
                 break
         self.tried = sum(progress.tried[switches] for switches in ("none", "one", "two", "drawn"))
 
+        # `races/schedules.py` plans the schedules without switches first, so the right results are known in
+        # time.
         right_results = []
         for outcome in outcomes:
-            if not outcome.schedule.switches:  # one thread after the other: whatever comes of that is right
+            if not outcome.schedule.switches:  # one thread after the other: any such result is right
                 right_results.append(outcome.calls)
-            if outcome.end or outcome.calls not in right_results or _is_bad(outcome):
+            if outcome.end or outcome.calls not in right_results or _has_error_or_duplicate(outcome):
                 return outcome
         return None
 
     def shown(self) -> Shown:
         """Show the shortest failing interleaving with a column per thread, or else how many were tried."""
-        if self._wrong is None:
+        if self._failing is None:
             words = f"✓ No race in {self.tried} schedules. Each gave the result of threads that take turns."
             return Shown(card([tag("b", words)], right=True), words)
         words = f"✗ {self.found}. Found among {self.tried} schedules:"
-        return _traced(words, self._story, self._wrong, self._source, right=False)
+        return _traced(words, self._story, self._failing, self._source, right=False)
 
     def __repr__(self) -> str:
         return repr(self.shown())
@@ -85,12 +95,12 @@ def race(kind: type, call: str = "poll", threads: str = "AB") -> Race:
 
 def meeting(kind: type, step: int, call: str = "poll") -> Shown:
     """Show one interleaving: thread A runs `step` steps, B makes its whole call, and then A finishes."""
-    play, story, source = _play(kind, call, "AB")
+    play, story, source = _prepare(kind, call, "AB")
     with patched():
-        play.tell(Schedule("AB"))  # thrown away: some Pythons set up their tracing on the way
+        play.tell(Schedule("AB"))  # a warm-up: some Pythons set up their tracing in the first run
         outcome = play.tell(Schedule("AB", (("A", step),)), watch=True)
-    is_safe = not (outcome.end or _is_bad(outcome))
-    words = f"{_words(outcome)}. {'✓ Safe this time.' if is_safe else '✗ The race strikes.'}"
+    is_safe = not (outcome.end or _has_error_or_duplicate(outcome))
+    words = f"{_results_in_words(outcome)}. {'✓ Safe this time.' if is_safe else '✗ The race strikes.'}"
     return _traced(words, story, outcome, source, right=is_safe)
 
 
@@ -106,7 +116,8 @@ def two_threads(kind: type, call: str = "poll") -> Shown:
     return setup({"titles": ["Shared by both threads", "At the same time"], "left": rows, "right": threads})
 
 
-def _play(kind: type, call: str, threads: str) -> tuple[Play, RaceTest, Sequence[str]]:
+def _prepare(kind: type, call: str, threads: str) -> tuple[Play, RaceTest, Sequence[str]]:
+    """Return what runs the threads, the description of their calls for a trace, and the source lines."""
     not_in_browser("threads")
     codes = []
     for base in kind.__mro__:
@@ -124,7 +135,7 @@ def _play(kind: type, call: str, threads: str) -> tuple[Play, RaceTest, Sequence
     return play, story, linecache.getlines(codes[0].co_filename)
 
 
-def _is_bad(outcome: Outcome) -> bool:
+def _has_error_or_duplicate(outcome: Outcome) -> bool:
     """Return whether a call raised an error, or two threads got the same value other than None."""
     results: list[Got] = []
     for replies in outcome.calls.values():
@@ -139,7 +150,7 @@ def _got(reply: dict[str, Any]) -> Got:
     return Got(reply["kind"], error=reply.get("error", ""))
 
 
-def _words(outcome: Outcome) -> str:
+def _results_in_words(outcome: Outcome) -> str:
     if outcome.end:
         return "a thread waits forever"
     parts = []
@@ -166,6 +177,7 @@ def _traced(words: str, story: RaceTest, outcome: Outcome, source: Sequence[str]
 def _step(row: Row, names: Sequence[str], source: Sequence[str]) -> Step:
     """Convert a row of the terminal's race trace into a table step, restoring a truncated source line."""
     text = row.text.strip()
+    # A divider in the trace belongs to no thread.
     if text.startswith("- - "):
         return Step(None, tag("span", text.strip("- ")))
     if row.step and (cut := _CUT_LINE.fullmatch(text)):

@@ -1,6 +1,9 @@
 """Lesson 08's real producer and worker processes, which get killed. Their jobs and mails are kept in files.
 
 Its clock stands at 0, as the lesson's does at first, so nothing here waits for time to pass.
+
+This file is both sides: `PostOffice` runs in the notebook, and starts this file as a program, which runs
+`_child`.
 """
 
 import atexit
@@ -39,7 +42,7 @@ class PostOffice:
 
     def submit_and_die(self, jobs: int) -> None:
         """Submit `jobs` jobs from another process, and kill that process right afterwards."""
-        self._killed("submit", str(jobs))
+        self._run_and_kill("submit", str(jobs))
 
     def work_and_die(self, moment: str) -> None:
         """Let another process take a job, and kill it: before the mail, after it, or after the report."""
@@ -47,15 +50,16 @@ class PostOffice:
             raise ValueError(f"moment: expected one of {', '.join(map(repr, MOMENTS))}, found {moment!r}")
         if not self.queue().next_up(1):
             raise ValueError("work_and_die: no job is ready, so submit one first")
-        self._killed("work", str(MOMENTS.index(moment)))
+        self._run_and_kill("work", str(MOMENTS.index(moment)))
 
-    def _killed(self, *what: str) -> None:
+    def _run_and_kill(self, *what: str) -> None:
+        """Run `_child` with these arguments in a new process, and kill it when it reaches its stop."""
         command = [sys.executable, str(Path(__file__).resolve()), str(self.folder), *what]
         with subprocess.Popen(  # noqa: S603 - this very file
             command, cwd=ROOT, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
         ) as process:
             assert process.stdout is not None  # noqa: S101 - for the type checker
-            arrived = process.stdout.readline()  # it says so, and then stands still until it is killed
+            arrived = process.stdout.readline()  # blocks until `_wait_to_be_killed` prints
             process.kill()
         if arrived.strip() != "here":
             raise RuntimeError(f"the worker process ended before it came to {what}")
@@ -65,28 +69,30 @@ def _url(folder: Path) -> str:
     return f"sqlite:///{folder / 'jobs.db'}"
 
 
-def _stand_still() -> None:
+def _wait_to_be_killed() -> None:
+    """Tell the notebook that the stop is reached, and block. This never returns."""
     print("here", flush=True)
     sys.stdin.read()
     os._exit(1)  # where python is a launcher, the kill reached only that
 
 
 def _child(folder: Path, what: str, number: int) -> None:
+    """Do "submit" for `number` jobs, or "work" up to `MOMENTS[number]`. Then wait to be killed."""
     queue = open_queue(_url(folder), ManualClock(), POLICY)
     if what == "submit":
         for order in range(number):
             queue.submit("mail", f"order {order}")
-        _stand_still()
+        _wait_to_be_killed()
     lease = queue.poll("A", 10_000)
     assert lease is not None  # noqa: S101 - the lesson has submitted it
     if MOMENTS[number] == "before the mail":
-        _stand_still()
+        _wait_to_be_killed()
     with (folder / "mails").open("a", encoding="utf-8") as sent:
         sent.write(f"{lease.job_id}\n")
     if MOMENTS[number] == "after the mail":
-        _stand_still()
+        _wait_to_be_killed()
     queue.complete(lease.job_id, lease.token)
-    _stand_still()
+    _wait_to_be_killed()
 
 
 if __name__ == "__main__":

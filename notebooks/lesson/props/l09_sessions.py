@@ -1,6 +1,10 @@
 """Runs SQL in several PostgreSQL sessions for lesson 09. Without a server, it replays a labelled recording.
 
 A statement that would have to wait for another session is ended after a moment, and shown as "waits".
+
+Beside the lesson's sessions "A" and "B", a session called "setup" makes the table, inspects it and ends the
+others. Each statement adds a *step* of three strings: the session, the statement and the result. In place of a
+session, a step can have a marker: "begin", "table" or "pages". The recording is a list of such steps.
 """
 
 import atexit
@@ -32,7 +36,7 @@ _LOCKS = """SELECT number, status, coalesce(worker, ''), pid
 FROM jobs LEFT JOIN pg_stat_activity ON backend_xid = jobs.xmax ORDER BY number"""
 """SQL for each row and the session that locks it: `xmax` is the transaction that locked or changed the row."""
 
-_OPEN: "list[Sessions]" = []
+_STILL_OPEN: "list[Sessions]" = []
 
 
 def _server() -> str:
@@ -73,10 +77,11 @@ class Sessions:
         self._sessions: dict[str, Any] = {}
         self._setup = setup
         self._url = "" if recorded else _server()
+        # None means that the statements run on a real server.
         self._recording = None if self._url else json.loads(RECORDED.read_text(encoding="utf-8"))
-        while _OPEN:  # left by an earlier run of the cell; they would hold locks
-            _OPEN.pop().close()
-        _OPEN.append(self)
+        while _STILL_OPEN:  # left by an earlier run of the cell; they would hold locks
+            _STILL_OPEN.pop().close()
+        _STILL_OPEN.append(self)
         atexit.register(self.close)  # before the server's own end, which an open transaction would hold up
         self.begin()
 
@@ -104,7 +109,8 @@ class Sessions:
         `values` are the parameters, one for each `%s`.
         `if_it_waits` is another session and a statement, which that session executes to unblock this one.
         """
-        sql = " ".join(re.sub(r"('[^']*')|--.*", r"\1", sql).split())  # one line, so without its comments
+        # On one line, a `--` comment would swallow the rest. So remove comments, but keep quoted strings.
+        sql = " ".join(re.sub(r"('[^']*')|--.*", r"\1", sql).split())
         shown = _with_values(sql, values)
         if self._recording is not None:
             answer = self._recorded(who, shown)
@@ -123,6 +129,7 @@ class Sessions:
         said = self.steps[drawn + 1 :]
         found = self._locks() if self._recording is None else self._recorded(_TABLE, "")
         self.steps.append([_TABLE, "", found])
+        # A step that the recording lacks gives a sentence, not a JSON list. Then no rows are drawn.
         return locks(said, json.loads(found) if found.startswith("[") else [])
 
     def _locks(self) -> str:
@@ -143,11 +150,11 @@ class Sessions:
 
     def _pages(self, select: str) -> str:
         session = self._session("setup")
-        session.execute(
-            "SET lock_timeout = '10s'"
-        )  # autovacuum may have the table, and takes a second to yield
+        # Autovacuum can hold the table's lock, and takes a second to yield.
+        session.execute("SET lock_timeout = '10s'")
         session.execute("VACUUM (ANALYZE, TRUNCATE false) jobs")
-        plan = session.execute(f"EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) {select}").fetchone()[0][0]["Plan"]
+        (explained,) = session.execute(f"EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) {select}").fetchone()
+        plan = explained[0]["Plan"]
         return str(plan["Shared Hit Blocks"] + plan["Shared Read Blocks"])
 
     def crash(self, who: str) -> None:
@@ -179,7 +186,7 @@ class Sessions:
             self._session("setup").execute(statement)
         look = "SELECT number FROM crowd WHERE NOT taken ORDER BY number LIMIT 1 FOR UPDATE"
         look += " SKIP LOCKED" if skip_locked else ""
-        # The text of a void is empty, so what comes back is the number, 5 ms later.
+        # `pg_sleep` holds the row's lock for 5 ms. Its result as text is empty, so only the number comes back.
         claim = (
             f"UPDATE crowd SET taken = true WHERE number = ({look}) RETURNING pg_sleep(0.005)::text || number"  # noqa: S608
         )
@@ -207,19 +214,19 @@ class Sessions:
         return Shown(card([tag("b", words)]), words)
 
     def _version(self) -> str:
-        return self._run("setup", "SHOW server_version_num")[:2]
+        return self._run("setup", "SHOW server_version_num")[:2]  # "160004" is version 16
 
     def _recorded(self, who: str, sql: str) -> str:
         """Return this statement's recorded result after the same preceding steps; a note if there is none."""
         assert self._recording is not None  # noqa: S101 - for the type checker
-        since = self._since(self.steps)
+        since = self._steps_since_begin(self.steps)
         for place, (name, said, answer) in enumerate(self._recording):
-            if [name, said] == [who, sql] and self._since(self._recording[:place]) == since:
+            if [name, said] == [who, sql] and self._steps_since_begin(self._recording[:place]) == since:
                 return str(answer)
         return f"not in the recorded run. {_INSTALL}"
 
     @staticmethod
-    def _since(steps: Sequence[Sequence[str]]) -> list[list[str]]:
+    def _steps_since_begin(steps: Sequence[Sequence[str]]) -> list[list[str]]:
         """Return the session and statement of each step since the table was last set up."""
         begun = max((place for place, (who, _, _) in enumerate(steps) if who == "begin"), default=-1)
         return [[who, sql] for who, sql, _ in steps[begun + 1 :] if who != _TABLE]
@@ -244,6 +251,7 @@ class Sessions:
         return waited + answer.result()
 
     def _run(self, who: str, sql: str, values: Sequence[object] = ()) -> str:
+        """Execute a statement, and return its rows as text, "done", "no row", "waits" or the server's error."""
         import psycopg  # noqa: PLC0415 - an extra
 
         try:
@@ -258,6 +266,7 @@ class Sessions:
         return ", ".join(rows) or "no row"
 
     def _session(self, who: str) -> Any:
+        """Return a session's psycopg connection, and open it on first use."""
         import psycopg  # noqa: PLC0415 - an extra
 
         if who not in self._sessions:

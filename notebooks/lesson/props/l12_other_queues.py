@@ -27,8 +27,8 @@ class RealRun(Shown):
 
     def __init__(self, run: Any, guess: str | None = None) -> None:
         self.outcome: str = run.outcome
-        held = None if guess is None else guess == run.outcome
-        said = {None: "", True: " That's what you guessed.", False: f" You guessed “{guess}”."}[held]
+        is_right = None if guess is None else guess == run.outcome
+        said = {None: "", True: " That's what you guessed.", False: f" You guessed “{guess}”."}[is_right]
         lines = "\n".join(map(run.sentence, run.lines))
         parts = [
             tag("b", run.title),
@@ -38,7 +38,7 @@ class RealRun(Shown):
             tag("details", raw=tag("summary", "The task that ran") + real_task(run.system).html),
             tag("small", run.source, style="white-space:pre-line"),
         ]
-        super().__init__(card(parts, right=held), f"{run.title}\n{run.summary()}{said}\n{run.source}")
+        super().__init__(card(parts, right=is_right), f"{run.title}\n{run.summary()}{said}\n{run.source}")
 
 
 class NoRun(Shown):
@@ -63,8 +63,8 @@ def real_run(
         settings: changes to the system's settings.
     """
     if guess is not None:
-        _module("systems").find("outcome", guess, _module("outcome").OUTCOMES)
-    recorded = _module("recorded")
+        _compare_module("systems").find("outcome", guess, _compare_module("outcome").OUTCOMES)
+    recorded = _compare_module("recorded")
     try:
         with status_line() as say:
             run = recorded.live_or_recorded(system.lower(), story, settings, safer=safer, progress=say)
@@ -75,23 +75,25 @@ def real_run(
 
 def real_task(system: str) -> Shown:
     """Show the source code of the task that a queue system runs in the experiments."""
-    source = _module("source").task_source(system.lower())
+    source = _compare_module("source").task_source(system.lower())
     return Shown(card([tag("pre", raw=coloured(source), style=_LISTING)]), source)
 
 
 def real_runs(story: str, *, safer: bool = False) -> Drag:
     """Let the reader choose a queue system, and show its recorded run of this experiment."""
-    systems = _module("systems").SYSTEMS
+    systems = _compare_module("systems").SYSTEMS
 
     def draw(name: str) -> RealRun:
-        return RealRun(_module("recorded").recorded(name, story, systems[name].settings({}, safer=safer)))
+        return RealRun(
+            _compare_module("recorded").recorded(name, story, systems[name].settings({}, safer=safer))
+        )
 
     return Drag(draw, "system", list(systems), lambda name: systems[name].title, start="celery")
 
 
 def all_real_runs() -> Shown:
     """Show the outcomes of all recorded runs as a table, and say what each system's "safer" is."""
-    stories, table = _module("systems").STORIES, _module("recorded").table()
+    stories, table = _compare_module("systems").STORIES, _compare_module("recorded").table()
     rows = ["".join(tag("th", name, scope="col", style=_CELL) for name in ("system", *stories))]
     rows += [
         tag("th", title, scope="row", style=_CELL) + "".join(map(_outcome_cell, runs))
@@ -99,11 +101,12 @@ def all_real_runs() -> Shown:
     ]
     grid = tag("table", raw="".join(tag("tr", raw=row) for row in rows), style=_GRID)
     safer = [
-        f"{system.title}, safer: it {system.safer_words}." for system in _module("systems").SYSTEMS.values()
+        f"{system.title}, safer: it {system.safer_words}."
+        for system in _compare_module("systems").SYSTEMS.values()
     ]
     note = (
         "Recorded runs; `jobkit compare` names the versions. *: the zombie's result replaces the new holder's. "
-        f"“Stuck”: not handed out again in the {_module('driver').WATCH_SECONDS} s that we watched."
+        f"“Stuck”: not handed out again in the {_compare_module('driver').WATCH_SECONDS} s that we watched."
     )
     parts = [
         tag("div", raw=grid, style="overflow-x:auto;contain:inline-size", tabindex=0),
@@ -120,6 +123,7 @@ def _outcome_cell(run: Any) -> str:
     return tag("td", run.brief, style=f"{_CELL};color:{PALETTE[look]};background:{PALETTE[f'{look}-bg']}")
 
 
-def _module(name: str) -> Any:
+def _compare_module(name: str) -> Any:
+    """Import a module of `webui.compare` on demand. A `run` in this file is a result from that package."""
     not_in_browser("processes")  # the site that runs in a browser has no webui
     return import_module(f"webui.compare.{name}")

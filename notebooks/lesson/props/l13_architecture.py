@@ -13,7 +13,7 @@ _STYLE = style_sheet("""
 .ar-text{font:13px system-ui,"DejaVu Sans",sans-serif;fill:var(--ink)}
 .ar-name{font-weight:700;fill:var(--ink)}.ar-arrow{stroke:var(--ink);stroke-width:1.5;fill:none}
 """)
-_BOXES = (
+_BOXES = (  # the top left corner, whether the part belongs to the queue, and its name with two lines
     (_LEFT, _TOP, "theirs", ("Producers", "own data and outbox", "in one transaction")),
     (_MIDDLE, _TOP, "ours", ("API, stateless", "checks tenant, limits;", "picks the partition")),
     (_RIGHT, _TOP, "ours", ("Object store", "large payloads;", "the job has a link")),
@@ -23,7 +23,7 @@ _BOXES = (
     (_MIDDLE, _BOTTOM, "ours", ("Operators", "metrics, alerts,", "dead letters")),
     (_RIGHT, _BOTTOM, "theirs", ("Receivers", "bank, mail server;", "ignore a known key")),
 )
-_ARROWS = (  # from, to, and the label with its place
+_ARROWS = (  # the start, the tip, the label's lines, and the label's x, y and text anchor
     ((190, 59), (315, 59), ("1 submit,", "request key"), (252, 50, "middle")),
     ((400, 98), (400, 164), ("2 commit,", "then answer"), (390, 126, "end")),
     ((610, 215), (497, 215), ("3 claim, renew", "5 complete"), (554, 206, "middle")),

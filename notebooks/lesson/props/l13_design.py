@@ -1,6 +1,10 @@
 """Lesson 13's interviewer: it times each stage, checks the learner's numbers, and shows worked answers.
 
 Stages, numbers and answers are data in `feedback/worked/`, so that nobody reads them before answering.
+
+A stage's `words` are its table there: a `title`, its `minutes`, the `numbers` to estimate and the `points` of
+its worked answer. A number's table (`wanted`) has the `answer`, the `working` and the `lesson` that teaches it.
+It can also list pairs of a value and a remark: `also` for other right values, and `slips` for likely mistakes.
 """
 
 import math
