@@ -54,7 +54,7 @@ def act(code: str, verb: str) -> Response | BaseResponse:
 def _branched(board: Board, verb: str, form: Mapping[str, str], errors: dict[str, str]) -> Board:
     """Return the simulation after an action on its forks. Errors in a form of rules are added to `errors`."""
     numbers = {str(number): number for number in range(len(board.recipes))}
-    number = numbers.get(form.get("target", ""), -1)
+    number = numbers.get(form.get("target", ""), -1)  # `Board` refuses -1 as no such fork
     match verb:
         case "fork":
             return board.fork()
@@ -73,6 +73,7 @@ def _branched(board: Board, verb: str, form: Mapping[str, str], errors: dict[str
 def _arguments(verb: str, form: Mapping[str, str]) -> dict[str, Any]:
     """Return the keyword arguments for the `World` method `verb`, parsed from the form."""
     if verb != "submit":
+        # Every other verb has one parameter: a worker, a job or a type.
         return {VERBS[verb][0].name: form.get("target", "")}
     payload = form.get("payload", "")
     if len(payload) > MOST_PAYLOAD:

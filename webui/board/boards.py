@@ -3,6 +3,16 @@
 Each change returns a new `Board`, with a URL of its own, so the server stores nothing. A request reads one
 `Board` and hands it to every presenter, so its story, scene, queue and world are each built once, on first use.
 No Flask.
+
+The words of this file:
+
+    recipe, branch  a scenario and the user's interventions in it; the page calls a branch a fork
+    intervention    one action of the user, such as a crash; `applied` counts those that have been made
+    story           the animation of the played branch, and of the branch beside it if there is one
+    beat            what one queue does in one step of the story
+    step            a tuple of the played branch's beat and the other branch's; None where a queue does nothing
+    position        how many steps have been shown
+    instant, `at`   a time in milliseconds; several steps can share one
 """
 
 from collections.abc import Mapping
@@ -18,7 +28,7 @@ from jobqueue.simulation.animation.scene import Scene
 from jobqueue.simulation.saved_runs.free_lab import MOST_JOBS
 from jobqueue.simulation.saved_runs.link import LONGEST_CODE, MOST_RECIPES, decode, encode
 from jobqueue.simulation.saved_runs.playback import REFUSALS, Playback
-from jobqueue.simulation.saved_runs.recipe import MOST_INTERVENTIONS, Recipe
+from jobqueue.simulation.saved_runs.recipe import LONGEST_STORY_MILLIS, MOST_INTERVENTIONS, Recipe
 from jobqueue.simulation.saved_runs.rule_settings import RuleSettings
 from jobqueue.simulation.units import in_seconds, seconds
 
@@ -47,11 +57,12 @@ class Board:
     def of(cls, recipes: tuple[Recipe, ...], query: Mapping[str, str]) -> "Board":
         """Return the `Board` for these recipes and a URL's query parameters. Invalid parameters are ignored."""
         beside = number_of(query.get("beside", ""))
+        # The position is in the query, so the recipes are rewound: `code` is then the same at every step.
         starts = tuple(recipe.at_the_start() for recipe in recipes)
         board = cls(starts, beside if beside < len(recipes) else 0)
         story = board.story
 
-        position = number_of(query.get("position", ""), -1)
+        position = number_of(query.get("position", ""), default=-1)
         if position < 0:  # a link without a position says in its recipe how far it was played
             played = recipes[0]
             has_begun = played.at > 0 or played.applied > 0
@@ -60,7 +71,7 @@ class Board:
 
         # The instant lies between this step and the next.
         earliest = story.at(position)
-        latest = story.at(position + 1) if position < len(story.steps) else max(earliest, _LATEST)
+        latest = story.at(position + 1) if position < len(story.steps) else max(earliest, LONGEST_STORY_MILLIS)
         at = min(max(number_of(query.get("at", "")), earliest), latest)
         return board.moved_to(position, at)
 
@@ -118,20 +129,27 @@ class Board:
 
     @cached_property
     def here(self) -> Recipe:
-        """The recipe of the played branch, stopped at the displayed step."""
+        """The recipe of the played branch, stopped at the displayed step. Replays and actions start from it."""
         recipe = self.recipes[0]
         applied = self.story.applied(self.position)
-        # The step may be the other branch's own, and an intervention that came to nothing has no step.
-        applied = min(max(applied, recipe.made_before(self.at)), recipe.made_by(self.at))
+        # A recipe must have applied all interventions before its instant, and none after it. The story's count
+        # can be outside that range: the step can be the other branch's, and an intervention can have no step.
+        fewest, most = recipe.made_before(self.at), recipe.made_by(self.at)
+        applied = min(max(applied, fewest), most)
         return replace(recipe, at=self.at, applied=applied)
 
     @cached_property
     def after_instant(self) -> "Board":
-        """This simulation, advanced to the last step of the displayed instant, where `here` stops."""
+        """This simulation, advanced to the step at which a replay of `here` really stops.
+
+        A replay plays an instant up to the next intervention, so it can be some steps ahead of the display.
+        """
         reached = (self.at, self.here.applied)
-        beats = enumerate((step[0] for step in self.story.steps), 1)
-        past = (number for number, beat in beats if beat and (beat.at, beat.applied) <= reached)
-        return self.moved_to(max(past, default=0), self.at)
+        position = 0
+        for number, (own_beat, *_) in enumerate(self.story.steps, 1):
+            if own_beat and (own_beat.at, own_beat.applied) <= reached:
+                position = number
+        return self.moved_to(position, self.at)
 
     # -- changes: each returns another board -------------------------------------------------------------
 
@@ -151,41 +169,45 @@ class Board:
 
         playback = Playback(here.without_ahead())
         try:
-            is_done = playback.do(verb, **arguments) is not False
+            is_done = playback.do(verb, **arguments) is not False  # only False says that nothing changed
         except (TypeError, *REFUSALS) as refusal:
             if playback.recipe.applied == here.applied:  # it never reached the queue
                 raise RefusedError(f"Refused: {in_seconds(str(refusal))}.") from refusal
             is_done = True  # the queue has recorded its refusal, and the story shows that
         if not is_done:
-            raise RefusedError(_why_unchanged(playback, verb, next(iter(arguments.values()))))
+            target = next(iter(arguments.values()))  # the worker, the job or the type
+            raise RefusedError(_why_unchanged(playback, verb, target))
 
         made = playback.recipe.at_the_start()
         has_later_interventions = len(here.interventions) > here.applied
         if has_later_interventions:  # the old branch stays, so all others move down by one
-            return self._with((made, *self.recipes), self.beside + 1 if self.beside else 0)
-        return self._with((made, *self.recipes[1:]), self.beside)
+            return self._with_branches((made, *self.recipes), beside=self.beside + 1 if self.beside else 0)
+        return self._with_branches((made, *self.recipes[1:]), beside=self.beside)
 
     def fork(self) -> "Board":
         """Return the simulation forked at the displayed step, with the old branch shown for comparison."""
-        board = self._with((self.here.without_ahead().at_the_start(), *self.recipes), 1)
-        # What stood beside this branch had steps of its own, so the number of the step can be another one now.
-        shown = len(self.story.beats(self.position))
-        own = [0, *(number for number, step in enumerate(board.story.steps, 1) if step[0] is not None)]
-        return board.moved_to(own[min(shown, len(own) - 1)], board.at)
+        forked = self.here.without_ahead().at_the_start()
+        board = self._with_branches((forked, *self.recipes), beside=1)
+
+        # A position also counts the steps of the branch beside this one, and that's another branch now.
+        # So find the position at which the played branch has shown as many beats as before.
+        beats_shown = len(self.story.beats(self.position))
+        own_positions = [number for number, (own_beat, *_) in enumerate(board.story.steps, 1) if own_beat]
+        return board.moved_to(max(own_positions[:beats_shown], default=0), board.at)
 
     def fork_with_rules(self, rules: RuleSettings) -> "Board":
         """Return the simulation restarted in a fork with other rules, with the old branch beside it."""
         if rules == RuleSettings.of(self.recipes[0].scenario()):
             raise RefusedError("These are the rules that this fork has already.")
-        board = self._with((replace(self.recipes[0], rules=rules), *self.recipes), 1)
-        return board.moved_to(0, 0)
+        board = self._with_branches((replace(self.recipes[0], rules=rules), *self.recipes), beside=1)
+        return board.moved_to(position=0, at=0)
 
     def switch(self, number: int) -> "Board":
         """Return the simulation with branch `number` played at the same instant, and this branch beside it."""
         self._check_number(number)
         recipes = list(self.recipes)
         recipes.insert(0, recipes.pop(number))
-        return Board(tuple(recipes), 1).at_instant(self.at)
+        return Board(tuple(recipes), beside=1).at_instant(self.at)
 
     def compare(self, number: int) -> "Board":
         """Return the simulation with branch `number` shown beside the played one; 0 ends the comparison."""
@@ -215,25 +237,29 @@ class Board:
         vars(board)["story"] = self.story  # where `cached_property` looks first
         return board
 
-    def _with(self, recipes: tuple[Recipe, ...], beside: int) -> "Board":
+    def _with_branches(self, recipes: tuple[Recipe, ...], beside: int) -> "Board":
         """Return a `Board` with these branches, positioned just before its first new step."""
         if len(recipes) > MOST_RECIPES:
             raise RefusedError(f"A simulation has at most {MOST_RECIPES} forks. Delete one first.")
         if len(encode(recipes)) > LONGEST_CODE:
             raise RefusedError("This simulation's address can't hold more. Delete a fork or start again.")
         board = replace(self, recipes=recipes, beside=beside)
-        old_steps = _steps_until(board.story, self.at, self.here.applied)
-        return board.moved_to(old_steps or min(self.position, len(board.story.steps)), board.at)
+        position = _steps_until(board.story, self.at, self.here.applied)
+        if position == 0:  # the new story has no step up to here, so keep the position if it's that long
+            position = min(self.position, len(board.story.steps))
+        return board.moved_to(position, board.at)
 
 
 def _steps_until(story: Animation, at: int, applied: int) -> int:
-    """Return how many steps a story has up to an instant, and at that instant up to so many interventions."""
+    """Return how many steps a story has up to the instant `at`, with `applied` interventions made.
+
+    That's every step of an earlier instant, and those of this instant that don't need a further intervention.
+    """
     positions = range(1, len(story.steps) + 1)
     return sum((story.at(position), story.applied(position)) <= (at, applied) for position in positions)
 
 
-_LATEST = 2 * 3_600_000
-_LONGEST_NUMBER = 9
+_MOST_DIGITS = 9
 
 
 def number_of(typed: str, default: int = 0) -> int:
@@ -242,10 +268,11 @@ def number_of(typed: str, default: int = 0) -> int:
     >>> number_of("12"), number_of("-1"), number_of("x", 7)
     (12, 0, 7)
     """
-    return int(typed) if typed.isascii() and typed.isdigit() and len(typed) <= _LONGEST_NUMBER else default
+    return int(typed) if typed.isascii() and typed.isdigit() and len(typed) <= _MOST_DIGITS else default
 
 
 def _why_unchanged(playback: Playback, verb: str, target: object) -> str:
+    """Return the message for an action on a worker, a job or an outage that had no effect."""
     name = str(target)
     world = playback.world
     if name in world.workers:

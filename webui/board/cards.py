@@ -1,4 +1,8 @@
-"""A story's question card and answer card. The answer has a knob (a setting to vary) and links onward."""
+"""A story's question card and answer card. The answer has a knob (a setting to vary) and links onward.
+
+A story's `card` is the main story under which the catalogue lists it. A *stop* is one value of the knob, and
+has a scenario of its own. `pages.py` passes the `Cards` to the template.
+"""
 
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -125,6 +129,7 @@ def _answer_of(name: str) -> str:
 
 
 def _endings(scenario: Scenario, story: Scenario, knob: Knob | None) -> Iterator[Ending]:
+    """Yield an `Ending` for each stop of the knob. `scenario` is the page's run, `story` the listed one."""
     values = {knob.name_at(story.name, stop): stop.value for stop in knob.stops} if knob else {story.name: ""}
     stops = drawn_stops(tuple(values), is_shared=knob is None or knob.shares_axis)
     for (name, value), drawn in zip(values.items(), stops, strict=True):
@@ -132,6 +137,7 @@ def _endings(scenario: Scenario, story: Scenario, knob: Knob | None) -> Iterator
         answer = placed.guide.answer
         label = knob.label(value) if knob else ""
         lead = answer.lead or placed.number
+        # A comma or a colon right after the lead stays with it.
         punctuation, _, headline = answer.headline.removeprefix(lead).partition(" ")
         states = {
             "on": name == scenario.name,

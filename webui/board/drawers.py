@@ -1,4 +1,9 @@
-"""The side panels (drawers), pop-up cards and charts of a simulation's page. No rule of the queue is here."""
+"""The side panels (drawers), pop-up cards and charts of a simulation's page. No rule of the queue is here.
+
+`drawers.html` has a section for each panel, and a function in the second half of this file returns its
+variables. The tables at the end list those functions: `_OF_STORY` needs only the animation, `_OF_BOARD` a whole
+`Board`.
+"""
 
 import inspect
 from collections.abc import Callable, Mapping
@@ -50,7 +55,7 @@ def charts_of(board: Board, *, standalone: bool = False) -> list[tuple[str, str]
         chart = BarChart("Share of hand-outs", rows, 1, standalone=standalone)
         charts.append(("Share of hand-outs vs. target", chart.svg()))
 
-    ages: list[tuple[str, Mapping[str, int], Iterable[str]]] = []
+    ages: list[tuple[str, Mapping[str, int], Iterable[str]]] = []  # the grouping, the ages, and the rows
     if stats.promised_share or len({job["priority"] for job in jobs}) > 1:
         ages.append(("band", stats.oldest_ready_millis_by_band, BANDS))
     tenants = sorted({job["tenant"] for job in jobs})
@@ -86,6 +91,7 @@ TITLES = {
 """The title of each side panel, by its name in URLs; each is a section of drawers.html."""
 
 MOST_ATTEMPTS = 20
+"""How many of a job's latest attempts its history shows."""
 
 
 @drawers.get("/b/<code>/drawers/<name>")
@@ -116,7 +122,11 @@ def render_drawer(board: Board, name: str, **more: Any) -> str:
         return render_template("drawers.html", drawer="job", board=board, title=target, **job_of(board, target))
     if name not in TITLES:
         abort(404, "There is no such drawer.")
-    shown = _OF_STORY[name](board.story) if name in _OF_STORY else _OF_BOARD.get(name, _nothing)(board)
+    shown: dict[str, Any] = {}
+    if name in _OF_STORY:
+        shown = _OF_STORY[name](board.story)
+    elif name in _OF_BOARD:
+        shown = _OF_BOARD[name](board)
     place = {"base": url_for("pages.board", code=board.code), "position": board.position}
     return render_template("drawers.html", drawer=name, board=board, title=TITLES[name], **place | shown | more)
 
@@ -227,8 +237,8 @@ def _log(story: Animation) -> dict[str, Any]:
 def _lamps(story: Animation) -> dict[str, Any]:
     """Return each guarantee with the first step that breaks it."""
     first: dict[str, tuple[int, str]] = {}
-    for number, step in enumerate(story.steps):
-        for name, sentence in step[0].broken if step[0] else ():
+    for number, (own_beat, *_) in enumerate(story.steps):
+        for name, sentence in own_beat.broken if own_beat else ():
             first.setdefault(name, (number, sentence))
     lamps = [lamp.invariant for lamp in promised(story)]
     return {
@@ -238,6 +248,7 @@ def _lamps(story: Animation) -> dict[str, Any]:
 
 
 def _outages(board: Board) -> dict[str, Any]:
+    """Return each job type with whether it's paused and whether it's down, as the next action finds it."""
     paused = board.queue.paused()
     down = board.story.outages(board.after_instant.position, board.at)
     types = sorted({*paused, *(job.type for job in board.scene.jobs.values())})
@@ -245,6 +256,7 @@ def _outages(board: Board) -> dict[str, Any]:
 
 
 def _rules(board: Board) -> dict[str, Any]:
+    """Return the rules that the story uses, and for a flawed queue the wrong code beside the right code."""
     flaw = board.story.scenario.flaw
     rules = dict.fromkeys(beat.rule for beat in board.story.beats() if beat.rule)
     lines = [] if flaw is None else [("Wrong", *_source(flaw.wrong)), ("Right", *_source(flaw.right))]
@@ -284,6 +296,7 @@ def _divergence(board: Board, number: int) -> str:
     story = board.story if number == board.beside else animation_of(board.recipes[0], board.recipes[number])
     if story.parts is None:
         return "the same so far"
+    # `parts` is the index of the first step that differs, so that step is shown at position `parts + 1`.
     return f"differs from {seconds(story.at(story.parts + 1))} on"
 
 
@@ -311,10 +324,6 @@ def _charts(board: Board) -> dict[str, Any]:
 
 def _about(board: Board) -> dict[str, Any]:
     return {"scenario": board.story.scenario, "further": further_of(board.story.scenario)}
-
-
-def _nothing(_: Board) -> dict[str, Any]:
-    return {}
 
 
 _OF_STORY: Mapping[str, Callable[[Animation], dict[str, Any]]] = {

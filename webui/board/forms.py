@@ -1,4 +1,8 @@
-"""Builds forms from tables of parameters, and parses each field into a value or an error message."""
+"""Builds forms from tables of parameters, and parses each field into a value or an error message.
+
+`typed` is always a form as its texts, by field name. `prefix` tells the rows of a table apart, as in
+"task2_type".
+"""
 
 import re
 from collections.abc import Iterable, Mapping
@@ -23,7 +27,7 @@ def whole(typed: str) -> int:
     if not typed.strip():
         return 0
     try:
-        return int(_number_sized(typed))
+        return int(_checked_number(typed))
     except ValueError:
         raise ValueError(f"expected a whole number, such as 5 or -1, found {typed[:30]!r}") from None
 
@@ -40,9 +44,9 @@ def millis(typed: str, low: int, high: int) -> int:
     if not typed.strip():
         return 0
     try:
-        read = round(float(_number_sized(typed)) * 1000)
+        read = round(float(_checked_number(typed)) * 1000)
     except (ValueError, OverflowError):
-        read = low - 1
+        read = low - 1  # out of range, so that it gets the same message
     if not low <= read <= high:
         expected = f"expected seconds from {as_seconds(low)} to {as_seconds(high)}, such as 5 or 1.5"
         raise ValueError(f"{expected}, found {typed[:30]!r}")
@@ -59,13 +63,15 @@ def as_seconds(value: int) -> str:
     return f"{sign}{value // 1000}.{value % 1000:03}".rstrip("0").rstrip(".")
 
 
-def _number_sized(typed: str) -> str:
+def _checked_number(typed: str) -> str:
+    """Return the text if it's a short, plain decimal, unlike "1e9" or "inf". Else raise `ValueError`."""
     if len(typed) > _LONGEST_NUMBER or not _NUMBER.fullmatch(typed.strip()):
         raise ValueError
     return typed
 
 
-_WIDEST = 40
+_MOST_CHARACTERS = 40
+"""How much fits into a field that isn't for text. A text parameter has a limit of its own."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,25 +94,25 @@ def fields(
     """Return a form field for each parameter, with the submitted value and its error message."""
     return [
         Field(
-            prefix + p.name,
-            p.label,
-            p.help,
-            typed.get(prefix + p.name, ""),
-            errors.get(prefix + p.name, ""),
-            p.unit.value,
-            p.high if p.unit is Unit.TEXT else _WIDEST,
-            p.choices,
+            prefix + parameter.name,
+            parameter.label,
+            parameter.help,
+            typed.get(prefix + parameter.name, ""),
+            errors.get(prefix + parameter.name, ""),
+            parameter.unit.value,
+            parameter.high if parameter.unit is Unit.TEXT else _MOST_CHARACTERS,
+            parameter.choices,
         )
-        for p in parameters
+        for parameter in parameters
     ]
 
 
 def typed_of(record: Any, parameters: Iterable[Parameter], prefix: str = "") -> dict[str, str]:
     """Return a record's values as form texts, by field name. `record` is a mapping or has attributes."""
     found = {}
-    for p in parameters:
-        value = record[p.name] if isinstance(record, Mapping) else getattr(record, p.name)
-        found[prefix + p.name] = _shown(p, value)
+    for parameter in parameters:
+        value = record[parameter.name] if isinstance(record, Mapping) else getattr(record, parameter.name)
+        found[prefix + parameter.name] = _shown(parameter, value)
     return found
 
 
@@ -121,11 +127,11 @@ def read(
 ) -> dict[str, Any]:
     """Parse the submitted form into a value per parameter. Error messages go into `errors`, by field name."""
     values = {}
-    for p in parameters:
+    for parameter in parameters:
         try:
-            values[p.name] = _value(p, typed.get(prefix + p.name, ""))
+            values[parameter.name] = _value(parameter, typed.get(prefix + parameter.name, ""))
         except ValueError as wrong:
-            errors[prefix + p.name] = str(wrong).removeprefix(f"{p.name}: ")
+            errors[prefix + parameter.name] = str(wrong).removeprefix(f"{parameter.name}: ")
     return values
 
 

@@ -1,4 +1,9 @@
-"""The free lab's form: defines its rows and fields, and parses a submitted form into a `Recipe`. No Flask."""
+"""The free lab's form: defines its rows and fields, and parses a submitted form into a `Recipe`. No Flask.
+
+`typed` is a form as its texts, by field name. A field in a table is named like "task2_type": table, row,
+parameter. The classes that check the settings raise errors like "cycle: ...", and the name before the colon
+picks the field.
+"""
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
@@ -29,16 +34,16 @@ SEED = (
         "Seed",
         "Another seed draws other random extras for the workers' times.",
         Unit.NUMBER,
-        1,
-        0,
-        SOME_SEED,
+        default=1,
+        low=0,
+        high=SOME_SEED,
     ),
 )
 OPENING = Recipe(
     FREE,
-    1,
-    RuleSettings(),
-    FreeLab(
+    seed=1,
+    rules=RuleSettings(),
+    free=FreeLab(
         tasks=(Task(0, "mail", times=5, every_millis=1000),),
         outages=(Outage("mail", 0, 18_000, "it does not answer"),),
     ),
@@ -92,9 +97,9 @@ TABLES = (
         "Duration",
         "Jobs of other types take what their worker takes.",
         DURATIONS,
-        3,
+        rows=3,
     ),
-    Table("outage", "Outages", "Outage", "Rows without a type are ignored.", OUTAGES, 3),
+    Table("outage", "Outages", "Outage", "Rows without a type are ignored.", OUTAGES, rows=3),
 )
 
 
@@ -260,7 +265,8 @@ def read_recipe(typed: Mapping[str, str]) -> Recipe:
             tuple((row["type"], row["millis"]) for _, row in rows["duration"]),
         )
     except ValueError as wrong:
-        raise BadFormError({_where(wrong, rows): str(wrong).partition(": ")[2] or str(wrong)}) from wrong
+        _, _, why = str(wrong).partition(": ")
+        raise BadFormError({_field_to_blame(wrong, rows): why or str(wrong)}) from wrong
     return Recipe(FREE, seed["seed"], rules, free)
 
 
@@ -273,32 +279,39 @@ def read_rules(typed: Mapping[str, str], errors: dict[str, str]) -> RuleSettings
     try:
         return RuleSettings(**values)
     except ValueError as wrong:
-        field = _RULE_OF.get(str(wrong).partition(":")[0], "max_attempts")
+        field = _FIELD_OF_CONFLICT.get(str(wrong).partition(":")[0], "max_attempts")
         errors[field] = str(wrong).partition(": ")[2]
         return None
 
 
-_RULE_OF = {"base_backoff_millis": "max_backoff_millis", "cycle": "cycle", "ceiling": "dispatch_floor"}
+_FIELD_OF_CONFLICT = {
+    "base_backoff_millis": "max_backoff_millis",
+    "cycle": "cycle",
+    "ceiling": "dispatch_floor",
+}
 """For a conflict between rules: the form field to show the error at, by the name that starts the error."""
 
 
 def _read_rows(
     table: Table, typed: Mapping[str, str], errors: dict[str, str]
 ) -> Iterable[tuple[str, dict[str, Any]]]:
+    """Yield the prefix and the parsed values of each row whose first field is filled in."""
     for number in range(1, table.rows + 1):
         prefix = f"{table.name}{number}_"
         if typed.get(prefix + table.parameters[0].name, "").strip():
             yield prefix, read(table.parameters, typed, errors, prefix)
 
 
-def _where(wrong: ValueError, rows: Mapping[str, list[tuple[str, dict[str, Any]]]]) -> str:
+def _field_to_blame(wrong: ValueError, rows: Mapping[str, list[tuple[str, dict[str, Any]]]]) -> str:
     """Return the form field at which to show an error about a whole table: usually one in its last row."""
     name = str(wrong).partition(":")[0]
     if name == "deadline_millis":  # this one is about a single row
         hopeless = (prefix for prefix, row in rows["task"] if is_hopeless(row["delay_millis"], row[name]))
         return next(hopeless) + name
     table = {"times": "task", "name": "worker", "ends_at": "outage"}.get(name, "task")
-    prefix = rows[table][-1][0] if rows[table] else f"{table}1_"
+    prefix = f"{table}1_"
+    if rows[table]:
+        prefix, _ = rows[table][-1]
     return f"{prefix}{name}"
 
 

@@ -48,6 +48,7 @@ def _outcome(story: Animation) -> str:
 
 def sliders_of(typed: Mapping[str, str]) -> list[dict[str, Any]]:
     """Return the sliders for a form that `typed_recipe` filled in."""
+    # The form's texts are in seconds, also in fields whose names end in `_millis`.
     names = [name for row in _ROWS if (name := typed[f"worker{row}_name"])]
     all_names = names + [letter for letter in "ABCDEF" if letter not in names]
     type_ = typed["task1_type"] or "mail"

@@ -109,21 +109,22 @@ def render_story(
     if position is None:
         position = min(number_of(request.args.get("position", "")), len(story.steps))
     at = max(at, story.at(position))
-    beats = [step[0] or step[-1] for step in story.steps]
-    told = place_guide(story)
+    beats = [step[0] or step[-1] for step in story.steps]  # the own queue's beat, or else the other queue's
+    guide = place_guide(story)
 
     # Without a script, the page moves by links: from moment to moment, or from step to step.
-    marks = _marks(story, told)
+    # A moment is a pair (position, instant). The stops leave out unmarked steps with only empty polls.
+    marks = _marks(story, guide)
     marked = {position for (position, _), _ in marks}
     stops = [number for number in range(1, len(beats)) if number in marked or not story.is_quiet(number - 1)]
-    if told:
-        moments = [(0, 0), *(pin.moment for pin in told.pins), told.end]
+    if guide:
+        moments = [(0, 0), *(pin.moment for pin in guide.pins), guide.end]
     else:
         moments = [(0, 0), *((stop, story.at(stop)) for stop in stops), (len(beats), story.end)]
 
-    cards = told and cards_of(story.scenario, told, number_of(request.args.get("guess", ""), -1))
+    cards = guide and cards_of(story.scenario, guide, number_of(request.args.get("guess", ""), -1))
     scene = more.pop("scene", None) or story.scene(position)
-    payload = payload_of(story, len(story.steps) if told or more.get("is_whole") else position)
+    payload = payload_of(story, len(story.steps) if guide or more.get("is_whole") else position)
 
     # What every link of the page passes on.
     query = more.pop("query", {})
@@ -133,6 +134,7 @@ def render_story(
         query = query | {"bare": 1}
 
     def to(position: int, at: int = 0, **look: object) -> str:
+        """Return this page's URL at another moment, with `look` as further query parameters."""
         later = {"at": at} if at > story.at(position) else {}
         return f"{base}?{urlencode({'position': position} | later | query | look)}"
 
@@ -149,8 +151,8 @@ def render_story(
         marks=marks,
         cards=cards,
         is_bare=is_bare,
-        is_answered=told is not None and (position, at) >= told.end,
-        pin=told and next((pin for pin in told.pins if pin.moment == (position, at)), None),
+        is_answered=guide is not None and (position, at) >= guide.end,
+        pin=guide and next((pin for pin in guide.pins if pin.moment == (position, at)), None),
         previous=max((moment for moment in moments if moment < (position, at)), default=None),
         following=min((moment for moment in moments if moment > (position, at)), default=None),
         before=max((stop for stop in stops if stop < position), default=0),
@@ -160,10 +162,10 @@ def render_story(
     )
 
 
-def _marks(story: Animation, told: PlacedGuide | None) -> list[tuple[Moment, str]]:
+def _marks(story: Animation, guide: PlacedGuide | None) -> list[tuple[Moment, str]]:
     """Return the moments worth finding again, with their labels: a guide's captions, or the marked beats."""
-    if told:
-        return [(pin.moment, pin.caption.claim.removesuffix(".")) for pin in told.pins]
+    if guide:
+        return [(pin.moment, pin.caption.claim.removesuffix(".")) for pin in guide.pins]
     beats = (step[0] or step[-1] for step in story.steps)
     return [((number, beat.at), beat.mark) for number, beat in enumerate(beats, 1) if beat and beat.mark]
 

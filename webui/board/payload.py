@@ -1,4 +1,8 @@
-"""Converts an animation to the JSON that the story player reads, with all its texts, links and numbers."""
+"""Converts an animation to the JSON that the story player reads, with all its texts, links and numbers.
+
+A *step* has a *beat* for each queue: the moves that are shown together (see `animation/`). A *twin* is another
+story that plays below this one. `static/js/stage/` reads these keys by name.
+"""
 
 import re
 from collections.abc import Sequence
@@ -31,23 +35,23 @@ def payload_of(story: Animation, position: int = 0) -> dict[str, Any]:
     return {
         "name": story.scenario.name,
         "workers": list(story.workers),
-        "names": list(story.names),
+        "names": list(story.names),  # of the queues
         "labels": list(placed.guide.labels if placed and twin else story.names),
         "flawed": story.is_flawed,
         "plan": plan_of([story, twin] if twin else [story]),
         "end": max(story.end, twin.end if twin else 0),
         "stops": _stops(story, placed),
         "ending": story.ending,
-        "of": len(story.steps),
+        "of": len(story.steps),  # "steps" can hold only the first ones
         "lamps": [{"name": lamp.invariant.name, "title": lamp.invariant.title} for lamp in promised(story)],
-        "rules": [{"text": rule.text, "href": place_of(rule)} for rule in rules],
+        "rules": [{"text": rule.text, "href": place_of(rule)} for rule in rules],  # beats give an index
         "steps": _steps(story, slice(max(MOST_STEPS, position + MOST_STEPS // 2)), rules),
-        "told": placed and _told(story, placed),
+        "told": placed and _key_moments(story, placed),
         "twin": twin and _twin(story, twin),
     }
 
 
-def _told(story: Animation, placed: PlacedGuide) -> dict[str, Any]:
+def _key_moments(story: Animation, placed: PlacedGuide) -> dict[str, Any]:
     """Return a story's key moments as JSON values: its start, its captions, and its answer.
 
     `opening` is the position at which the jobs of 0.0 s are in line; the start shows that.
@@ -73,10 +77,11 @@ def _told(story: Animation, placed: PlacedGuide) -> dict[str, Any]:
     ]
     start = {"position": 0, "at": 0, "claim": guide.question, "sentence": guide.setup}
     answer = {"claim": guide.answer.headline, "sentence": guide.answer.reason}
+    end_position, end_at = placed.end
     return {
         "opening": opening,
         "asks": bool(guide.options),
-        "moments": [start, *captions, {"position": placed.end[0], "at": placed.end[1]} | answer],
+        "moments": [start, *captions, {"position": end_position, "at": end_at} | answer],
     }
 
 

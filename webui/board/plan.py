@@ -1,4 +1,9 @@
-"""Plans a story's layout of rows, labels and regions once, so that nothing shifts during playback."""
+"""Plans a story's layout of rows, labels and regions once, so that nothing shifts during playback.
+
+`payload.py` sends the plan to the page, where `static/js/stage/` reads it. A *run* is the moves of one queue,
+and a story with a second queue has two. A *guide* is a story's question and captions; the free lab has none, so
+there the plan is guessed from the moves.
+"""
 
 from collections.abc import Sequence
 from itertools import chain
@@ -21,66 +26,76 @@ SHELVES = (1000, 2000, 3000, 4000, 6000, 8000, 10_000, 12_000, 16_000, 20_000, 3
 """The possible lengths, in milliseconds, of the time scale on which delayed jobs are drawn."""
 
 MOST_ROWS = 4
+"""With more tenants than this, they share one row."""
 BAND_NAMES = {"H": "High", "N": "Normal", "L": "Low"}
 _SHORTEST_WAIT_MILLIS = 500  # shorter waits are the gaps between polls, and no story's point
-_OF_TOKENS = {Subject.LEASES, Subject.EFFECTS}
 
 
 def plan_of(stories: Sequence[Animation]) -> dict[str, Any]:
     """Return the layout for a story and its contrasting twin, if any; both get the same regions and scales."""
     scenario = stories[0].scenario
     guide = scenario.guide
-    runs = [_timed(story, run) for story in stories for run in range(len(story.names))]
+    runs = [_timed_moves(story, run) for story in stories for run in range(len(story.names))]
     moves = [move for _, move in chain.from_iterable(runs)]
     kinds = {move["kind"] for move in moves}
 
     submits = {move["job"]: move for move in moves if move["kind"] == "submit"}
-    jobs = [*submits.values(), *_planned(scenario)]
+    jobs = [*submits.values(), *_planned_submits(scenario)]
     tenants = sorted({job.get("tenant", "") for job in jobs})
     bands = [band for band in BANDS if any(move.get("band") == band for move in [*moves, *jobs])]
     costs_differ = len({job.get("cost", 1) for job in jobs}) > 1
     has_costs = costs_differ or any(has_credit(story.scenario) for story in stories)
 
     subject = guide.subject if guide else _subject_of(scenario, tenants, bands)
-    rows = _rows(subject, scenario, tenants if has_costs else (), bands)
+    # Tenants get rows of their own only in a story about costs. Otherwise a tag on each job names its tenant.
+    rows = _ready_rows(subject, scenario, tenants if has_costs else (), bands)
     # If a story follows all of its jobs, none stands out.
     follow = list(guide.follow) if guide and len(guide.follow) < len(submits) else []
 
-    outages = _outages(scenario, runs[0])
+    outages = _outage_periods(scenario, runs[0])
     outside = guide.outside if guide else _outside_of(moves, has_outages=bool(outages))
+    # The outside world is drawn as a service that can be down, or else as a receiver of the jobs' effects.
     is_service = bool(outages) and subject is not Subject.EFFECTS
     served = {outage.type for outage in scenario.outages}
     served |= {move["type"] for move in moves if move["kind"] == "down"}
 
     has_leases = bool(kinds & {"expire", "renew"}) or any(habits.mishap for habits in scenario.workers)
     is_refused = any(move["kind"] == "refuse" and "token" in move for move in moves)
+    shows_tokens = has_leases or is_refused or (guide is not None and subject is Subject.LEASES)
     return {
         "subject": subject.value,
-        "types": {job["type"]: kind_of(job["type"]) for job in jobs},
-        "poison": _poison(stories[0]),
-        "rows": rows,
-        "tag": _tag_of(tenants, bands),
-        "cycle": cycle_of(scenario) if "band" in rows[0] and stories[0].is_of_recipe else "",
-        "costs": has_costs,
+        # -- jobs
+        "types": {job["type"]: kind_of(job["type"]) for job in jobs},  # each type's icon, noun and deed
+        "poison": _poison_jobs(stories[0]),  # the ids that get the broken icon
+        "tag": _tag_of(tenants, bands),  # what the word on a job says
+        "costs": has_costs,  # whether a job shows its cost
+        "follow": follow,  # the ids of the jobs that the story is about
+        "followAs": guide.follow_as if guide else "",  # their word, such as "low"; with one, they're pink
+        "pink": tenants[-1] if len(tenants) > 1 else None,  # without that word, this tenant's jobs are pink
+        # -- the queue
+        "rows": rows,  # the lines of ready jobs
+        "cycle": cycle_of(scenario) if "band" in rows[0] and stories[0].is_of_recipe else "",  # "HHHNNL"
+        # Whether a pause or a limit can hold ready jobs back.
         "holds": "pause" in kinds or any(Promises.of(story.scenario).has_limits for story in stories),
-        "leases": has_leases or scenario.name == FREE,
-        "check": "always" if any(map(_has_old_token, runs)) else "",
-        "tokens": has_leases or is_refused or (guide is not None and subject is Subject.LEASES),
+        "shelf": _shelf_millis(runs),  # the length of the scale of jobs that aren't due yet
+        "wait": _longest_wait(runs, follow) if guide and guide.follow_as else 0,  # the full scale of waits
+        # -- workers
+        "leases": has_leases or scenario.name == FREE,  # whether a lease's time is drawn
+        "tokens": shows_tokens,
+        "check": "always" if any(map(_has_old_token, runs)) else "",  # when a report's token check is drawn
         "starts": {habits.name: habits.first_poll_at for habits in scenario.workers},
+        # The time between choosing a job and leasing it. Only the flawed queue `ChecksThenActs` has any.
         "gap": getattr(scenario.flaw and scenario.flaw.queue, "gap_millis", 0),
-        "pink": tenants[-1] if len(tenants) > 1 else None,
-        "follow": follow,
-        "followAs": guide.follow_as if guide else "",
-        "wait": _longest_wait(runs, follow) if guide and guide.follow_as else 0,
-        "shelf": _shelf(runs),
+        # -- the outside world
         "outages": outages,
-        "served": sorted(served),
-        "service": outside if is_service else "",
+        "served": sorted(served),  # the job types that need the service
+        "service": outside if is_service else "",  # its name, such as "the bank"
         "receiver": "" if is_service else outside,
     }
 
 
-def _timed(story: Animation, run: int) -> Timed:
+def _timed_moves(story: Animation, run: int) -> Timed:
+    """Return the moves of a story's first queue (`run` 0) or second queue, each with its instant."""
     timed = []
     for beat in story.beats(number=run):
         timed += [(beat.at, move) for move in beat.moves]
@@ -115,7 +130,7 @@ def _has_old_token(run: Timed) -> bool:
     return False
 
 
-def _planned(scenario: Scenario) -> list[Move]:
+def _planned_submits(scenario: Scenario) -> list[Move]:
     """Return a scenario's planned jobs in the form of submit moves, so that rows exist before they arrive."""
     return [
         {"type": task.type, "band": band_of(task.priority), "cost": task.cost}
@@ -124,7 +139,7 @@ def _planned(scenario: Scenario) -> list[Move]:
     ]
 
 
-def _poison(story: Animation) -> list[str]:
+def _poison_jobs(story: Animation) -> list[str]:
     """Return the jobs whose payload crashes a worker."""
     payloads = {habits.mishap.payload for habits in story.scenario.workers if habits.mishap}
     submits = (event for event in story.log.events if event.kind is EventKind.SUBMITTED)
@@ -140,7 +155,9 @@ def _subject_of(scenario: Scenario, tenants: Sequence[str], bands: Sequence[str]
     return Subject.RETRIES if scenario.outages else Subject.LEASES
 
 
-def _rows(subject: Subject, scenario: Scenario, tenants: Sequence[str], bands: Sequence[str]) -> list[Move]:
+def _ready_rows(
+    subject: Subject, scenario: Scenario, tenants: Sequence[str], bands: Sequence[str]
+) -> list[dict[str, str]]:
     """Return the rows in which ready jobs are drawn: one per band, one per tenant, or one for all."""
     cycle = cycle_of(scenario)
     if len(bands) > 1 and (subject is Subject.BANDS or (subject is Subject.TENANTS and cycle)):
@@ -163,7 +180,7 @@ def _longest_wait(runs: Sequence[Timed], follow: Sequence[str]) -> int:
     return longest if longest >= _SHORTEST_WAIT_MILLIS else 0
 
 
-def _shelf(runs: Sequence[Timed]) -> int:
+def _shelf_millis(runs: Sequence[Timed]) -> int:
     """Return the time span, in milliseconds, of the scale of delayed jobs; 0 if no job is ever delayed."""
     waits = [
         move["until"] - at
@@ -175,7 +192,7 @@ def _shelf(runs: Sequence[Timed]) -> int:
     return next((length for length in SHELVES if length >= max(waits)), SHELVES[-1])
 
 
-def _outages(scenario: Scenario, run: Timed) -> list[tuple[int, int | None]]:
+def _outage_periods(scenario: Scenario, run: Timed) -> list[tuple[int, int | None]]:
     """Return (start, end) of each period in which any type is down; an end of None means forever.
 
     An outage that the reader starts or ends overrides the scenario's.

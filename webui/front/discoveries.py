@@ -1,6 +1,12 @@
 """Detects the front page's six problems, such as a zombie, and their cures, and chooses the caption's news.
 
-The queue's events reveal five of them. Only the bank can see a double payment.
+The queue's events reveal five of them. Only the bank can see a double payment. `World` connects the `on_...`
+methods to the queue, the bank and the workers. They call `find` to unlock a card, and `tell` to set the
+caption.
+
+`news` is the caption's message: "what" picks a text in `caption.html`, and the other keys are its variables.
+The first double payment holds the clock, once for each world. `spotlight` is set until the visitor's next move,
+and nothing replaces the news in that time.
 """
 
 from dataclasses import dataclass
@@ -69,15 +75,15 @@ class Discoveries:
         self.found: set[str] = set()
         self.cured: set[str] = set()
         self.news: dict[str, Any] = {"what": "nothing", "at": 0}
-        self.news_until = 0
+        self.news_until = 0  # the instant at which the news becomes old
         self.spotlight = ""  # while the clock is held: the worker that has paid a second time
-        self.has_held = False
+        self.has_held = False  # whether the clock was ever held
         self.late_report: dict[str, Any] = {}  # the latest one: a double payment's caption mentions it
         self.failed_retries = 0  # since the bank went down
         self.expects_backlog = False  # only one that the visitor has asked for is news
         self.longest_line = 0  # the pending jobs when backpressure set in
         self.stuck: dict[str, int] = {}  # by crashed worker: how long its job waited for the lease to expire
-        self.stuck_without_heartbeats = 0
+        self.stuck_without_heartbeats = 0  # the latest such wait of a worker without heartbeats
 
     @property
     def cards(self) -> str:

@@ -1,6 +1,9 @@
 """Prepares the front page's picture: each job's place, and each worker beside the queue's record of it.
 
 A picture is made five times a second, so it asks the queue only for the jobs that it shows.
+
+The places are the keys of `PLACE_HUES`. Ready jobs fill the "line", then the small rows "crowd" and "far". The
+"shelf" has the pending jobs that no worker can get yet, and "lease" has one position for each worker.
 """
 
 from collections.abc import Iterable

@@ -17,7 +17,7 @@ POLICY = RetryPolicy(max_attempts=3, base_backoff_millis=800, max_backoff_millis
 _FINE_JOBS = [("invoice", "fine"), ("mail", "fine"), ("invoice", "fine"), ("photo", "fine")]
 ARRIVALS = [("photo", "broken"), *_FINE_JOBS * 8]  # the producer's types and payloads, over and over
 FULL_LINE = 7  # so many ready jobs fit on the page's rail, and backpressure lets no more in
-OPENS_AT = 25_000
+OPENS_AT = 25_000  # the milliseconds that a new world has already run
 MOST_TICKS_AT_ONCE = 10
 
 # A world runs for as long as its page is open, so everything in it has a bound.
@@ -50,6 +50,7 @@ class World:
         )
 
         self.cures = {Cure.TOKEN}
+        # Filled below: `Discoveries` needs this table, and each worker needs `Discoveries` and the bank.
         self.workers: dict[str, Worker] = {}
         self.discoveries = Discoveries(self.queue, self.clock, self.workers)
         self.discoveries.unlock(cards)
@@ -67,7 +68,7 @@ class World:
 
         self.arrivals = cycle(ARRIVALS)
         self.jobs_a_second = 1
-        self.jobs_due = 4.0
+        self.jobs_due = 4.0  # grows by a fraction with each tick; each whole job is submitted
         self.turned_away = 0
         self.is_paused = False
         self.caught_up_at: int | None = None  # in real time
@@ -146,6 +147,7 @@ class World:
     def clean_up(self) -> None:
         """Delete the oldest dead letters, and the bank's records of jobs that can't come again."""
         self.queue.prune(keep=MOST_KEPT, dead=True)
+        # That's about the most jobs that the queue can have: pending, finished and dead ones.
         if len(self.bank.payments) > MOST_PENDING + 2 * MOST_KEPT:
             held = {worker.lease.job_id for worker in self.workers.values() if worker.lease}
             self.bank.keep_only(held | {job.id for job in self.queue.list_jobs(limit=1000)})

@@ -22,7 +22,7 @@ from webui.background import IN_BROWSER, Background, output_of
 MOST_CACHED = 5000
 SEARCH_SECONDS = 5
 _START_SECONDS = 10  # a busy machine takes a while to start a program
-_GAVE_UP_SECONDS = 60  # for which it is kept that a search gave up
+_GAVE_UP_SECONDS = 60  # how long the cache remembers that a search gave up
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,10 +63,11 @@ class Hints:
     """A cache of hint searches: each position is searched once, however many learners ask."""
 
     def __init__(self) -> None:
+        # One pool for the kit's missions and one for learners' own, so a long search can't hold up the others.
         self._ours, self._learners = (
             Background(self._search, at_once=1, most_cached=MOST_CACHED) for _ in range(2)
         )
-        self._proven = dict(proofs())  # ways that nobody has asked for yet
+        self._proven = dict(proofs())  # the recorded shortest wins that aren't in the cache yet
         self._lock = Lock()
 
     def find(self, play: Play) -> Hint:

@@ -1,4 +1,9 @@
-"""The missions' routes: the list, and playing one. The moves are in the URL; only a win is saved."""
+"""The missions' routes: the list, and playing one. The moves are in the URL; only a win is saved.
+
+In a mission, the learner makes *moves* to break a guarantee of a flawed queue. A `Play` is the state after some
+moves. In a URL, `made` has their codes with dots between, `queue=right` plays them on the correct queue, and
+`hint` is the level of help, from 0 to 2.
+"""
 
 import re
 from collections.abc import Sequence
@@ -169,6 +174,7 @@ def _shown(shown: StagedPlay, level: int) -> dict[str, Any]:
         "story": story,
         "scene": story.scene(len(story.steps)),
         "begins": shown.begins,
+        # Each line in parts, with its keywords at the odd indexes. A line with a comment stays whole.
         "rule": [(line, _KEYWORD.split(line.text) if "#" not in line.text else [line.text]) for line in rule],
         "is_long": any(len(line.text) > _WIDEST_RULE for line in rule),
         "payload": payload,
@@ -201,7 +207,7 @@ def _payload(story: Animation, mission: Mission, rule: Sequence[Line]) -> dict[s
     payload = payload_of(replace(story, scenario=replace(story.scenario, tasks=tasks)))
     has_leases = any(move.millis >= _SECOND or move.verb == "renews" for move in mission.moves)
     can_succeed = any(move.verb == "succeeds" for move in mission.moves)
-    payload["plan"] |= {
+    payload["plan"] |= {  # `board/plan.py` explains these keys
         "isMission": True,
         "check": _token_check(rule) if is_about_tokens(mission) else "",
         "leases": has_leases,

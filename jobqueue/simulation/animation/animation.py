@@ -36,7 +36,7 @@ class Animation:
         scenario: the scenario that was played.
         names: what each queue shown is called.
         steps: the steps in order; the stage is empty before the first.
-        parts: the number of the first step in which two queues differ; None if none does.
+        parts: where two queues part ways: the index of the first step that differs; None if none does.
         questions: the prediction questions, keyed by the index of the step that answers each.
         ending: a sentence that says why nothing more happens.
         log: the events of the first queue, from which it can be rebuilt as it was at any step.
@@ -186,6 +186,7 @@ def _paired(own: Sequence[Beat], other: Sequence[Beat]) -> list[Step]:
     for at in sorted(own_at.keys() | other_at.keys()):
         here, there = own_at.get(at, []), other_at.get(at, [])
         matcher = SequenceMatcher(None, [*map(_action, here)], [*map(_action, there)], autojunk=False)
+        # Each opcode is a stretch of both lists, equal or not. Pair its beats, and fill up with None.
         for _, first, last, other_first, other_last in matcher.get_opcodes():
             steps += zip_longest(here[first:last], there[other_first:other_last])
     return steps

@@ -80,9 +80,9 @@ class BeatWriter:
         Args:
             applied: how many interventions have been made.
         """
-        first = len(self.beats)
+        first = len(self.beats)  # the index of the first new beat
         now = self.source.now()
-        self._note_due(now, self._applied)  # by itself, and so before what somebody did now
+        self._note_due(now, self._applied)  # with the old count: jobs become due before an intervention
 
         # Each series of empty polls knows after how many entries it began.
         entries = self.source.since(self._entries)
@@ -126,14 +126,14 @@ class BeatWriter:
         if move["kind"] == "expire" and entry.at < now:
             dated = sentence.text.replace(" expires:", f" expired at {seconds(entry.at)}:")
             sentence = replace(sentence, text=dated)
-        self._follow(move)
+        self._track_due(move)
 
         last = self.beats[-1] if self.beats and self.beats[-1].at == now else None
         if last and move["kind"] in {"done", "refuse"}:
             move |= _reporter(move, last)
 
-        text = _closed(spoken(sentence))
-        if last and last.applied == applied and _belongs(move, last.moves):
+        text = _with_full_stop(spoken(sentence))
+        if last and last.applied == applied and _joins_beat(move, last.moves):
             moves = (*last.moves, move)
             text = _submits(moves) if move["kind"] == "submit" else f"{last.text} {text}"
             mark = _mark(move) or last.mark
@@ -149,7 +149,7 @@ class BeatWriter:
         if band := self.source.aged(lease["job"]):
             lease["aged"] = band
 
-    def _follow(self, move: Move) -> None:
+    def _track_due(self, move: Move) -> None:
         """Track the instant at which a delayed, retried or redriven job becomes ready."""
         if move["kind"] in {"submit", "rest", "redrive"} and "until" in move:
             self._due[move["job"]] = move["until"]
@@ -157,8 +157,10 @@ class BeatWriter:
             self._due.pop(move["job"], None)
 
     def _note_polls(self, runs: Sequence[EmptyPolls], applied: int) -> None:
+        """Add a beat for each group of series of empty polls that begin together for the same reason."""
         for at, why in sorted({(run.at, run.why) for run in runs}):
             together = [run for run in runs if (run.at, run.why) == (at, why)]
+            # Polls that began at an earlier instant came before the latest intervention.
             made = applied if at == self.source.now() else self._applied
             # The runs themselves are kept: how long they last is known only later.
             self._add(Beat(at, made, tuple(_Polls(run) for run in together), _got_nothing(together, why)))
@@ -180,14 +182,14 @@ class BeatWriter:
         for found in new:
             sentence = in_stage_words(found.sentence)
             broken = (found.invariant.name, sentence)
-            number = self._breaker(found, first)
+            number = self._beat_that_caused(found, first)
             if number is None:
                 self._add(Beat(now, applied, (), f"{_capital(sentence)}.", mark="broken", broken=(broken,)))
             else:
                 beat = self.beats[number]
                 self.beats[number] = replace(beat, rule=None, mark="broken", broken=(*beat.broken, broken))
 
-    def _breaker(self, found: Violation, first: int) -> int | None:
+    def _beat_that_caused(self, found: Violation, first: int) -> int | None:
         """Return the number of the new beat whose event caused a violation; None if no event did."""
         if found.invariant.judge is None:
             return None
@@ -200,6 +202,7 @@ class BeatWriter:
         for number in range(len(self.beats) - 1, first - 1, -1):
             beat = self.beats[number]
             self.beats[number] = replace(beat, line=tuple(line[:MOST_IN_LINE]))
+            # Undo the beat, to get the line after the beat before it.
             for move in reversed(beat.moves):
                 if move["kind"] == "lease":
                     line = [move["job"], *line]
@@ -238,6 +241,7 @@ _STATES = {
     "CANCELLED": "cancelled",
 }
 _STATE = re.compile(rf"(?<=\b[ia]s )({'|'.join(_STATES)})\b")
+"""Matches a status after "is" or "as", as in "it is PENDING" or "shows as RUNNING"."""
 
 
 def in_stage_words(text: str) -> str:
@@ -271,7 +275,7 @@ def _reporter(report: Move, before: Beat) -> Move:
     return next(({"worker": move["worker"]} for move in effects), {})
 
 
-def _belongs(move: Move, before: Sequence[Move]) -> bool:
+def _joins_beat(move: Move, before: Sequence[Move]) -> bool:
     """Return whether a move joins the beat whose moves are `before`, instead of starting a new beat."""
     if not before:
         return False
@@ -334,5 +338,5 @@ def _capital(text: str) -> str:
     return text[:1].upper() + text[1:]
 
 
-def _closed(text: str) -> str:
+def _with_full_stop(text: str) -> str:
     return text if text.endswith((".", "!", "?", '."')) else f"{text}."

@@ -1,4 +1,8 @@
-"""Follows what no event records of a scheduler: the pointer of its band cycle, and its tenants' credit."""
+"""Follows what no event records of a scheduler: the pointer of its band cycle, and its tenants' credit.
+
+`animation.py` calls `note` after each look at the world. `_seen` counts the beats that earlier calls have
+handled.
+"""
 
 from collections import Counter
 from collections.abc import Iterator
@@ -32,7 +36,11 @@ def has_credit(scenario: Scenario) -> bool:
 
 
 def _turns_of(world: World) -> Any:
-    """Return what the queue's scheduler would save: its slot in the cycle, and each band's tenants' turns."""
+    """Return what the queue's scheduler would save: its slot in the cycle, and each band's tenants' turns.
+
+    This reaches into the memory store's private scheduler. The format is that of `save` in
+    `scheduling/bands.py`.
+    """
     return world.queue._store.schedule._turns.save()  # type: ignore[attr-defined]  # noqa: SLF001
 
 
@@ -64,7 +72,7 @@ class Purses:
         total = Counter[str]()
         for turns in turns_by_band.values():
             if isinstance(turns, tuple):  # a flawed queue can keep no credit
-                total.update(turns[1])
+                total.update(turns[1])  # the credit by tenant
         return tuple(sorted(total.items()))
 
 
@@ -73,7 +81,7 @@ class Pointer:
     """Copies the queue's position in its band cycle into the beats, since no event records it."""
 
     world: World
-    _slot: int = 0
+    _slot: int = 0  # the slot at which the next hand-out starts looking
     _seen: int = 0
 
     def note(self, beats: list[Beat]) -> None:
@@ -82,20 +90,20 @@ class Pointer:
         if not cycle:
             return
 
-        after, _ = _turns_of(self.world)
+        next_slot, _ = _turns_of(self.world)
         leases = [(number, band) for number, band in self._new_hand_outs(beats) if band in cycle]
         for number, band in leases:
             ahead = [(self._slot + step) % len(cycle) for step in range(len(cycle))]
             # The queue's pointer tells only where the last of several hand-outs was.
             last_number, _ = leases[-1]
             if number == last_number:
-                taken = (after - 1) % len(cycle)
+                taken = (next_slot - 1) % len(cycle)
             else:
                 taken = next(slot for slot in ahead if cycle[slot] == band)
             beats[number] = replace(beats[number], slots=tuple(ahead[: ahead.index(taken) + 1]))
             self._slot = (taken + 1) % len(cycle)
 
-        self._slot = after
+        self._slot = next_slot
         self._seen = len(beats)
 
     def _new_hand_outs(self, beats: list[Beat]) -> Iterator[tuple[int, str]]:

@@ -42,6 +42,7 @@ _KINDS = {
     "went_down": "down",
     "came_up": "up",
 }
+"""The kind of move for each event of the queue, and for each `Note` of what the queue can't see."""
 
 KINDS = frozenset({*_KINDS.values(), "due", "age", "empty"})
 """Every kind of move that there is."""
@@ -67,6 +68,11 @@ def empty_move(polls: EmptyPolls) -> Move:
 
 
 def _details(kind: str, event: Event) -> Move:  # noqa: PLR0911 - one return for each kind of move
+    """Return a move's keys beside its job and worker. `move_of` drops those that are None.
+
+    "until" is the end of the lease in "lease" and "renew". Elsewhere it's when a job that has to wait becomes
+    ready.
+    """
     detail = event.detail
     match kind:
         case "submit":

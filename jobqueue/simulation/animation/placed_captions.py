@@ -77,6 +77,7 @@ def placed_guide_of(name: str) -> PlacedGuide:
     run = original_run(name)
     story = animation.animation_of(Recipe(name))
     pins = tuple(_pin(name, caption) for caption in guide.captions)
+    # At least 1 ms after the last caption, so that the answer has a moment of its own.
     end = max((len(story.steps), story.end), (pins[-1].position, pins[-1].at + 1))
     value = guide.answer.number.of(run)
     return PlacedGuide(guide, pins, end, as_read(value), _right_option(guide, run))
@@ -97,6 +98,7 @@ def as_read(value: int | str) -> str:
 
 
 def _pin(name: str, caption: Caption) -> Pin:
+    """Locate a caption: find its event, and convert that to a position in the story's own animation."""
     found = caption.on.one(original_run(name))
     at = found.beat.at - caption.before_millis
 
@@ -131,6 +133,7 @@ def original_run(name: str) -> Run:
 
 
 def _paired(name: str) -> animation.Animation:
+    """Return a story's animation with its twin as the second queue, if it has one."""
     beside = _guide(name).beside
     return animation.animation_of(Recipe(name), Recipe(beside) if beside else None)
 

@@ -17,7 +17,7 @@ _MOST = {"pick": 4, "token": 2, "retry": 2, "fate": 1, "again": 1}
 _MOST_OPTIONS = 4
 
 
-class _Sort(NamedTuple):
+class _JobClass(NamedTuple):
     """What a scheduler can tell jobs apart by."""
 
     band: str
@@ -47,10 +47,11 @@ class Asker:
     scene: Scene
     most_attempts: int
     asks_when: bool = True
-    _asked: Counter[str] = field(default_factory=Counter)
+    _asked: Counter[str] = field(default_factory=Counter)  # by kind of question
     _known: set[Question] = field(default_factory=set)
-    _last_picked: _Sort | None = None
-    _asked_mixes: set[frozenset[_Sort]] = field(default_factory=set)
+    # For "Which job?": the class of the last job handed out, and the sets of ready classes asked about so far.
+    _last_picked: _JobClass | None = None
+    _asked_mixes: set[frozenset[_JobClass]] = field(default_factory=set)
 
     def questions(self, beats: Sequence[Beat]) -> dict[int, Question]:
         """Return the questions by the number of the beat that answers each."""
@@ -70,15 +71,15 @@ class Asker:
         move, last = beat.moves[0], beat.moves[-1]
         match move["kind"]:
             case "lease":
-                return "pick", self._pick(move)
+                return "pick", self._ask_which_job(move)
             case "done" | "refuse" if self._is_late(move, beat.at):
-                return "token", _token(move)
+                return "token", _ask_token(move)
             case "expire" | "fail" if last["kind"] == "rest" and "until" in last and self.asks_when:
-                return "retry", _retry(beats, number, last["until"])
+                return "retry", _ask_retry(beats, number, last["until"])
             case "expire" | "fail" if last["kind"] == "dead":
-                return "fate", self._fate(move)
+                return "fate", self._ask_fate(move)
             case "effect" if "times" in move:
-                return "again", _again(move)
+                return "again", _ask_how_often(move)
         return "", None
 
     def _is_late(self, move: Move, at: int) -> bool:
@@ -89,16 +90,16 @@ class Asker:
             return False
         return worker.task.lost or at >= job.lease_until
 
-    def _pick(self, move: Move) -> Question | None:
+    def _ask_which_job(self, move: Move) -> Question | None:
         """Return a "Which job does it get?" question; None if the choice is trivial or repeats the last."""
         ready = {job.id: job for job in self.scene.jobs.values() if job.state == READY}
         if move["job"] not in ready:
             return None
         ids = list(ready)
 
-        mix = frozenset(_sort_of(job) for job in ready.values())
-        picked = _sort_of(ready[move["job"]])
-        picked_before = self._last_picked or _sort_of(ready[ids[0]])
+        mix = frozenset(_class_of(job) for job in ready.values())
+        picked = _class_of(ready[move["job"]])
+        picked_before = self._last_picked or _class_of(ready[ids[0]])
         self._last_picked = picked
         is_repeat = picked == picked_before and mix in self._asked_mixes
         if len(mix) == 1 or is_repeat:
@@ -110,32 +111,34 @@ class Asker:
         distinct = list(dict.fromkeys((move["job"], *tempting)))
         options = sorted(distinct[:_MOST_OPTIONS], key=ids.index)
         text = f"{move['worker']} polls. Which job does it get?"
-        return Question(text, tuple(_named(ready[job_id]) for job_id in options), options.index(move["job"]))
+        return Question(
+            text, tuple(_option_text(ready[job_id]) for job_id in options), options.index(move["job"])
+        )
 
-    def _fate(self, move: Move) -> Question | None:
+    def _ask_fate(self, move: Move) -> Question | None:
         job = self.scene.jobs[move["job"]]
         text = f"Attempt {job.attempts} of {self.most_attempts} on {job.id} has failed. What happens to it?"
-        return Question(text, ("It is retried", "It becomes a dead letter"), 1)
+        return Question(text, ("It is retried", "It becomes a dead letter"), right=1)
 
 
-def _sort_of(job: StagedJob) -> _Sort:
-    return _Sort(job.band, job.tenant, is_retry=job.attempts > 0)
+def _class_of(job: StagedJob) -> _JobClass:
+    return _JobClass(job.band, job.tenant, is_retry=job.attempts > 0)
 
 
-def _named(job: StagedJob) -> str:
+def _option_text(job: StagedJob) -> str:
     """Return a job's id with what matters to a scheduler, such as "J3 (high, acme, retry)"."""
     words = [{"H": "high", "L": "low"}.get(job.band, ""), job.tenant, "retry" if job.attempts else ""]
     known = ", ".join(word for word in words if word)
     return f"{job.id} ({known})" if known else job.id
 
 
-def _token(move: Move) -> Question:
+def _ask_token(move: Move) -> Question:
     tries = f"{move['worker']} tries to {move.get('asked', 'complete')} {move['job']}"
     text = f"{tries} with token {move.get('token', '')}. What does the queue do?"
-    return Question(text, ("It accepts", "It refuses"), 1 if move["kind"] == "refuse" else 0)
+    return Question(text, ("It accepts", "It refuses"), right=1 if move["kind"] == "refuse" else 0)
 
 
-def _retry(beats: Sequence[Beat], number: int, until: int) -> Question:
+def _ask_retry(beats: Sequence[Beat], number: int, until: int) -> Question:
     """Return a question on when a backoff ends; wrong options start it at another instant, or omit it."""
     beat = beats[number]
     move = beat.moves[0]
@@ -155,7 +158,7 @@ def _hands_out(beat: Beat, job: str) -> bool:
     return any(move["kind"] == "lease" and move["job"] == job for move in beat.moves)
 
 
-def _again(move: Move) -> Question:
+def _ask_how_often(move: Move) -> Question:
     first = max(1, move["times"] - 1)
     text = f"{move['worker']} finishes the work of {move['job']}. How many times has it been done by then?"
     options = tuple(f"{times} time{'s' if times > 1 else ''}" for times in range(first, first + 3))

@@ -65,7 +65,7 @@ class StagedWorker:
     tasks: tuple[StagedTask, ...] = ()
     frozen: bool = False
     crashed: bool = False
-    refused: str = ""
+    refused: str = ""  # the token that the queue last refused, until the worker gets another job
 
     @property
     def task(self) -> StagedTask:
@@ -165,6 +165,7 @@ class Scene:
         self._put(lease["job"], RUNNING, **held, **changes)
 
     def _put(self, job: str, state: str, **changes: object) -> None:
+        """Set a job's state and other fields. A job that isn't on the stage is ignored."""
         if job in self.jobs:
             self.jobs[job] = replace(self.jobs[job], state=state, **changes)  # type: ignore[arg-type]
 
@@ -217,6 +218,7 @@ class Scene:
         return self.workers[name].tasks if name in self.workers else ()
 
     def _worker(self, name: str, **changes: object) -> None:
+        """Change a worker's fields. A name that is no worker's, as in a move without one, is ignored."""
         if name in self.workers:
             self.workers[name] = replace(self.workers[name], **changes)  # type: ignore[arg-type]
 

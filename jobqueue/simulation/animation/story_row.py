@@ -1,4 +1,9 @@
-"""The lanes of a story's last picture, before the answer is marked in them."""
+"""The lanes of a story's last picture, before the answer is marked in them.
+
+`whole_run.py` makes a `StoryRow` and adds the marks. A *bar* is one attempt, the *crowd* is the jobs that the
+story doesn't follow, and a *cap* is a job's band or tenant label. `drawing/rows.py` explains lanes, spans and
+pins.
+"""
 
 from collections.abc import Iterator
 from dataclasses import replace
@@ -51,6 +56,7 @@ class StoryRow:
             lanes = [*self._crowd, *self._job_lanes()]
 
         outside = outside_lanes(self.timeline, self.by_job.keys(), has_effects=guide.subject is Subject.EFFECTS)
+        # A lone job needs no name, so its lane is named in contrast to the outside lane, "really happens".
         if len(self.by_job) == 1 and outside:
             lanes[0].name = ("queue knows", "")
             if isinstance(guide.answer.number, measures.When):
@@ -182,6 +188,7 @@ class StoryRow:
         for job in self._shown_jobs():
             if job.job_id in of_deadline and job.ended_at < (job.deadline or 0):
                 pins = self.by_job[job.job_id].pins
+                # `job_lanes` adds the pin of a job's end last.
                 pins[-1] = replace(pins[-1], words=words)
 
     def _explain_bare_effects(self) -> None:

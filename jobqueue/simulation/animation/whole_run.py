@@ -1,7 +1,10 @@
 """A story's last picture: its whole run on a time axis, with the answer marked.
 
 The answer's measure picks the mark. An instant is a flag, a duration a bracket, a count numbered discs, and a
-token a tag above its attempt.
+token a tag above its attempt. `story_row.py` draws the lanes, and `webui/board/knob.py` shows the result.
+
+A *measure* computes the answer from the run (`captions/measures.py`). A *stop* is one value of the setting that
+a reader can vary. The *twin* is the queue that the story is compared with, which gets a row of its own.
 
 >>> [run.words for run in runs_of("noisy_neighbour")]
 ['bo waits 10.5 s', 'bo waits 0.5 s']
@@ -93,7 +96,7 @@ class _Marker:
         self._is_alone = is_alone
         self._story = StoryRow(world, guide)
         self._timeline = self._story.timeline
-        self._coloured = set[Bar]()
+        self._coloured = set[Bar]()  # the counted attempts that got a colour in place of a number
         self.row = self._story.row
 
         is_cramped = not is_alone and bool(guide.crowd_as)
@@ -111,7 +114,7 @@ class _Marker:
         kinds = {happening.move["kind"] for happening in counted}
         if kinds == {"lease"} and self._asks_for_a_token():
             self._add_tokens(counted)
-            counted = []
+            counted = []  # nothing is left to number
         elif kinds == {"fail"} and len(self._story.by_job) == 1:
             # A job's failures can be too close together for numbers beside their bars.
             self._number_above([failure.beat.at for failure in counted], "failures")
@@ -236,7 +239,7 @@ class _Marker:
             self._count_attempt(self._bar_of(happening), number, is_crowded=is_crowded)
             return
 
-        if kind in {"effect", "crash"}:
+        if kind in {"effect", "crash"}:  # the queue can't see these, so they're on the last lane
             pins = self.row.lanes[-1].pins
         else:
             pins = (by_job.get(job) or self._story.lane_of[self._bar_of(happening)]).pins
@@ -285,6 +288,7 @@ class _Marker:
             start, end = bars[0].start, bars[-1].end or timeline.now
             look = "mark" if is_counted else "run"
             count = f"\N{MULTIPLICATION SIGN}{len(bars)}"
+            # Their average length is less than the whole run divided by `_SPECK`.
             if (end - start) * _SPECK < timeline.now * len(bars):
                 lane.pins.append(Pin(start, look, words=(count,), side=1, pile=len(bars)))
                 # Their own bars would be a smudge beside the pile.

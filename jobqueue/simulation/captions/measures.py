@@ -1,4 +1,9 @@
-"""Finds events in the run of a story, and measures it: instants, durations, counts, and who did what."""
+"""Finds events in the run of a story, and measures it: instants, durations, counts, and who did what.
+
+A story's guide uses these in place of fixed numbers. `On("lease", "J2")` selects J2's first hand-out, and
+`When(On("lease", "J2")).of(run)` is its instant. A *move* is one thing that happens, as `animation/moves.py`
+writes it, and a *beat* is the moves that are shown together.
+"""
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
@@ -63,7 +68,7 @@ def _happenings(beats: Sequence[Beat | None]) -> Iterator[Happening]:
     for position, beat in enumerate(beats, 1):
         if beat is None:
             continue
-        for move in beat.moves or ({"kind": "broken"},):
+        for move in beat.moves or ({"kind": "broken"},):  # a beat without moves reports a broken guarantee
             job, worker = move.get("job", ""), move.get("worker", "")
             if move["kind"] == "submit":
                 labels[job] = {"band": move["band"], "tenant": move.get("tenant", "")}

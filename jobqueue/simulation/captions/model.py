@@ -1,4 +1,8 @@
-"""What a guide is made of: a question with its options, captions, an answer, and a knob."""
+"""What a guide is made of: a question with its options, captions, an answer, and a knob.
+
+A guide is the text around one story of `scenarios/`. A *knob* is the one setting that a reader can vary at the
+story's end, and a *stop* is one of its values. `animation/placed_captions.py` finds the captions in a run.
+"""
 
 import re
 from collections.abc import Callable
@@ -46,7 +50,7 @@ class Caption:
         is_crack: whether a flawed queue diverges from the correct one here; the text says what is wrong.
         about: its subjects, with spaces between; the stage dims the rest. Each is a job, a worker, a tenant,
             a band, or one of `GROUPS`. The first gives the caption its colour. The default is the event's job
-            and worker, and the outside world if the event touches it.
+            and worker, and the outside world if the event touches it. "J4 A H" is job J4, worker A and band H.
         before_millis: how long before its event it appears.
     """
 

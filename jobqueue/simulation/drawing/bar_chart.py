@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from jobqueue.simulation.drawing.svg import frame, style_sheet, tag
 
 _WIDTH, _ROW, _BAR, _LEFT, _RIGHT = 440, 30, 14, 76, 144
+"""In pixels: the chart's width, the heights of a row and of its bar, and the margins for labels and values."""
 
 STYLE = style_sheet("""
 .ch-rail{fill:var(--sunk)}.ch-bar{fill:var(--ready)}.ch-promise{stroke:var(--ink);stroke-width:2}
@@ -41,7 +42,7 @@ class BarChart:
         self._standalone = standalone
         self._rows = rows
         largest = max((max(row.value, row.promised or 0) for row in rows), default=0)
-        self._most = most or largest or 1
+        self._most = most or largest or 1  # never 0, because `_x` divides by it
 
     def svg(self) -> str:
         """Return the picture."""

@@ -1,4 +1,9 @@
-"""Lays out a row's words and signs for one width, so that none lies on another."""
+"""Lays out a row's words and signs for one width, so that none lies on another.
+
+`time_axis.py` iterates over a `Labels` once for each width; `rows.py` explains lanes, spans, pins and flags.
+Pixels count from the left end of the axis, so the *gutter* with the lanes' names is below 0. Each line of words
+has a `Room`. Labels take their pixels from it in the order of importance, and one that finds none is left out.
+"""
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
@@ -89,7 +94,7 @@ class Labels:
         yield from self._outages()
         for lane, y in self._row.middles():
             yield from self._name(lane, y)
-            if self._row.height_of(lane) < THIN:
+            if self._row.height_of(lane) < THIN:  # no room for words: show only how jobs and attempts end
                 ends = (pin for pin in lane.pins if pin.side > 0 or pin.sign == FAILED)
                 yield from (self._anchored(pin.at, y, signs.small_sign_of(pin)) for pin in ends)
             else:
@@ -101,9 +106,11 @@ class Labels:
                     yield from self._span_words(span, room, y)
 
     def _lane_room(self) -> Room:
+        """Return an empty line as wide as a lane, without the gutter."""
         return Room(_LEFTMOST, self._plot + RIGHT_MARGIN - 2)
 
     def _full_room(self) -> Room:
+        """Return an empty line as wide as the picture, with the gutter."""
         return Room(2 - self._gutter, self._plot + RIGHT_MARGIN - 2)
 
     def _keep_clear_of_references(self, room: Room) -> None:
@@ -181,6 +188,7 @@ class Labels:
                 return
 
     def _outages(self) -> Iterator[str]:
+        """Yield the longest wording of each outage that fits above it."""
         room = self._full_room()
         for outage in self._row.outages:  # its words can be wider than its tint
             centre = (self._pixel(outage.start) + self._pixel(outage.end)) / 2
@@ -197,7 +205,7 @@ class Labels:
     def _name(self, lane: Lane, y: float) -> Iterator[str]:
         """Yield the longest of a lane's names that fits the gutter, if any does."""
         names = [name for name in lane.name if name]
-        if names and self._gutter == WIDEST_GUTTER:
+        if names and self._gutter == WIDEST_GUTTER:  # as a last resort, the shortest name cut off
             names.append(f"{names[-1][:10]}…")
         # A thin lane's name is that of its whole group, and has the neighbours' room too.
         has_two_lines = self._row.stretches and not THIN <= self._row.height_of(lane) < _TWO_LINES
@@ -233,9 +241,14 @@ class Labels:
         return pin
 
     def _pins_over_words(self, lane: Lane, room: Room, y: float) -> Iterator[str]:
-        """Yield a tall lane's pins, with their words below them."""
+        """Yield a tall lane's pins, with their words below them.
+
+        The pins get their words in the order of `_placed`, so a "later" index is a pin that is still to be
+        labelled.
+        """
         scale = _ENLARGED if self._plot >= _ROOMY_PLOT else 1
         placed = self._placed([replace(pin, scale=scale) for pin in lane.pins], room)
+        # The middle of each pin's sign, which is at the pin's right end, after its number.
         middles = [left + pin.width - pin.sign_width * scale / 2 for pin, left in placed]
         effects = [index for index, (pin, _) in enumerate(placed) if pin.sign.startswith("icon")]
 
@@ -335,6 +348,7 @@ def _pushed_left(pins: Sequence[Pin], lefts: Sequence[float], edge: float) -> li
 
 def _numbered_and_later_first(placed: tuple[Pin, float]) -> tuple[bool, float]:
     pin, left = placed
+    # False sorts first, and the minus puts the rightmost pin first.
     return not pin.number, -left
 
 

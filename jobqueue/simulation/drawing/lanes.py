@@ -1,6 +1,9 @@
 """Converts a timeline into lanes for `time_axis`: one per job or worker, and one for outside events.
 
 A label is a tuple of wordings in order of preference, and the renderer shows the first one that fits.
+
+The input is from `simulation/timeline.py`: a `Bar` is one attempt, a `Gap` a period in which nobody holds a
+job, a `Life` one job's whole story, and a `Cap` a job's band or tenant label.
 """
 
 from collections.abc import Collection, Iterator, Mapping, Sequence

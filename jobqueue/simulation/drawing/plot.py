@@ -24,6 +24,7 @@ def round_top(highest: float) -> int:
     >>> [round_top(highest) for highest in (0, 2, 2.1, 60, 61, 1700)]
     [2, 2, 4, 60, 80, 2000]
     """
+    # The power of ten that leaves `highest` two digits: 100 for 1700.
     unit: int = 10 ** max(0, len(str(math.ceil(highest))) - 2)
     return next(top * unit for top in (2, 4, 10, 16, 20, 30, 40, 60, 80, 100) if top * unit >= highest)
 

@@ -1,6 +1,7 @@
 """What a picture on a time axis is made of: rows of lanes, with their spans, pins, flags and lines.
 
-Instants are in milliseconds, and sizes in pixels.
+Instants are in milliseconds, and sizes in pixels. A `look` names a class of `time_axis_style.py`, such as "run"
+for `tl-run`. `lanes.py` builds these records from a timeline, and `time_axis.py` draws them.
 """
 
 from dataclasses import dataclass, field
@@ -115,6 +116,7 @@ class Pin:
     @property
     def reach(self) -> int:
         """The instant that the axis has to reach, so that the sign and the words fit."""
+        # The axis' scale isn't known yet, so the extra room is a share of the instant: 30, 12 or 8 percent.
         if self.side > 0 and self.sign_width > RIGHT_MARGIN:
             return self.at * (130 if self.pile else 112) // 100
         return self.at * 108 // 100 if self.words else self.at

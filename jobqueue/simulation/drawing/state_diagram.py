@@ -29,6 +29,7 @@ _LABEL_AT = 0.42
 """A label's position along its arrow, from 0 to 1: before the middle, so opposite arrows' labels fit."""
 
 Point = tuple[float, float]
+"""A place in pixels, or a direction: across to the right, and down."""
 
 PLACES: dict[JobStatus | None, Point] = {
     None: (48, 160),
@@ -89,7 +90,7 @@ def path_of(entries: Iterable[Entry], job_id: str) -> tuple[Step, ...]:
         if entry.kind is EventKind.DEAD_LETTERED and entry.worker_id is None:
             verb = MISS
         elif entry.kind is EventKind.DEAD_LETTERED and path[-1].verb == "release":
-            path.pop()  # given back after its deadline: recorded as two events, and one arrow
+            path.pop()  # a job that is released after its deadline has two events, but takes one arrow
         path.append(Step(verb, entry.at))
     return tuple(path)
 
@@ -121,7 +122,7 @@ class LifeDiagram:
 
     def svg(self) -> str:
         """Return the picture."""
-        # What was gone along is drawn last, so that no grey arrow lies over it.
+        # The arrows that the job took have the class `sm-gone`. They come last, so no grey arrow covers them.
         parts = sorted(self._arrows(), key=lambda drawn: "sm-gone" in drawn)
         x, y = PLACES[None]
         parts.append(tag("circle", cls="sm-dot", cx=x, cy=y, r=_DOT))

@@ -80,6 +80,7 @@ class TimeAxis:
         self, shapes: str, labels_at: Callable[[int], Iterable[str]], height: int, named: dict[str, str]
     ) -> str:
         """Return shapes with the labels of every width. A label that several widths share is written once."""
+        # For each label's SVG, the widths that show it: the class `tl-0` stands for `WIDTHS[0]`.
         classes_of = defaultdict[str, list[str]](list)
         for number, width in enumerate(WIDTHS):
             for label in dict.fromkeys(labels_at(width)):
@@ -129,7 +130,7 @@ class TimeAxis:
         """Return a tick at every multiple of 1, 2, 5, 10, 20, ... ms: the smallest step that leaves room."""
         steps = (digit * 10**power for power in range(19) for digit in (1, 2, 5))
         step = next(step for step in steps if step * plot >= _TICK_DISTANCE * (self._end - self._begin))
-        first = self._begin + -self._begin % step
+        first = self._begin + -self._begin % step  # the first multiple of `step` from the beginning on
         return [Line(at, (brief(at),), "quiet") for at in range(first, self._end + 1, step)]
 
     # -- shapes, which are the same at every width -------------------------------------------------------

@@ -101,6 +101,8 @@ class TimelinePicture:
         return TimeAxis([row], timeline.end, timeline.begin), row
 
 
+# -- the thumbnail ---------------------------------------------------------------------------------------
+
 WIDTH, HEIGHT = 150, 40
 _GAP = 3
 _LOOKS = {"succeeded": "#3f9a68", "failed": "#98938a", "expired": "#98938a"}

@@ -1,4 +1,9 @@
-"""Stories about side effects: work outside the queue that can happen twice."""
+"""Stories about side effects: work outside the queue that can happen twice.
+
+Jobs get the ids J1, J2, ... in the order in which they're submitted, so changing a `Task` can shift the ids in
+the captions. `captions/model.py` explains a `Guide` and a caption's `about`, and `captions/measures.py` has
+`On`.
+"""
 
 from jobqueue.retry import RetryPolicy
 from jobqueue.simulation.captions.measures import Count, On

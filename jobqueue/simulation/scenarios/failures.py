@@ -1,4 +1,9 @@
-"""Stories about failures: redrives, deadlines, jitter and a retry storm."""
+"""Stories about failures: redrives, deadlines, jitter and a retry storm.
+
+Jobs get the ids J1, J2, ... in the order in which they're submitted, so changing a `Task` can shift the ids in
+the captions. `captions/model.py` explains a `Guide` and a caption's `about`, and `captions/measures.py` has
+`On`.
+"""
 
 from dataclasses import replace
 
@@ -36,9 +41,9 @@ BACKOFF = story(
     policy=RetryPolicy(max_attempts=8, base_backoff_millis=1000, max_backoff_millis=8000),
     workers=(Habits("A", work_millis=500, poll_millis=500),),
     tasks=(
-        Task(0, "invoice", "order 1071"),
-        Task(3000, "mail", "welcome to Ada"),
-        Task(10_000, "mail", "welcome to Grace"),
+        Task(0, "invoice", "order 1071"),  # J1
+        Task(3000, "mail", "welcome to Ada"),  # J2
+        Task(10_000, "mail", "welcome to Grace"),  # J3
     ),
     outages=(Outage("invoice", 0, 20_000, "the bank does not answer"),),
     teaser_at=6_000,
@@ -298,10 +303,10 @@ DEADLINE = story(
     policy=RetryPolicy(max_attempts=5, base_backoff_millis=4000, max_backoff_millis=60_000),
     workers=(Habits("A", work_millis=2500), Habits("B", work_millis=9000, first_poll_at=4000)),
     tasks=(
-        Task(0, "code", "for Ada", deadline_millis=6000),
-        Task(3000, "code", "for Grace", deadline_millis=3000),
-        Task(3500, "report", "this month", priority=5),
-        Task(3600, "code", "for Linus", deadline_millis=2400),
+        Task(0, "code", "for Ada", deadline_millis=6000),  # J1
+        Task(3000, "code", "for Grace", deadline_millis=3000),  # J2
+        Task(3500, "report", "this month", priority=5),  # J3
+        Task(3600, "code", "for Linus", deadline_millis=2400),  # J4
     ),
     outages=(Outage("code", 0, 3000, "mail server says: try later"),),
     teaser_at=4500,
@@ -538,8 +543,8 @@ def _with_outage(scenario: Scenario, ends_at: int) -> Scenario:
 
 
 _STORM_TASKS = (
-    Task(0, "payment", "of the first moment", times=10),
-    Task(1500, "payment", "new", times=8, every_millis=1000),
+    Task(0, "payment", "of the first moment", times=10),  # J1 to J10
+    Task(1500, "payment", "new", times=8, every_millis=1000),  # J11 to J18
 )
 _STORM_POLICY = RetryPolicy(max_attempts=20, base_backoff_millis=500, max_backoff_millis=500)
 _STORM_WORKERS = (Habits("A", poll_millis=250), Habits("B", poll_millis=250))

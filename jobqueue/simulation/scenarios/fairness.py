@@ -1,4 +1,9 @@
-"""Stories about fairness: bands that lend their slots, tenants that take turns, aging, cost, limits."""
+"""Stories about fairness: bands that lend their slots, tenants that take turns, aging, cost, limits.
+
+Jobs get the ids J1, J2, ... in the order in which they're submitted, so changing a `Task` can shift the ids in
+the captions. `captions/model.py` explains a `Guide` and a caption's `about`, and `captions/measures.py` has
+`On`.
+"""
 
 from dataclasses import replace
 
@@ -26,9 +31,9 @@ HHHNNL = story(
     "Six slots",
     workers=_QUICK,
     tasks=(
-        Task(0, "report", priority=-1, times=3),
-        Task(0, "mail", times=5),
-        Task(0, "payment", priority=1, times=7),
+        Task(0, "report", priority=-1, times=3),  # J1 to J3
+        Task(0, "mail", times=5),  # J4 to J8
+        Task(0, "payment", priority=1, times=7),  # J9 to J15
     ),
     options=ScenarioOptions(scheduler=WeightedBands("HHHNNL")),
     teaser_at=4500,
@@ -146,10 +151,10 @@ BORROWING = story(
     "Borrowing",
     workers=_QUICK,
     tasks=(
-        Task(0, "payment", priority=1, times=2),
-        Task(0, "mail", times=9),
-        Task(0, "report", priority=-1, times=4),
-        Task(10_500, "payment", "late", priority=1),
+        Task(0, "payment", priority=1, times=2),  # J1, J2
+        Task(0, "mail", times=9),  # J3 to J11
+        Task(0, "report", priority=-1, times=4),  # J12 to J15
+        Task(10_500, "payment", "late", priority=1),  # J16
     ),
     options=ScenarioOptions(scheduler=WeightedBands("HHHNNL")),
     teaser_at=5500,
@@ -216,9 +221,9 @@ BORROWING = story(
 )
 
 _NEIGHBOURS = (
-    Task(0, "resize", tenant="acme", times=12),
-    Task(1500, "resize", "a birthday picture", tenant="bo"),
-    Task(6500, "resize", "another one", tenant="bo"),
+    Task(0, "resize", tenant="acme", times=12),  # J1 to J12
+    Task(1500, "resize", "a birthday picture", tenant="bo"),  # J13
+    Task(6500, "resize", "another one", tenant="bo"),  # J14
 )
 
 NOISY_NEIGHBOUR = story(
@@ -423,8 +428,8 @@ FAIR_NEIGHBOURS = story(
 )
 
 _FLOOD = (
-    Task(0, "report", "once a year", priority=-1),
-    Task(0, "payment", priority=1, times=30, every_millis=1000),
+    Task(0, "report", "once a year", priority=-1),  # J1
+    Task(0, "payment", priority=1, times=30, every_millis=1000),  # J2 to J31
 )
 
 STARVATION = story(
@@ -601,8 +606,8 @@ AGING = story(
 
 _LONG_WORK = {"thumb": 10, "film": 30_000}
 _LONG_TASKS = (
-    Task(0, "film", tenant="bo", times=2, cost=30),
-    Task(0, "thumb", tenant="acme", times=40, cost=1),
+    Task(0, "film", tenant="bo", times=2, cost=30),  # J1, J2
+    Task(0, "thumb", tenant="acme", times=40, cost=1),  # J3 to J42
 )
 _LONG_WORKERS = (Habits("A", lease_millis=60_000, poll_millis=1000),)
 

@@ -1,4 +1,9 @@
-"""Flawed queues that get the end of a lease wrong."""
+"""Flawed queues that get the end of a lease wrong.
+
+Jobs get the ids J1, J2, ... in the order in which they're submitted, so changing a `Task` can shift the ids in
+the captions. `captions/model.py` explains a `Guide` and a caption's `about`, and `captions/measures.py` has
+`On`.
+"""
 
 from jobqueue.simulation import flawed as queues
 from jobqueue.simulation.captions.measures import Between, Count, On, Until, When

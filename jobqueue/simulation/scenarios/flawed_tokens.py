@@ -1,4 +1,9 @@
-"""Flawed queues that get tokens, backoff or redrives wrong, or have a race condition."""
+"""Flawed queues that get tokens, backoff or redrives wrong, or have a race condition.
+
+Jobs get the ids J1, J2, ... in the order in which they're submitted, so changing a `Task` can shift the ids in
+the captions. `captions/model.py` explains a `Guide` and a caption's `about`, and `captions/measures.py` has
+`On`.
+"""
 
 from jobqueue.simulation import flawed as queues
 from jobqueue.simulation.captions.measures import Between, Count, On, When, Which

@@ -1,4 +1,9 @@
-"""Flawed queues that get the order of jobs wrong."""
+"""Flawed queues that get the order of jobs wrong.
+
+Jobs get the ids J1, J2, ... in the order in which they're submitted, so changing a `Task` can shift the ids in
+the captions. `captions/model.py` explains a `Guide` and a caption's `about`, and `captions/measures.py` has
+`On`.
+"""
 
 from jobqueue.scheduling import DeficitRoundRobin, Limits, WeightedBands
 from jobqueue.simulation import flawed as queues
@@ -88,9 +93,9 @@ MOVES_WHILE_IDLE = story(
     "The cycle that never rests",
     workers=(Habits("A", work_millis=1000, poll_millis=1000),),
     tasks=(
-        Task(4500, "payment", priority=1, times=2),
-        Task(4500, "mail"),
-        Task(4500, "report", priority=-1),
+        Task(4500, "payment", priority=1, times=2),  # J1, J2
+        Task(4500, "mail"),  # J3
+        Task(4500, "report", priority=-1),  # J4
     ),
     options=ScenarioOptions(scheduler=WeightedBands("HHHNNL")),
     teaser_at=5400,
@@ -229,9 +234,9 @@ KEEPS_CREDIT = story(
     "Saved credit",
     workers=(Habits("A", work_millis=500, poll_millis=500),),
     tasks=(
-        Task(0, "film", tenant="bo", times=14, cost=10),
-        Task(0, "thumb", "now and then", tenant="acme", times=4, every_millis=1000),
-        Task(4100, "thumb", "all at once", tenant="acme", times=40),
+        Task(0, "film", tenant="bo", times=14, cost=10),  # J1 to J14
+        Task(0, "thumb", "now and then", tenant="acme", times=4, every_millis=1000),  # J15 to J18
+        Task(4100, "thumb", "all at once", tenant="acme", times=40),  # J19 to J58
     ),
     work_millis={"thumb": 50},
     options=ScenarioOptions(scheduler=WeightedBands("N", tenants=DeficitRoundRobin(quantum=10))),

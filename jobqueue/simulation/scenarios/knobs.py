@@ -7,6 +7,7 @@ from typing import Any
 from jobqueue.simulation.scenario import Scenario
 
 Turn = Callable[[Scenario, Any], Scenario]
+"""What turning a knob does: it takes a scenario and a stop's value, and returns the changed scenario."""
 
 
 def of_workers(field: str, only: str = "") -> Turn:
@@ -56,7 +57,7 @@ def stops_of(story: Scenario, known: Mapping[str, Scenario]) -> Iterator[Scenari
     if guide is None or (knob := guide.knob) is None:
         return
     for stop in knob.stops:
-        if stop.answer is None:
+        if stop.answer is None:  # the story's own value
             continue
         turned = knob.turn(story, stop.value)
         beside = knob.name_at(guide.beside, stop) if guide.beside else ""

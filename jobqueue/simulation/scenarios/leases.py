@@ -1,4 +1,9 @@
-"""Stories about leases and tokens."""
+"""Stories about leases and tokens.
+
+Jobs get the ids J1, J2, ... in the order in which they're submitted, so changing a `Task` can shift the ids in
+the captions. `captions/model.py` explains a `Guide` and a caption's `about`, and `captions/measures.py` has
+`On`.
+"""
 
 from jobqueue.simulation.captions.measures import Between, Count, On, Until, When, Which, wait
 from jobqueue.simulation.captions.model import Answer, Caption, Guide, Knob, Option, Stop, Subject, jobs
@@ -11,11 +16,11 @@ LIFE_OF_A_JOB = story(
     "The life of a job",
     workers=(Habits("A", work_millis=2000, spread_millis=1500),),
     tasks=(
-        Task(0, "mail", "welcome to Ada"),
-        Task(0, "mail", "welcome to Grace"),
-        Task(500, "invoice", "order 1071", priority=5),
-        Task(500, "resize", "photo 12", delay_millis=14_000),
-        Task(1000, "mail", "newsletter", delay_millis=20_000),
+        Task(0, "mail", "welcome to Ada"),  # J1
+        Task(0, "mail", "welcome to Grace"),  # J2
+        Task(500, "invoice", "order 1071", priority=5),  # J3
+        Task(500, "resize", "photo 12", delay_millis=14_000),  # J4
+        Task(1000, "mail", "newsletter", delay_millis=20_000),  # J5
     ),
     outages=(Outage("mail", 0, 4000, "mail server does not answer"),),
     pokes=(Poke(9000, "cancel", "J5"),),
