@@ -2,6 +2,7 @@
 
 import re
 
+# A sentence, other than the first, that names the task's file, such as ex03_tokens.md.
 _WHERE_THE_RULES_ARE = re.compile(r"(?<=\. )[A-Z][^.\n]*\bex\d\d_\w+\.md[^.\n]*\.")
 _COMMAND = re.compile(r" +jobkit check ex\d\d\.?")
 

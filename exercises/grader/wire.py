@@ -2,6 +2,9 @@
 
 An object of the answer could claim to equal everything, or to be of another type. So what it is gets decided by
 its true type, only its fields cross the pipe, and the grader compares those.
+
+Both processes import this module. The answer's side uses `pack` and `Channel`; the grader's uses `read_reply`
+and `unpack`. Each reply starts with a nonce, a random text that tells it apart from what the answer prints.
 """
 
 import faulthandler
@@ -25,7 +28,7 @@ LONGEST_NAME = 100
 MOST_ITEMS = 1_000
 DEEPEST = 6
 WIDEST_INTEGER_BITS = 4_096
-ROOM = 100_000  # for a whole reply: a value takes 1, a text as much as it has characters
+ROOM = 100_000  # the size limit of a reply: each value counts 1, and a text 1 more per character
 LARGEST_REPLY_BYTES = 2_000_000  # a character takes 12 bytes at most, so this is always enough for the room
 CANNOT_REPLY = 97  # the exit code of an answer's process that can say nothing any more
 
@@ -36,7 +39,7 @@ NEVER_RUN: dict[type, str] = {
 }
 """Descriptions of the types that a generator or async function returns without running its body."""
 
-# What type() itself knows; a class with a metaclass of its own may tell anything about itself.
+# The getters of `type` itself. A plain `kind.__name__` would ask the class's metaclass, which can lie.
 _name = type.__dict__["__name__"].__get__
 _ancestors = type.__dict__["__mro__"].__get__
 
@@ -113,15 +116,16 @@ class _Packing:
 
     def value(self, value: Any, depth: int) -> Any:  # noqa: PLR0911  one for each kind of value
         """Pack a value or one of its parts."""
-        self._take(1)
+        self._use_room(1)
         kind = type(value)
         if value is None or kind is bool:
             return value
-        if kind is str or kind is int:  # most are, and need no look at what they descend from
+        if kind is str or kind is int:  # a shortcut for the commonest values
             return self._text(value) if kind is str else self._integer(value)
         if kind is Handle:
             return {"handle": value.name}
         kinds = ancestors_of(kind)
+        # A subclass is converted by the base type's own method, such as `float.__pos__`, never by its own.
         for plain, packed in ((float, float.__pos__), (str, self._text), (int, self._integer)):
             if plain in kinds and Enum not in kinds:
                 return packed(value)
@@ -135,17 +139,18 @@ class _Packing:
         text = str.__str__(value)
         if len(text) > LONGEST_TEXT:
             return _opaque(f"a text of {len(text)} characters")
-        self._take(len(text))
+        self._use_room(len(text))
         return text
 
     def _integer(self, value: int) -> Any:
         number = int.__pos__(value)  # a plain int, whatever a subclass overrides
         if number.bit_length() > WIDEST_INTEGER_BITS:
             return _opaque("a giant integer")
-        self._take(number.bit_length() // 3)  # about its decimal digits
+        self._use_room(number.bit_length() // 3)  # about its decimal digits
         return number
 
     def _parts(self, value: Any, kind: type, kinds: tuple[type, ...], depth: int) -> Any:
+        """Pack a record, a sequence or a dict, part by part. Anything else, or too long, becomes opaque."""
         names = _field_names(value, kind, kinds)
         if names is not None:
             fields = {self._text(name): self.value(_field(value, name), depth + 1) for name in names}
@@ -158,7 +163,7 @@ class _Packing:
             return {"pairs": [[self.value(key, depth + 1), self.value(item, depth + 1)] for key, item in items]}
         return _opaque(NEVER_RUN.get(kind) or f"a value of type {name_of(kind)}")
 
-    def _take(self, room: int) -> None:
+    def _use_room(self, room: int) -> None:
         self._left -= room
         if self._left < 0:
             raise TooLarge
@@ -186,15 +191,15 @@ def _opaque(description: str) -> dict[str, str]:
 def _field_names(value: Any, kind: type, kinds: tuple[type, ...]) -> list[str] | None:
     """Return the names of a record's fields; None for a value that is no record."""
     if hasattr(kind, "__dataclass_fields__"):
-        return _names(kind.__dataclass_fields__)
+        return _usable_names(kind.__dataclass_fields__)
     if tuple in kinds and hasattr(kind, "_fields"):
-        return _names(kind._fields)
+        return _usable_names(kind._fields)
     if kind.__module__ != "builtins" and hasattr(value, "__dict__"):
-        return [name for name in _names(vars(value)) if not name.startswith("_")]
+        return [name for name in _usable_names(vars(value)) if not name.startswith("_")]
     return None
 
 
-def _names(names: Iterable[Any]) -> list[str]:
+def _usable_names(names: Iterable[Any]) -> list[str]:
     return [name for name in names if type(name) is str and len(name) <= LONGEST_NAME][:MOST_ITEMS]
 
 
@@ -216,6 +221,7 @@ def unpack(value: Any) -> Any:
 
 
 def _hashable(key: Any) -> Any:
+    """Return an unpacked key in a form that a dict accepts: a tuple has arrived as a list."""
     if isinstance(key, list):
         return tuple(_hashable(item) for item in key)
     return str(key) if isinstance(key, dict | Record) else key
@@ -229,10 +235,12 @@ def read_reply(line: bytes) -> dict[str, Any]:
     """
     try:
         reply = json.loads(line)
-        sound = isinstance(reply, dict) and all(_fits(name, value) for name, value in reply.items())
-        if not sound or not NEEDED[reply["kind"]] <= reply.keys():
+        is_valid = isinstance(reply, dict) and all(
+            _is_valid_field(name, value) for name, value in reply.items()
+        )
+        if not is_valid or not NEEDED[reply["kind"]] <= reply.keys():
             raise ValueError("a reply lacks something or holds something strange")
-        unpack(reply.get("value"))
+        unpack(reply.get("value"))  # only to raise now if it can't be unpacked
     except (LookupError, TypeError, AttributeError, RecursionError) as problem:
         raise ValueError(f"a reply cannot be read: {problem}") from problem
     return {"threads": 1, "line": None, **reply}
@@ -251,9 +259,10 @@ NEEDED: dict[str, set[str]] = {
     "retold": {"number", "outcome", "events", "id"},
     "lost": {"number", "place"},
 }
-LONGEST_PLACE = 20
+LONGEST_PLACE = 20  # the most items of a reply's `line`; see `_is_place`
 WATCHDOG_SHARE = 0.8  # of a call's time limit; the process is then asked for a stack dump, before it's killed
 TELL_WHERE = getattr(signal, "SIGUSR1", None)  # the signal that asks for the stack dump; Windows has none
+# The fields of the race finder's replies; `races.service` writes them.
 ABOUT_THREADS = {"blind", "outcomes", "tried", "finished", "nested", "outcome", "events", "id", "place"}
 
 
@@ -262,7 +271,7 @@ def _is_place(kinds: list[type]) -> bool:
     return kinds[:2] == [int, str] and set(kinds[2:]) <= {int} and len(kinds) <= LONGEST_PLACE
 
 
-def _fits(name: str, value: Any) -> bool:
+def _is_valid_field(name: str, value: Any) -> bool:
     """Return whether a reply can have a field of this name, with this value."""
     match name:
         case "number" | "threads":
@@ -281,16 +290,17 @@ class Channel:
 
     def __init__(self) -> None:
         """Take over stdin and stdout for the pipe. The answer gets an empty stdin and prints to stderr."""
+        # Keep private copies of file descriptors 0 and 1 (stdin and stdout), then redirect the originals.
         self._commands = io.open(os.dup(0), encoding="utf-8")  # noqa: SIM115, UP020  open for the whole life
         self._replies = os.dup(1)
         self._inbox: SimpleQueue[str] = SimpleQueue()
-        self._number = 0
+        self._number = 0  # of the command that is being carried out
         self._owner = getpid()
         nothing = os.open(os.devnull, os.O_RDONLY)
         os.dup2(nothing, 0)
         os.dup2(2, 1)
         os.close(nothing)
-        self.opening = loads(self._commands.readline())
+        self.opening = loads(self._commands.readline())  # the first line, with the limits and folders
         self._nonce = self.opening.pop("nonce")
 
     def listen(self, gone: Callable[[], None]) -> None:

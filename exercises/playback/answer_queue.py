@@ -1,6 +1,9 @@
 """Adapts a learner's queue to the board's simulation, by forwarding each call to the answer's process.
 
 The answer's clock is kept in step with the story's. Any error in the answer ends the story with a message.
+
+`player.play_scenario` puts an `AnswerQueue` into a `World`, in place of a `JobQueue`. `LoadedAnswer` carries
+out the commands in the answer's process, and `wire.NEEDED` lists the kinds of reply.
 """
 
 from collections.abc import Callable
@@ -42,9 +45,10 @@ class AnswerQueue:
     policy: RetryPolicy
     writer: EventWriter = field(init=False)
     _listeners: list[Callable[[Event], object]] = field(default_factory=list)
-    _now: int = 0
-    _submitted: int = 0
-    _views: dict[str, JobView] = field(default_factory=dict)
+    _now: int = 0  # the time on the answer's clock
+    _submitted: int = 0  # how many jobs
+    _views: dict[str, JobView] = field(default_factory=dict)  # kept until time moves or another call is made
+    # By job id. A learner's leases and views needn't have these, so they are remembered from the submit.
     _types: dict[str, str] = field(default_factory=dict)
     _payloads: dict[str, str] = field(default_factory=dict)
 
@@ -77,6 +81,7 @@ class AnswerQueue:
         """Submit a job and return its id. Options that this exercise's queue doesn't take are dropped."""
         given = {"priority": priority, "run_at_millis": run_at}
         more = {}
+        # The extra arguments are positional, so pass all that the exercise's queue takes, or none.
         if priority or run_at is not None:
             more = {name: given.get(name) for name in self.interface.submits}
 
@@ -103,7 +108,14 @@ class AnswerQueue:
         now = self.clock.now()
         generation = self.writer.leased(now, job_id, worker_id, token, until=until, attempt=attempt)
         return Lease(
-            job_id, token, self._types[job_id], self._payloads[job_id], attempt, until, generation, worker_id
+            job_id,
+            token,
+            type=self._types[job_id],
+            payload=self._payloads[job_id],
+            attempt=attempt,
+            lease_until=until,
+            generation=generation,
+            worker_id=worker_id,
         )
 
     def complete(self, job_id: str, token: str) -> None:
@@ -131,7 +143,7 @@ class AnswerQueue:
             self._change(method, job_id, note)
         else:
             self._change(method, job_id)
-        self.writer.redriven(self.clock.now(), job_id, self.clock.now())
+        self.writer.redriven(self.clock.now(), job_id, run_at=self.clock.now())
 
     def cancel(self, job_id: str) -> None:
         """Cancel a job in the learner's queue."""
@@ -167,6 +179,7 @@ class AnswerQueue:
     # -- asking ------------------------------------------------------------------------------------------
 
     def _view_of(self, job_id: str, status: JobStatus, seen: Any) -> JobView:
+        """Convert the answer's view of a job to the kit's, without a priority or an error."""
         run_at = self.clock.now()
         run_at_name = "run_at" if "run_at" in seen.fields else "next_run_at"  # exercises differ in this
         if status is JobStatus.PENDING and run_at_name in seen.fields:
@@ -207,6 +220,7 @@ class AnswerQueue:
         return self._value(self._reply(method, *args))
 
     def _reply(self, method: str, *args: Any) -> dict[str, Any]:
+        """Call a method of the learner's queue at the story's time, and return the raw reply."""
         self._follow_clock()
         if method != "view":
             self._views.clear()
@@ -242,6 +256,7 @@ class AnswerQueue:
 
 
 def _text(record: Any, name: str) -> str:
+    """Return a record's field that must be a non-empty string, or end the story."""
     value = record.fields.get(name) if isinstance(record, Record) else None
     if not isinstance(value, str) or not value:
         raise AnswerEndedError(f"A record with a text {name!r} was expected, and {record} came.")
@@ -249,6 +264,7 @@ def _text(record: Any, name: str) -> str:
 
 
 def _number(record: Any, name: str) -> int:
+    """Return a record's field that must be an int from 0 to `LARGEST_INTEGER`, or end the story."""
     value = record.fields.get(name) if isinstance(record, Record) else None
     if type(value) is not int:
         raise AnswerEndedError(f"A record with a whole number {name!r} was expected, and {record} came.")

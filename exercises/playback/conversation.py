@@ -1,6 +1,9 @@
 """Turns the calls that a check makes to an answer, and their results, into events for the board.
 
 It makes no calls of its own: an extra call could make a lazy queue expire a lease, and so hide the bug.
+
+`player.play_check` passes each command and its reply to a `Listener`. `Case` makes the commands, and `wire`
+describes the replies. A check can run several scripts, each on a new queue, but its trace shows only one.
 """
 
 from dataclasses import dataclass, field, replace
@@ -9,14 +12,14 @@ from typing import Any
 from exercises.grader.judging.case import NO_REPLY, Case
 from exercises.grader.wire import Record, unpack
 from exercises.playback.events import EventWriter, Recorder, instant
-from exercises.playback.interfaces import AT_ONCE, Interface
+from exercises.playback.interfaces import RETRY_AT_ONCE, Interface
 from jobqueue import Event, RetryPolicy
 from jobqueue.simulation.guarantees.checker import GuaranteeChecker
 from jobqueue.simulation.scenario import Promises
 
-UNSEEN = "failed, and not looked at since"
-_REPORTS = ("complete", "fail", "renew")
-_CHANGES = ("retry_dead", "redrive", "cancel")
+UNSEEN = "failed, and not looked at since"  # shown as a job's state
+_REPORTS = ("complete", "fail", "renew")  # a worker's calls, with a token
+_CHANGES = ("retry_dead", "redrive", "cancel")  # an operator's calls, without one
 
 
 @dataclass(slots=True)
@@ -52,6 +55,7 @@ class Listener:
         # A call that adds no line to the trace isn't a step of the script.
         is_step = len(case.trace) > script.starts_at + len(script.steps)
 
+        # Each script begins by making its clock, and then its queue.
         if command["do"] == "make" and command["name"] == "ManualClock":
             self._begin_script(len(case.trace), *command["args"])
         elif command["do"] == "make" and command["name"] == self._interface.kind:
@@ -61,7 +65,7 @@ class Listener:
                 script.starts_at = len(case.trace) - 1  # the script can begin with a line about the queue
             script.steps.append(case.trace[-1].removesuffix(f" -> {NO_REPLY}"))
             self._record_call(command["method"], command["args"], reply)
-            self.recorder.frame(self._now, "", self._statuses)
+            self.recorder.frame(self._now, words="", statuses=self._statuses)  # `conclude` adds the words
 
     def conclude(self, case: Case) -> None:
         """Select the script that matches the check's final trace, and caption its frames from that trace."""
@@ -69,16 +73,17 @@ class Listener:
         if not fitting:
             return  # the last script is shown, without captions
 
-        # The longest, and of several the latest.
+        # A short script can fit by chance, so take the longest. `reversed` makes the latest win a tie.
         self._script = max(reversed(fitting), key=lambda script: len(script.steps))
         captions = case.trace[len(case.trace) - len(self._script.steps) :]
         frames = zip(self.recorder.frames, captions, strict=False)  # a recorder keeps only the first frames
         self.recorder.frames = [replace(frame, words=caption) for frame, caption in frames]
 
     def _begin_script(self, starts_at: int, now: int = 0) -> None:
+        """Reset the time, the jobs and the writer. The policy is a stand-in until `_use_policy` sets it."""
         self._now = now
         self._statuses: dict[str, str] = {}
-        self._script = _Script(Recorder(GuaranteeChecker(Promises(policy=AT_ONCE))), starts_at)
+        self._script = _Script(Recorder(GuaranteeChecker(Promises(policy=RETRY_AT_ONCE))), starts_at)
         self._scripts.append(self._script)
         self._writer = EventWriter(self._on_event)
 

@@ -2,13 +2,17 @@
 
 The queue's internals are never inspected. An expiry, a retry or a dead letter is recorded once a view or a poll
 reveals it. Its time is the one that the answer shows, or else the one that the retry policy implies.
+
+`answer_queue` feeds an `EventWriter` during a story, and `conversation` during a check. The writer records what
+the queue did, right or wrong; a `GuaranteeChecker` judges it. `Recorder` collects the events into a
+`Recording`.
 """
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from exercises.playback.interfaces import AT_ONCE
+from exercises.playback.interfaces import RETRY_AT_ONCE
 from jobqueue import RetryPolicy
 from jobqueue.arguments import LARGEST_INTEGER
 from jobqueue.events import Event, EventKind
@@ -26,16 +30,27 @@ def instant(value: object, otherwise: int) -> int:
 
 
 @dataclass(slots=True)
-class _Held:
-    """What is known about a job's latest lease. `is_open` stays True until the lease's end is recorded.
+class _LeaseState:
+    """What is known about a job's latest lease. The job is in one of three states.
 
-    `attempt` is what the learner's queue reports, and `count` our own count of attempts. `failed_at` is set
-    from a failure until it becomes known whether the job is retried or dead.
+        leased     `is_open`: from a poll or a renewal, until a report or until the expiry is revealed
+        undecided  `failed_at` is set: the attempt has failed, and a retry or a dead letter will follow
+        settled    neither: the job is new, done, dead, or waits for a retry that is recorded
+
+    Attributes:
+        generation: how often the job was handed out.
+        attempt: the attempt's number as the learner's queue reports it, which can be wrong.
+        own_count: our count of the attempts since the last redrive, from which the backoff is computed.
+        failed_at: when the attempt failed, while the job is undecided.
+        worker: the lease's holder.
+        token: its token.
+        until: when it expires.
+        is_open: whether the job is leased. It can be True after `until`, if nothing has revealed the expiry.
     """
 
     generation: int = 0
     attempt: int = 0
-    count: int = 0
+    own_count: int = 0
     failed_at: int | None = None
     worker: str = ""
     token: str = ""
@@ -53,18 +68,22 @@ class EventWriter:
     """
 
     def __init__(
-        self, on_event: Callable[[Event], object], policy: RetryPolicy = AT_ONCE, *, leases_end: bool = True
+        self,
+        on_event: Callable[[Event], object],
+        policy: RetryPolicy = RETRY_AT_ONCE,
+        *,
+        leases_end: bool = True,
     ) -> None:
         self._on_event = on_event
         self._policy = policy
         self._leases_end = leases_end
-        self._seq = 0
-        self._jobs: dict[str, _Held] = {}
-        self._owners: dict[tuple[str, str], _Held] = {}
+        self._seq = 0  # the number of the last event
+        self._jobs: dict[str, _LeaseState] = {}
+        self._by_token: dict[tuple[str, str], _LeaseState] = {}  # every lease so far, by job id and token
 
     def submitted(self, at: int, job_id: str, type_: str, payload: str, **more: int | None) -> None:
         """Record that a job was submitted. `more` overrides the event's default details."""
-        self._jobs[job_id] = _Held()
+        self._jobs[job_id] = _LeaseState()
         detail = {
             "type": type_,
             "payload": payload,
@@ -75,48 +94,51 @@ class EventWriter:
             "deadline_millis": None,
             **more,
         }
-        self._post(at, EventKind.SUBMITTED, job_id, None, detail)
+        self._emit(at, EventKind.SUBMITTED, job_id, None, detail)
 
     def leased(self, at: int, job_id: str, worker: str, token: str, *, until: int, attempt: int) -> int:
         """Record that a poll leased a job. Return the lease's generation: 1 for the job's first lease."""
-        job = self._jobs.setdefault(job_id, _Held())
+        job = self._jobs.setdefault(job_id, _LeaseState())
         if job.is_open and at >= job.until and self._leases_end:
             self._expired(job_id, job, job.until)  # no view showed the expiry, but the new lease implies it
-        if job.failed_at is not None:
+        if job.failed_at is not None:  # the new lease also implies a retry, which was due by now at the latest
             self._retried(job_id, job, min(self._retry_at(job), at))
 
-        held = _Held(
+        held = _LeaseState(
             generation=job.generation + 1,
             attempt=attempt,
-            count=job.count + 1,
+            own_count=job.own_count + 1,
             worker=worker,
             token=token,
             until=until,
             is_open=True,
         )
         self._jobs[job_id] = held
-        self._owners.setdefault((job_id, token), held)
-        self._post(at, EventKind.LEASED, job_id, held, {"token": token, "lease_until": until, "types": None})
+        self._by_token.setdefault((job_id, token), held)
+        self._emit(at, EventKind.LEASED, job_id, held, {"token": token, "lease_until": until, "types": None})
         return held.generation
 
     def completed(self, at: int, job_id: str, token: str) -> None:
         """Record that the queue accepted a job's completion."""
         self._close_lease(job_id)
         detail = {"token": token, "result": None, "result_sha256": None}
-        self._post(at, EventKind.COMPLETED, job_id, self._owner(job_id, token), detail)
+        self._emit(at, EventKind.COMPLETED, job_id, self._lease_with_token(job_id, token), detail)
 
     def failed(self, at: int, job_id: str, token: str, error: str) -> None:
         """Record that the queue accepted a job's failure."""
         self._close_lease(job_id)
-        owner = self._owner(job_id, token)
-        self._post(at, EventKind.FAILED, job_id, owner, {"token": token, "error": error})
+        owner = self._lease_with_token(job_id, token)
+        self._emit(at, EventKind.FAILED, job_id, owner, {"token": token, "error": error})
         if (job := self._jobs.get(job_id)) is not None:
-            self._has_failed(job_id, job, at)
+            self._attempt_failed(job_id, job, at)
 
     def renewed(self, at: int, job_id: str, token: str, *, until: int) -> None:
-        """Record that a lease was renewed, and now expires at `until`."""
-        owner = self._owner(job_id, token)
-        self._post(at, EventKind.RENEWED, job_id, owner, {"token": token, "lease_until": until})
+        """Record that a lease was renewed, and now expires at `until`.
+
+        The job counts as leased afterwards, whatever its state was: a flawed queue can renew an expired lease.
+        """
+        owner = self._lease_with_token(job_id, token)
+        self._emit(at, EventKind.RENEWED, job_id, owner, {"token": token, "lease_until": until})
         if (job := self._jobs.get(job_id)) is not None:
             job.until = until
             job.is_open = True
@@ -129,28 +151,30 @@ class EventWriter:
             return
         if job.failed_at is not None:  # no view showed the dead letter, but the redrive implies it
             self._dead_lettered(job_id, job, None)
-        job.count = 0
-        self._post(at, EventKind.REDRIVEN, job_id, None, {"run_at": run_at})
+        job.own_count = 0
+        self._emit(at, EventKind.REDRIVEN, job_id, None, {"run_at": run_at})
 
     def cancelled(self, at: int, job_id: str) -> None:
         """Record that a job was cancelled."""
-        self._post(at, EventKind.CANCELLED, job_id, None, {})
+        self._emit(at, EventKind.CANCELLED, job_id, None, {})
 
     def refused(self, at: int, operation: str, job_id: str, token: str | None, message: str) -> None:
         """Record that the queue refused a report or, if `token` is None, a redrive or a cancellation."""
-        job = self._jobs.get(job_id, _Held())
+        job = self._jobs.get(job_id, _LeaseState())
         detail: dict[str, Any] = {
             "operation": operation,
             "token": token,
+            # Where there's no token, `narration.found` can quote the part after the first colon.
             "message": message if token is not None else f"refused: {message}",
             "status": "RUNNING" if job.is_open else "not RUNNING",
             "reason": "wrong_state",
         }
+        # A learner's queue gives no reason, so work one out for the narration: a newer lease, or an expiry.
         if job.is_open and token not in {None, job.token}:
             detail |= {"holder": job.worker, "held_token": job.token, "lease_until": job.until}
         elif job.is_open and at >= job.until and self._leases_end:
             detail |= {"reason": "lease_expired", "ended_at": job.until}
-        self._post(at, EventKind.REFUSED, job_id, self._owner(job_id, token), detail)
+        self._emit(at, EventKind.REFUSED, job_id, self._lease_with_token(job_id, token), detail)
 
     def seen(self, at: int, job_id: str, status: str, shown: Mapping[str, Any]) -> None:
         """Record the lease expiry, retry or dead letter that a view of a job reveals, if there is one.
@@ -165,6 +189,7 @@ class EventWriter:
         if job is None:
             return
         if job.is_open and status != "RUNNING":
+            # No report has closed the lease, so it has expired. A flawed queue can do that early.
             expired_at = min(job.until, at)
             # A dead letter shows when it failed. That time is used unless it's in the future.
             shown_at = instant(shown.get("failed_at"), expired_at)
@@ -173,7 +198,7 @@ class EventWriter:
             self._expired(job_id, job, expired_at)
 
         if job.failed_at is not None and status == "PENDING":
-            run_at = shown.get("run_at", shown.get("next_run_at"))
+            run_at = shown.get("run_at", shown.get("next_run_at"))  # exercises differ in this name
             self._retried(job_id, job, instant(run_at, self._retry_at(job)))
         elif job.failed_at is not None and status == "DEAD":
             self._dead_lettered(job_id, job, shown.get("dead_reason", ATTEMPTS_EXHAUSTED))
@@ -191,42 +216,47 @@ class EventWriter:
         """Return whether a job has failed, and it isn't known yet whether it is retried or dead."""
         return job_id in self._jobs and self._jobs[job_id].failed_at is not None
 
-    def _expired(self, job_id: str, job: _Held, at: int) -> None:
+    def _expired(self, job_id: str, job: _LeaseState, at: int) -> None:
         job.is_open = False
-        self._post(at, EventKind.LEASE_EXPIRED, job_id, job, {"token": job.token, "error": EXPIRED})
-        self._has_failed(job_id, job, at)
+        self._emit(at, EventKind.LEASE_EXPIRED, job_id, job, {"token": job.token, "error": EXPIRED})
+        self._attempt_failed(job_id, job, at)
 
-    def _has_failed(self, job_id: str, job: _Held, at: int) -> None:
+    def _attempt_failed(self, job_id: str, job: _LeaseState, at: int) -> None:
+        """Make the job undecided, unless the policy leaves no doubt about what follows."""
         job.failed_at = at
-        if self._policy == AT_ONCE:
-            self._retried(job_id, job, at)  # without a limit on attempts, a retry is the only outcome
+        if self._policy == RETRY_AT_ONCE:
+            self._retried(job_id, job, at)  # no limit on attempts: a retry is the only outcome
 
-    def _retried(self, job_id: str, job: _Held, run_at: int) -> None:
+    def _retried(self, job_id: str, job: _LeaseState, run_at: int) -> None:
+        """Record an undecided job's retry. The event is dated back to the failure."""
         at = job.failed_at or 0
         job.failed_at = None
-        self._post(at, EventKind.RETRY_SCHEDULED, job_id, job, {"run_at": run_at})
+        self._emit(at, EventKind.RETRY_SCHEDULED, job_id, job, {"run_at": run_at})
 
-    def _dead_lettered(self, job_id: str, job: _Held, reason: object) -> None:
+    def _dead_lettered(self, job_id: str, job: _LeaseState, reason: object) -> None:
         """Record a dead letter. An unknown reason becomes "permanent", which is valid at any attempt count."""
         known = str(reason) if reason in (PERMANENT, ATTEMPTS_EXHAUSTED, DEADLINE) else PERMANENT
         at = job.failed_at or 0
         job.failed_at = None
-        self._post(at, EventKind.DEAD_LETTERED, job_id, job, {"reason": known})
+        self._emit(at, EventKind.DEAD_LETTERED, job_id, job, {"reason": known})
 
-    def _retry_at(self, job: _Held) -> int:
+    def _retry_at(self, job: _LeaseState) -> int:
         """Return the time at which the retry policy makes a failed job ready again."""
-        return (job.failed_at or 0) + self._policy.backoff_millis(max(1, job.count))
+        return (job.failed_at or 0) + self._policy.backoff_millis(max(1, job.own_count))
 
     def _close_lease(self, job_id: str) -> None:
         if job_id in self._jobs:
             self._jobs[job_id].is_open = False
             self._jobs[job_id].failed_at = None
 
-    def _owner(self, job_id: str, token: str | None) -> _Held | None:
+    def _lease_with_token(self, job_id: str, token: str | None) -> _LeaseState | None:
         """Return the first lease that had this token. A flawed queue can give the same one out again."""
-        return self._owners.get((job_id, token)) if token is not None else None
+        return self._by_token.get((job_id, token)) if token is not None else None
 
-    def _post(self, at: int, kind: EventKind, job_id: str, held: _Held | None, detail: dict[str, Any]) -> None:
+    def _emit(
+        self, at: int, kind: EventKind, job_id: str, held: _LeaseState | None, detail: dict[str, Any]
+    ) -> None:
+        """Pass on the next event. It names the worker, attempt and generation of `held`, if there is one."""
         self._seq += 1
         worker, attempt, generation = (held.worker, held.attempt, held.generation) if held else (None, 0, 0)
         self._on_event(Event(self._seq, at, kind, job_id, worker, attempt, generation, detail))
@@ -237,7 +267,15 @@ MOST_FRAMES = 300
 
 @dataclass(frozen=True, slots=True)
 class Frame:
-    """One step of a playback: its time and caption, the counts of entries and violations, and jobs' states."""
+    """One step of a playback.
+
+    Attributes:
+        at: its time.
+        words: its caption, or "".
+        entries: how many of the recording's entries have happened by then.
+        violations: how many of its violations have been found by then.
+        statuses: each job's state, by id.
+    """
 
     at: int
     words: str
@@ -269,7 +307,7 @@ class Recorder:
     watch: GuaranteeChecker
     entries: list[Entry] = field(default_factory=list)
     frames: list[Frame] = field(default_factory=list)
-    workers: dict[str, None] = field(default_factory=dict)
+    workers: dict[str, None] = field(default_factory=dict)  # used as an ordered set
 
     def add(self, entry: Entry) -> None:
         """Append a log entry, and remember the worker that it names."""

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from jobqueue import RetryPolicy
 
-AT_ONCE = RetryPolicy(max_attempts=1_000_000, base_backoff_millis=0, max_backoff_millis=0)
+RETRY_AT_ONCE = RetryPolicy(max_attempts=1_000_000, base_backoff_millis=0, max_backoff_millis=0)
 """The retry policy of a queue without backoff: retry at once, with practically no limit on attempts."""
 
 
@@ -34,7 +34,7 @@ class Interface:
     def played(self, policy: RetryPolicy) -> RetryPolicy:
         """Reduce a story's retry policy to the settings that this exercise's queue supports."""
         if self.numbers == 0:
-            return AT_ONCE
+            return RETRY_AT_ONCE
         return self.policy(self.args(policy))
 
     def args(self, policy: RetryPolicy) -> tuple[int, ...]:
@@ -43,10 +43,10 @@ class Interface:
         return numbers[: self.numbers]
 
     def policy(self, args: Sequence[int]) -> RetryPolicy:
-        """Return the retry policy of a queue that was created with these constructor arguments."""
+        """Return the retry policy of a queue that was created with these arguments after its clock."""
         match args:
             case []:
-                return AT_ONCE
+                return RETRY_AT_ONCE
             case [max_attempts, backoff_millis]:  # a backoff that doesn't grow
                 return RetryPolicy(max_attempts, backoff_millis, backoff_millis)
         return RetryPolicy(*args)

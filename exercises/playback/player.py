@@ -19,10 +19,11 @@ from exercises.playback.answer_queue import AnswerEndedError, AnswerQueue
 from exercises.playback.conversation import Listener
 from exercises.playback.events import MOST_FRAMES, Frame, Recorder, Recording
 from exercises.playback.interfaces import INTERFACES, STORIES
+from jobqueue import ManualClock
 from jobqueue.simulation import World, find_scenario
 from jobqueue.simulation.chronicle import Entry
 from jobqueue.simulation.guarantees.checker import GuaranteeChecker
-from jobqueue.simulation.scenario import Promises
+from jobqueue.simulation.scenario import Promises, Scenario
 
 LIMITS = Limits(call_seconds=1.0, total_seconds=4.0)
 
@@ -30,16 +31,17 @@ LIMITS = Limits(call_seconds=1.0, total_seconds=4.0)
 class _AnswerWorld(World):
     """A simulation `World` that uses the learner's queue instead of the kit's."""
 
-    def __init__(self, scenario: Any, make: Callable[[Any], AnswerQueue]) -> None:
-        self._make = make
+    def __init__(self, scenario: Scenario, make_queue: Callable[[ManualClock], AnswerQueue]) -> None:
+        self._make_queue = make_queue  # set first: `World.__init__` calls `_open_queue`
         super().__init__(scenario)
-        answer: Any = self.queue
+        answer: Any = self.queue  # `World` declares it as a `JobQueue`
         if not answer.interface.leases_end:
+            # The world's own checker would blame this queue for every lease that doesn't expire.
             self.watch = GuaranteeChecker(replace(self.watch.promises, leases_end=False))
             self.queue.subscribe(self.watch.see)
 
     def _open_queue(self) -> Any:
-        return self._make(self.clock)
+        return self._make_queue(self.clock)
 
 
 class _Conversation:
@@ -81,24 +83,28 @@ def play_scenario(exercise: Exercise, source: str, name: str) -> Recording:
     def play(conversation: _Conversation) -> str:
         ask = conversation.ask
         world = _AnswerWorld(scenario, lambda clock: AnswerQueue(ask, clock, interface, source, policy))
-        recorder.watch = world.watch
+        recorder.watch = world.watch  # the first one stays only if the answer fails to start
         add_to_chronicle = world.chronicle.add
 
         def add_to_both(entry: Entry) -> None:
             recorder.add(entry)
             add_to_chronicle(entry)
 
+        # The replaced method gets only the notes, such as crashes: the world has subscribed the original to
+        # the queue already. So the recorder needs a subscription of its own for the queue's events.
         world.chronicle.add = add_to_both  # type: ignore[method-assign]
         world.queue.subscribe(recorder.add)
         while len(recorder.frames) < MOST_FRAMES:
             statuses = {job.id: str(job.status) for job in world.jobs()}
-            recorder.frame(world.now(), "", statuses)
+            recorder.frame(world.now(), words="", statuses=statuses)
             if not world.step():
                 return ""
         return f"The story is longer than {MOST_FRAMES} steps; the rest is not shown."
 
     ending, printed = _run(exercise, source, play)
-    return _recording(exercise, (scenario.title, scenario.question), recorder, ending, printed)
+    return _recording(
+        exercise, recorder, title=scenario.title, question=scenario.question, ending=ending, printed=printed
+    )
 
 
 class _NotShown(Exception):  # noqa: N818  no fault
@@ -133,12 +139,12 @@ def shown_check(exercise: Exercise, name: str) -> Check | None:
         raise _Begun
 
     try:
-        check.run(_OpenCase(ask, ""))
+        check.run(_OpenCase(ask, source=""))
     except _Begun:
         return check
     except _NotShown:
         return None
-    return None
+    return None  # it never calls the answer, so there is nothing to show
 
 
 def play_check(exercise: Exercise, source: str, name: str) -> Recording:
@@ -172,7 +178,9 @@ def play_check(exercise: Exercise, source: str, name: str) -> Recording:
         return ""
 
     ending, printed = _run(exercise, source, play)
-    return _recording(exercise, (check.promise, check.about), listener.recorder, ending, printed)
+    return _recording(
+        exercise, listener.recorder, title=check.promise, question=check.about, ending=ending, printed=printed
+    )
 
 
 def _run(exercise: Exercise, source: str, play: Callable[[_Conversation], str]) -> tuple[str, str]:
@@ -204,15 +212,19 @@ def _run(exercise: Exercise, source: str, play: Callable[[_Conversation], str]) 
 
 
 def _recording(
-    exercise: Exercise, titles: tuple[str, str], recorder: Recorder, ending: str, printed: str
+    exercise: Exercise, recorder: Recorder, *, title: str, question: str, ending: str, printed: str
 ) -> Recording:
-    last = recorder.frames[-1] if recorder.frames else Frame(0, "", 0, 0, {})
+    """Return what was recorded, with at least one frame."""
+    last = (
+        recorder.frames[-1] if recorder.frames else Frame(at=0, words="", entries=0, violations=0, statuses={})
+    )
     if not recorder.frames or len(recorder.entries) > last.entries:
-        # The step at which it broke off.
+        # The playback broke off in the middle of a step, so that step has no frame yet.
         recorder.frame(recorder.entries[-1].at if recorder.entries else 0, "", last.statuses)
     return Recording(
         exercise.id,
-        *titles,
+        title,
+        question,
         recorder.watch.promises,
         tuple(recorder.workers),
         tuple(recorder.frames),

@@ -61,6 +61,7 @@ def breaks(entry: Entry, violations: Iterable[Violation]) -> str:
     if isinstance(entry, Note):
         return ""
     for violation in violations:
+        # An invariant without a `judge` isn't checked on single events.
         if violation.seq == entry.seq and violation.invariant.judge is not None:
             return violation.invariant.title
     return ""
@@ -101,8 +102,12 @@ _DENIED = {
     "_hand_out": {"leased"},
     "since": {"leased"},
 }
-"""For each method that a flaw can override, the other rules that the narration must then not cite."""
+"""For each method that a flaw can override, the other rules that the narration must then not cite.
 
+A rule is named by its `source`, a method of `Lifecycle`. The overridden method's own rule is never cited.
+"""
+
+# For each operation that can be refused, the words after "tries to".
 _TRIES = {
     "complete": "complete",
     "fail": "report a failure of",
@@ -144,6 +149,7 @@ def _rule_behind(event: Event) -> Rule | None:
         if event.detail["operation"] in _SUBMITS:
             return None  # neither a token nor a job's state was in the way
         return _STATE_FORBIDS if event.detail["token"] is None else _ONLY_THE_CURRENT_TOKEN
+    # No worker: the job died while it was waiting, and not at the end of an attempt.
     if event.kind is EventKind.DEAD_LETTERED and event.worker_id is None:
         return _MISSED if event.detail["reason"] == lifecycle.DEADLINE else _EXHAUSTED
     return _RULES.get(event.kind)
@@ -302,6 +308,7 @@ def found(event: Event) -> str:
     if detail["reason"] == "admission":
         return "the limit on waiting jobs is reached"
     if detail["operation"] in {"redrive", "retry_dead", "submit_once"}:
+        # These messages say what was asked, then a colon, then what was found.
         return in_seconds(str(detail["message"]).partition(": ")[2])
     if "holder" in detail:
         until = seconds(detail["lease_until"])

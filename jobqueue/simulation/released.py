@@ -1,4 +1,8 @@
-"""Names that a release offered and that have changed since. Saved tests use them; nothing in the kit does."""
+"""Names that a release offered and that have changed since. Saved tests use them; nothing in the kit does.
+
+Importing this module adds the old names to `scenario`, `Scenario` and `World`. The package's `__init__` does
+that.
+"""
 
 import sys
 from functools import wraps
@@ -24,6 +28,7 @@ def _init_with_rules(self: Scenario, *args: Any, rules: ScenarioOptions | None =
 
 @wraps(_work_millis_of)
 def _work_millis_of_lease(self: World, type: str | Lease = "", *, lease: Lease | None = None) -> int | None:
+    # A release took a lease here, by position or by name, where the method now takes a job type.
     given = lease or type
     return _work_millis_of(self, given if isinstance(given, str) else given.type)
 
@@ -36,4 +41,5 @@ for _owner, _name, _value in (
     (World, "work_millis_of", _work_millis_of_lease),
 ):
     setattr(_owner, _name, _value)
+# The old name of the module `tokens`.
 sys.modules["jobqueue.simulation.flawed.races"] = tokens

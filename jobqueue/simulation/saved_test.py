@@ -1,4 +1,8 @@
-"""Exports a recipe as a pytest file that replays the story and checks how every job ended."""
+"""Exports a recipe as a pytest file that replays the story and checks how every job ended.
+
+The board offers the file as a download. It's built as text: `_DO` and `_FATE` are helpers that the file carries
+with it, and `_setup`, `_steps` and `_expectations` yield the lines of the test's body.
+"""
 
 import re
 from collections.abc import Iterable, Iterator
@@ -128,7 +132,8 @@ def _imports(source: str) -> Iterator[str]:
         "jobqueue.retry": ["JitterKind"],
         "jobqueue.simulation": simulation.__all__,
     }
-    code = re.sub(r'"(?:[^"\\]|\\.)*"', '""', source)  # without texts: a payload may say anything
+    # Empty every string literal, so that a payload such as "World" doesn't count as a use of that name.
+    code = re.sub(r'"(?:[^"\\]|\\.)*"', '""', source)
     for module, names in names_by_module.items():
         used = sorted(name for name in names if re.search(rf"\b{name}\b", code))
         if used:
@@ -160,6 +165,7 @@ def code_of(value: Any, depth: int = 0) -> str:
         return f"{type(value).__name__}.{value.name}"
     if isinstance(value, tuple):
         items = [code_of(item, depth + 1) for item in value]
+        # A tuple is written like a call without a name.
         return _call("", items, depth, trailing="," if len(items) == 1 else "")
     if hasattr(value, "items"):
         return "{" + ", ".join(f"{_quoted(name)}: {code_of(item)}" for name, item in value.items()) + "}"

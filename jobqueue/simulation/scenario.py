@@ -177,6 +177,7 @@ class Flaw:
     @property
     def right(self) -> Callable[..., Any]:
         """The correct method that the flaw overrides."""
+        # `super(cls, cls)` finds the method in the next base class.
         inherited: Callable[..., Any] = getattr(super(self.changed, self.changed), self.wrong.__name__)
         method: Callable[..., Any] = inspect.unwrap(inherited)
         return method

@@ -1,4 +1,9 @@
-"""Turns a chronicle into a timeline of which worker held which job when, and prints that as text."""
+"""Turns a chronicle into a timeline of which worker held which job when, and prints that as text.
+
+`drawing/` draws the same `Timeline` as a picture. Each worker has a lane, with a `Bar` for each attempt, a
+`Mark` for each incident, and a `Rest` while it's frozen or crashed.
+Each job has a `Life`, which lists the `Gap`s before and between its attempts.
+"""
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
@@ -12,19 +17,23 @@ from jobqueue.simulation.units import seconds
 Bars = dict[tuple[str, str], "Bar"]
 """A timeline's bars, one per attempt and in hand-out order, keyed by the hand-out and its worker."""
 
+# The events that end an attempt, each with its `Bar.outcome`.
 _OUTCOMES = {
     EventKind.COMPLETED: "succeeded",
     EventKind.FAILED: "failed",
     EventKind.LEASE_EXPIRED: "expired",
     EventKind.RELEASED: "released",
 }
+# Those that end a job, each with its `Life.ending`.
 _ENDINGS = {EventKind.COMPLETED: "done", EventKind.DEAD_LETTERED: "dead", EventKind.CANCELLED: "cancelled"}
+# Those that make a job pending, each with the `Gap.kind` until it's due.
 _DELAYS = {
     EventKind.SUBMITTED: "scheduled",
     EventKind.RETRY_SCHEDULED: "backoff",
     EventKind.REDRIVEN: "scheduled",
     EventKind.RELEASED: "scheduled",
 }
+# The events and notes that can follow a side effect, each with its `Effect.fate`.
 _FATES = {
     EventKind.COMPLETED: "accepted",
     EventKind.REFUSED: "refused",
@@ -200,10 +209,13 @@ def _life(events: Sequence[Event], now: int) -> Life:
     for event in events:
         if event.kind is EventKind.REDRIVEN:
             gaps.append(Gap("dead", ended_at, event.at))
+        # The wait is over: split it into the time until the job was due, and the time that it was ready.
+        # Empty and negative parts are dropped below. Only a flawed queue renews a pending job.
         if delay and event.kind in {EventKind.LEASED, EventKind.RENEWED, *_ENDINGS}:
             gaps += [replace(delay, end=min(delay.end, event.at)), Gap("ready", delay.end, event.at)]
             delay = None
         if event.kind in _DELAYS:
+            # A submit calls it "run_at_millis", and has None there for "now".
             due = event.detail.get("run_at", event.detail.get("run_at_millis")) or event.at
             delay = Gap(_DELAYS[event.kind], event.at, max(due, event.at))
             ending = ""
@@ -272,8 +284,10 @@ def waits_of(events: Iterable[Event], follow: Collection[str]) -> tuple[Wait, ..
 
 
 def _read_event(event: Event, bars: Bars, marks: list[Mark]) -> None:
+    """Start or update the bar of the attempt that an event is about."""
     if event.worker_id is None:
         return
+    # The token that a correct queue would give. The event's own can be a flawed queue's.
     hand_out = token_of(str(event.job_id), event.generation)
     key = hand_out, event.worker_id
     if event.kind is EventKind.LEASED:
@@ -290,6 +304,7 @@ def _bar_after(event: Event, bar: Bar, marks: list[Mark]) -> Bar:
     """Return the bar of an attempt after one more event about it."""
     if event.kind is EventKind.RENEWED:
         until = event.detail["lease_until"]
+        # This reopens the bar if a flawed queue renews a lease that had expired.
         return replace(bar, lease_until=until, end=None, outcome="running", renewed=(*bar.renewed, event.at))
     if event.kind in _OUTCOMES and bar.end is None:
         return replace(bar, end=event.at, outcome=_OUTCOMES[event.kind])
@@ -307,6 +322,7 @@ def _bar_after(event: Event, bar: Bar, marks: list[Mark]) -> Bar:
 
 
 def _read_note(note: Note, marks: list[Mark], rests: list[Rest], resting: dict[str, tuple[str, int]]) -> None:
+    """Add a note's mark, and start or end its worker's rest. `resting` has the rests still open."""
     if note.kind in {"crashed", "restarted"}:
         marks.append(Mark(note.worker, note.at, note.kind, note.job_id))
     # Whatever begins or ends a rest ends the one before: a frozen worker may still be killed.

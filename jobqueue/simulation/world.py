@@ -1,6 +1,8 @@
 """A world in which a scenario plays: a queue, its clock, workers and producers, and people who interfere.
 
 Nothing in it is random but what the seed decides, and time moves only when somebody moves it.
+
+The board, the lessons and the tests all play stories through `World`. It's also its workers' `Surroundings`.
 """
 
 from collections import Counter
@@ -65,8 +67,8 @@ class World:
         self.engine = Engine(self.clock)
         self.log = EventLog()
         self.queue = self._open_queue()
-        self.effects = Counter[str]()
-        self._switched: dict[str, bool] = {}  # by job type: whether a user has started an outage
+        self.effects = Counter[str]()  # by job id: how often its work was done
+        self._switched: dict[str, bool] = {}  # by job type: whether it's down; overrides the scenario's outages
         self.chronicle = Chronicle()
         self.queue.subscribe(self.chronicle.add)
         self.watch = GuaranteeChecker(Promises.of(scenario))
@@ -148,6 +150,7 @@ class World:
             # Only future instants count: a flawed queue can leave a job as it was, for good.
             due = {JobStatus.RUNNING: [job.lease_until], JobStatus.PENDING: [job.next_run_at, job.deadline]}
             instants += [at for at in due.get(job.status, []) if at is not None and at > now]
+        # Idle workers' polls are background actions. They matter only if a poll would change something.
         if self.queue.next_up(1) or self._is_behind():
             instants.append(self.engine.next_at(background=True))
         return min((instant for instant in instants if instant is not None), default=None)
@@ -184,6 +187,7 @@ class World:
         self._arrive(self.now())
 
     def _arrive(self, instant: int) -> None:
+        """Run everything up to an instant, in the twin too. Then expire what's due, and check all jobs."""
         if self.twin is not None:
             self.twin.advance_to(instant)
         self.is_telling = True

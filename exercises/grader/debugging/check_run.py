@@ -1,4 +1,9 @@
-"""Runs one check without the runner and its limits, counts its steps, and stops the answer in one of them."""
+"""Runs one check without the runner and its limits, counts its steps, and stops the answer in one of them.
+
+`session.py` uses each `CheckRun` once: for a dry run, which only counts the steps, or for `debug`, which
+follows the `Plan` made from those. A check can run many scripts, each on a new object; the learner debugs only
+one.
+"""
 
 import io
 import random
@@ -83,11 +88,12 @@ class CheckRun:
         self._helpers = file.helpers(text)
         self._load_command = {"do": "load", "source": self._source, "path": str(self._path), "threads": False}
         self._case = Case(self._ask, self._source)
+        # The runner normally supplies this: a check calls it to get a freshly loaded answer.
         self._case.begin_again = lambda **_: self._load()
         self._debugger = debugger_for(self._path)
-        self._plan: Plan | None = None
+        self._plan: Plan | None = None  # None in a dry run
         self._announce: Callable[[str], None] = lambda _: None
-        self._carry_out: Callable[[Command], Command]
+        self._carry_out: Callable[[Command], Command]  # set by each kind of run, before the check starts
         self.steps: list[Step] = []
 
     def dry_run(self) -> None:
@@ -168,20 +174,26 @@ class CheckRun:
         self._ask(self._load_command)
 
     def _ask(self, command: Command, _serve: object = None, /) -> Command:
+        """Carry out a command of the check as one step, in place of the runner, and return the reply."""
         if command["do"] == "meet":
             raise CannotDebugError(self._about_threads())
         step = Step(self._case.trace, is_call=False, is_job=command["do"] == "crash_test")
-        step.is_call = not command["from_library"] if command["do"] == "make" else bool(step.words)
+        if command["do"] == "make":
+            step.is_call = not command["from_library"]  # the answer's constructor, not the kit's
+        else:
+            step.is_call = bool(step.words)  # a call that only inspects has no line in the trace
         self._begin(step)
+        # Before the script, reuse the dry run's reply if it has one: here, no limit would end an endless call.
         if self._plan is not None and not self._is_in_script:
             earlier = self._plan.earlier_steps[len(self.steps) - 1]
             if earlier.reply is not None:
                 return earlier.reply
 
-        # The crash test itself keeps only what its last run printed.
+        # Hide what earlier scripts print. The crash test needs no help: it keeps only its last run's output.
         shows_output = self._is_in_script or step.is_job
         with redirect_stdout(sys.stdout if shows_output else io.StringIO()):
             reply = self._carry_out(command)
+        # `LoadedAnswer` turns every exception into a reply, so quitting and Ctrl-C have to be raised again.
         if self._debugger.has_quit:
             raise _Quit
         if reply.get("error") == "KeyboardInterrupt":
@@ -231,6 +243,7 @@ class CheckRun:
 
 
 def _restore(namespace: dict[str, Any], name: str, value: object) -> None:
+    """Put back a name's earlier value. None means that the name wasn't there."""
     if value is None:
         namespace.pop(name, None)
     else:
@@ -243,7 +256,7 @@ class _StoppableAnswer(LoadedAnswer):
     def __init__(self, run: CheckRun) -> None:
         super().__init__()
         self._check_run = run
-        self._job = ""
+        self._job = ""  # the name of the job function, once a crash test has begun
 
     def _run(self, function: Callable[..., Any], args: list[Any], options: dict[str, Any]) -> Any:
         resolved = [self._resolve(arg) for arg in args]

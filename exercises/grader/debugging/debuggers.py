@@ -64,6 +64,7 @@ class AnswerPdb(pdb.Pdb):
     def get_stack(self, f: FrameType | None, t: Any) -> tuple[list[tuple[FrameType, int]], int]:
         """Leave the grader's frames out of `where`, `up` and `down`."""
         stack, _ = super().get_stack(f, t)
+        # pdb needs at least one frame, and the index of the current one.
         own = [(frame, line) for frame, line in stack if self._is_learners(frame)] or stack
         frames = [frame for frame, _ in own]
         return own, frames.index(f) if f in frames else len(own) - 1

@@ -30,7 +30,7 @@ class Session:
             CannotDebugError: There is no such check, or none that can run under a debugger.
         """
         failing = [check for check in result.checks if _fails(check)]
-        failing.sort(key=lambda check: check is not result.reported_check)
+        failing.sort(key=lambda check: check is not result.reported_check)  # the reported check first
         refusals = []
         for check in failing:
             try:
@@ -111,7 +111,11 @@ def _fails(check: CheckResult) -> bool:
 
 
 def _script_begins(steps: list[Step], number: int) -> int:
-    """Return the first step of the script that has this step. Each script begins with an empty trace."""
+    """Return the first step of the script that has this step.
+
+    A script's trace starts empty and only grows. So go back until the step before has a longer trace, or until
+    a call with an empty trace, such as a constructor or one run of a job.
+    """
     while number > 0 and len(steps[number - 1].trace) <= len(steps[number].trace):
         if steps[number].is_call and not steps[number].trace:
             break

@@ -1,4 +1,13 @@
-"""Runs an answer in a process of its own, with limits, and ends it with all processes that it started."""
+"""Runs an answer in a process of its own, with limits, and ends it with all processes that it started.
+
+This is the grader's side; `child.py` is the answer's, and `wire.py` has the format. There are three pipes:
+
+    stdin   commands, one at a time, each with a number
+    stdout  replies, and the stack dump of an answer that is taking too long
+    stderr  everything that the answer prints
+
+Each pipe has a thread here, so an answer that stops reading or floods a pipe can't block the grader.
+"""
 
 import json
 import os
@@ -29,18 +38,20 @@ from exercises.grader.wire import (
 
 START_SECONDS = 20.0  # Python itself may start slowly on a busy machine; that is not the answer's fault
 CHUNK_BYTES = 65_536
-JUNK_BYTES = 4_000_000  # on the pipe for replies
+JUNK_BYTES = 4_000_000  # the most that the reply pipe can carry besides replies
 FLOOD_MEGABYTES = 16  # printed in one call: no debug output is that long, an endless loop is
-LONGEST_MARK_BYTES = 64
-SHORT_BYTES = 4_096  # so much fits into an empty pipe
+LONGEST_MARK_BYTES = 64  # of a marker in the output; see `_write_mark`
+SHORT_BYTES = 4_096  # a write of this size to an empty pipe doesn't block
 KEPT_OUTPUT_BYTES = 4_000
 MARK_SECONDS = 1.0
+# A line of faulthandler's stack dump, such as `  File "ex03_tokens.py", line 12 in poll`.
 FRAME = re.compile(rb'  File "([ -~]+)", line (\d{1,7}) in ([ -~]+)')
 MOST_FRAMES = 100
-OUTERMOST = (b"_run_module_as_main", b"  ...")  # how the main thread's frames end; other threads come before it
-FAREWELL_SECONDS = 5.0
-Serve = Callable[[dict[str, Any]], dict[str, Any]]
-KILLED = -9  # what we do to a process that is silent but alive; Windows knows no signals
+# How a dump ends: the main thread comes last, down to its outermost frame, or to dots if it's too deep.
+OUTERMOST = (b"_run_module_as_main", b"  ...")
+FAREWELL_SECONDS = 5.0  # the longest wait for a stack dump, or for a killed process to end
+Serve = Callable[[dict[str, Any]], dict[str, Any]]  # answers a request that the answer makes in mid-command
+KILLED = -9  # the exit code after SIGKILL, as a number because Windows has no such signal
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,17 +101,18 @@ class AnswerProcess:
         self._limits = limits
         self._nonce = secrets.token_hex(16)
         self._mark = secrets.token_hex(16)  # in the environment of every process that the answer starts
-        self._asked = 0  # the number of the current command
+        self._command_number = 0  # 0 while the process starts
         self.used_seconds = 0.0  # by all commands so far
-        self._code: int | None = None
-        self._frames: list[Frame] = []
-        self._located = threading.Event()  # it has said where it is, or has gone
+        self._exit_code: int | None = None  # None until `close`
+        self._frames: list[Frame] = []  # of the current command's stack dump
+        self._dump_ended = threading.Event()  # the stack dump is complete, or the process has ended
         self._flooded = threading.Event()  # it has printed too much
         self._spoiled = threading.Event()  # it has sent a malformed reply
         self._output = bytearray()
         self._printed_bytes = 0  # during the current command
-        self._begin: bytes | None = None
-        self._arrived = threading.Condition()
+        self._begin_marker: bytes | None = None  # the marker that `begin_output` wrote
+        self._output_changed = threading.Condition()  # guards `_output`, and tells when it grows
+        # In both queues, None marks the end.
         self._replies: queue.SimpleQueue[dict[str, Any] | None] = queue.SimpleQueue()
         self._commands: queue.SimpleQueue[bytes | None] = queue.SimpleQueue()
         self._process = spawn(working_folder, self._mark)
@@ -116,6 +128,7 @@ class AnswerProcess:
                 "nonce": self._nonce,
                 "mark": self._mark,
                 "memory_bytes": limits.memory_megabytes * 1_000_000,
+                # Only a last resort, well above the limit that the `Stopwatch` enforces.
                 "cpu_seconds": int(limits.total_seconds) + 10,
                 "closed_folder": str(closed_folder),
                 "working_folder": str(working_folder),
@@ -126,7 +139,7 @@ class AnswerProcess:
     @property
     def ended(self) -> bool:
         """Whether the process has been closed, after it exited, broke a limit or was no longer needed."""
-        return self._code is not None
+        return self._exit_code is not None
 
     def ask(
         self,
@@ -148,21 +161,21 @@ class AnswerProcess:
             Starved: The wall-clock limit was reached first.
             Stopped: Too much output, too large a reply, or the process ended.
         """
-        self._asked += 1
+        self._command_number += 1
         self._printed_bytes = 0
         self._frames.clear()
-        self._located.clear()
-        self._send_at_once({**command, "number": self._asked})
+        self._dump_ended.clear()
+        self._send_at_once({**command, "number": self._command_number})
         too_late = f"Your code gave no answer within {seconds:.1f} s and was stopped."
         watch = Stopwatch(self._process.pid, seconds, net_seconds)
         try:
-            reply = self._await_reply(self._asked, watch, too_late)
+            reply = self._await_reply(self._command_number, watch, too_late)
             while reply["kind"] == "asks":
                 before = time.thread_time()
                 self._send_at_once(self._served(reply, serve))
-                watch.counted += time.thread_time() - before  # the grader has computed it, for the answer
+                watch.counted += time.thread_time() - before  # serving counts as the answer's time
                 watch.begin_again()
-                reply = self._await_reply(self._asked, watch, too_late)
+                reply = self._await_reply(self._command_number, watch, too_late)
         finally:
             self.used_seconds += watch.counted
         if reply["kind"] == "too large":
@@ -182,16 +195,16 @@ class AnswerProcess:
 
     def begin_output(self) -> None:
         """Mark the current position in the answer's output. `printed` returns what follows the mark."""
-        self._begin = self._write_mark()
+        self._begin_marker = self._write_mark()
 
     def printed(self) -> str:
         """Return the first `KEPT_OUTPUT_BYTES` of what the answer has printed since `begin_output`."""
-        begin = self._begin
+        begin = self._begin_marker
         end = self._write_mark()
         if begin is None or end is None:
             return ""  # the answer has closed its output
-        with self._arrived:
-            self._arrived.wait_for(lambda: end in self._output, timeout=MARK_SECONDS)
+        with self._output_changed:
+            self._output_changed.wait_for(lambda: end in self._output, timeout=MARK_SECONDS)
             since = bytes(self._output).rpartition(begin)[2]
         return since.partition(end)[0][:KEPT_OUTPUT_BYTES].decode("utf-8", "replace")
 
@@ -200,15 +213,15 @@ class AnswerProcess:
 
         Replies use another pipe, so only a marker shows which output belongs to which command.
         """
-        mark = f"[{self._nonce} {self._asked}]"
+        mark = f"[{self._nonce} {self._command_number}]"
         reply = self.ask({"do": "mark", "text": mark}, MARK_SECONDS)
         return mark.encode() if reply["kind"] == "value" else None
 
     def close(self) -> int:
         """End the process and every process it started; return its exit code."""
-        if self._code is None:
+        if self._exit_code is None:
             self._end_tree()
-            self._code = self._wait()
+            self._exit_code = self._wait()
             self._commands.put(None)
             for thread in self._threads:
                 thread.join(timeout=1)
@@ -216,7 +229,7 @@ class AnswerProcess:
             if not any(thread.is_alive() for thread in self._threads):
                 for pipe in (self._process.stdin, self._process.stdout, self._process.stderr):
                     close_quietly(pipe)
-        return self._code
+        return self._exit_code
 
     def _wait(self) -> int:
         try:
@@ -239,8 +252,12 @@ class AnswerProcess:
             return
 
     def _await_reply(self, number: int, watch: Stopwatch, too_late: str) -> dict[str, Any]:
-        """Wait for the reply to this command. Between short waits, count the time and look at the process."""
-        asked_where = False
+        """Wait for the reply to this command. Between short waits, count the time and look at the process.
+
+        Near the time limit, request a stack dump, so that the report can say where the answer was. If the
+        process has ended, wait once more: its last reply may still be in the pipe.
+        """
+        dump_requested = False
         has_gone = False
         while True:
             try:
@@ -250,45 +267,47 @@ class AnswerProcess:
                     raise Stopped(self._why_it_ended()) from None
                 has_gone = has_ended(self._process)
                 if has_gone:
-                    self._end_tree()  # a copy that the answer forked holds the pipe open; now it ends at once
+                    self._end_tree()  # else a fork of the answer could keep the pipe open
                     continue
                 watch.count(waited=True)
                 if watch.left <= 0 or watch.starved:
-                    raise self._end_late_process(watch, too_late, asked_where=asked_where) from None
-                if not asked_where and watch.counted >= WATCHDOG_SHARE * watch.seconds:
-                    asked_where = self._ask_where()
+                    raise self._end_late_process(watch, too_late, dump_requested=dump_requested) from None
+                if not dump_requested and watch.counted >= WATCHDOG_SHARE * watch.seconds:
+                    dump_requested = self._request_dump()
                 continue
 
             watch.count(waited=False)
             if reply is None:
-                raise self._end_of_pipe(too_late, asked_where=asked_where)
+                raise self._end_of_pipe(too_late, dump_requested=dump_requested)
             if reply["number"] == number:
                 return reply
 
-    def _end_late_process(self, watch: Stopwatch, too_late: str, *, asked_where: bool) -> Stopped:
+    def _end_late_process(self, watch: Stopwatch, too_late: str, *, dump_requested: bool) -> Stopped:
         """End a process whose time is over, once it has said where it is. Return the error to raise."""
-        if TELL_WHERE is not None and (asked_where or self._ask_where()):
-            self._located.wait(FAREWELL_SECONDS)
+        if TELL_WHERE is not None and (dump_requested or self._request_dump()):
+            self._dump_ended.wait(FAREWELL_SECONDS)
         self.close()
         if watch.left > 0:
             return Starved("The machine was too busy to run your code.", self._frames)
         return NoAnswer(too_late, self._frames)
 
-    def _end_of_pipe(self, too_late: str, *, asked_where: bool) -> Stopped:
+    def _end_of_pipe(self, too_late: str, *, dump_requested: bool) -> Stopped:
         """Close a process whose replies have ended. Return the error to raise."""
         self._replies.put(None)  # so that the next caller finds the end too
         why = self._why_it_ended()
-        if asked_where and self._code == -signal.SIGSEGV:
-            # Python reads frames while they change, and once in a while this crashes it.
+        if dump_requested and self._exit_code == -signal.SIGSEGV:
+            # The dump reads frames while they change, which can crash Python. The answer was only slow.
             return NoAnswer(too_late, self._frames)
         return Stopped(why)
 
-    def _ask_where(self) -> bool:
+    def _request_dump(self) -> bool:
         """Signal the process to dump its stack, which works in an endless loop too. False if it's starting."""
-        if TELL_WHERE is not None and self._asked:  # the signal would end a Python that isn't ready yet
+        if (
+            TELL_WHERE is not None and self._command_number
+        ):  # the signal would end a Python that isn't ready yet
             with suppress(OSError):
                 self._process.send_signal(TELL_WHERE)
-        return self._asked > 0
+        return self._command_number > 0
 
     def _why_it_ended(self) -> str:
         code = self.close()
@@ -322,7 +341,7 @@ class AnswerProcess:
             self._end_tree()
         finally:
             self._replies.put(None)
-            self._located.set()
+            self._dump_ended.set()
 
     def _read_lines(self, pipe: IO[bytes]) -> None:
         """Sort the pipe's lines into replies and the frames of a stack dump. All but replies count as junk."""
@@ -336,7 +355,7 @@ class AnswerProcess:
             if frame and len(self._frames) < MOST_FRAMES:
                 self._frames.append(Frame(frame[1].decode(), int(frame[2]), frame[3].decode()))
             if line.rstrip().endswith(OUTERMOST):
-                self._located.set()
+                self._dump_ended.set()
             junk_bytes += len(line)
             if junk_bytes > JUNK_BYTES:
                 self._stop_flood()
@@ -344,12 +363,12 @@ class AnswerProcess:
     def _read_output(self, pipe: IO[bytes]) -> None:
         while chunk := os.read(pipe.fileno(), CHUNK_BYTES):
             if self._flooded.is_set():
-                continue  # read on, so that nobody waits, but keep nothing more
-            with self._arrived:
+                continue  # keep draining the pipe, so that no writer blocks
+            with self._output_changed:
                 self._output += chunk
                 if len(self._output) > self._limits.output_kilobytes * 1_000:
                     self._cut_output()
-                self._arrived.notify_all()
+                self._output_changed.notify_all()
             self._printed_bytes += len(chunk)
             if self._printed_bytes > FLOOD_MEGABYTES * 1_000_000:
                 self._stop_flood()
@@ -372,9 +391,9 @@ class AnswerProcess:
 
     def _end_tree(self) -> None:
         """Kill the process and all processes that it started. This is safe to call after they have exited."""
-        alive = self._process.returncode is None  # else its number may belong to somebody else by now
+        alive = self._process.returncode is None  # else its pid may belong to another process by now
         if alive and sys.platform != "win32":
-            signal_group(self._process, signal.SIGSTOP)  # what stands still starts nothing more
+            signal_group(self._process, signal.SIGSTOP)  # stopped processes can't start new ones
         end_process_tree(self._mark, self._process.pid if alive else None)
         if alive and sys.platform == "win32":
             taskkill = ["taskkill", "/PID", str(self._process.pid), "/T", "/F"]

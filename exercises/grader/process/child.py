@@ -4,6 +4,9 @@ Run as `python -m exercises.grader.process.child`. The grader writes one JSON co
 input, and reads replies from what was its standard output.
 
 An answer may patch any module. So everything that is used after its first turn is bound by name at the start.
+
+`answer_process.py` is the grader's side. To peek is to open the exercise's folder, which has the solution, or
+to create the kit's own queue. These guards stop accidents and lazy tricks; they are no sandbox.
 """
 
 import builtins
@@ -25,8 +28,10 @@ from exercises.grader.process.stand_ins import stand_ins
 from exercises.grader.process.workspace import remove_tree
 from exercises.grader.wire import CANNOT_REPLY, Channel
 
+# Python's state before any answer has run, which `GuardedAnswer` restores.
 BUILTINS = dict(vars(builtins))
 JOBQUEUE = os.path.join("jobqueue", "__init__.py")  # noqa: PTH118  pathlib loads slowly
+# The folders of the standard library, of the installed packages, and of the kit.
 KNOWN_ROOTS = tuple({os.__file__.removesuffix("os.py"), sys.prefix, jobqueue.__file__.removesuffix(JOBQUEUE)})
 RECURSION_LIMIT = sys.getrecursionlimit()
 QUEUE_INIT = jobqueue.JobQueue.__init__
@@ -35,7 +40,8 @@ _OPENING = frozenset({"open", "os.symlink", "os.link", "os.rename"})
 _STARTING = frozenset({"subprocess.Popen", "os.system", "os.exec", "os.posix_spawn", "os.spawn"})
 _MAKING = frozenset({"exec", "compile"})
 """The audit events for opening a file, starting a program, and compiling or executing source text."""
-_WATCHED = _OPENING | _STARTING | _MAKING  # Python also reports each look at a frame, thousands in one check
+# The hook drops other events at once: Python also reports each look at a frame, thousands in one check.
+_WATCHED = _OPENING | _STARTING | _MAKING
 
 
 class GuardedAnswer(LoadedAnswer):
@@ -49,10 +55,11 @@ class GuardedAnswer(LoadedAnswer):
         self._closed_folder = os.path.normcase(os.path.realpath(closed_folder))
         self._closed_name = os.path.basename(self._closed_folder)  # noqa: PTH119  pathlib loads slowly
         self._race_control: Any = None  # the race finder's shared state, once a race test needs it
-        self._has_foreign_code = False
+        self._has_foreign_code = False  # once True, it stays so: an imported module survives a `load`
         self._met_breakpoint = False
         sys.addaudithook(lambda event, args: self._audit(event, args) if event in _WATCHED else None)
-        jobqueue.JobQueue.__init__ = self._refuse  # type: ignore[method-assign]  # however it was found
+        # The class itself is patched, so it doesn't matter how the answer imports it.
+        jobqueue.JobQueue.__init__ = self._refuse  # type: ignore[method-assign]
 
     def carry_out(self, command: dict[str, Any]) -> dict[str, Any]:
         """Execute a command. The reply also says whether the answer passed over a breakpoint."""
@@ -119,7 +126,7 @@ class GuardedAnswer(LoadedAnswer):
         if event not in _OPENING or not isinstance(args[0], str | bytes):
             return False
         named = os.path.normcase(os.fsdecode(args[0]))
-        # Its real place: a link to the folder, or the way through /proc, leads there just as well.
+        # Resolve the path: a symbolic link, or a path through /proc, can lead into the folder too.
         real = os.path.normcase(os.path.realpath(named))
         if (real + os.sep).startswith(self._closed_folder + os.sep):
             return True
@@ -136,20 +143,22 @@ def main() -> None:
     own_process = getpid()
     channel = Channel()
     opening = channel.opening
+    # Shadow the builtin in that module only, for speed.
     vars(dataclasses)["exec"] = _execute_generated
     limit_resources(opening["memory_bytes"], opening["cpu_seconds"])
     adopt_orphans()
     answer = GuardedAnswer(opening["closed_folder"], RemoteProxies(channel.ask_back))
 
-    def gone() -> None:
+    def on_grader_gone() -> None:
+        """Clean up in place of a grader that has ended."""
         try:
             end_process_tree(opening["mark"], own_process)
             remove_tree(opening["working_folder"])
         finally:
             _exit(0)
 
-    channel.listen(gone)
-    gc.freeze()  # what is here now stays, so looking for garbage of the answer's is quick
+    channel.listen(on_grader_gone)
+    gc.freeze()  # later collections then skip the kit's own objects, and are quick
     channel.reply({"number": 0, "kind": "ready"})
     try:
         while True:

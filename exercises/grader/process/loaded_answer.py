@@ -2,6 +2,17 @@
 
 It never decides whether something is right. An answer may patch any module, so everything that is used after
 its first turn is bound by name at the start.
+
+A command is a dict that `judging.case.Case` or the runner makes. Its "do" is one of:
+
+    load        execute the answer's file afresh
+    make        create an object, and keep it under a handle, which is a name
+    call        call a method of such an object
+    mark        print a marker, by which the grader divides the output
+    meet        pass a command on to the race finder
+    crash_test  crash-test a job
+
+`child.py` subclasses `LoadedAnswer` to guard it, and `debugging/check_run.py` to stop it in a debugger.
 """
 
 import gc
@@ -48,27 +59,29 @@ class LoadedAnswer:
         self._kept_modules = dict(sys.modules)  # the answer may empty `sys.modules`
         self._source = ""
         self._path = ""
-        self._code: Any = None
-        self._names: dict[str, Any] = {}
-        self._objects: dict[str, Any] = {}
+        self._code: Any = None  # `_source`, compiled
+        self._names: dict[str, Any] = {}  # the answer's globals
+        self._objects: dict[str, Any] = {}  # by handle
         self._race_floor: Any = None  # the race finder's command handler, created on first use
+        # These three find the line that a call returned from, which a report shows for a wrong result.
         self._called_method = ""
-        self._last_return: tuple[types.CodeType, int, int] | None = None
+        self._last_return: tuple[types.CodeType, int, int] | None = None  # code, bytecode offset and line
         self._last_line: Place | None = None
-        self.peeked = False
+        self.peeked = False  # set by `child.GuardedAnswer`
 
     def carry_out(self, command: dict[str, Any]) -> dict[str, Any]:
         """Execute one command from the grader, and return a reply with its result or its exception."""
         self._last_line = None
         try:
             result = self._dispatch(command)
-            is_a_reply = command["do"] == "meet"
+            is_a_reply = command["do"] == "meet"  # the race finder builds its replies itself
             reply = result if is_a_reply else {**_value_reply(result), "line": self._last_line}
         except MissingName as missing:
             reply = {"kind": "missing", "name": missing.name, "present": missing.present, "line": None}
         except BaseException as error:
             reply = self._error_reply(error)
-        # The thread that receives commands stands for the main thread in this count.
+        # `other_threads` leaves out the main thread, but includes the channel's. So the answer's own
+        # threads are those beyond 1.
         return reply | {"peeked": self.peeked, "threads": other_threads()}
 
     def _dispatch(self, command: dict[str, Any]) -> Any:
@@ -99,7 +112,7 @@ class LoadedAnswer:
         source, path = command["source"], command["path"]
         self._forget()
         if command.get("helpers"):
-            self._offer(command["helpers"])
+            self._install_helpers(command["helpers"])
         self._prepare(command)
         if (source, path) != (self._source, self._path) or self._code is None:
             self._code = None  # if this source doesn't compile, the old code must not stand in for it
@@ -125,7 +138,7 @@ class LoadedAnswer:
         sys.modules.update(self._kept_modules)
         gc.collect()
 
-    def _offer(self, helpers: dict[str, str]) -> None:
+    def _install_helpers(self, helpers: dict[str, str]) -> None:
         """Write the learner's helper modules to an importable folder, and forget earlier imports of them."""
         from pathlib import Path  # noqa: PLC0415  slow to load, and few answers have helpers
 
@@ -140,6 +153,7 @@ class LoadedAnswer:
             sys.path.append(str(folder))  # last: a learner's queue.py must not hide Python's
 
     def _execute(self, code: types.CodeType) -> dict[str, Any]:
+        """Execute the code as a new module named `answer`, and return its globals."""
         module = types.ModuleType("answer")
         module.__file__ = self._path
         sys.modules["answer"] = module  # dataclasses look their module up
@@ -160,6 +174,7 @@ class LoadedAnswer:
         return made if type(made) in NEVER_RUN else None
 
     def _library_class(self, name: str) -> Any:
+        """Return a class of the kit: "ManualClock" is in `jobqueue`, and a dotted name gives its module."""
         module_name, _, class_name = name.rpartition(".")
         module_name = module_name or "jobqueue"
         sys.modules.update(self._kept_modules)
@@ -196,7 +211,11 @@ class LoadedAnswer:
                 self._last_line = _place(*self._last_return)
 
     def _remember_return(self, frame: types.FrameType, event: str, _: Any) -> None:
-        """Keep the outermost return, which gives the final value. A decorator's wrapper only passes that on."""
+        """Keep the latest return in the answer's file. This is the profile hook during a call.
+
+        The outermost function returns last, and gives the final value. But once the called method has returned,
+        only another return of that method replaces it: a decorator's wrapper merely passes the value on.
+        """
         code = frame.f_code
         if event != "return" or code.co_filename != self._path:
             return
@@ -242,8 +261,8 @@ class LoadedAnswer:
         line = self._deepest_line(error)
         error.__traceback__ = None
         try:
-            message = str.__str__(str(error))[:LONGEST_MESSAGE]
-        except BaseException:
+            message = str.__str__(str(error))[:LONGEST_MESSAGE]  # a plain str, whatever a subclass overrides
+        except BaseException:  # the error's `__str__` is the answer's code too
             message = ""
         return {
             "kind": "raised",

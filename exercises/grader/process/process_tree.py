@@ -11,7 +11,7 @@ from collections.abc import Iterator
 
 MARK = "JOBKIT_ANSWER"
 SHORTEST_MARK = 16
-LONGEST_HUNT_SECONDS = 1.0  # a fork bomb may breed as fast as it is hunted; the rest is left to its limits
+LONGEST_HUNT_SECONDS = 1.0  # give up then: a fork bomb can grow as fast as it is killed
 SET_CHILD_SUBREAPER = 36  # from <linux/prctl.h>
 
 
@@ -58,6 +58,7 @@ def end_process_tree(mark: str, root: int | None) -> None:
         raise ValueError(f"process {root} is not that of an answer")
     spared = {root, os.getpid(), os.getppid()}
     until = time.monotonic() + LONGEST_HUNT_SECONDS
+    # Look again after each round: a process can fork just before it's killed.
     while found := set(_members(f"{MARK}={mark}".encode(), root)) - spared:
         for pid in found:
             _kill(pid)
@@ -74,7 +75,7 @@ def _members(mark: bytes, root: int | None) -> Iterator[int]:
 
 def _descends(pid: int, root: int, parents: dict[int, int]) -> bool:
     seen: set[int] = set()
-    while pid in parents and pid not in seen:  # read one by one, so numbers reused meanwhile may form a ring
+    while pid in parents and pid not in seen:  # a pid reused while /proc was read can form a cycle
         seen.add(pid)
         pid = parents[pid]
         if pid == root:

@@ -2,6 +2,10 @@
 
 This is the grader's side; `remote_proxies` is the answer's. Only plain values and the names of errors cross the
 pipe, so an answer cannot look inside a queue that it tests.
+
+An exercise in which the learner writes tests uses it: the answer gets a factory, and calls the objects it
+makes. A request has a method's `name`, and as its `value` [the object's number, args, keyword args]. The number
+None stands for the factory. A response has a `value`, an `error`, or under `remote` the new objects.
 """
 
 from collections.abc import Callable, Mapping
@@ -39,8 +43,9 @@ class RemoteObjects:
         self._make = make
         self._methods = methods
         self._objects: list[tuple[Any, tuple[str, ...]]] = []  # by number, each with its methods
-        self._clock: Any = None
+        self._clock: Any = None  # of the objects that were made last; it dates each call
         self.asked: list[Asked] = []
+        # Each request with its response, for `difference`.
         self._exchanges: list[tuple[dict[str, Any], dict[str, Any]]] = []
 
     def difference(self, make: Callable[..., tuple[Any, ...]]) -> tuple[Asked, ...] | None:
@@ -77,6 +82,7 @@ class RemoteObjects:
             return {"do": "answer", "error": type(refusal).__name__, "message": message}
 
     def _make_objects(self, args: list[Any], options: dict[str, Any]) -> list[tuple[int, tuple[str, ...]]]:
+        """Call the factory, and return the number and the callable methods of each new object."""
         made = self._make(*args, **options)
         self._clock = made[-1]
         numbered = []

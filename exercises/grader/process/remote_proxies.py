@@ -1,6 +1,8 @@
 """The answer's side of `remote_objects`: proxies that pass each call on to the grader's process.
 
 Runs in the answer's process, which sees names of methods and nothing behind them.
+
+That module describes the requests and responses.
 """
 
 import builtins

@@ -28,8 +28,9 @@ class Stopwatch:
         self._clock = None if pid is None else _processor_clock(pid)
         self.seconds = seconds
         self.counted = 0.0
+        # The wall time and the process's CPU time at the last sample.
         self._wall = time.monotonic()
-        self._computed = self._read()
+        self._computed = self._cpu_seconds()
         self._net_at = self._wall + (seconds * NET if net_seconds is None else net_seconds)
 
     @property
@@ -51,8 +52,9 @@ class Stopwatch:
     def count(self, *, waited: bool) -> None:
         """Add the time used since the last sample. `waited` means that no reply came in that whole interval."""
         passed = time.monotonic() - self._wall
-        computed = self._read()
+        computed = self._cpu_seconds()
         used = passed if computed is None or self._computed is None else computed - self._computed
+        # Little CPU time means either sleeping or waiting for a processor. Only the second is runnable.
         idle = waited and used < passed * IDLE_SHARE and not _wants_to_compute(self._pid)
         self.counted += passed if idle else used
         self.begin_again()
@@ -60,9 +62,9 @@ class Stopwatch:
     def begin_again(self) -> None:
         """Start a new sampling interval now, without counting the time since the last sample."""
         self._wall = time.monotonic()
-        self._computed = self._read()
+        self._computed = self._cpu_seconds()
 
-    def _read(self) -> float | None:
+    def _cpu_seconds(self) -> float | None:
         """Return the process's CPU time in seconds; None if it has ended or the system doesn't report it."""
         if self._clock is None:
             return None
@@ -88,7 +90,7 @@ def _processor_clock(pid: int) -> int | None:
 
     Source: clock_getcpuclockid(3); Linux derives the clock id from the pid in this way.
     """
-    clock = (~pid << 3) | 2
+    clock = (~pid << 3) | 2  # the low three bits choose the kind of clock; 2 is the scheduler's exact one
     try:
         time.clock_gettime(clock)
     except (AttributeError, OSError, OverflowError):

@@ -6,13 +6,14 @@ from typing import Any
 
 from exercises.grader.lines import Line
 
+# Limits on what a progress file can hold. A field beyond its limit is ignored.
 MOST_POINTS = 100_000
 MOST_SECONDS = 2**40
 MOST_MINUTES = 7 * 24 * 60
-MOST_HINTED = 50  # else there would be one entry for each text that was ever checked
-MOST_WORDS = 20
+MOST_HINTED = 50  # entries in `hints`; each new version of an answer can add one
+MOST_WORDS = 20  # the lines of a finding, and the hints shown for one diagnosis
 MOST_MET = 200
-LONGEST_WORDS = 20_000
+LONGEST_WORDS = 20_000  # the characters of any text
 
 
 @dataclass(slots=True)
@@ -20,6 +21,10 @@ class ExerciseProgress:
     """A learner's progress in one exercise.
 
     Attributes:
+        points: The score of the last check.
+        best: The best score so far.
+        possible: The exercise's full score.
+        passed: Whether the last check passed.
         answer: A hash of the source that was checked last.
         check: The check that the last report explained.
         verdict: That check's verdict.
@@ -126,6 +131,7 @@ def _is_hint_counts(saved: Any) -> bool:
     return countable and all(type(shown) is int and 1 <= shown <= MOST_WORDS for shown in saved.values())
 
 
+# Each field of `ExerciseProgress` needs an entry here. A new one also belongs in `LATER`.
 IS_VALID: dict[str, Callable[[Any], bool]] = {
     "points": _is_points,
     "best": _is_points,

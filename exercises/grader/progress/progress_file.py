@@ -23,9 +23,9 @@ from exercises.grader.progress.standing import Standing
 
 FILE = "progress.json"
 VERSION = 2
-MOST_BYTES = 2_000_000  # of a larger file one byte more is read, and that is no JSON any more
+MOST_BYTES = 2_000_000  # a larger file is cut off when it's read, and so counts as damaged
 LONGEST_ID = 100
-MOST_NAMED = 5
+MOST_NAMED = 5  # ignored parts that the warning lists
 MOST_VERSIONS = 1_000_000
 
 __all__ = ["ExerciseProgress", "Progress", "mark"]
@@ -70,7 +70,7 @@ class Progress:
         """Read the progress file at `path`, skipping invalid parts. A missing file gives empty progress."""
         found = cls(path)
         try:
-            found._take(json.loads(read_regular(found.path, MOST_BYTES)))
+            found._fill_from(json.loads(read_regular(found.path, MOST_BYTES)))
         except FileNotFoundError:
             return found
         except (OSError, ValueError, RecursionError) as problem:
@@ -109,20 +109,21 @@ class Progress:
         if self.newer is not None:
             raise ExerciseError(f"{self.path} comes from a newer jobkit (version {self.newer}); it stays.")
         write_whole(
-            self.path, json.dumps(self.packed(), indent=2) + "\n", before_replacing=self._keep_unreadable
+            self.path, json.dumps(self.packed(), indent=2) + "\n", before_replacing=self._back_up_if_damaged
         )
 
-    def _keep_unreadable(self) -> None:
+    def _back_up_if_damaged(self) -> None:
         if self.ignored and self.kept is None and self.path.is_file():
             self.kept = self._move_away()
 
     def _move_away(self) -> Path:
+        """Rename the file to the first free name like progress.broken-1.json, and return that path."""
         number = 1
         while (beside := self.path.with_name(f"{self.path.stem}.broken-{number}.json")).exists():
             number += 1
         return self.path.rename(beside)
 
-    def _take(self, saved: Any) -> None:
+    def _fill_from(self, saved: Any) -> None:
         """Fill in the valid parts of a file's JSON, and add the names of the others to `ignored`."""
         version = saved.get("version") if isinstance(saved, dict) else None
         if type(version) is not int or not 1 <= version <= MOST_VERSIONS:
@@ -144,6 +145,7 @@ class Progress:
             self.ignored += [f"{part} of {name}" for part in ignored]
 
     def _valid_or_none(self, name: str, saved: Any, *kinds: type) -> Any:
+        """Return a saved value if it has one of these types; else add `name` to `ignored`, and return None."""
         is_too_long = isinstance(saved, str) and len(saved) > LONGEST_ID
         if type(saved) in kinds and not is_too_long:
             return saved

@@ -1,4 +1,8 @@
-"""Tracks a learner's lessons, watched stories and missed questions, and picks the next lesson or exercise."""
+"""Tracks a learner's lessons, watched stories and missed questions, and picks the next lesson or exercise.
+
+`Progress` keeps a `Standing` as its `course`. An `Idea` is one topic of the course: a lesson, with its stories
+and exercises. A path is a selection of topics.
+"""
 
 import re
 from collections.abc import Collection, Iterator
@@ -11,7 +15,7 @@ STORY = "story"
 """The prefix in the names of a story's questions, as in "story/zombie". A lesson's look like "03/lease_end"."""
 
 _MOST_NAMES = 1000
-_NAME = re.compile(r"\w{1,50}(/\w{1,50})?")
+_NAME = re.compile(r"\w{1,50}(/\w{1,50})?")  # a lesson's number, a story's name, or a question's
 _LISTS = ("begun", "finished", "watched", "missed")
 
 
@@ -110,6 +114,7 @@ class Standing:
 
 def _from(path: CoursePath, after: Idea | None) -> Iterator[Idea]:
     """Yield a course path's topics that come after `after`, then wrap around to the earlier ones."""
+    # Lesson numbers sort as text: "02" < "02b" < "03", and "" comes before all.
     number = after.number if after else ""
     yield from (idea for idea in path.ideas if idea.number > number)
     yield from (idea for idea in path.ideas if idea.number < number)

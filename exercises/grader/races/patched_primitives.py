@@ -2,6 +2,10 @@
 
 Outside the scheduler they behave like the originals. Only the lowest layer is replaced: locks, sleeping and the
 clocks. Condition, Semaphore, Event, Barrier and queue.Queue are Python's own, built on that layer.
+
+`service.install` patches the answer's process for good, and `patched` does so for one `with` block. The
+scheduler lets one thread run at a time, so a thread must never really block: it calls `Waiting.wait`, and
+another one runs.
 """
 
 import functools
@@ -17,7 +21,7 @@ from contextlib import contextmanager
 from types import FrameType, ModuleType
 from typing import Any, NoReturn, Protocol
 
-NO_LIMIT = -1.0
+NO_LIMIT = -1.0  # `threading`'s timeout for waiting forever
 TICK = 1 / 64
 NANOS = 1_000_000_000
 _REAL_SLEEP = time.sleep
@@ -41,8 +45,8 @@ class Waiting(Protocol):
     """The running thread as the scheduler represents it. Patched locks report to this object."""
 
     name: str
-    muted: bool
-    was_refused: bool
+    muted: bool  # whether its steps are ignored for now
+    was_refused: bool  # whether it has ever asked for a lock without waiting, and not got it
 
     def here(self) -> int:
         """Return the line of the answer's code that the thread is executing."""
@@ -86,16 +90,15 @@ class Control:
 
 
 CONTROL = Control()
-LOCKS: "weakref.WeakSet[Lock]" = weakref.WeakSet()
+LOCKS: "weakref.WeakSet[Lock]" = weakref.WeakSet()  # all patched locks; each run starts by opening them
 
 
 class Lock:
     """A replacement for `threading.Lock` that records who acquired it, and where, for deadlock reports."""
 
     again = False  # whether the holder may take it once more
-    wakes = (
-        False  # whether it's a condition's: an endless wait then means a missing notify, not a missing release
-    )
+    # Whether it's a condition's. An endless wait then means a missing notify, not a missing release.
+    wakes = False
 
     def __init__(self) -> None:
         self._reset()
@@ -103,8 +106,8 @@ class Lock:
 
     def _reset(self) -> None:
         self._inner = allocate_lock()
-        self._owner: int | None = None
-        self._depth = 0
+        self._owner: int | None = None  # the id of the thread that holds it
+        self._depth = 0  # how often that thread has acquired it
         self.holder = ""  # the name of the scheduled thread that holds it
         self.since = 0  # the line of the answer's code that took it
         self._taker: FrameType | None = None  # outside the scheduler: the call that took it
@@ -134,10 +137,11 @@ class Lock:
         """Wait for the lock, which was taken a moment ago. Return whether this thread has it now."""
         thread = CONTROL.current()
         if thread is None:
-            # A thread that was started counts as running only later, and may be the one to give it back.
+            # Outside the scheduler, really wait, unless this thread holds the lock and no other could release
+            # it. `CONTROL.started` covers a thread that was started, but isn't counted as running yet.
             alone = running_threads() <= 1 and not CONTROL.started and not self.wakes
             if seconds == NO_LIMIT and self._owner == get_ident() and alone:
-                self._give_up()
+                self._raise_endless_wait()
             return self._inner.acquire(True, seconds)  # noqa: FBT003  the real lock's own signature
         if seconds == 0:
             if thread.was_refused:
@@ -146,6 +150,7 @@ class Lock:
             return False  # it was taken when this thread asked, even if it's free by now
         if seconds != NO_LIMIT:
             CONTROL.timed = True
+            # Try the other way that a timed wait can end: it times out at once.
             if CONTROL.impatient.get(thread.name, 0) > 0:
                 CONTROL.impatient[thread.name] -= 1
                 CONTROL.skipped += seconds
@@ -155,7 +160,7 @@ class Lock:
                 return False
         return True
 
-    def _give_up(self) -> NoReturn:
+    def _raise_endless_wait(self) -> NoReturn:
         """Raise instead of waiting forever, and say whether the call that holds the lock is still running."""
         where = f" in line {self.since}" if self.since else ""
         frame = _caller()
@@ -235,7 +240,7 @@ class Waiter(Lock):
 class SimpleQueue(queue.Queue[Any]):
     """A pure-Python `queue.SimpleQueue`. The original is written in C, so the scheduler can't see it block."""
 
-    def __init__(self) -> None:
+    def __init__(self) -> None:  # like the original, it takes no `maxsize`
         super().__init__()
 
 
@@ -268,6 +273,7 @@ def _ignore_settrace(_: Any) -> None:
 
 
 def _shifted(real: Callable[[], float]) -> Callable[[], float]:
+    """Wrap a clock so that it includes the seconds that sleeps and timeouts have skipped."""
     return lambda: real() + CONTROL.skipped
 
 
@@ -277,6 +283,8 @@ def _ticking(real: Callable[[], float], unit: int = 1) -> Callable[[], Any]:
     return lambda: kind((real() + CONTROL.skipped) // TICK * TICK * unit)
 
 
+# (owner, attribute, replacement). `Condition` makes its waiters with `threading._allocate_lock`.
+# `threading._time` and `queue.time` are the clocks by which those modules count down a timeout.
 REPLACED: tuple[tuple[ModuleType | type, str, object], ...] = (
     (sys, "settrace", _ignore_settrace),
     (threading.Thread, "start", _start),

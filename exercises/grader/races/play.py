@@ -1,6 +1,9 @@
 """Runs one race test under one thread schedule: creates the shared object, runs the threads, collects results.
 
 Each call's result is returned as plain values. The grader decides elsewhere whether the results are right.
+
+`search.py` calls `Play.tell` once for each schedule. The story is the race test's calls, as `RaceTest.packed`
+gives them. A step is a switch point that a thread has reached; see `points.py`.
 """
 
 import io
@@ -17,8 +20,8 @@ from exercises.grader.races.schedules import Schedule
 
 BEFORE = "before"
 AFTER = "after"
-UNFINISHED = {"kind": "unfinished"}
-PASSED_OVER = {"kind": "passed over"}
+UNFINISHED = {"kind": "unfinished"}  # the run ended before this call returned
+PASSED_OVER = {"kind": "passed over"}  # skipped: an earlier call didn't give its argument
 MOST_EVENTS = 2_000
 LOST_WAITS = 3  # timeouts forced on each thread; a thread that retries more often gets the lock
 
@@ -102,6 +105,7 @@ class Play:
             watch: Whether to record events line by line, and let the answer's prints through.
             impatient: Whether each thread's first waits with a timeout time out at once.
         """
+        # Locks and `CONTROL` outlive a run, and an aborted run can leave a lock held.
         for lock in list(LOCKS):
             lock.open()
         CONTROL.skipped = 0.0
@@ -121,6 +125,7 @@ class Play:
             outcome.end = {"kind": "deadlock", "waits": dead.waits}
         except Undecided as undecided:
             outcome.end = {"kind": "undecided", "why": str(undecided), "loop": undecided.loop}
+        # Some of the answer ran outside the scheduler's control, so even a deadlock proves nothing.
         if CONTROL.started or CONTROL.makes_code:
             why = OWN_THREADS if CONTROL.started else MADE_CODE
             outcome.end = {"kind": "undecided", "why": why, "loop": False}
@@ -163,25 +168,27 @@ class _Execution:
         """Make the setup calls, run the concurrent threads, then make the final calls."""
         points = self._play.points
         outcome = self.outcome
-        Run({BEFORE: self._prepare}, (), points).alone()
-        bodies = {name: self._calls_of(name) for name in outcome.schedule.order}
+        Run({BEFORE: self._prepare}, switches=(), points=points).alone()
+        bodies = {name: self._body_of(name) for name in outcome.schedule.order}
         watch = self._note if self._watch else None
         run = Run(bodies, outcome.schedule.switches, points, trails=self._trails, watch=watch)
         try:
             run.go()
-        finally:
+        finally:  # a deadlock's report needs the steps too
             outcome.trails = {thread.name: thread.steps for thread in run.threads}
             outcome.sections = {thread.name: thread.sections for thread in run.threads}
             outcome.barren = run.barren
             outcome.waited = run.waited
             outcome.schedule = Schedule(outcome.schedule.order, tuple(run.interrupts))
-        Run({AFTER: self._calls_of(AFTER)}, (), points).alone()
+        Run({AFTER: self._body_of(AFTER)}, switches=(), points=points).alone()
 
     def _prepare(self) -> None:
         self._shared = self._play.make()
-        self._calls_of(BEFORE)()
+        self._body_of(BEFORE)()
 
-    def _calls_of(self, name: str) -> Callable[[], None]:
+    def _body_of(self, name: str) -> Callable[[], None]:
+        """Return the function that makes one thread's calls, and records their replies."""
+
         def act() -> None:
             for number, call in enumerate(self._play.story.get(name, ())):
                 self._note("calls", name, number)
@@ -191,6 +198,7 @@ class _Execution:
         return act
 
     def _make_call(self, call: Mapping[str, Any], place: tuple[str, int]) -> Reply:
+        """Call the shared object, and return the reply. `place` is the thread's name and the call's index."""
         try:
             args = [self._resolved(arg) for arg in call["args"]]
         except LookupError:
@@ -200,9 +208,9 @@ class _Execution:
         except Abort:
             raise
         except BaseException as error:
-            return self._untraced(self._play.error, error)
-        # To describe a value while threads are traced takes most of a run's time.
-        return {"later": value} if self._play.lasts(value) else self._untraced(self._play.value, value)
+            return self._describe_untraced(self._play.error, error)
+        # Converting a value is slow while threads are traced. An immutable one can wait for `Play._plain`.
+        return {"later": value} if self._play.lasts(value) else self._describe_untraced(self._play.value, value)
 
     def _resolved(self, arg: Any) -> Any:
         """Return an argument's value: a plain value as it is, or the named field of an earlier call's result.
@@ -210,6 +218,7 @@ class _Execution:
         Raises:
             LookupError: The earlier call's result has no such field.
         """
+        # A dict is a `race_test.Take`, as `Call.packed` writes it.
         if not isinstance(arg, dict):
             return arg
         thread, number, name = arg["take"]
@@ -219,7 +228,7 @@ class _Execution:
         return value
 
     @staticmethod
-    def _untraced(describe: Callable[[Any], Reply], value: Any) -> Reply:
+    def _describe_untraced(describe: Callable[[Any], Reply], value: Any) -> Reply:
         """Return `describe(value)` with tracing muted, so that the answer's code adds no steps meanwhile."""
         thread = CONTROL.current()
         if thread is None:

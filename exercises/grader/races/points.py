@@ -2,6 +2,9 @@
 
 All other instructions only move values that are local to the thread. Switching before one of them equals
 switching at the next switch point, so skipping them loses no outcome and saves most of the work.
+
+The tracer asks `Points.of` about each piece of code that runs. Instructions are indexed by offset / 2, since
+each has two bytes. After a change here, `self_test.py` shows whether every kind of shared access is still seen.
 """
 
 import _collections_abc
@@ -16,7 +19,8 @@ from typing import Any
 
 from exercises.grader.races.tracer import TRACING
 
-# What touches nothing that another thread can see. An instruction that is not known here counts.
+# The instructions that touch nothing shared, in any supported Python: by a part of their name, or by all of it.
+# An instruction that isn't listed is a switch point, so a new one can cost time, but hides no race.
 LOCAL_PARTS = ("LOAD_FAST", "STORE_FAST", "DELETE_FAST", "JUMP", "BUILD_", "RETURN_", "UNARY_")
 LOCAL_WORDS = """
     CACHE CALL_INTRINSIC_1 CALL_INTRINSIC_2 CHECK_EXC_MATCH CLEANUP_THROW COMPARE_OP CONVERT_VALUE COPY
@@ -28,7 +32,7 @@ LOCAL_WORDS = """
     TO_BOOL WITH_EXCEPT_START YIELD_VALUE
 """
 LOCAL = frozenset(LOCAL_WORDS.split())
-LOOKS_INSIDE = ("_IF_", "UNARY_NOT", "TO_BOOL")
+LOOKS_INSIDE = ("_IF_", "UNARY_NOT", "TO_BOOL")  # parts of the names of truth tests
 COMPREHENSIONS = frozenset(("<listcomp>", "<setcomp>", "<dictcomp>"))
 # Code that uses one of these names can change any attribute without a STORE_ATTR.
 INDIRECT_WRITES = frozenset(
@@ -73,7 +77,8 @@ def _functions(*modules: ModuleType) -> Iterator[CodeType]:
                 yield from _codes(value.__code__)
 
 
-# Python's own code that looks at an object part by part: while it does, others may change what it has not seen.
+# These modules read an object piece by piece, as `copy.deepcopy` does, and another thread can change it
+# meanwhile. So their code gets switch points too. It's collected once, on import.
 MODULES = (copy, dataclasses, collections, _collections_abc)
 PIECE_BY_PIECE = tuple(_functions(*MODULES))
 
@@ -96,6 +101,7 @@ class Points:
         for code in outermost:
             codes += _codes(code)
         self.paths = frozenset(code.co_filename for code in codes)
+        # Both are keyed by a code object's `id`. `_known` caches the results of `of`.
         self._known: dict[int, tuple[bytes, list[int]] | None] = {}
         self._codes = {id(code): code for code in (*codes, *PIECE_BY_PIECE)}
         TRACING.prepare(self._codes.values())
@@ -125,6 +131,7 @@ class Points:
 
     def rebinds(self, names: Mapping[str, Any]) -> bool:
         """Return whether the code reassigns a global in `names`, or an attribute that a class there defines."""
+        # "answer" is the module name under which `LoadedAnswer` executes the file.
         classes = [
             value for value in names.values() if isinstance(value, type) and value.__module__ == "answer"
         ]
@@ -134,27 +141,30 @@ class Points:
 
     def _analyse(self, code: CodeType) -> tuple[bytes, list[int]]:
         size = len(code.co_code) // 2
-        counts = bytearray(size)  # 1 for each switch point
+        is_point = bytearray(size)
         lines = [code.co_firstlineno] * size
         is_fixed = False  # whether the last instruction loaded an attribute that is never reassigned
         for step in dis.get_instructions(code):
             place = step.offset // 2
             # `if self.jobs:` looks into a list all the same, and others may change that.
             looks_inside = is_fixed and any(part in step.opname for part in LOOKS_INSIDE)
-            counts[place] = looks_inside or self._is_switch_point(step)
-            is_fixed = step.opname == "LOAD_ATTR" and not counts[place]
+            is_point[place] = looks_inside or self._is_switch_point(step)
+            is_fixed = step.opname == "LOAD_ATTR" and not is_point[place]
             lines[place] = (step.positions and step.positions.lineno) or 0
         for place in _comprehension_calls(code):
-            counts[place] = False
+            is_point[place] = False
         if self._sorts and code.co_name == "<lambda>":
-            counts[1] = True  # while Python asks for its keys, a list that is being sorted looks empty
+            # A list looks empty to other threads while `sort` calls its key function. So allow a switch at the
+            # start of any lambda. Index 0 is Python's own set-up instruction.
+            is_point[1] = True
         if code.co_filename not in self.paths:
             lines = [0] * size
-        return bytes(counts), lines
+        return bytes(is_point), lines
 
     def _is_switch_point(self, step: dis.Instruction) -> bool:
         name = step.opname
         if name == "LOAD_ATTR":
+            # From Python 3.12 on, LOAD_ATTR also does the work of LOAD_METHOD, and `dis` marks it like this.
             looks_up_a_method = "NULL|self" in step.argrepr
             changes = self._anything_changes or step.argval in self._changing_attributes
             return changes and not looks_up_a_method

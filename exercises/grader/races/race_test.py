@@ -1,4 +1,8 @@
-"""Describes a race test (the calls that several threads make) and its results, on the grader's side."""
+"""Describes a race test (the calls that several threads make) and its results, on the grader's side.
+
+An exercise's checks build a `RaceTest`. Each run of it comes back as a `Seen`, with a `Got` for each call. The
+check's `Judge` looks at that, and returns a `Wrong` or None. `judging/race_checks.py` drives this.
+"""
 
 from collections.abc import Callable, Mapping
 from dataclasses import asdict, dataclass, field

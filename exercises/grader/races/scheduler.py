@@ -2,6 +2,15 @@
 
 The running thread "has the turn". It also does the scheduler's work, including turning tracing on and off,
 while the thread that started the run sleeps.
+
+`play.py` makes a `Run` for each schedule. Three parties call into it, always from the thread that has the turn:
+
+    the tracer      before instructions: `knows`, `arrives` and `goes_on`; see `tracer.Traced`
+    patched locks   through `Thread`, to take, free or wait for a lock; see `patched_primitives.Waiting`
+    the run itself  when a thread's function ends: `_finish`
+
+A thread is runnable, `blocked` or `done`. All but one sleep on their `wakeup` lock, so the state here needs
+no lock. Once `Run.failed` is set, each thread raises `Abort` on its next turn, until all have unwound.
 """
 
 from _thread import allocate_lock, get_ident, start_new_thread
@@ -15,9 +24,9 @@ from exercises.grader.races.patched_primitives import CONTROL, NO_LIMIT, Lock
 from exercises.grader.races.points import Points
 from exercises.grader.races.tracer import TRACING
 
-FAIR_WAY = 3_000  # progress before a thread is preempted: its loop may be waiting for another thread
-LONGEST_WAY = 60_000  # progress after which a thread counts as an endless loop
-FIRST_STEPS = 2  # a thread that waits at its first step hasn't touched anything yet
+PREEMPT_AFTER = 3_000  # progress before a thread is preempted: its loop may be waiting for another thread
+ENDLESS_AFTER = 60_000  # progress after which a thread counts as an endless loop
+FIRST_STEPS = 2  # always recorded: `_switch` has to see whether a thread got beyond its first step
 STUCK_SECONDS = 0.6  # without a step; only a wait that no patched primitive sees takes so long
 LOOKS = 6  # how often progress is checked within `STUCK_SECONDS`
 MADE_CODE = "your code makes code out of a text while it runs, and the checker cannot see inside it"
@@ -71,15 +80,15 @@ class Thread:
         self.plan: list[int] = []  # the steps at which it's still to be interrupted, the next one last
         self.traced_steps = FIRST_STEPS  # how many steps are recorded even without `trails`
         self.is_traced = True
-        self.muted = False  # the scheduler's own work is no step
+        self.muted = False  # True while the kit converts a result, which must add no steps
 
         self.progress = 0
-        self.preempt_at = FAIR_WAY
+        self.preempt_at = PREEMPT_AFTER
         self.ticks = 0  # instructions traced; nothing else reveals an endless loop on a single line
 
         self.blocked = False
         self.waits_for: Lock | None = None  # None while it only sleeps
-        self.wakes_at: float | None = None
+        self.wakes_at: float | None = None  # its timeout, on the clock `CONTROL.skipped`
         self.timed_out = False
         self.was_refused = False  # whether it has asked for a lock without waiting, and not got it
 
@@ -141,15 +150,15 @@ class Run:
             thread.traced_steps = max((FIRST_STEPS, *(step + 1 for step in thread.plan)))
         self.interrupts: list[Step] = []  # the planned switches that really happened
         self.barren = False  # whether every other thread blocked straight away after the last of them
-        self.waited = False
-        self.failed: Exception | None = None
+        self.waited = False  # whether any thread has blocked
+        self.failed: Exception | None = None  # why the run stopped early
         self.paths = points.paths
         self._points = points
         self._trails = trails
         self._watch = watch
         self._over = allocate_lock()  # the last thread to finish releases it
         self._over.acquire()
-        self._active = self.threads[0]
+        self._active = self.threads[0]  # the thread that has the turn
 
     def go(self) -> None:
         """Run all threads to their end.
@@ -234,11 +243,11 @@ class Run:
         """Handle the running thread reaching an instruction. Return whether to keep tracing it."""
         thread = self._active
         thread.ticks += 1
-        if thread.ticks > LONGEST_WAY:
-            raise self._endless(line or thread.line)
-        if counts:
+        if thread.ticks > ENDLESS_AFTER:
+            raise self._stop_as_endless(line or thread.line)
+        if counts:  # it's a switch point
             self._step(thread, line or thread.line)
-        # The standard library's code has line 0, and a function's first instruction belongs to its `def`.
+        # Show neither the standard library's code (line 0) nor a function's `def` (place 0) in the trace.
         if self._watch is not None and line and place and self.failed is None:
             self._watch("line", self._active.name, line)
         return self._active.is_traced
@@ -252,14 +261,14 @@ class Run:
         thread.line = line or thread.line
         thread.progress += weight
         if thread.progress >= thread.preempt_at:
-            if thread.progress >= LONGEST_WAY:
-                raise self._endless(line)
-            thread.preempt_at += FAIR_WAY
+            if thread.progress >= ENDLESS_AFTER:
+                raise self._stop_as_endless(line)
+            thread.preempt_at += PREEMPT_AFTER
             self.interrupt(thread)
         if self.failed is not None:
             raise Abort
 
-    def _endless(self, line: int) -> Abort:
+    def _stop_as_endless(self, line: int) -> Abort:
         why = f"thread {self._active.name} goes on and on near line {line}: does a loop never end?"
         return self._stop(Undecided(why, loop=True))
 
@@ -288,6 +297,7 @@ class Run:
         """Switch to the next runnable thread. If there is none, the current thread continues."""
         other = self._next_runnable(thread)
         if other is not None and other is not thread:
+            # The last step is the one that the thread is about to take, so compare with the step before it.
             is_within_line = len(thread.steps) > 1 and thread.steps[-2] == thread.line
             self.tell("interrupted", thread, (thread.line, is_within_line))
             self._pass_turn(thread, other)
@@ -305,7 +315,7 @@ class Run:
         self.tell("waits", thread, self._describe_wait(thread))
         other = self._next_runnable(thread) or self._wake_earliest()
         if other is None:
-            raise self._stop(self._dead_end())
+            raise self._stop(self._why_all_wait())
         if other is not thread:
             self._pass_turn(thread, other)
         return not thread.timed_out
@@ -353,9 +363,9 @@ class Run:
         thread.blocked = False
         other = self._next_runnable(thread) or self._wake_earliest()
         unfinished = [candidate for candidate in self.threads if not candidate.done]
-        if other is None and unfinished:
+        if other is None and unfinished:  # the rest wait for something that can't happen any more
             if self.failed is None:
-                self.failed = self._dead_end()
+                self.failed = self._why_all_wait()
             other = unfinished[0]
         if other is None:
             self._over.release()
@@ -365,13 +375,15 @@ class Run:
             self._active = other
             other.wakeup.release()
 
-    def _dead_end(self) -> Exception:
+    def _why_all_wait(self) -> Exception:
+        """Return the verdict when all threads are blocked. A thread of the answer's own might free them."""
         if CONTROL.started:
             return Undecided(OWN_THREADS)
         return Deadlock([self._describe_wait(thread) for thread in self.threads if thread.blocked])
 
     @staticmethod
     def _describe_wait(thread: Thread) -> dict[str, Any]:
+        """Return what a blocked thread waits for, as the JSON values that `two_column_trace.reason` reads."""
         lock = thread.waits_for
         wait = {"thread": thread.name, "line": thread.line, "holder": "", "since": 0, "for": "time"}
         if lock is not None:

@@ -2,6 +2,10 @@
 
 A schedule is an order of threads, and the steps before which the next thread takes over. Nothing else varies,
 so the same schedule gives the same run.
+
+`search.py` runs what `plan` yields. A step is a switch point that a thread reaches, counted from 1, so step n
+is at index n - 1 of the thread's `trails` (its line numbers) and `sections` (its critical sections). A switch
+is barren if all other threads block straight away, so that it changes nothing.
 """
 
 import random
@@ -13,7 +17,9 @@ from typing import NamedTuple, Protocol, TypeVar
 
 from exercises.grader.races.scheduler import Step
 
+# "A93x2.1" is thread A, in its second visit to line 93, one step into that visit. See `Location`.
 LOCATION = re.compile(r"(?P<thread>[A-Z])(?P<line>\d+)(?:x(?P<visit>\d+))?(?:\.(?P<part>\d+))?")
+# "AB-A93.2-B40" is the order of the threads, and then the location of each switch.
 ID = re.compile(r"([A-Z]+)((?:-[A-Z]\d+(?:x\d+)?(?:\.\d+)?)*)")
 MOST_DRAWN_SWITCHES = 4
 T = TypeVar("T")
@@ -98,7 +104,7 @@ class Bounds:
     two: int = 60
     drawn: int = 20
     seed: int = 1
-    nested: int = 0  # 1: switch only where a lock is held and another one is wanted
+    nested: int = 0  # a flag; 1 limits the single switches to sections that `before_another` returns
 
 
 @dataclass(slots=True)
@@ -165,7 +171,8 @@ def plan(names: str, bounds: Bounds, tried: Tried) -> Plan:
     yield from _with_two(_spread(pairs, bounds.two), single, tried)
 
     for schedule in _drawn(names, base[names], bounds):
-        if len(names) == len("AB") and _nobody_comes_in(schedule, base[schedule.order], barren):
+        has_two_threads = len(names) == 2  # noqa: PLR2004 - the name says it
+        if has_two_threads and _nobody_comes_in(schedule, base[schedule.order], barren):
             continue
         yield schedule
         tried.drawn += 1
@@ -180,11 +187,11 @@ def _with_one(
     """
     single: dict[Schedule, Made] = {}
     barren: set[Section] = set()
-    for inside in (False, True):
+    for inside in (False, True):  # first at the starts of lines, then within lines
         for order, made in base.items():
             # The last thread has nobody left to switch to.
             steps = list(_steps(order[:-1], made, inside=inside))
-            if bounds.nested:
+            if bounds.nested:  # a deadlock of two locks needs a switch between taking one and the other
                 outer = {name: before_another(made.sections[name]) for name in order}
                 steps = [
                     (name, number) for name, number in steps if made.sections[name][number - 1] in outer[name]
@@ -275,7 +282,8 @@ def _steps(threads: Iterable[str], made: Made, *, inside: bool) -> Iterator[Step
 
 def _pairs(base: Mapping[str, Made], barren: Container[Section]) -> Iterator[Schedule]:
     """Yield schedules that interrupt the first thread and then another thread, each at the start of a line."""
-    first = {order[0]: made for order, made in base.items()}  # each thread as it runs when it begins
+    # A thread's steps are taken from the run in which it went first.
+    first = {order[0]: made for order, made in base.items()}
     for order, made in base.items():
         for first_switch in _steps(order[:1], made, inside=False):
             if _section(order, first_switch, made) in barren:

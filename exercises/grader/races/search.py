@@ -1,4 +1,7 @@
-"""Tries the thread schedules of one race test in batches, and reports each outcome not seen before."""
+"""Tries the thread schedules of one race test in batches, and reports each outcome not seen before.
+
+It runs in the answer's process, for `service.py`. The grader judges the outcomes between batches.
+"""
 
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass
@@ -7,7 +10,7 @@ from time import perf_counter  # bound now: an answer may patch modules
 from exercises.grader.races.play import Outcome, Play
 from exercises.grader.races.schedules import Bounds, Location, Schedule, Tried, before_another, plan
 
-MOST_NEW = 20
+MOST_NEW = 20  # outcomes in one batch
 MOST_UNDECIDED = 3  # runs that hit the step limit; any other undecided run ends the search at once
 
 
@@ -51,9 +54,10 @@ class Exploration:
             if any(before_another(sections) for sections in outcome.sections.values()):
                 self._nested = True
             self._keep_if_new(outcome, found)
+            # A wait with a timeout can end in two ways, so run the schedule again and let it time out.
             if outcome.timed and outcome.end is None and len(outcome.schedule.switches) <= 1:
                 self._keep_if_new(self._play.tell(outcome.schedule, impatient=True), found)
-            self._next = None if self._hopeless(outcome) else self._after(outcome)
+            self._next = None if self._should_give_up(outcome) else self._next_schedule(outcome)
         return Progress(found, asdict(self._tried), self._next is None, self._nested)
 
     def _keep_if_new(self, outcome: Outcome, found: list[Outcome]) -> None:
@@ -64,13 +68,13 @@ class Exploration:
             self._seen.add(key)
             found.append(outcome)
 
-    def _after(self, outcome: Outcome) -> Schedule | None:
+    def _next_schedule(self, outcome: Outcome) -> Schedule | None:
         try:
             return self._plan.send(outcome)
         except StopIteration:
             return None
 
-    def _hopeless(self, outcome: Outcome) -> bool:
+    def _should_give_up(self, outcome: Outcome) -> bool:
         """Count an undecided run, and return whether to give up the search.
 
         Undecided runs are slow, and may leave threads behind that never end.
@@ -85,7 +89,7 @@ def found_again(play: Play, order: str, locations: Sequence[Location]) -> Schedu
 
     Each location depends on the switches before it, so the race test is run once per location.
     """
-    play.tell(Schedule(order), trails=True)  # thrown away, as before a search
+    play.tell(Schedule(order), trails=True)  # a warm-up, as in `Exploration`
     schedule = Schedule(order)
     for location in locations:
         step = location.step(play.tell(schedule, trails=True).trails[location.thread])

@@ -28,6 +28,7 @@ from exercises.grader.races.schedules import Bounds, Location, Schedule, read_id
 from exercises.grader.races.search import Exploration, found_again, id_of
 from exercises.grader.races.self_test import blind_spots
 
+# Globals of these types carry nothing from one run into the next. `Play.tell` opens every `Lock` first.
 CONSTANT = (
     int, str, bytes, float, type(None), frozenset, Lock, FunctionType, BuiltinFunctionType, ModuleType,
     property, staticmethod, classmethod, MemberDescriptorType, type, Enum,
@@ -49,6 +50,9 @@ def install() -> Control:
 
 class Floor:
     """Executes the grader's race-test commands on one loaded answer, in the answer's process.
+
+    A command names one of the methods; see `LoadedAnswer._meet`. `begin` comes first. Then `more` searches, or
+    `retell` and `find` replay one schedule.
 
     Args:
         code: The answer's compiled module.
@@ -76,6 +80,7 @@ class Floor:
         self._value = value
         self._error = error
         loaded = names(False)  # noqa: FBT003  not a fresh one
+        # If the module keeps state, one run could change the next, so each run executes the file again.
         self._needs_fresh_module = self._points.rebinds(loaded) or _keeps_state(loaded)
         self._play: Play | None = None
         self._search: Exploration | None = None
@@ -88,7 +93,7 @@ class Floor:
             return names[kind](*(_argument(arg, names) for arg in args))
 
         blind = blind_spots()
-        self._play = Play(make, story, self._points, self._value, _is_immutable, self._error)
+        self._play = Play(make, story, self._points, value=self._value, lasts=_is_immutable, error=self._error)
         self._search = Exploration(self._play, Bounds(**bounds)) if bounds else None
         return {"kind": "begun", "blind": blind}
 

@@ -3,6 +3,9 @@
 Python 3.11 has only `sys.settrace`. From 3.12 on, `settrace` rewrites code that other threads are executing,
 and Python crashes or misses events. There, the answer's code is monitored permanently instead, and nothing is
 turned on or off during a run.
+
+Importing this module creates `TRACING`, the one tracer of the process. From 3.12 on, that claims a tool id of
+`sys.monitoring`. The order of calls is `prepare`, `begin`, then `enter` and `leave` in each thread, and `end`.
 """
 
 from __future__ import annotations
@@ -103,7 +106,7 @@ class ByMonitoring:
         """Turn on instruction events for these code objects. Call this before any thread runs them."""
         for code in codes:
             if id(code) not in self._watched:
-                self._watched[id(code)] = code  # kept, so that the number stays its own
+                self._watched[id(code)] = code  # kept alive, so that no other object gets its id
                 self._monitoring.set_local_events(TOOL, code, self._event)
 
     def begin(self, run: Traced) -> None:

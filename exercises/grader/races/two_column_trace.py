@@ -1,4 +1,14 @@
-"""A run of several threads as text: one column for each, with the lines of the learner's file as they ran."""
+"""A run of several threads as text: one column for each, with the lines of the learner's file as they ran.
+
+The events are (kind, thread's name, detail), as `play.py` and `scheduler.py` record them. The details:
+
+    calls, returns  the call's index among its thread's calls
+    line            the line's number
+    interrupted     the line's number, and whether the thread was in the middle of that line
+    waits           what it waits for; see `reason`
+
+Other kinds of event get no row.
+"""
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
@@ -41,22 +51,22 @@ class _TwoColumns:
         self._source = source
         self._names = sorted(story.threads)
         self._width = WIDTH // max(len(self._names), 1)
-        self._who = ""  # the thread that is running
-        self._stretch: list[Row] = []  # its rows that aren't yielded yet
+        self._running = ""  # the thread that is running
+        self._buffered: list[Row] = []  # its rows that aren't yielded yet
         self._last_line: dict[str, int] = {}  # the line that each thread came to last
         self._within: dict[str, list[int]] = {name: [] for name in self._names}  # the `with`s it is in
-        self._leaves: set[str] = set()  # who has come to its `with` a second time: there the lock is given back
+        self._leaves: set[str] = set()  # the threads that are at the end of a `with` block
 
     def rows(self, events: Sequence[Event]) -> Iterator[Row]:
         """Yield all rows of the trace: the setup calls, the threads' columns, then the final calls."""
         yield from self._rows_alone(BEFORE)
         yield Row("".join(f"worker {name}".ljust(self._width) for name in self._names).rstrip())
         for what, name, detail in events:
-            if name not in self._names:
+            if name not in self._names:  # the setup and final calls have rows of their own
                 continue
-            if name != self._who:
+            if name != self._running:
                 yield from self._flush()
-                self._who = name
+                self._running = name
             yield from self._event(what, name, detail)
         yield from self._flush()
         if all(self._has_finished(name) for name in self._names):
@@ -79,16 +89,16 @@ class _TwoColumns:
         match what:
             case "calls":
                 self._within[name].clear()
-                self._stretch.append(Row(self._story.threads[name][detail].words))
+                self._buffered.append(Row(self._story.threads[name][detail].words))
             case "returns":
                 came_back = f"-> {self._story.tell(self._seen.of(name)[detail])}"
-                self._stretch.append(Row(came_back, (name, detail)))
+                self._buffered.append(Row(came_back, (name, detail)))
             case "line":
                 self._add_line(name, detail)
             case "interrupted":
                 number, inside = detail
-                if not inside and self._last_line.get(name) == number and self._stretch:
-                    self._stretch.pop()  # the line has touched nothing shared yet, so it's shown later
+                if not inside and self._last_line.get(name) == number and self._buffered:
+                    self._buffered.pop()  # the line has touched nothing shared yet, so it's shown later
                 yield from self._flush()
                 yield _divider(f"{name} is interrupted {'within' if inside else 'before'} line {number}")
             case "waits":
@@ -100,8 +110,8 @@ class _TwoColumns:
         is_new_line = self._last_line.get(name) != number
         if is_new_line:
             self._track_with_blocks(name, number)
-        if is_new_line or not self._stretch:
-            self._stretch.append(Row(f"{number:>4}  {self._words(name, number)}", step=True))
+        if is_new_line or not self._buffered:
+            self._buffered.append(Row(f"{number:>4}  {self._words(name, number)}", step=True))
         self._last_line[name] = number
 
     def _track_with_blocks(self, name: str, number: int) -> None:
@@ -123,14 +133,14 @@ class _TwoColumns:
 
     def _flush(self) -> Iterator[Row]:
         """Yield the buffered rows, indented to the running thread's column and cut to its width."""
-        column = self._names.index(self._who) if self._who else 0
+        column = self._names.index(self._running) if self._running else 0
         indent = column * self._width
         is_last_column = column == len(self._names) - 1
         room = WIDTH - indent if is_last_column else self._width - 2
-        for row in _shortened(self._stretch):
+        for row in _shortened(self._buffered):
             text = row.text if len(row.text) <= room else f"{row.text[: room - 3]}..."
             yield replace(row, text=" " * indent + text)
-        self._stretch = []
+        self._buffered = []
 
 
 def _shortened(stretch: Sequence[Row]) -> Iterator[Row]:
@@ -138,7 +148,7 @@ def _shortened(stretch: Sequence[Row]) -> Iterator[Row]:
     for is_step, group in groupby(stretch, key=lambda row: row.step):
         rows = list(group)
         left_out = len(rows) - HEAD - TAIL
-        if not is_step or left_out <= 2:  # noqa: PLR2004  no shorter with the row that says how many
+        if not is_step or left_out <= 2:  # noqa: PLR2004  the "lines more" row would save too little
             yield from rows
             continue
         yield from rows[:HEAD]

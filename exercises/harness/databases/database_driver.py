@@ -2,6 +2,13 @@
 
 A script says `claim A 10_000 -> J1`; the trace then reads "0.0 s  A claims, lease 10 s -> J1, generation 1".
 This module knows the queue's methods. The code for each database is in a module of its own.
+
+The driver runs in the grader's process. `self.object` is a handle to that module's `Database`, which is in the
+answer's process. One operation has up to three methods here:
+
+    claim     makes the call, and requires the result that `gives` names
+    claimed   makes the call, and returns the result for the check to judge
+    claiming  makes no call, but returns an `Action` that `meets` runs in the middle of another client's call
 """
 
 from collections.abc import Callable, Iterator, Sequence
@@ -27,7 +34,7 @@ from exercises.harness.driver import (
 from exercises.harness.queues.queue_driver import ACCEPTED, TOO_LATE
 from exercises.harness.queues.queue_words import several
 
-# The ways in which a queue in a database can fail, beside those that every exercise knows.
+# Labels for the ways in which a queue in a database can fail, beside those of `How`. The diagnosis uses them.
 LOCKED = "locked"
 TWO_WORKERS = "one job, two workers"
 ONE_ID = "one id twice"
@@ -45,11 +52,11 @@ class DatabaseDriver(Driver):
 
     def __init__(self, declared: AnswerClass, case: Case, module: str, *address: str) -> None:
         """Set up an empty database at t=0. `module` manages it in the answer's process."""
-        self._module = module
+        self._module = module  # set first: the base class calls `_create`
         super().__init__(declared, case, *address)
-        self._queues: dict[str, Handle] = {}
-        self.leases: dict[str, HeldLease] = {}
-        self.after: list[str] = []  # the statements of a call that came after the others had acted
+        self._queues: dict[str, Handle] = {}  # by client
+        self.leases: dict[str, HeldLease] = {}  # each worker's latest lease
+        self.after: list[str] = []  # the SQL statements that followed the actions in the last `meets`
 
     def _create(self, args: tuple[Any, ...], called: str) -> Handle:
         """Create the kit's database object. The answer's queue objects are created on first use."""
@@ -73,7 +80,7 @@ class DatabaseDriver(Driver):
     def queue(self, name: str) -> Handle:
         """Return the named client's queue object, and create it with its own connection on first use."""
         if name not in self._queues:
-            with self._still_open():
+            with self._database_must_open():
                 connection = self.case.make(
                     f"{self._module}.open_connection",
                     self.object,
@@ -92,8 +99,9 @@ class DatabaseDriver(Driver):
         for name in several(gives):
             args = (type, payload) if payload else (type,)  # without a payload, the answer's default is tested
             got = self._call(by, f"{by} submits {type}", "submit", *args, expected=f"the id {name}")
+            # Ids count up, so a lower one means that the queue has lost count, as after a restart.
             if isinstance(got, str) and _number_in(got) < _number_in(name):
-                self.case.broken(f"the id {name}", f"{got}, which was given before", ONE_ID)
+                self.case.broken(expected=f"the id {name}", got=f"{got}, which was given before", how=ONE_ID)
             self.case.same("job id", name, got)
             self.jobs[name] = {"type": type, "payload": payload}
 
@@ -104,7 +112,7 @@ class DatabaseDriver(Driver):
         for name in several(gives):
             claim = partial(self.claimed, worker_id, lease_millis, again=again)
             got = handed_out(self.case, worker_id, name, claim, lease_words)
-            held = HeldLease("", 0, worker_id)
+            held = HeldLease(job_id="", token=0, worker_id=worker_id)  # if the claim must get nothing
             if name is not None:
                 self.case.same("job id", name, self.case.field(got, "job_id"))
                 held = self.held_lease(worker_id, got)
@@ -132,9 +140,9 @@ class DatabaseDriver(Driver):
         got = [self.held_lease("", lease).job_id for lease in (mine, theirs) if lease is not None]
         found = f"A gets {lease_words(mine)}, B gets {lease_words(theirs)}"
         if len(got) > len(set(got)):
-            self.case.broken("each job goes to one worker", found, TWO_WORKERS)
+            self.case.broken(expected="each job goes to one worker", got=found, how=TWO_WORKERS)
         if len(got) < jobs:
-            self.case.broken("a worker gets a job while one is ready", found, GETS_NOTHING)
+            self.case.broken(expected="a worker gets a job while one is ready", got=found, how=GETS_NOTHING)
 
     def submitted(self, by: str) -> Any:
         """Submit a job as the client `by`, and return its id unchecked."""
@@ -144,14 +152,14 @@ class DatabaseDriver(Driver):
         """Sweep as the client `by`, and return the number of expired leases, which must be an int."""
         got = self._call(by, f"{by} sweeps", "sweep", expected="a number")
         if not isinstance(got, int):
-            self.case.broken("a number", repr(got), How.WRONG + " ended leases")
+            self.case.broken(expected="a number", got=repr(got), how=How.WRONG + " ended leases")
         return got
 
     def reports(self, held: HeldLease, method: str = "complete") -> bool:
         """Let the holder complete or fail its job; return whether that was accepted."""
         args = [held.job_id, held.token]
         if method != "complete":
-            args.append(TOO_LATE)
+            args.append(TOO_LATE)  # `fail` also takes an error
         words = complete_words(held).replace("completes", f"{method}s")
         try:
             self._call(held.worker_id, words, method, *args, **ACCEPTED)
@@ -166,7 +174,9 @@ class DatabaseDriver(Driver):
         job_id = self.case.field(lease, "job_id")
         generation = self.case.field(lease, "generation")
         if not isinstance(generation, int):
-            self.case.broken("a generation that is an int", f"generation {generation!r}", "wrong generation")
+            self.case.broken(
+                expected="a generation that is an int", got=f"generation {generation!r}", how="wrong generation"
+            )
         return HeldLease(job_id, generation, worker_id, lease)
 
     def complete(self, held: str | HeldLease, *, ahead: int = 0, gives: Any = "accepted") -> None:
@@ -185,13 +195,14 @@ class DatabaseDriver(Driver):
     ) -> None:
         """Fail a job with a lease's generation plus `ahead`, and require `gives`: accepted or refused."""
         held = self._lease_to_report(held, ahead)
+        # A report that must be refused has an error of its own, by which `_refuses` sees if it took effect.
         error = error if gives == "accepted" else TOO_LATE
         words = f"{held.worker_id} fails {held.job_id}, generation {held.token}, error {error!r}"
         args = (held.job_id, held.token, error)
         if gives == "accepted":
             self._call(held.worker_id, words, "fail", *args, **ACCEPTED)
         else:
-            self._refuses(held.worker_id, words, "fail", args, "PENDING")
+            self._refuses(held.worker_id, words, "fail", args, becomes="PENDING")
 
     def _lease_to_report(self, held: str | HeldLease, ahead: int) -> HeldLease:
         """Return a lease, or the latest lease of the named worker, with `ahead` added to its generation."""
@@ -201,9 +212,10 @@ class DatabaseDriver(Driver):
     def _refuses(self, by: str, words: str, method: str, args: tuple[Any, ...], becomes: str) -> None:
         """Require that a report is refused. `becomes` is the job's status if the report took effect instead."""
         queue = self.queue(by)
-        job_id = args[0]
+        job_id, *_ = args
 
         def effect() -> How:
+            """Tell a report that was wrongly accepted from one that was ignored without an error."""
             job = self._glance(job_id, by)
             if job.get("status") != becomes:
                 return How.SILENT
@@ -243,6 +255,7 @@ class DatabaseDriver(Driver):
         self.has(held.record, wanted)
 
     def _call(self, by: str, words: str, method: str, *args: Any, **how: Any) -> Any:
+        """Call a method of a client's queue, as one step of the trace. `how` is passed on to `Case.call`."""
         queue = self.queue(by)
         with self._without_lock(how.get("expected", "an answer")):
             return self.case.call(self.words(words), queue, method, *args, **how)
@@ -253,58 +266,63 @@ class DatabaseDriver(Driver):
         try:
             yield
         except Broken as broken:
+            # SQLite's message, and the name of psycopg's error.
             if "database is locked" not in broken.got and "LockNotAvailable" not in broken.got:
                 raise
             raise Broken(expected, broken.got, broken.line, LOCKED) from None
 
     @contextmanager
-    def _still_open(self) -> Iterator[None]:
+    def _database_must_open(self) -> Iterator[None]:
         """Fail the check as `LOCKED` if the answer's lock keeps the `with` block from opening a connection."""
         try:
             yield
-        except RuntimeError as problem:
+        except RuntimeError as problem:  # what `Case.make` raises when the kit's own object can't be made
             if "is locked" not in str(problem):
                 raise
-            self.case.broken("anybody else can open the database", "it is locked", LOCKED)
+            self.case.broken(expected="anybody else can open the database", got="it is locked", how=LOCKED)
 
     def safe(self) -> None:
         """Require that the answer hasn't weakened durability, for example with `PRAGMA synchronous = OFF`."""
         careless = self.case.glance(self.object, "careless")
         if careless:
-            self.case.broken("what is committed is on the disk", f"{careless[0]}: it may not be", CARELESS)
+            self.case.broken(
+                expected="what is committed is on the disk", got=f"{careless[0]}: it may not be", how=CARELESS
+            )
 
     # -- others, between two statements -------------------------------------------------------------------
 
     def claiming(self, worker_id: str, lease_millis: int = 10_000) -> Action:
         """Return an `Action` in which a worker claims a job between two statements of another call."""
         words = f"{worker_id} claims, lease {lease_millis / 1_000:g} s"
-        return Action(words, self.queue(worker_id), "claim", (worker_id, lease_millis), lease_words)
+        return Action(words, self.queue(worker_id), "claim", args=(worker_id, lease_millis), tell=lease_words)
 
     def failing_at_once(self, worker_id: str, error: str) -> Action:
         """Return an `Action` in which a worker claims a job and fails it at once."""
         words = f"{worker_id} claims, and fails the job at once"
         args = (self.queue(worker_id), worker_id, 10_000, error)
-        return Action(words, self.object, "claim_and_fail", args, lease_words)
+        return Action(words, self.object, "claim_and_fail", args=args, tell=lease_words)
 
     def submitting(self, by: str, type: str = "mail") -> Action:
         """Return an `Action` in which a client submits a job between two statements of another call."""
-        return Action(f"{by} submits {type}", self.queue(by), "submit", (type, ""), str)
+        return Action(f"{by} submits {type}", self.queue(by), "submit", args=(type, ""), tell=str)
 
     def writing(self) -> Action:
         """Return an `Action` in which another program tries to take the database's write lock."""
-        return Action("another program writes", self.object, "write", (), lambda got: got or "")
+        return Action("another program writes", self.object, "write", args=(), tell=lambda got: got or "")
 
     def sweeping(self, by: str) -> Action:
         """Return an `Action` in which a client sweeps between two statements of another call."""
-        return Action(f"{by} sweeps", self.queue(by), "sweep", (), str)
+        return Action(f"{by} sweeps", self.queue(by), "sweep", args=(), tell=str)
 
     def passing(self, instant: int) -> Action:
         """Return an `Action` that advances the clock to `instant` between two statements of a call."""
-        return Action(f"it is {seconds(instant)} s", self._clock, "advance_to", (instant,), lambda _: "")
+        return Action(
+            f"it is {seconds(instant)} s", self._clock, "advance_to", args=(instant,), tell=lambda _: ""
+        )
 
     def cutting(self) -> Action:
         """Return an `Action` that simulates a power cut between two statements of a call."""
-        return Action("the power fails", self.object, "keep_what_is_written", (), lambda _: "")
+        return Action("the power fails", self.object, "keep_what_is_written", args=(), tell=lambda _: "")
 
     def meets(self, by: str, place: int, call: Callable[[], Any], *actions: Action) -> tuple[bool, list[Any]]:
         """Run `call` as the client `by`, and run the `actions` just before its SQL statement number `place`.
@@ -313,22 +331,24 @@ class DatabaseDriver(Driver):
             Whether the call reached that statement, and each action's result: a value, or WAITS.
         """
         self.queue(by)  # created now, so that its constructor's statements aren't counted
-        begin = len(self.case.trace)
+        trace_start = len(self.case.trace)
         self.after = []
+        # `arm`, `then`, `disarm` and `outcome` are methods of `interleaving.Interleaving`.
         self.case.glance(self.object, "arm", by, place)
         for action in actions:
             self.case.glance(self.object, "then", action.target, action.method, *action.args)
         try:
             call()
         except Broken:
-            self._trace_statements(by, begin, actions)
+            self._trace_statements(by, trace_start, actions)
             raise
-        if not self._trace_statements(by, begin, actions):
+        if not self._trace_statements(by, trace_start, actions):
             return False, []
         return True, [self._outcome(number, action) for number, action in enumerate(actions)]
 
-    def _trace_statements(self, by: str, begin: int, actions: Sequence[Action]) -> bool:
+    def _trace_statements(self, by: str, trace_start: int, actions: Sequence[Action]) -> bool:
         """Insert a call's SQL statements and the actions into the trace. Return whether those ran."""
+        # `glance` returns None if it fails.
         reached, before, after = self.case.glance(self.object, "disarm") or (False, [], [])
         self.after = after
         lines = [f"{by}: {text}" for text in before]
@@ -337,8 +357,11 @@ class DatabaseDriver(Driver):
                 result = action.tell(self.case.glance(self.object, "outcome", number))
                 lines.append(f"  {action.words} -> {result}" if result else f"  {action.words}")
             lines += [f"{by}: {text}" for text in after]
+        # The statements go above the call's own line, which shows the result and so must come last.
         trace = self.case.trace
-        self.case.retell((*trace[:begin], *(f"             {text}" for text in lines), *trace[begin:]))
+        self.case.retell(
+            (*trace[:trace_start], *(f"             {text}" for text in lines), *trace[trace_start:])
+        )
         return bool(reached)
 
     def _outcome(self, number: int, action: Action) -> Any:

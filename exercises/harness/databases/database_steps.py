@@ -1,9 +1,15 @@
-"""Helpers for checks in which other database clients act between two SQL statements of one call."""
+"""Helpers for checks in which other database clients act between two SQL statements of one call.
+
+The checks of ex10 and ex11 use them to provoke a race without threads. A check calls `each_place` with a
+script. For each place, the script sets up a new queue and calls `DatabaseDriver.meets` with the other clients'
+actions. A place is the number of one SQL statement within the call, from 1. The actions run just before that
+statement.
+"""
 
 from collections.abc import Callable
 from dataclasses import dataclass
 from itertools import count
-from typing import Any
+from typing import Any, Protocol
 
 from exercises.grader.judging.case import Case
 from exercises.grader.wire import Handle
@@ -11,12 +17,21 @@ from exercises.harness.driver import HeldLease
 from exercises.harness.interleaving import WAITS
 from exercises.harness.queues.queue_driver import TOKEN_AGAIN
 
-MOST_PLACES = 12  # other clients act only before a call's first so many statements
+MOST_PLACES = 12  # a call's statements after this many aren't interrupted
+AFTER_THE_LEASE = 60_000  # an instant at which a lease of the driver's default 10 s has long expired
 
 
 @dataclass(frozen=True, slots=True)
 class Action:
-    """A call that another client makes between two SQL statements, with its text for the trace."""
+    """A call that another client makes between two SQL statements.
+
+    Args:
+        words: the call as the trace shows it, such as "B sweeps".
+        target: the object to call, which is in the answer's process.
+        method: the name of its method.
+        args: the method's arguments.
+        tell: formats the result for the trace. If it returns "", the trace shows no result.
+    """
 
     words: str
     target: Handle
@@ -25,38 +40,75 @@ class Action:
     tell: Callable[[Any], str]
 
 
-def each_place(case: Case, tell: Callable[[int], bool]) -> None:
-    """Run a script once per SQL statement of a call. `tell(n)` returns False if there is no n-th statement.
+class ClaimDriver(Protocol):
+    """What `expires_in_its_claim` needs of a `DatabaseDriver`. That class's module imports this one."""
 
-    Only the trace of the run that fails is shown.
+    def submit(self, *, gives: str) -> None:
+        """Submit a job, and require it to get this id."""
+
+    def claimed(self, worker_id: str) -> Any:
+        """Claim a job now, and return whatever the answer returns."""
+
+    def held_lease(self, worker_id: str, lease: Any) -> HeldLease:
+        """Read the job's id and the generation from a lease that the answer returned."""
+
+    def claiming(self, worker_id: str) -> Action:
+        """Return the action in which a worker claims a job."""
+
+    def passing(self, instant: int) -> Action:
+        """Return the action in which time passes until `instant`."""
+
+    def meets(self, by: str, place: int, call: Callable[[], Any], *actions: Action) -> tuple[bool, list[Any]]:
+        """Run `call`, with the actions at `place`. Return whether it got there, and the actions' results."""
+
+
+def each_place(case: Case, tell: Callable[[int], bool]) -> None:
+    """Run a script once for each SQL statement of a call. Only the trace of the run that fails is shown.
+
+    Args:
+        case: the running check.
+        tell: the script. It takes a place, and returns False if the call ended before that statement.
     """
     for place in count(1):
-        case.retell(())
+        case.retell(())  # each run starts with an empty trace
         if place > MOST_PLACES or not tell(place):
             break
     if place == 1:
-        case.broken("a statement over the connection that was given", "none", "no statement")
+        # The call sent no SQL that we could see, so the script has tested nothing.
+        case.broken(expected="a statement over the connection that was given", got="none", how="no statement")
 
 
-def expires_in_its_claim(case: Case, make: Callable[[Case], Any]) -> None:
-    """Require different generations if A's lease expires in the middle of its claim, and B claims the job."""
+def expires_in_its_claim(case: Case, make: Callable[[Case], ClaimDriver]) -> None:
+    """Require different generations if A's lease expires in the middle of its claim, and B claims the job.
 
-    def tell(place: int) -> bool:
+    `make` sets up the answer's queue on an empty database, and returns its driver.
+    """
+
+    def script(place: int) -> bool:
         queue = make(case)
         queue.submit(gives="J1")
-        results: list[Any] = []
-        meanwhile = (queue.passing(60_000), queue.claiming("B"))
-        reached, others = queue.meets("A", place, lambda: results.append(queue.claimed("A")), *meanwhile)
-        results += others[1:]  # B's claim; the first is only the time that passes
-        leases = [result for result in results if result is not None and result != WAITS]
-        if len(leases) == 2:  # noqa: PLR2004  A's and B's
-            mine, theirs = (queue.held_lease("", lease).token for lease in leases)
-            if mine == theirs:
-                found = f"generation {mine} for A and for B"
-                case.broken("a generation for each hand-out", found, TOKEN_AGAIN)
-        return bool(reached)
+        claims: list[Any] = []  # A's result, then B's; `meets` returns only the actions' results
 
-    each_place(case, tell)
+        def a_claims() -> None:
+            claims.append(queue.claimed("A"))
+
+        is_reached, results = queue.meets(
+            "A", place, a_claims, queue.passing(AFTER_THE_LEASE), queue.claiming("B")
+        )
+        if is_reached:
+            _, claim_of_b = results
+            claims.append(claim_of_b)
+
+        # It's fine if a worker gets nothing, or if B has to wait for A's lock.
+        leases = [claim for claim in claims if claim is not None and claim != WAITS]
+        if len(leases) == 2:  # noqa: PLR2004  A's and B's
+            of_a, of_b = (queue.held_lease(worker_id="", lease=lease).token for lease in leases)
+            if of_a == of_b:
+                got = f"generation {of_a} for A and for B"
+                case.broken(expected="a generation for each hand-out", got=got, how=TOKEN_AGAIN)
+        return is_reached
+
+    each_place(case, script)
 
 
 def complete_words(held: HeldLease) -> str:
@@ -66,7 +118,7 @@ def complete_words(held: HeldLease) -> str:
 
 def lease_words(lease: Any) -> str:
     """Format a claim's result for the trace, such as "J1, generation 1" or "nothing"."""
-    fields = getattr(lease, "fields", None)
+    fields = getattr(lease, "fields", None)  # a lease arrives as a `wire.Record`
     if fields is None:
         return "nothing" if lease is None else str(lease)
     return f"{fields.get('job_id')}, generation {fields.get('generation')}"

@@ -2,6 +2,9 @@
 
 Other connections can act between two statements of one connection; see `interleaving`. Lock timeouts are short,
 because a lock's holder runs in the same thread and can't release it meanwhile.
+
+`server_driver` calls the methods of `Database` by name. The table is read and set up over an admin connection,
+whose statements aren't counted. Job "J7" is the row with number 7.
 """
 
 import re
@@ -16,10 +19,11 @@ from psycopg.pq import TransactionStatus
 
 from exercises.harness.interleaving import Interleaving
 
+# Matches `UPDATE jobs`, also with a schema, as in `update app.jobs`.
 WRITES = re.compile(r"\bupdate\s+\S*jobs\b", re.IGNORECASE)
-LOCK_MILLIS = 30
-PATIENT_MILLIS = 3_000  # a lost connection may need a moment to let go
-HOLDER = "somebody else"
+LOCK_MILLIS = 30  # how long a client waits for a lock
+ADMIN_LOCK_MILLIS = 3_000  # longer: a connection that was cut may keep its locks for a moment
+HOLDER = "somebody else"  # the client that `lock_row` uses
 LINGER_SECONDS = 0.02
 TABLE = """
 CREATE TABLE jobs (
@@ -45,6 +49,7 @@ UPDATE jobs
 SET run_at = run_at - %(by)s * interval '1 millisecond',
     lease_until = lease_until - %(by)s * interval '1 millisecond'
 """
+# `server_driver.FIELDS` names these columns, in this order. Both times are in milliseconds.
 LOOK = """
 SELECT status, attempts, last_error, worker_id,
     round(extract(epoch FROM run_at - clock_timestamp()) * 1000)::bigint,
@@ -53,8 +58,9 @@ FROM jobs WHERE number = %s
 """
 NOW = "SELECT round(extract(epoch FROM clock_timestamp()) * 1000)::bigint"
 
-_admins: dict[str, psycopg.Connection[Any]] = {}
-_opened: dict[str, "Watched"] = {}
+# Connections outlive a `Database`: a check makes a new one for each script, and reuses them.
+_admins: dict[str, psycopg.Connection[Any]] = {}  # by schema
+_opened: dict[str, "Watched"] = {}  # by client
 
 
 class WatchedCursor(psycopg.Cursor[Any]):
@@ -109,20 +115,22 @@ class Database(Interleaving):
         super().__init__()
         self._url = url
         self._schema = schema
+        # An earlier script may have left a transaction open, whose locks would block the TRUNCATE.
         for connection in _opened.values():
             if not connection.closed:
                 with suppress(psycopg.Error):
                     connection.rollback()
-        self._admin = _admins.get(schema) or self._first_admin()
-        self._held_before: set[int] = set()  # the rows that were locked before the other clients acted
-        self._held: list[str] = []  # the jobs that those clients have locked since
-        self._has_waited = False
-        self._writes = False
+        self._admin = _admins.get(schema) or self._create_table()
+        self._locked_before: set[int] = set()  # the rows locked before the other clients acted
+        self._locked_by_others: list[str] = []  # the jobs that those clients have locked since
+        self._has_waited = False  # whether a lock has timed out; `_locked_by_others` then stays as it is
+        self._has_updated_since = False  # whether the watched client has sent an UPDATE after the actions
         self._run(EMPTY)
 
     def connection(self, name: str) -> Watched:
         """Return the named client's connection, in autocommit mode, and open it if needed."""
         found = _opened.get(name)
+        # The answer may have closed the connection, or switched autocommit off.
         if found is None or found.closed or not found.autocommit:
             found = _opened[name] = self._connect(Watched)
             found.cursor_factory = WatchedCursor
@@ -178,18 +186,17 @@ class Database(Interleaving):
         pid = _opened[name].info.backend_pid
         _opened.pop(name).close()
         count_sessions = "SELECT count(*) FROM pg_stat_activity WHERE pid = %s"
-        while self._run(count_sessions, (pid,)) != [
-            (0,)
-        ]:  # until the server notices; the call's time limit bounds this
+        # Wait until the server has noticed, and so has released the locks. The call's time limit bounds this.
+        while self._run(count_sessions, (pid,)) != [(0,)]:
             continue
 
     def writes_after(self) -> bool:
         """Return whether the watched client updated the table after the other clients' actions ran."""
-        return self._writes
+        return self._has_updated_since
 
     def held_while_waiting(self) -> list[str]:
         """Return the ids of the jobs that another client had locked when it timed out waiting for a lock."""
-        return self._held
+        return self._locked_by_others
 
     def waited(self) -> None:
         """Record a lock timeout, so that `held_while_waiting` keeps the rows locked just before it."""
@@ -197,16 +204,18 @@ class Database(Interleaving):
 
     def statement(self, caller: str, text: str) -> None:
         """Record a statement and the row locks around it, and run the actions if it is the chosen statement."""
+        # `_acting`, `_is_next`, `_caller`, `_number` and `_place` are `Interleaving`'s.
+        # While the actions run, any statement may be the one that times out, so note the locks before each.
         if self._acting and not self._has_waited:
-            self._held = [f"J{number}" for number in sorted(self._locked() - self._held_before)]
-        if self._is_next(caller):
-            self._held_before = self._locked()
-            self._held = []
+            self._locked_by_others = [f"J{number}" for number in sorted(self._locked() - self._locked_before)]
+        if self._is_next(caller):  # the actions are about to run
+            self._locked_before = self._locked()
+            self._locked_by_others = []
             self._has_waited = False
-            self._writes = False
+            self._has_updated_since = False
         super().statement(caller, text)
         if caller == self._caller and self._number >= self._place and WRITES.search(text):
-            self._writes = True
+            self._has_updated_since = True
 
     def is_waiting(self, error: BaseException) -> bool:
         """Whether an error means that somebody else holds the lock."""
@@ -219,12 +228,15 @@ class Database(Interleaving):
         return all_jobs - unlocked
 
     def _run(self, statement: str, values: Any = None) -> list[Any]:
+        """Run a statement on the admin connection, and return its rows, if it has any."""
         cursor = self._admin.execute(statement, values)
         return cursor.fetchall() if cursor.description else []
 
-    def _first_admin(self) -> psycopg.Connection[Any]:
-        """Connect, drop what is left in the schema, and make the table."""
-        self._admin = _admins[self._schema] = self._connect(psycopg.Connection, PATIENT_MILLIS)
+    def _create_table(self) -> psycopg.Connection[Any]:
+        """Open the schema's admin connection, create the schema and the table afresh, and return it."""
+        self._admin = _admins[self._schema] = self._connect(psycopg.Connection, ADMIN_LOCK_MILLIS)
+        # An earlier process of this grader may have left sessions that hold locks. `_connect` names each
+        # session after its schema, so only those are ended.
         others = (
             "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = %s AND pid <> %s"
         )

@@ -1,6 +1,9 @@
 """Drives an answer's queue on a PostgreSQL server, with many connections, row locks and lost connections.
 
 A job's state is read from the table itself. Time passes by moving the table's timestamps back.
+
+The checks of ex11 use it. A method name in a string, such as "let_pass", belongs to
+`postgres_database.Database`. In the trace, Z is a worker that the kit plays itself, to hold a row lock.
 """
 
 from collections.abc import Callable, Iterator
@@ -16,6 +19,7 @@ from exercises.harness.queues.queue_words import several
 
 WAITS_FOR_A_ROW = "waits for a row"
 LEFT_OPEN = "left open"
+# The columns of `postgres_database.LOOK`, in its order.
 FIELDS = ("status", "attempts", "last_error", "worker_id", "ready_in", "lease_until")
 MODULE = "exercises.harness.databases.postgres_database"
 
@@ -23,7 +27,7 @@ MODULE = "exercises.harness.databases.postgres_database"
 class ServerDriver(DatabaseDriver):
     """Drives an answer's queue on one PostgreSQL table, with a connection and a queue for each worker."""
 
-    has_own_time = True
+    has_own_time = True  # the trace shows times, although there is no manual clock
 
     def __init__(self, case: Case) -> None:
         """Set up an empty table."""
@@ -32,8 +36,9 @@ class ServerDriver(DatabaseDriver):
 
     def at(self, instant: int) -> None:
         """Let time pass until `instant`."""
-        self._do("time passes", "let_pass", instant - self.now)
+        self._call_database("time passes", "let_pass", instant - self.now)
         self.now = instant
+        # Write the step again, now with the new time and without a result.
         self.case.replace_last(self.words("time passes"))
 
     def submit(
@@ -46,7 +51,7 @@ class ServerDriver(DatabaseDriver):
         elif due > 0:
             when = f", ready in {seconds(due)} s"
         for name in several(gives):
-            self._do(f"{by} submits {type}{when}", "submit", type, payload, due)
+            self._call_database(f"{by} submits {type}{when}", "submit", type, payload, due)
             self.jobs[name] = {"type": type, "payload": payload}
 
     def view(self, job_id: str, by: str = "", **wanted: Any) -> None:  # noqa: ARG002  the table is one for all
@@ -58,46 +63,55 @@ class ServerDriver(DatabaseDriver):
     def row(self, job_id: str, names: tuple[str, ...] = ("status", "attempts")) -> dict[str, Any]:
         """Read a job's committed row."""
 
-        def tell(row: Any) -> str:
+        def in_words(row: Any) -> str:
             values = dict(zip(FIELDS, row, strict=True))
             return ", ".join(f"{name} {values[name]!r}" for name in names)
 
-        row = self._do(f"look at {job_id} in the table", "look", job_id, tell=tell)
+        row = self._call_database(f"look at {job_id} in the table", "look", job_id, tell=in_words)
         return dict(zip(FIELDS, row, strict=True))
 
     def lose(self, worker_id: str, job_id: str, status: str) -> None:
         """Cut a worker's connection, and require that the job's row still has this status."""
         was_open = self.case.glance(self.object, "is_open", worker_id)
-        self._do(f"the connection of {worker_id} is cut", "lose", worker_id, tell=lambda _: "it is gone")
+        self._call_database(
+            f"the connection of {worker_id} is cut", "lose", worker_id, tell=lambda _: "it is gone"
+        )
         del self._queues[worker_id]
         found = self.row(job_id)["status"]
+        # The cut has rolled back a transaction that the answer never committed.
         if found != status and was_open:
-            self.case.broken(f"{job_id} is {status}", f"{job_id} is {found}", LOST)
+            self.case.broken(expected=f"{job_id} is {status}", got=f"{job_id} is {found}", how=LOST)
         self.case.same("status", status, found)
 
     def is_closed(self, worker_id: str) -> None:
         """Require that a worker has left no transaction open."""
         if self.case.glance(self.object, "is_open", worker_id):
-            self.case.broken("no open transaction", "a transaction that is still open", LEFT_OPEN)
+            self.case.broken(
+                expected="no open transaction", got="a transaction that is still open", how=LEFT_OPEN
+            )
 
     def somebody_locks(self, job_id: str) -> None:
         """Lock a job's row from another connection, as a worker does in the middle of a claim."""
-        self._do(
+        self._call_database(
             f"Z, in the middle of its claim, has locked {job_id}", "lock_row", job_id, tell=lambda _: "locked"
         )
 
     def lets_go(self) -> None:
         """Release the row lock that `somebody_locks` took, without changing the row."""
-        self._do("Z gives up", "let_go", tell=lambda _: "unlocked, unchanged")
+        self._call_database("Z gives up", "let_go", tell=lambda _: "unlocked, unchanged")
 
     def letting_go(self) -> Action:
         """Return an `Action` that releases the row lock that `somebody_locks` took."""
-        return Action("Z gives up", self.object, "let_go", (), lambda _: "unlocked, unchanged")
+        return Action("Z gives up", self.object, "let_go", args=(), tell=lambda _: "unlocked, unchanged")
 
     def counting(self) -> Action:
         """Return an `Action` that reads every job's committed status between two statements of a call."""
         return Action(
-            "somebody looks at all jobs", self.object, "statuses", (), lambda got: ", ".join(got or [])
+            "somebody looks at all jobs",
+            self.object,
+            "statuses",
+            args=(),
+            tell=lambda got: ", ".join(got or []),
         )
 
     def writes_after(self) -> bool:
@@ -111,22 +125,24 @@ class ServerDriver(DatabaseDriver):
     def passing(self, instant: int) -> Action:
         """Return an `Action` that advances the time to `instant`, unless a row is locked."""
         passed = (instant - self.now,)
-        return Action(f"it is {seconds(instant)} s", self.object, "let_pass_meanwhile", passed, lambda _: "")
+        return Action(
+            f"it is {seconds(instant)} s", self.object, "let_pass_meanwhile", args=passed, tell=lambda _: ""
+        )
 
     def lingering(self) -> Action:
         """Return an `Action` that sleeps for a moment of real time between two statements of a call."""
-        return Action("a moment passes", self.object, "linger", (), lambda _: "")
+        return Action("a moment passes", self.object, "linger", args=(), tell=lambda _: "")
 
     def cancelling(self, by: str, job_ids: list[str]) -> Action:
         """Return an `Action` in which a client cancels these jobs between two statements of another call."""
-        return Action(f"{by} cancels {', '.join(job_ids)}", self.queue(by), "cancel", (job_ids,), str)
+        return Action(f"{by} cancels {', '.join(job_ids)}", self.queue(by), "cancel", args=(job_ids,), tell=str)
 
     def cancelled(self, by: str, job_ids: list[str]) -> Any:
         """Cancel these jobs as the client `by`, and return the result unchecked."""
         wanted = "the cancelled ids"
         return self._call(by, f"{by} cancels {', '.join(job_ids)}", "cancel", job_ids, expected=wanted)
 
-    def _do(self, words: str, method: str, *args: Any, tell: Callable[[Any], str] = str) -> Any:
+    def _call_database(self, words: str, method: str, *args: Any, tell: Callable[[Any], str] = str) -> Any:
         """Call a method of the kit's database. The report keeps pointing at the answer's last line."""
         line = self.case.line
         got = self.call(words, method, *args, tell=tell)

@@ -2,6 +2,8 @@
 
 Other connections can act between two statements of one connection; see `interleaving`. SQLite's trace callback
 reports each statement before it runs, however it was sent.
+
+`database_driver` calls the methods of `Database` by name. The files are in the answer's temporary folder.
 """
 
 import re
@@ -14,7 +16,7 @@ from exercises.harness.interleaving import Interleaving
 
 FILE = "queue.db"
 COPY = "left_by_the_power_cut.db"
-NO_PATIENCE = 0  # the holder of the lock continues only after us, so waiting is useless
+NO_PATIENCE = 0  # seconds to wait for a lock: its holder runs in this thread, so it can't let go meanwhile
 LOCKED = "locked"
 CARELESS = re.compile(
     r"""
@@ -26,6 +28,7 @@ CARELESS = re.compile(
     re.IGNORECASE | re.VERBOSE,
 )
 
+# Kept in the module, so that the next `Database` can close the connections of this one.
 _opened: list[sqlite3.Connection] = []
 
 
@@ -88,7 +91,7 @@ def open_connection(database: Database, name: str) -> sqlite3.Connection:
 
 def _connect(path: str) -> sqlite3.Connection:
     opened = sqlite3.connect(path, isolation_level=None, timeout=NO_PATIENCE)
-    opened.execute("PRAGMA synchronous = OFF")  # no check pulls the plug of the whole machine
+    opened.execute("PRAGMA synchronous = OFF")  # for speed: power cuts here are only simulated
     return opened
 
 
@@ -96,7 +99,7 @@ def _empty(path: str) -> None:
     """Drop all tables and views that an earlier answer created. That is faster than making a new file."""
     try:
         _drop_all(path)
-    except sqlite3.Error:
+    except sqlite3.Error:  # the answer has left the file locked or damaged
         for name in (path, f"{path}-wal", f"{path}-shm"):
             Path(name).unlink(missing_ok=True)
         _drop_all(path)

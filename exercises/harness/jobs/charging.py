@@ -1,4 +1,7 @@
-"""The fake services of ex14 (a bank with idempotency keys, a database, a mail server), and its checks."""
+"""The fake services of ex14 (a bank with idempotency keys, a database, a mail server), and its checks.
+
+The public methods of `Shop` after `jobs` are its judges; see `world.py`. Each includes the judge before it.
+"""
 
 from collections import Counter
 from dataclasses import dataclass
@@ -14,7 +17,7 @@ SCHEMA = """
 CREATE TABLE payments (order_id INTEGER PRIMARY KEY, charge_id TEXT NOT NULL);
 CREATE TABLE customers (name TEXT PRIMARY KEY, spent INTEGER NOT NULL)"""
 
-SEND = r"mail\.send"
+SEND = r"mail\.send"  # the `Harm.step` that marks a receipt's step
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,6 +71,7 @@ class Shop(World):
     def __init__(self, trial: Trial, inputs: list[Any]) -> None:
         super().__init__(trial, inputs)
         self._orders = [Order(*order) for order in inputs]
+        # Charge ids vary with the inputs, and differ from order ids, so a job has to use the id that it gets.
         self._bank = Bank(first_id=self._orders[0].id * 3)
         # zoe orders nothing: an UPDATE without a WHERE shows in her total.
         customers = {order.customer for order in self._orders} | {"zoe"}
@@ -97,12 +101,12 @@ class Shop(World):
         made = [(charge.customer, charge.cents) for charge in charges]
         if Counter(made) == Counter(wanted):
             return
-        if not {*made} <= {*wanted}:
+        if not set(made) <= set(wanted):
             how = "wrong charge"
         elif len(made) < len(wanted):
             how = "not charged"
         elif all(charge.key is not None for charge in charges):
-            how = "new key"
+            how = "new key"  # every charge had a key, so a retry must have used another one
         else:
             how = PAID_TWICE
         raise Harm(how, _charges(wanted), _charges(made), r"bank\.charge")
@@ -110,14 +114,14 @@ class Shop(World):
     def booked_once(self) -> None:
         """Require that each order has its charge in `payments`, and is added once to its customer's total."""
         self.charged_once()
-        self._has_payments()
+        self._require_payments()
         for name, spent in self._db.committed("SELECT name, spent FROM customers ORDER BY name"):
             due = sum(order.cents for order in self._orders if order.customer == name)
             if spent != due:
                 how = "counted twice" if isinstance(spent, int) and spent > due else "not counted"
                 raise Harm(how, f"{name} has spent {due}", f"{name} has spent {spent}", r"(?i)\bupdate\b")
 
-    def _has_payments(self) -> None:
+    def _require_payments(self) -> None:
         """Require a committed payment for each order, with the id of a charge that is this order's alone."""
         expected = "a committed row in payments for each order, with its charge's id"
         payments = dict(self._db.committed("SELECT order_id, charge_id FROM payments"))
@@ -159,5 +163,6 @@ class Shop(World):
 
 
 def _charges(charges: list[tuple[str, int]]) -> str:
+    """Return the number of (customer, cents) charges and the first few, such as "1 charge: ada 500"."""
     listed = ", ".join(f"{customer} {cents!r}" for customer, cents in charges[:4])
     return f"{plural(len(charges), 'charge')}: {listed}" if charges else "no charge"

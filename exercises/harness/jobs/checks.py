@@ -56,7 +56,8 @@ class Job:
     ) -> Check:
         """Return a check that crash-tests the job. `judge` names the `World` method that checks each run."""
         request = {"function": self.function, "world": self.world, "judge": judge}
-        # Empty bounds mean a single run without faults. The hidden inputs get a cheaper search.
+        # `bounds` are options of `crash_test`; empty ones mean a single run without faults. The hidden inputs
+        # get a cheaper search: no switches between workers, and no faults if the check combines several.
         bounds: dict[str, Any] = {}
         hidden_bounds: dict[str, Any] = {}
         if faults:
@@ -71,7 +72,8 @@ class Job:
 
         def run(case: Case) -> None:
             self._search(case, **request, inputs=inputs, bounds=bounds)
-            drawn = self.vary(inputs, case.hide("the same story with other values"))  # part of the seed
+            # The text seeds the generator, so rewording it would change the inputs. Reports show the next one.
+            drawn = self.vary(inputs, case.hide("the same story with other values"))
             case.hidden = "a hidden run of the same job with other values"
             self._search(case, **request, inputs=drawn, bounds=hidden_bounds)
             case.hidden = ""  # only a failure on the drawn inputs has anything to hide
@@ -80,6 +82,7 @@ class Job:
         return replace(made, name=name, about=about)
 
     def _search(self, case: Case, **request: Any) -> None:
+        """Run `search.search` in the answer's process, and fail the check with its finding, if any."""
         patience = SEARCH_PATIENCE if request["bounds"] else 1
         found: Finding | None = case.crash_test(f"the crash test runs {self.function}", patience, **request)
         if found is not None:

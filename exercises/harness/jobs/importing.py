@@ -1,4 +1,8 @@
-"""The fake services of ex15 (a sales file that is read page by page, and a table for it), and its checks."""
+"""The fake services of ex15 (a sales file that is read page by page, and a table for it), and its checks.
+
+The public methods of `Import` after `jobs` are its judges; see `world.py`.
+A position is a row's index in the file.
+"""
 
 import re
 from collections import Counter
@@ -12,8 +16,8 @@ from jobqueue.testing.story import CHECKPOINT
 from jobqueue.wording import plural
 
 SCHEMA = "CREATE TABLE sales (line INTEGER PRIMARY KEY, product TEXT NOT NULL, cents INTEGER NOT NULL)"
-PAGE = 3
-MOST_READS = 40
+PAGE = 3  # the most rows that one read returns
+MOST_READS = 40  # in one attempt
 BREAK = "break"
 SHUTDOWN = "shutdown"
 """Markers between the input rows. Each ends a page; `SHUTDOWN` also asks the first worker to stop."""
@@ -48,6 +52,7 @@ class Import(World):
                     raise TypeError(f"source.read: start must be an int from 0 on, not {start!r}")
                 if next(reads) > MOST_READS:
                     raise RuntimeError(f"more than {MOST_READS} reads; the loop never ends")
+                # A page ends early at the end of the file, or at the next marker.
                 end = min(start + PAGE, len(self._rows), *(at for at in self._marks if at > start))
                 seen.update(range(start, end))
                 if self._marks.get(end) == SHUTDOWN and context.lease.attempt == 1:
@@ -56,7 +61,7 @@ class Import(World):
 
             return work(context, self.client("source", self.with_outages(read)), self._db.connect())
 
-        return [(attempt, "sales.csv")]
+        return [(attempt, "sales.csv")]  # a handler, and its job's payload
 
     def imported(self) -> None:
         """Require that the table holds each row of the file exactly once, in order."""
@@ -72,7 +77,7 @@ class Import(World):
         if extra:
             how = "doubled" if set(extra) <= set(self._rows) else "wrong row"
             product, _ = extra[0]
-            step = rf"db\..*{re.escape(str(product))}"
+            step = rf"db\..*{re.escape(str(product))}"  # a database call that names the product
             raise Harm(how, expected, f"{len(table)} rows, with an extra {extra[0]}", step)
         if missing:
             raise Harm(self._how_lost(missing), expected, f"{plural(len(table), 'row')}, without {missing[0]}")
@@ -80,39 +85,44 @@ class Import(World):
 
     def resumed(self) -> None:
         """Require a complete import in which no retry rereads more than one page."""
-        self._repeats_at_most(PAGE, "a retry reads at most one page again")
+        self._require_few_rereads(PAGE, "a retry reads at most one page again")
 
     def zombie_stopped(self) -> None:
         """Require that a worker that has lost its lease stops: at most two pages are read by both workers."""
-        self._repeats_at_most(2 * PAGE, "at most two pages are read by both workers")
+        self._require_few_rereads(2 * PAGE, "at most two pages are read by both workers")
 
     def stopped_in_time(self) -> None:
         """Require that the first worker stops within a page of the shutdown, and that a retry finishes."""
         shutdown = min(at for at, mark in self._marks.items() if mark == SHUTDOWN)
+        # The rows beyond the shutdown that the first attempt has read.
         late = sum(1 for at in self._read[0] if at >= shutdown)
         when = "context.cancelled is true after the first read"
         if late > PAGE:
             raise Harm(
                 "goes on", "at most one more page once it's cancelled", f"{when}, and A reads {late} more rows"
             )
-        if len(self._read) == 1:
+        if len(self._read) == 1:  # there was no second attempt
             raise Harm(
                 "completes", "an attempt that raises, so that another one finishes", f"{when}, and A returns"
             )
         self.resumed()
 
-    def _repeats_at_most(self, most: int, expected: str) -> None:
+    def _require_few_rereads(self, most: int, expected: str) -> None:
+        """Require a complete import in which no attempt reads more than `most` rows that were read before."""
         self.imported()
         earlier = set[int]()
         for seen in self._read:
             if len(again := seen & earlier) > most:
                 got = f"{len(again)} rows are read again"
-                step = rf"source\.read\((start=)?{min(again)}\)"
+                step = rf"source\.read\((start=)?{min(again)}\)"  # such as source.read(start=3)
                 raise Harm(self._why_again(seen), expected, got, step)
             earlier |= seen
 
     def _how_lost(self, missing: list[tuple[str, int]]) -> str:
-        """Return a label for why rows are missing: "dropped", "skipped" or "ended early"."""
+        """Return a label for why rows are missing.
+
+        They were "dropped" if the last attempt read them. If not, it "ended early", or it "skipped" them.
+        """
         last = self._read[-1]
         unread = [at for at, row in enumerate(self._rows) if row in missing and at not in last]
         if not unread:
@@ -121,7 +131,7 @@ class Import(World):
 
     def _why_again(self, seen: set[int]) -> str:
         """Return a label for why an attempt, which read the positions `seen`, read rows again."""
-        if 0 not in seen:
+        if 0 not in seen:  # it did resume, but too far back
             return "read again"
         stored = [line.words for line in self.story.steps if line.name == CHECKPOINT]
         if not stored:

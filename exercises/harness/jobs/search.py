@@ -1,4 +1,9 @@
-"""Runs the crash test on a learner's job, in the answer's process, and describes the shortest failing run."""
+"""Runs the crash test on a learner's job, in the answer's process, and describes the shortest failing run.
+
+`checks.py` orders the search from the grader's side, and `LoadedAnswer._crash_test` calls it. The crash test
+(`jobqueue.testing`) runs the job many times, each time with other faults. A run's `Story` has a `Line` for each
+step that a worker took, and its `plan` lists the faults. Each run has a new `World`, whose judge raises `Harm`.
+"""
 
 import copy
 import io
@@ -29,16 +34,18 @@ from jobqueue.testing.workers.delivery import NeverCompletesError
 
 WORLDS: dict[str, type[World]] = {"shop": Shop, "import": Import, "sync": Sync}
 
-NEVER_MILLIS = 3_600_000  # the grader stops a job that hangs: its stopwatch ignores a busy machine
-EPOCH_SECONDS = 1_800_000_000
+# In effect, this turns off the crash test's own limit. The grader's limit is fairer: it ignores a busy machine.
+HANG_MILLIS = 3_600_000
+EPOCH_SECONDS = 1_800_000_000  # any fixed date will do
 BETWEEN_ATTEMPTS_SECONDS = 400 * 86_400 + 3_660  # a retry can come in another minute, hour, day, month and year
+# Widths in the report, in characters. The marked step is shorter, to leave room for its mark.
 WIDEST_STEP = 98
 WIDEST_MARKED_STEP = 87
 WIDEST_OUTCOME = 44
 MOST_LINES = 40
 BEFORE_A_FAULT = 3  # how many steps are shown before the first fault
 # Errors that point to a mistake in the job's code. A job that keeps raising one is reported as crashed.
-SLIPS = (
+CODING_ERRORS = (
     AttributeError,
     ImportError,
     LookupError,
@@ -48,7 +55,7 @@ SLIPS = (
     sqlite3.ProgrammingError,
     sqlite3.OperationalError,
 )
-WHEN = {"crash": "a crash", "error": "a failed call", "lost_reply": "a lost reply", "zombie": "a freeze"}
+FAULT_WORDS = {"crash": "a crash", "error": "a failed call", "lost_reply": "a lost reply", "zombie": "a freeze"}
 
 
 class Finding(TypedDict):
@@ -87,12 +94,12 @@ def search(
     """
     test = _Test(load, function, WORLDS[world], judge, inputs, before_run)
     try:
-        crash_test(test.play if bounds else test.play_once, hang_millis=NEVER_MILLIS, **bounds).report()
+        crash_test(test.play if bounds else test.play_once, hang_millis=HANG_MILLIS, **bounds).report()
     except _Passed:
         return None
     except Harm:
-        pass  # it fails without a fault
-    except CrashTestError as error:
+        pass  # the job fails even without a fault; `test.harm` says how
+    except CrashTestError as error:  # the report has room only for the message's first sentence
         test.harm = Harm("not repeatable", "the same steps each time", str(error).partition(". ")[0])
     return None if test.harm is None else _finding(test, path, test.harm)
 
@@ -111,11 +118,13 @@ class _Test:
     judge: str
     inputs: list[Any]
     before_run: Callable[[], object]
+    # The rest describes the latest run, and `play` resets it.
     story: Story = field(default_factory=lambda: Story(()))
     harm: Harm | None = None
-    error: BaseException | None = None
+    error: BaseException | None = None  # the last one that the job raised
     printed: io.StringIO = field(default_factory=io.StringIO)
-    attempts: list[object] = field(default_factory=list)  # their arguments, kept so that no `id` comes twice
+    # Each attempt's arguments. The list counts the attempts, and keeps the objects alive, so no `id` repeats.
+    attempts: list[object] = field(default_factory=list)
 
     def play(self, trial: Trial) -> None:
         """Deliver the jobs, and judge the outcome."""
@@ -127,7 +136,7 @@ class _Test:
         self.printed = io.StringIO()
         self.attempts = []
         try:
-            with _as_a_process(trial, self.attempts), redirect_stdout(self.printed):
+            with _as_new_processes(trial, self.attempts), redirect_stdout(self.printed):
                 self._deliver(trial, world)
             getattr(world, self.judge)()
         except Harm as harm:
@@ -140,17 +149,19 @@ class _Test:
         raise _Passed
 
     def _deliver(self, trial: Trial, world: World) -> None:
+        """Let workers run the world's jobs. Raise `Harm` if one never completes, unless the judge allows it."""
         try:
             trial.run(*world.jobs(self._attempt))
         except NeverCompletesError as never:
             if self.story.plan and self.judge in world.without_completion:
-                return
-            if isinstance(self.error, SLIPS) and never.__cause__ is self.error:
+                return  # only after a fault: without one, every job must complete
+            if isinstance(self.error, CODING_ERRORS) and never.__cause__ is self.error:
                 raise Harm(How.CRASHED, "a job that completes", error_text(self.error)) from None
             why = f"every retry fails with {error_text(never.__cause__)}" if never.__cause__ else str(never)
             raise Harm("never completes", "a job that completes", why) from None
 
     def _attempt(self, *args: object) -> object:
+        """Run one attempt of the learner's job, in a freshly executed copy of the answer's file."""
         try:
             # Each attempt is a new process: no global of the answer survives it, and no `hash` or `id`.
             own_args = [copy.copy(arg) if is_dataclass(arg) else arg for arg in args]
@@ -164,7 +175,7 @@ class _Test:
 
 
 @contextmanager
-def _as_a_process(trial: Trial, attempts: list[object]) -> Iterator[None]:
+def _as_new_processes(trial: Trial, attempts: list[object]) -> Iterator[None]:
     """Patch the time, the pid and `sleep`, so that each attempt seems a new process on a later date.
 
     `random` is seeded the same for every run, and sleeping takes no time.
@@ -179,6 +190,7 @@ def _as_a_process(trial: Trial, attempts: list[object]) -> Iterator[None]:
             "time", time=lambda: millis() / 1000, time_ns=lambda: millis() * 1_000_000, sleep=lambda _: None
         ),
         mock.patch("datetime.datetime", StoryDatetime),
+        # `owner` is set only inside an attempt, so the crash test itself sees the real pid.
         mock.patch("os.getpid", lambda real=os.getpid: real() + (len(attempts) if owner.get() else 0)),
     ):
         yield
@@ -192,11 +204,12 @@ def _finding(test: _Test, path: str, harm: Harm) -> Finding:
     """
     if isinstance(test.error, NotImplementedError | MemoryError | SystemExit):
         raise test.error
+    # Only the failing run's output goes into the report.
     sys.stdout.write(test.printed.getvalue())
     lines = _until_it_repeats(test.story.lines)
     marked = _line_to_mark(lines, harm)
     suspects = [marked, *(line for line in lines if line.fault), *reversed(lines)]
-    faults = " and ".join(WHEN[fault] for fault in faults_of(test.story.plan))
+    faults = " and ".join(FAULT_WORDS[fault] for fault in faults_of(test.story.plan))
     story, here = _story_text(lines, marked)
     return Finding(
         story=story,
@@ -220,6 +233,7 @@ def _until_it_repeats(lines: list[Line]) -> list[Line]:
     """Cut a run's lines where later attempts only repeat a failure, or `MOST_LINES` past its last fault."""
     last_fault = max((place for place, line in enumerate(lines) if line.fault), default=0)
     texts = [line.words for line in lines]
+    # "fails ..." and "takes ..." are how the crash test words the end and the start of an attempt.
     if texts[-1].startswith("fails"):
         first_such_failure = texts.index(texts[-1], last_fault)
         lines = lines[: first_such_failure + 1]
@@ -232,16 +246,16 @@ def _until_it_repeats(lines: list[Line]) -> list[Line]:
 
 def _story_text(lines: list[Line], marked: Line) -> tuple[list[str], int]:
     """Return the report's rows, and the marked row's index. A long start without faults becomes one row."""
-    rows = [_words(line, WIDEST_MARKED_STEP if line is marked else WIDEST_STEP) for line in lines]
+    rows = [_row_text(line, WIDEST_MARKED_STEP if line is marked else WIDEST_STEP) for line in lines]
     here = lines.index(marked)
     first_fault = next((place for place, line in enumerate(lines) if line.fault), 0)
     skipped = min(first_fault, here) - BEFORE_A_FAULT
-    if skipped < BEFORE_A_FAULT:
+    if skipped < BEFORE_A_FAULT:  # too few to be worth the row that replaces them
         return rows, here
     return [f"... {skipped} steps without a fault", *rows[skipped:]], here - skipped + 1
 
 
-def _words(line: Line, width: int) -> str:
+def _row_text(line: Line, width: int) -> str:
     """Format a line for the report, indented by worker. A long call is cut in the middle to keep its values."""
     indent = "" if line.worker == "A" else "    "
     worker = f"{indent}{line.worker}  "
@@ -270,7 +284,7 @@ def _line_to_blame(test: _Test, path: str, harm: Harm, suspects: list[Line]) -> 
         if frames:
             return frames[-1].lineno or 1, frames[-1].name
     for line in suspects:
-        file, _, number = line.where.rpartition(":")
+        file, _, number = line.where.rpartition(":")  # a file and a line, as in "job.py:12"
         if file and path.endswith(file):
             return int(number), ""
     code = getattr(test.load()[test.function], "__code__", None)

@@ -1,4 +1,8 @@
-"""The fake CRM of ex16, which supports conditional writes, and the checks of a job that syncs changes to it."""
+"""The fake CRM of ex16, which supports conditional writes, and the checks of a job that syncs changes to it.
+
+`Sync.newest_wins` is the judge; see `world.py`. An etag names one state of a record, and changes with each
+write.
+"""
 
 import re
 from dataclasses import dataclass
@@ -74,7 +78,7 @@ class Sync(World):
         self._rivals = self._changes[:mark]
         self._own = self._changes[mark:]
         self._crm = Crm()
-        self._written: list[Change] = []  # each change, whenever its job wrote its outcome
+        self._written: list[Change] = []  # in the order of the writes; a retry can add a change again
 
     def jobs(self, work: Work) -> list[object]:
         """Return a job for each change."""
@@ -85,6 +89,8 @@ class Sync(World):
         self._rivals = []  # only the first attempt has rivals
 
         def put(contact: str, email: str | None, version: int, if_match: str | None = None) -> bool:
+            # Rivals write between the job's read and its write. A conditional write meets one rival at a
+            # time, so the job has to try again more than once. A rival never overwrites a newer version.
             while rivals and self._crm.get(rivals[0].contact).version < rivals[0].version:
                 rival = rivals.pop(0)
                 self._crm.put(rival.contact, rival.outcome, rival.version)
@@ -104,7 +110,8 @@ class Sync(World):
 
     def newest_wins(self) -> None:
         """Require that each contact ends with its newest change, and never reverts to an older one."""
-        for rival in self._changes[: -len(self._own)]:  # a rival arrives even if the job wrote nothing
+        all_rivals = self._changes[: -len(self._own)]  # the first attempt has used up `_rivals`
+        for rival in all_rivals:  # a rival arrives even if the job wrote nothing
             if self._crm.get(rival.contact).version < rival.version:
                 self._crm.put(rival.contact, rival.outcome, rival.version)
         for contact in dict.fromkeys(change.contact for change in self._changes):
@@ -116,6 +123,7 @@ class Sync(World):
             if after.version < before.version and after.outcome != before.outcome:
                 how = "came back" if before.deleted else "overwritten"
                 got = f"version {after.version} overwrites version {before.version}"
+                # A delete, or the put of the older email, such as crm.put('ada', 'old@example.com', 1).
                 step = r"crm\.delete|crm\.put\([^,]*, (email=)?" + re.escape(repr(after.outcome))
                 raise Harm(how, f"{contact} never goes back to an older version", got, step)
 
@@ -134,4 +142,5 @@ class Sync(World):
         else:
             how = "wrong email"
         expected = f"{contact} ends with email {newest.outcome!r}, from version {newest.version}"
-        raise Harm(how, expected, f"it ends with {email!r}", "-> False$")
+        # The step to mark is a conditional write that was refused.
+        raise Harm(how, expected, f"it ends with {email!r}", step="-> False$")

@@ -1,4 +1,8 @@
-"""The base of the job exercises' worlds. A world holds the fake services of one run and checks the outcome."""
+"""The base of the job exercises' worlds. A world holds the fake services of one run and checks the outcome.
+
+`search.py` builds a new world for each run. The crash test sees a service's calls only if they are watched:
+each watched call is a step, at which it can inject a fault.
+"""
 
 import sqlite3
 from abc import ABC, abstractmethod
@@ -11,7 +15,7 @@ from jobqueue.testing import Story, Trial
 from jobqueue.testing.story import ERROR
 from jobqueue.testing.workers.attempt import owner
 
-OUTAGE_CALLS = 10
+OUTAGE_CALLS = 10  # an injected error lasts while it's among this many latest steps
 
 Work = Callable[..., object]
 """Runs one attempt of the learner's job with these arguments."""
@@ -65,21 +69,25 @@ class World(ABC):
         for method in methods:
             watched = self.trial.watch(method, f"{name}.{method.__name__}")
             members[method.__name__] = staticmethod(watched)
+        # A bare class, so that the job can't reach the service's records through the client.
         client_class = type(name, (), members)
         return client_class()
 
     def with_outages(self, method: Callable[..., object]) -> Callable[..., object]:
-        """Wrap a method to keep failing if the same attempt retries it soon after an injected error."""
+        """Wrap a method to keep failing if the same attempt retries it soon after an injected error.
+
+        Otherwise a job could get past every error with a retry loop of its own.
+        """
 
         @wraps(method)
         def call(*args: object, **kwargs: object) -> object:
-            attempt = owner.get()
-            last = [
+            attempt = owner.get()  # the attempt that is calling
+            own_steps = [
                 line
                 for line in self.story.steps[-OUTAGE_CALLS:]
                 if attempt and (line.job, line.attempt) == (attempt.job, attempt.lease.attempt)
             ]
-            if any(line.fault == ERROR and line.name.endswith(f".{method.__name__}") for line in last):
+            if any(line.fault == ERROR and line.name.endswith(f".{method.__name__}") for line in own_steps):
                 raise ConnectionError("still down")
             return method(*args, **kwargs)
 
@@ -108,8 +116,8 @@ class Database:
 
     def _open(self) -> sqlite3.Connection:
         db = sqlite3.connect(self._path)
+        db.execute("PRAGMA busy_timeout = 0")  # one worker runs at a time, so waiting would free no lock
         # Only workers crash here, never the machine, so nothing has to reach the disk.
-        db.execute("PRAGMA busy_timeout = 0")
         with suppress(sqlite3.OperationalError):  # a frozen worker can hold an exclusive lock
             db.executescript("PRAGMA synchronous = OFF; PRAGMA journal_mode = MEMORY")
         db.set_trace_callback(self._note_write)

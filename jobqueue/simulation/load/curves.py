@@ -49,6 +49,7 @@ def draw(run: LoadRun, curves: Curves, summary: str, *, unit: str = "", full: in
     top = plot.round_top(max(full, *(max(numbers) for numbers in curves.values())))
     marks = [plot.curve(numbers, top, look) for look, numbers in curves.items()]
     if outage := run.settings.outage:
+        # Positions are fractions of the run's length. The shade goes first, to be behind the curves.
         marks.insert(0, plot.shade(outage.start / 1000 / SECONDS, outage.stop / 1000 / SECONDS))
     return plot.plot([*marks, front], top, lambda number: f"{number:,}{unit}", summary)
 
@@ -57,5 +58,6 @@ def time_axis(run: LoadRun) -> str:
     """Return the strip of seconds that stands below the curves. A second line names the outage."""
     html = plot.axis(plot.label(f"{second} s", second / SECONDS) for second in range(0, SECONDS + 1, 30))
     if outage := run.settings.outage:
+        # In the middle of the outage; its ends are in milliseconds.
         html += plot.axis([plot.label("bank down", (outage.start + outage.stop) / 2000 / SECONDS)])
     return html

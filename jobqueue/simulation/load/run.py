@@ -1,4 +1,8 @@
-"""Runs a load through a real `JobQueue` in ticks of 10 ms, and samples the queue's events once a second."""
+"""Runs a load through a real `JobQueue` in ticks of 10 ms, and samples the queue's events once a second.
+
+Every job is one call to a `Bank`, and a `Meter` takes the samples. The steady jobs belong to the tenant bo. A
+burst can belong to a second tenant, acme, and only bo's waits are measured.
+"""
 
 import heapq
 import random
@@ -147,8 +151,8 @@ class Bank:
         self._work_millis = settings.work_millis
         self._outage = settings.outage
         self._chance = chance
-        self._progress = 0.0
-        # Each call is in both, by its token. The one that comes up first ends it.
+        self._progress = 0.0  # the milliseconds of work that a call running since 0 s would have got
+        # Each call is in both, by its token. The entry that comes up first ends it; the other is then skipped.
         self._answers: list[tuple[float, str]] = []  # a heap, by the progress that the call needs
         self._timeouts: deque[tuple[int, str]] = deque()  # by the instant at which the worker gives up
 
@@ -161,6 +165,7 @@ class Bank:
 
     def ended_calls(self, now: int) -> Iterator[tuple[Lease, bool]]:
         """Work for one tick. Yield each call that ends, and whether it was answered or timed out."""
+        # The tick that ends now began at `now - TICK_MILLIS`. During the outage, no call advances.
         if now - TICK_MILLIS not in self._outage:
             self._progress += TICK_MILLIS / slowdown(len(self.calls))
         while self._answers and self._answers[0][0] <= self._progress:
@@ -182,16 +187,17 @@ class Meter:
     """Keeps the counts that a sample needs, from the queue's events."""
 
     def __init__(self) -> None:
-        self._totals: Counter[str] = Counter()
-        self._new: set[str] = set()
-        self._retry_at: dict[str, int] = {}
-        self._submitted_at: dict[str, int] = {}
+        self._totals: Counter[str] = Counter()  # by kind of event
+        self._new: set[str] = set()  # the waiting jobs that have had no attempt
+        self._retry_at: dict[str, int] = {}  # for each job that waits for a retry, when it's due
+        self._submitted_at: dict[str, int] = {}  # of bo's jobs only
         self._waits: deque[tuple[int, int]] = deque()  # when a job was handed out, and how long it had waited
 
     def count(self, event: Event) -> None:
         """Update the counts from one queue event."""
         self._totals[event.kind] += 1
         job = str(event.job_id)
+        # Any event ends the job's current state. The branches below enter its next one.
         self._new.discard(job)
         self._retry_at.pop(job, None)
         if event.kind == EventKind.SUBMITTED:

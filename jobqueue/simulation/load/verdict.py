@@ -32,7 +32,7 @@ def verdict_of(run: LoadRun) -> Verdict:
     The verdict also counts the dead letters, since a cure can cause some.
     """
     settings = run.settings
-    gone = gone_at(run)
+    gone = gone_at(run)  # 0 if there never was a backlog, None if it stays
     trend = run.rate("backlog", SECONDS, _LAST_SECONDS)
     noticeable = _NOTICEABLE * settings.arrivals
     keeps_dying = run.rate("dead", SECONDS, _LAST_SECONDS) > noticeable

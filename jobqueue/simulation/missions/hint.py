@@ -1,7 +1,10 @@
 """A search in its own process: `python -m jobqueue.simulation.missions.hint zombie a-polls 6 3`.
 
-It prints the fewest moves that win from a position as JSON, or null if it finds none within the bound and the
-seconds. The program that starts it can go on meanwhile, and can end it.
+The arguments are the mission's name, the codes of the moves made so far, how many moves to look ahead, and the
+time limit in seconds. It prints a JSON object. `way` has the codes of a shortest win, or null if none was
+found. `is_complete` is false if the search gave up early.
+
+The program that starts it can go on meanwhile, and can end it.
 """
 
 import json

@@ -1,6 +1,7 @@
 """Missions that learners make in the free lab: its jobs and rules, one of them wrong, and a promise to break.
 
 Such a mission is its name, such as `own.by_id.one_worker.5.1-...`, so a link can share it.
+The parts are "own", the flaw, the promise, the search's bound, and the free lab as `link.encode` writes it.
 """
 
 from collections.abc import Iterable, Sequence
@@ -20,7 +21,7 @@ from jobqueue.simulation.scenario import Promises, Scenario, Task
 OWN = "own"
 MOST_JOBS = 12
 _MOST_WORKERS = 3
-_TURNS = frozenset({"bands_get_slots", "tenants_take_turns"})
+_TURNS = frozenset({"bands_get_slots", "tenants_take_turns"})  # the guarantees about fairness
 
 FLAWS = {
     name.removeprefix("flawed_"): scenario
@@ -67,6 +68,7 @@ def example_of(flaw: str) -> str:
     lamp = "" if wrong is None else wrong.lamp
     tasks = [Task(0, "mail")]
     rules = RuleSettings(max_attempts=2, base_backoff_millis=0, max_backoff_millis=0)
+    # A lamp is a guarantee's name; "rests" is the one about backoff. Some need more than one plain job.
     if lamp == "rests":
         rules = RuleSettings(max_attempts=3, base_backoff_millis=3000, max_backoff_millis=4000)
     elif lamp == "limits_hold":
@@ -99,7 +101,8 @@ def own_name(recipe: Recipe, flaw: str, promise: str, bound: str) -> str:
     if needed.limits is not None and scenario.options.limits is None:
         raise ValueError("flaw: this rule is about limits, so set one below, such as 2 running per tenant")
     if not LAMPS[promise].promised(Promises.of(scenario)):
-        raise ValueError(f"promise: a queue with these rules doesn't promise that. {PARTS[1].help}")
+        advice = next(part.help for part in PARTS if part.name == "promise")
+        raise ValueError(f"promise: a queue with these rules doesn't promise that. {advice}")
     return ".".join((OWN, flaw, promise, bound, encode((recipe.at_the_start(),))))
 
 
@@ -113,7 +116,7 @@ def parts_of(name: str) -> tuple[Recipe, dict[str, str]]:
     _, flaw, promise, bound, code, *_ = [*name.split("."), "", "", "", ""]
     try:
         recipe = decode(code)[0]
-        own_name(recipe, flaw, promise, bound)
+        own_name(recipe, flaw, promise, bound)  # only for its checks
     except ValueError as wrong:
         raise LookupError(f"{name[:60]!a} isn't a mission: {wrong}") from wrong
     return recipe, {"flaw": flaw, "promise": promise, "bound": bound}

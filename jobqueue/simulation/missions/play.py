@@ -65,9 +65,9 @@ class Play:
         self.steps: list[Step] = []
         self.receiver = self._flawed_or_right(Receiver)()
         self._survived: tuple[Event, ...] = ()  # what the queue had written down before its last crash
-        self._last_hand_out: dict[str, Lease] = {}
-        self._found: Violation | None = None  # one that the events don't show, so `watch` can't find it
-        self._remark = ""
+        self._last_hand_out: dict[str, Lease] = {}  # each job's latest lease
+        self._found: Violation | None = None  # a violation that the events don't show, so `watch` misses it
+        self._remark = ""  # of the move that is being made; see `Step`
         self._listen_to(self._new_queue(self.clock))
         for task in mission.jobs:
             self.clock.advance_to(task.at)
@@ -83,7 +83,7 @@ class Play:
 
     def jobs(self) -> list[JobView]:
         """Return all jobs that the queue knows, in submission order."""
-        return self.queue.list_jobs(limit=1000)[::-1]
+        return self.queue.list_jobs(limit=1000)[::-1]  # the queue lists the newest first
 
     @property
     def violation(self) -> Violation | None:
@@ -255,6 +255,7 @@ class Play:
     # -- keeping -----------------------------------------------------------------------------------------
 
     def _record_violation(self, lamp: str, sentence: str) -> None:
+        """Keep the first violation that the play finds itself, if `lamp` names the mission's guarantee."""
         if lamp == self.mission.flaw.lamp and self._found is None:
             seq = max((event.seq for event in self.chronicle.events), default=0)
             self._found = Violation(LAMPS[lamp], seq, self.now(), sentence)

@@ -1,4 +1,8 @@
-"""Turns a play of a mission into an animation for the stage: each move becomes one or more beats."""
+"""Turns a play of a mission into an animation for the stage: each move becomes one or more beats.
+
+The stage is the board's animated picture, and a beat is one moment on it, with a caption. A `Move` is what the
+learner chooses. What the picture does in a beat is called a `Motion` here.
+"""
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
@@ -40,6 +44,7 @@ def staged(mission: Mission, moves: Iterable[Move], *, right: bool = False) -> S
     """
     play = Play(mission, right=right)
     writer = BeatWriter(_PlaySource(play))
+    # Each `look` appends beats for what has happened since the last one. The first shows the starting jobs.
     writer.look()
     begins = 0
     for number, move in enumerate(moves, 1):
@@ -54,9 +59,10 @@ def staged(mission: Mission, moves: Iterable[Move], *, right: bool = False) -> S
             last = writer.beats[-1]
             writer.beats[-1] = replace(last, text=f"{last.text} {step.remark}")
 
+    # A step has one beat for each queue on the stage, and a mission shows one queue.
     steps = tuple((_judged(beat),) for beat in writer.beats)
     broken = next((number for number, (beat,) in enumerate(steps, 1) if beat.broken), None)
-    steps = steps[:broken]  # what else came of the same move would only hide the moment
+    steps = steps[:broken]  # end on the beat that breaks the guarantee; None keeps all
     name = "The right queue" if right else mission.title
     ending = "" if steps else "Nothing has happened yet, and the queue is empty. Choose a move."
     return StagedPlay(play, Animation(mission.scenario(), (name,), steps, None, {}, ending, play.log), begins)

@@ -164,7 +164,7 @@ def words_of(mission: Mission) -> dict[str, str]:
     found = {word for word in _WORDS if re.search(rf"\b{word.removesuffix('e')}", texts)}
     found.update(_ALWAYS_EXPLAINED)
     if {"passes", "succeeds"} <= verbs:
-        found.add("zombie")  # the stage calls a worker that
+        found.add("zombie")  # with these moves a lease can expire, and the stage then shows a zombie
     if isinstance(mission.options.scheduler, WeightedBands):
         found |= {"band", "tenant"}
     if mission.options.limits is not None:

@@ -19,6 +19,8 @@ _LONGEST_NAME = 40
 _LEAST_WORK = 10
 _LEAST_POLL = 250
 
+# Each row is: name, label, help, unit, default, and then the range of a number or of a text's length.
+# The names are the keys in saved links and files, so they can't change.
 TASKS = (
     Parameter("type", "Type", "The kind of work. Pauses, outages, durations and the retry budget apply per type.", Unit.TEXT, "mail", 1, _LONGEST_NAME),
     Parameter("times", "Number", "How many jobs like this.", Unit.NUMBER, 1, 1, MOST_JOBS),

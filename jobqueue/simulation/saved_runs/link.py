@@ -42,6 +42,7 @@ _CODE = re.compile(
     """,
     re.VERBOSE,
 )
+# The keys of a stored recipe; "did" has its interventions. Users keep links and files, so these can't change.
 _FIELDS = frozenset({"name", "seed", "rules", "free", "did", "at", "applied"})
 
 
@@ -86,7 +87,7 @@ def decode(code: str) -> tuple[Recipe, ...]:
         text = unpacker.decompress(urlsafe_b64decode(body + padding), LARGEST_FILE)
     except (ValueError, zlib.error) as wrong:
         raise BadLinkError("It cannot be unpacked.") from wrong
-    if not unpacker.eof:
+    if not unpacker.eof:  # it stopped at `LARGEST_FILE` bytes, which guards against a zip bomb
         raise BadLinkError("It is too large to be a simulation.")
     return _recipes(_parse_json(text))
 
@@ -155,6 +156,7 @@ def _packed_recipe(recipe: Recipe) -> dict[str, Any]:
         "free": None if recipe.free is None else recipe.free.packed(),
         "did": [_packed_intervention(made) for made in recipe.interventions] or None,
         "at": recipe.at or None,
+        # Left out if all interventions up to `at` are applied, which `_recipe` assumes.
         "applied": None if recipe.applied == recipe.made_by(recipe.at) else recipe.applied,
     }
     return {name: value for name, value in values.items() if value is not None}
@@ -218,6 +220,6 @@ def _bounded(rows: object, most: int) -> list[Any]:
 def _whole_number(value: object) -> int:
     if isinstance(value, bool) or not isinstance(value, int) or value < 0:
         raise ValueError(f"expected a number from 0 on, found {str(value)[:20]!a}")
-    if value > max(LONGEST_STORY_MILLIS, 2**31):
+    if value > max(LONGEST_STORY_MILLIS, 2**31):  # an instant or a seed; `Recipe` checks the exact range
         raise ValueError("expected a smaller number")
     return value

@@ -57,6 +57,7 @@ class Playback:
             return False
         has_own_event = self.world.next_at() == at
         advance(self.world, at)
+        # The world's own event is a step by itself; an intervention at the same instant is the next one.
         if not has_own_event:
             self._apply_next_intervention()
         return True
@@ -67,7 +68,7 @@ class Playback:
         while self.ahead and self.ahead[0].at <= instant:
             advance(self.world, self.ahead[0].at)
             if self.world.now() < self.ahead[0].at:
-                return  # there is no room for more
+                return  # the world has reached `MOST_ENTRIES`
             self._apply_next_intervention()
         advance(self.world, instant)
 
@@ -81,7 +82,7 @@ class Playback:
 
     def _go_to(self, recipe: Recipe) -> None:
         self.world: World = recipe.replay()
-        # Fewer than the recipe says, where the story had no room left to come to them.
+        # A replay stops early at `MOST_ENTRIES`, and has then applied fewer interventions than the recipe says.
         self._applied = min(recipe.applied, recipe.made_by(self.world.now()))
 
     def _apply_next_intervention(self) -> None:

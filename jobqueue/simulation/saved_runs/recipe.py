@@ -23,6 +23,7 @@ LONGEST_STORY_MILLIS = 2 * HOUR
 MOST_PAYLOAD = 1000
 _MOST_PRIORITY = 2**53 - 1
 
+# Each row is: name, label, help, unit, default, and then the range of a number or of a text's length.
 _JOB = (Parameter("job_id", "Job", "", Unit.TEXT, "", 1, 20),)
 _WORKER = (Parameter("worker", "Worker", "", Unit.TEXT, "", 1, 20),)
 _TYPE = (Parameter("type", "Type", "", Unit.TEXT, "", 1, 200),)

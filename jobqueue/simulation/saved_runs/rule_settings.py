@@ -27,6 +27,8 @@ _JITTERS = (
     ("decorrelated", "decorrelated: up to three times the previous wait"),
 )
 
+# Each row is: name, label, help, unit, default, and then the range of a number or of a text's length.
+# Each name is a field of `RuleSettings`, with the same default, and a key in saved links and files.
 RETRIES = (
     Parameter("max_attempts", "Attempts", "After this many failures, a job becomes a dead letter.", Unit.NUMBER, 3, 1, 1000),
     Parameter("base_backoff_millis", "Backoff", "How long a job waits after its first failure; each further failure doubles it.", Unit.SECONDS, 1000),
