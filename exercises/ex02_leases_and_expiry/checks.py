@@ -6,7 +6,7 @@ from pathlib import Path
 from exercises.grader.judging.case import Case
 from exercises.harness.driver import AnswerClass
 from exercises.harness.oracle import Followed, Oracle
-from exercises.harness.queues.crowds import Crowd, crowded_walks
+from exercises.harness.queues.crowds import Crowd, crowded_walks, removal_walks
 from exercises.harness.queues.queue_driver import QueueDriver
 from exercises.harness.queues.queue_scripts import MANY, Kind, hard_walk, walk
 from exercises.harness.scripts import checks
@@ -46,6 +46,7 @@ def any_story(case: Case) -> None:
         walk(case, _kind(most, rest), partial(_followed, most=most, rest=rest), widths, calls=40)
     hard_walk(case, _kind(MANY, 30), partial(_followed, most=MANY, rest=30))
     crowded_walks(case, _followed, CROWDS)
+    removal_walks(case, _followed, ("complete", "renew"), policy=(1, 3_000))
 
 
 def _kind(most: int, rest: int) -> Kind:

@@ -6,7 +6,7 @@ from pathlib import Path
 from exercises.grader.judging.case import Case
 from exercises.harness.driver import AnswerClass
 from exercises.harness.oracle import Followed, Oracle
-from exercises.harness.queues.crowds import Crowd, crowded_walks
+from exercises.harness.queues.crowds import Crowd, crowded_walks, removal_walks
 from exercises.harness.queues.queue_driver import QueueDriver
 from exercises.harness.queues.queue_scripts import Kind, hard_walk, walk
 from exercises.harness.scripts import checks
@@ -37,6 +37,7 @@ def any_story(case: Case) -> None:
     walk(case, KIND, _followed, WIDTHS, calls=40)
     hard_walk(case, KIND, _followed)
     crowded_walks(case, _followed, CROWDS)
+    removal_walks(case, _followed, ("complete", "fail"), policy=())
 
 
 def _followed(case: Case) -> Followed:

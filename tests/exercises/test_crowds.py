@@ -58,6 +58,34 @@ def test_a_broken_heap_fails_and_is_named_with_a_script_that_fits_the_report(sho
     assert "more step" not in said
 
 
+REMOVE_BY_SWAP = """
+def remove_by_swap(heap, last_field):
+    for place, entry in enumerate(heap):
+        if entry[-1] == last_field:
+            heap[place] = heap[-1]
+            heap.pop()
+            if place < len(heap):
+                {sifts}
+            return
+"""
+SINK = "heapq._siftup(heap, place)"
+RISE = "heapq._siftdown(heap, 0, place)"
+
+
+@pytest.mark.parametrize(
+    ("sifts", "is_right"),
+    [(SINK, False), (RISE, False), (f"{SINK}; {RISE}", True)],
+    ids=["sinks", "rises", "both"],
+)
+@pytest.mark.parametrize("heap", ["self._ends", "self._delayed", "self._ready"])
+def test_the_entry_that_fills_a_gap_in_a_heap_must_move_both_ways(heap, sifts, is_right):
+    exercise = patient(find("ex07"))
+    walks = tuple(replace(check, needs=()) for check in exercise.checks if check.name in WALKS)
+    edit = (f"_remove({heap}, _number(job_id))", f"remove_by_swap({heap}, _number(job_id))")
+    answer = changed("ex07", HEAPS["ex07"], edit) + REMOVE_BY_SWAP.format(sifts=sifts)
+    assert graded(replace(exercise, checks=walks, misconceptions=()), answer).passed is is_right
+
+
 def named_in_ex17(last_check, *edits, file=HEAPS["ex17"]):
     result = graded(up_to(patient(find("ex17")), last_check), changed("ex17", file, *edits))
     assert not result.passed
@@ -83,6 +111,18 @@ def test_dead_letters_are_called_alphabetical_only_if_they_are():
     by_key = "for job in sorted(self._jobs.values(), key=lambda job: {}) if job.status is JobStatus.DEAD]"
     assert named_in_ex17("dead_letters", (in_order, by_key.format("str(job.number)"))) == "dead_by_text"
     assert named_in_ex17("dead_letters", (in_order, by_key.format("job.number % 11"))) != "dead_by_text"
+
+
+def test_a_renewal_is_said_to_shorten_a_lease_only_if_it_does():
+    exercise = up_to(patient(find("ex07")), "renewals")
+    shortens = graded(exercise, built(exercise, "renewal_may_shorten"))
+    assert shortens.diagnosis.misconception == "renewal_may_shorten"
+
+    # The renewal returns the right end, but the old end stays in the heap.
+    keeps_old_end = ("return self._grant(replace(lease,", "self._grant(lease); return (replace(lease,")
+    result = graded(exercise, changed("ex07", HEAPS["ex07"], keeps_old_end))
+    assert result.named(Verdict.FAIL) == ["renewals"]
+    assert result.diagnosis is None
 
 
 def test_one_method_without_the_decorator_that_locks_is_named():

@@ -7,6 +7,8 @@ hide another method's damage.
 
 Few scripts show a given slip, so the exercises list seeds that do. After a change here, run the long tests in
 tests/exercises/test_mechanical.py, which build such slips into each alternative with a heap.
+
+Chance rarely shows a slip in removing an entry from the middle, so `removal_walks` has scripts built for that.
 """
 
 import random
@@ -61,6 +63,29 @@ class Step:
     lease_millis: int = 0
 
 
+@dataclass(frozen=True, slots=True)
+class Layout:
+    """Jobs in a line, of which one is taken out.
+
+    Args:
+        ranks: For J1, J2 and so on, its turn: 1 is first. The ranks already form a binary heap, so an
+            answer's heap holds the jobs in exactly this order.
+        removed: The number of the job that is taken out.
+    """
+
+    ranks: tuple[int, ...]
+    removed: int
+
+
+LAYOUTS = (
+    # The job is in the middle of a tie: a search by the key alone finds another job, and its bucket must stay.
+    Layout((1, 2, 2, 2, 3), removed=3),
+    # The heap's last entry must sink if it fills the gap. Closing the gap by a shift breaks the heap, too.
+    Layout((1, 2, 5, 3, 4, 6, 7), removed=1),
+    # The last entry must rise. With fewer jobs, the pops before its turn would move it, and hide the slip.
+    Layout((1, 6, 2, 7, 8, 3, 5, 9, 10, 11, 12, 4), removed=4),
+)
+
 Queue = Followed | WholeQueue
 NewQueue = Callable[..., Queue]
 
@@ -80,11 +105,69 @@ def crowded_walks(case: Case, new_queue: NewQueue, crowds: Sequence[Crowd]) -> N
             try:
                 _Director(crowd, seed, player).run()
             except Broken as broken:
-                raise _shrunk(case, player.steps, partial(_replay, new_queue, crowd), broken) from None
+                raise _shrunk(case, player.steps, partial(_replay, new_queue, crowd.policy), broken) from None
 
 
-def _replay(new_queue: NewQueue, crowd: Crowd, case: Case, steps: Sequence[Step]) -> None:
-    player = _Player(new_queue(case, *crowd.policy))
+def removal_walks(case: Case, new_queue: NewQueue, acts: Sequence[str], policy: tuple[int, ...]) -> None:
+    """Take a job out of each layout with each of these calls, and require the others to keep their turns.
+
+    Args:
+        case: The running check.
+        new_queue: Called with `case` and `policy`, creates the answer's queue beside an oracle.
+        acts: Any of "complete", "fail", "renew" and "cancel".
+        policy: The arguments of the queue and its oracle, such as the maximum number of attempts.
+    """
+    for layout in LAYOUTS:
+        scripts = [_among_leases(layout, act) for act in acts if act != "cancel"]
+        if "cancel" in acts:
+            scripts += [_among_delayed_jobs(layout), _among_ready_jobs(layout)]
+        for script in scripts:
+            case.retell(())
+            player = _Player(new_queue(case, *policy))
+            try:
+                for step in script:
+                    player.play(step)
+            except Broken as broken:
+                raise _shrunk(case, player.steps, partial(_replay, new_queue, policy), broken) from None
+
+
+def _among_leases(layout: Layout, act: str) -> list[Step]:
+    """Return a script in which the ranks are the ends of leases. Each job is viewed at its end."""
+    ends = {job: rank * TICK for job, rank in enumerate(layout.ranks, start=1)}
+    return [
+        *(Step(0, "submit", job) for job in ends),
+        *(Step(0, "poll", lease_millis=end) for end in ends.values()),
+        Step(0, act, layout.removed, lease_millis=HOUR),
+        *(Step(ends[job], "view", job) for job in sorted(ends, key=lambda job: ends[job])),
+    ]
+
+
+def _among_delayed_jobs(layout: Layout) -> list[Step]:
+    """Return a script in which the ranks are run_ats, with a poll at each."""
+    run_ats = [rank * TICK for rank in layout.ranks]
+    return [
+        *(Step(0, "submit", job, run_at=run_at) for job, run_at in enumerate(run_ats, start=1)),
+        Step(0, "cancel", layout.removed),
+        *(Step(run_at, "poll", lease_millis=HOUR) for run_at in sorted(run_ats)),
+    ]
+
+
+def _among_ready_jobs(layout: Layout) -> list[Step]:
+    """Return a script in which the ranks are priorities."""
+    size = len(layout.ranks)
+    poll = Step(0, "poll", lease_millis=HOUR)
+    return [
+        *(Step(0, "submit", job, priority=size - rank) for job, rank in enumerate(layout.ranks, start=1)),
+        # Many answers fill their heap of ready jobs only in a poll. This job leaves the others in place.
+        Step(0, "submit", size + 1, priority=size),
+        poll,
+        Step(0, "cancel", layout.removed),
+        *[poll] * size,
+    ]
+
+
+def _replay(new_queue: NewQueue, policy: tuple[int, ...], case: Case, steps: Sequence[Step]) -> None:
+    player = _Player(new_queue(case, *policy))
     for step in steps:
         player.play(step)
 

@@ -35,6 +35,7 @@ SETTINGS = {"max_attempts": 3, "base_backoff": 1_000, "max_backoff": 60_000}
 QUEUE = AnswerClass("JobQueue", clock=True, settings=SETTINGS, error=STALE)
 RENEWED_SHARE = 0.3
 ALPHABETICAL = "in alphabetical order"
+SHORTENED = "shortened"
 ACTS = {"submit": 3, "poll": 12, "report": 8, "renew": 4, "cancel": 1, "retry_dead": 3, "view": 3, "dead": 3}
 
 
@@ -147,7 +148,12 @@ class WholeQueue:
             return
         got = self.queue.call(words, *args, **ACCEPTED)
         until = self.queue.case.field(got, "lease_until")
-        with broken_as("added to the end" if until == before + lease_millis else "other"):
+        label = "other"
+        if until == before + lease_millis:
+            label = "added to the end"
+        elif until == self.now + lease_millis:
+            label = SHORTENED
+        with broken_as(label):
             self.queue.case.same("lease_until", job.lease_until, until, value_words)
         self.queue.case.same("token", held.token, self.queue.case.field(got, "token"))
         self._view_change(job.number)

@@ -6,8 +6,8 @@ from functools import partial
 from typing import Any
 
 from exercises.grader.judging.case import Broken, Case
-from exercises.harness.queues.crowds import Crowd, crowded_walks
-from exercises.harness.queues.whole_queue import ALPHABETICAL, Noted, WholeQueue, made_up, walk
+from exercises.harness.queues.crowds import Crowd, crowded_walks, removal_walks
+from exercises.harness.queues.whole_queue import ALPHABETICAL, SHORTENED, Noted, WholeQueue, made_up, walk
 from exercises.harness.scripts import TIMED, retell
 from exercises.harness.shared_checks import SharedChecks
 from jobqueue.wording import plural
@@ -59,8 +59,9 @@ def run_hidden(
         try:
             story(kind(case, **limits, tokens=family in ABOUT_TOKENS), chance)
         except Broken as broken:
-            if ALPHABETICAL in broken.how:  # only this shows that ids are compared as text
-                case.hidden_how += f", {ALPHABETICAL}"
+            for label in (ALPHABETICAL, SHORTENED):  # a mistake is named only if its label shows it
+                if label in broken.how:
+                    case.hidden_how += f", {label}"
             raise
 
 
@@ -347,6 +348,8 @@ def anything(case: Case, kind: type[WholeQueue]) -> None:
     case.shows_hidden = True  # the remaining scripts are the same for everybody
     crowds = [crowd for crowd in CROWDS if crowd.disturbance not in kind.declared.lacks]
     crowded_walks(case, kind, crowds)
+    removals = [act for act in ("complete", "fail", "renew", "cancel") if act not in kind.declared.lacks]
+    removal_walks(case, kind, removals, policy=(1,))
     _double_up_to_a_year(case, kind)
 
 
