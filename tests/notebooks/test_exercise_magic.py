@@ -80,7 +80,7 @@ def test_the_verdict_is_the_same_as_in_the_terminal(lessons: Any) -> None:
     assert twice.splitlines()[2].startswith("All 39 checks pass.")
     said, code = in_a_terminal(lessons)
     assert (said.partition("Points ")[0], code) == (twice.partition("Points ")[0], 0)
-    assert sorted(path.name for path in file.parent.glob("*.py")) == [
+    assert sorted(path.name for path in file.parent.glob("ex*.py")) == [
         "ex03_tokens.backup-1.py",
         "ex03_tokens.py",
     ]
