@@ -102,7 +102,7 @@ def checks(folder: Path, make: Make, *code: Story, all_can_go: bool = False) -> 
         all_can_go: Whether the driver computes the expected results itself, so that any step can be dropped to
             shrink a failing script. Otherwise only steps that change nothing can be dropped.
     """
-    texts = _texts_in(folder / "starter.py")
+    texts = _types_in(folder / "starter.py")
     functions = {function.__name__: function for function in code}
     found = []
     for task, entries in stories(folder).items():
@@ -218,7 +218,7 @@ def steps_of(story: str, texts: Texts = ()) -> Iterator[Step]:
                 words.append(word)
 
 
-def _texts_in(starter: Path) -> Texts:
+def _types_in(starter: Path) -> Texts:
     """Return the parameters and results that the starter types as `str`. For these, 1.10 or [a] stays a string.
 
     A result typed as `float` is listed too, under `FLOAT`, so that a script's 0 matches 0.0.
@@ -227,11 +227,11 @@ def _texts_in(starter: Path) -> Texts:
     with suppress(OSError, SyntaxError):  # `jobkit verify` says what is wrong with the starter
         for node in ast.walk(ast.parse(starter.read_text(encoding="utf-8"))):
             if isinstance(node, ast.FunctionDef):
-                found.update(_texts_of(node))
+                found.update(_types_of(node))
     return found
 
 
-def _texts_of(method: ast.FunctionDef) -> Iterator[tuple[str, int | str]]:
+def _types_of(method: ast.FunctionDef) -> Iterator[tuple[str, int | str]]:
     """Yield one method's entries of `Texts`."""
     if _is_typed_as(method.returns, "str"):
         yield method.name, "gives"

@@ -97,7 +97,12 @@ class Notebook:
         self._starters = [answer for answer in defining if is_untouched(exercise, answer.source)]
         self._written = [answer for answer in defining if answer not in self._starters]
 
-        answers = self._whole() or self._from_parts() or self._without_the_class() or self._starters[-1:]
+        answers = (
+            self._complete_answers()
+            or self._answers_from_parts()
+            or self._answers_without_the_class()
+            or self._starters[-1:]
+        )
         if not answers:
             raise BadNotebookError(self._why_no_answer())
         self.answers = sorted(answers, key=lambda answer: (not answer.is_marked, -answer.cell.number))
@@ -132,13 +137,13 @@ class Notebook:
         has_our_magic = magic is not None and set(KITS_ID.findall(magic[1])) <= {self._exercise.short}
         return Answer(cell, as_python(cell.text), is_marked=has_our_magic or self._has_nbgraders_mark(cell))
 
-    def _whole(self) -> list[Answer]:
+    def _complete_answers(self) -> list[Answer]:
         """Return the answers that are complete in one cell. In a test-writing exercise: the answer cells."""
         if self._exercise.kind == "tests":
             return [answer for answer in self._written if answer.is_marked]
         return [answer for answer in self._written if self._names[answer.cell] == self._wanted]
 
-    def _from_parts(self) -> list[Answer]:
+    def _answers_from_parts(self) -> list[Answer]:
         """Join cells that hold one class or test each. Where two define the same name, each gives an answer."""
         defined_twice = _repeated(self._names[part.cell] for part in self._written)
         rivals = [part for part in self._written if self._names[part.cell] & defined_twice]
@@ -151,7 +156,7 @@ class Notebook:
             answers.append(replace(part, source=_joined([*sources, part.source])))
         return answers
 
-    def _without_the_class(self) -> list[Answer]:
+    def _answers_without_the_class(self) -> list[Answer]:
         """Return the `%%exercise` cells without the class: they may import it, or misspell its name."""
         answers = []
         for cell in self._code_cells:

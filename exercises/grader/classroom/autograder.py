@@ -115,7 +115,7 @@ def results_for(root: Path) -> str:
     found.learners.setdefault(LEARNER, Learner(LEARNER))
     with working_folder() as scratch:
         run = Run(found, exercises, Results(scratch, file_names([LEARNER]), formats=()))
-        run.go(WorkerPool(exercises), 1, lambda _: None)
+        run.go(WorkerPool(exercises), at_once=1, tell=lambda _: None)
     return gradescope(run.records[0])
 
 

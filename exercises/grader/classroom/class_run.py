@@ -141,11 +141,11 @@ class WorkerPool:
             remove_tree(str(own_scratch))
 
     def _run(self, request: bytes, exercise: Exercise, scratch: Path, seconds: float) -> Grade:
-        process = self._begin(request, exercise, scratch)
+        process = self._start_process(request, exercise, scratch)
         try:
-            output, errors = _output(process, seconds)
+            output, errors = _wait_for_output(process, seconds)
         except subprocess.TimeoutExpired:
-            _end(process)
+            _end_process(process)
             raise
         finally:
             with self._lock:
@@ -158,7 +158,7 @@ class WorkerPool:
         except (ValueError, KeyError, TypeError):
             raise _Failed("its grade cannot be read") from None
 
-    def _begin(self, request: bytes, exercise: Exercise, scratch: Path) -> subprocess.Popen[bytes]:
+    def _start_process(self, request: bytes, exercise: Exercise, scratch: Path) -> subprocess.Popen[bytes]:
         temporary = dict.fromkeys(("TMPDIR", "TEMP", "TMP"), str(scratch))
         environment = {**os.environ, "PYTHONPATH": str(PACKAGE_ROOT), "PYTHONUTF8": "1", **temporary}
         command: Sequence[str] = COMMAND
@@ -200,7 +200,7 @@ class _Failed(Exception):  # noqa: N818  becomes a grade's problem
     """A grader process ended without a grade."""
 
 
-def _output(process: subprocess.Popen[bytes], seconds: float) -> tuple[bytes, bytes]:
+def _wait_for_output(process: subprocess.Popen[bytes], seconds: float) -> tuple[bytes, bytes]:
     """Return a grader's output and errors. Raise if it takes too long, or its answer has suspended it."""
     until = time.monotonic() + seconds
     while True:
@@ -210,14 +210,14 @@ def _output(process: subprocess.Popen[bytes], seconds: float) -> tuple[bytes, by
         except subprocess.TimeoutExpired as late:
             if stands_still(process):
                 process.send_signal(signal.SIGCONT)  # so that it can end its answer
-                _end(process)
+                _end_process(process)
                 raise _Failed("the answer stopped its process") from None
             if left <= LOOK_SECONDS:
                 late.timeout = seconds
                 raise
 
 
-def _end(process: subprocess.Popen[bytes]) -> None:
+def _end_process(process: subprocess.Popen[bytes]) -> None:
     """Terminate a grader process, which lets it clean up. Kill it if it doesn't end in time."""
     process.terminate()
     try:

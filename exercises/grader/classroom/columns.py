@@ -142,9 +142,9 @@ class _Chooser:
             return self._checked([self._evidence(asked_for)]) if asked_for else Chosen(to_add=wanted)
         if not self._candidates:
             return Chosen(to_add=self._title_to_add())
-        if certain := self._certain():
+        if certain := self._certain_columns():
             return self._checked(certain)
-        return self._only_likely()
+        return self._ask_about_likely_column()
 
     # -- the evidence ------------------------------------------------------------------------------------
 
@@ -192,13 +192,13 @@ class _Chooser:
         known_places = {*self._roster.people, *(column.place for column in assignments)}
         others = [Column(place, text) for place, text in enumerate(self._headings) if place not in known_places]
 
-        words = _words(wanted)
-        headings = [_words(heading) for heading in self._headings]
+        words = _padded_words(wanted)
+        headings = [_padded_words(heading) for heading in self._headings]
         by_heading = [column for column in (*assignments, *others) if words == headings[column.place]]
         by_title = [
             column
             for column in with_points
-            if words in {_words(column.title), _words(self._plain_title(column))}
+            if words in {_padded_words(column.title), _padded_words(self._plain_title(column))}
         ]
         by_some_words = [column for column in with_points if words in headings[column.place]]
 
@@ -206,18 +206,22 @@ class _Chooser:
         if len(fitting) == 1:
             return fitting[0]
         if fitting:
-            raise self._which_column(fitting)
+            raise self._which_column_error(fitting)
         if self._system in {exports.CANVAS, exports.BRIGHTSPACE} and not self._candidates:
             return None
-        raise self._which_column(with_points or assignments or others)
+        raise self._which_column_error(with_points or assignments or others)
 
-    def _certain(self) -> list[Evidence]:
+    def _certain_columns(self) -> list[Evidence]:
         """Return the columns named after the assignment or its exercises, else a sole empty column, else []."""
         if self._system == exports.WORKSHEET:
             return self._candidates[:1]
 
         title = self._request.title
-        titled = [evidence for evidence in self._candidates if _words(evidence.column.title) == _words(title)]
+        titled = [
+            evidence
+            for evidence in self._candidates
+            if _padded_words(evidence.column.title) == _padded_words(title)
+        ]
         if title and len(titled) == 1:
             return titled
         if named := self._named_after_exercises():
@@ -246,7 +250,7 @@ class _Chooser:
         claimed = _exercises_of(evidence.column for evidence in chosen)
         return chosen if len(claimed) == len(set(claimed)) else []
 
-    def _only_likely(self) -> Chosen:
+    def _ask_about_likely_column(self) -> Chosen:
         """Return a `Chosen` that asks the teacher to confirm the one likely column, or else raise."""
         columns = [evidence.column for evidence in self._candidates]
         empty = [evidence.column for evidence in self._candidates if evidence.is_empty]
@@ -255,7 +259,7 @@ class _Chooser:
 
         likely = by_title or by_maximum
         if len(likely) != 1:
-            raise self._which_column(columns)
+            raise self._which_column_error(columns)
         hint = "title" if by_title else "maximum"
         return Chosen(
             doubt=f'Only its {hint} suggests the column "{likely[0].title}" of {self._roster.path.name}, '
@@ -282,7 +286,7 @@ class _Chooser:
         ]
         return "Pass --column with one of: " + ", ".join(f'"{name}"' for name in names) + "."
 
-    def _which_column(self, columns: Sequence[Column]) -> ExerciseError:
+    def _which_column_error(self, columns: Sequence[Column]) -> ExerciseError:
         advice = self._advice(columns) if columns else "It has none besides the learners' own; add one."
         return ExerciseError(f"Which column of {self._roster.path} gets the points? {advice}")
 
@@ -310,7 +314,9 @@ class _Chooser:
         if not named:
             return self._assigned
 
-        is_the_assignments = request.column or _words(evidence.column.title) == _words(request.title)
+        is_the_assignments = request.column or _padded_words(evidence.column.title) == _padded_words(
+            request.title
+        )
         # A course's own "Exercise 1" can be a sheet with several of the kit's exercises on it.
         is_sheet = request.is_explicit and not evidence.has_kits_id
         if is_the_assignments and (is_sheet or not evidence.names_one):
@@ -404,6 +410,6 @@ def _with_separator_settled(column: Column, given: float | None, where: str) -> 
     )
 
 
-def _words(title: str) -> str:
+def _padded_words(title: str) -> str:
     """Return a title's words with a space around each, so that "HW 1" isn't found in "HW 10" or "HW 1.1"."""
     return " ".join(["", *re.findall(r"\d+(?:\.\d+)*|[^\W\d_]+", title.casefold()), ""])

@@ -63,7 +63,7 @@ def files_below(folder: Path, most: int = MOST_FILES) -> Listing:
     Raises:
         ExerciseError: It doesn't exist, is damaged, or is beyond a limit.
     """
-    reader = _Reader(Listing(_spelled(folder.resolve().name).removesuffix(".zip")), most)
+    reader = _Reader(Listing(_normalised(folder.resolve().name).removesuffix(".zip")), most)
     try:
         if folder.is_dir():
             reader.add_folder(folder)
@@ -108,7 +108,7 @@ class _Reader:
 
     def add_folder(self, root: Path) -> None:
         def relative(path: Path) -> PurePosixPath:
-            return PurePosixPath(_spelled(path.relative_to(root).as_posix()))
+            return PurePosixPath(_normalised(path.relative_to(root).as_posix()))
 
         def note_unreadable(problem: OSError) -> None:
             path = relative(Path(problem.filename or root))
@@ -190,7 +190,7 @@ class _Reader:
         is_mere_text = re.search(r"(?i)(?<!\.py)(?<!\.ipynb)\.txt$", path.name)  # such as a long log
         if limit and not is_mere_text:
             self.listing.refused[path] = (
-                f"it has {_size(size)}, and the limit for such a file is {_size(limit)}"
+                f"it has {_size_text(size)}, and the limit for such a file is {_size_text(limit)}"
             )
         else:
             self.listing.files[path] = b""
@@ -216,7 +216,7 @@ class _Reader:
             raise _RefusedError(f"it takes the download past the limit of {self._most_files:,} files")
         if self._bytes_read + size > MOST_UNPACKED_BYTES:
             raise _RefusedError(
-                f"unpacked, it takes the download past the limit of {_size(MOST_UNPACKED_BYTES)}"
+                f"unpacked, it takes the download past the limit of {_size_text(MOST_UNPACKED_BYTES)}"
             )
 
     def _free_path(self, path: PurePosixPath) -> PurePosixPath:
@@ -234,10 +234,10 @@ def _parts(member: zipfile.ZipInfo) -> Parts:
     if not member.flag_bits & UTF8_FLAG:  # macOS writes UTF-8 without saying so; zipfile then takes it as cp437
         with suppress(UnicodeError):
             name = name.encode("cp437").decode("utf-8")
-    return tuple(part for part in _spelled(name).split("/") if part not in {"", ".", ".."})
+    return tuple(part for part in _normalised(name).split("/") if part not in {"", ".", ".."})
 
 
-def _spelled(name: str) -> str:
+def _normalised(name: str) -> str:
     try:
         name.encode()
     except UnicodeEncodeError:  # unpacked on Linux from a Windows zip file
@@ -284,5 +284,5 @@ def _kit_folders(paths: Iterable[Parts]) -> set[Parts]:
     return kit_folders
 
 
-def _size(size: int) -> str:
+def _size_text(size: int) -> str:
     return f"{size / 1_000_000:,.0f} MB" if size >= 2_000_000 else f"{size / 1_000:,.0f} KB"  # noqa: PLR2004

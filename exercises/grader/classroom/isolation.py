@@ -75,7 +75,9 @@ def isolated(command: Sequence[str], scratch: Path, *readable: Path) -> list[str
         line += ["--unshare-user", "--uid", NOBODY, "--gid", NOBODY, "--cap-drop", "ALL"]
     line += ["--proc", "/proc", "--dev", "/dev", "--bind", str(scratch), "/tmp"]  # noqa: S108
 
-    mounts = dict.fromkeys(map(str, (*SYSTEM, *SYSTEM_FILES, *_python(), *readable)))  # in order, each once
+    mounts = dict.fromkeys(
+        map(str, (*SYSTEM, *SYSTEM_FILES, *_python_paths(), *readable))
+    )  # in order, each once
     for path in mounts:
         line += ["--ro-bind-try", path, path]
 
@@ -97,7 +99,7 @@ def isolated(command: Sequence[str], scratch: Path, *readable: Path) -> list[str
     return [*line, "--remount-ro", "/", "--chdir", "/tmp", "--", *command]  # noqa: S108
 
 
-def _python() -> Iterator[Path]:
+def _python_paths() -> Iterator[Path]:
     """Yield the paths that an isolated process has to read: this Python, its packages and the kit."""
     homes = [Path(sys.prefix), Path(sys.base_prefix), Path(sys.executable).resolve().parents[1]]
     for home in homes:

@@ -210,7 +210,9 @@ def graded(result: Result, exercise: Exercise) -> Grade:
 
 def ungraded(exercise: Exercise, file: str, problem: str) -> Grade:
     """Return the `Grade` of a submission that couldn't be graded: no points, and the reason."""
-    return Grade(exercise.id, exercise.title, file, 0, exercise.points, passed=False, problem=problem)
+    return Grade(
+        exercise.id, exercise.title, file, points=0, possible=exercise.points, passed=False, problem=problem
+    )
 
 
 def without_hidden(result: Result, exercise: Exercise) -> Result:

@@ -69,7 +69,7 @@ def similar(exercise: Exercise, answers: Iterable[Answer]) -> Similarities:
             by_bag.setdefault(bag, []).append(answer)
 
     alike = _alike({*by_bag, *kits})
-    return Similarities(_whose(by_bag, alike, kits), _groups(by_bag, alike, kits))
+    return Similarities(_describe_matches(by_bag, alike, kits), _groups(by_bag, alike, kits))
 
 
 def _bag(source: str, starter: Counter[Statement]) -> Bag:
@@ -80,7 +80,9 @@ def _bag(source: str, starter: Counter[Statement]) -> Bag:
     return frozenset(numbered)
 
 
-def _whose(by_bag: Mapping[Bag, list[Answer]], alike: Mapping[Bag, set[Bag]], kits: set[Bag]) -> dict[str, str]:
+def _describe_matches(
+    by_bag: Mapping[Bag, list[Answer]], alike: Mapping[Bag, set[Bag]], kits: set[Bag]
+) -> dict[str, str]:
     whose: dict[str, str] = {}
     for bag, answers in by_bag.items():
         everybody = _learners(alike[bag], by_bag)

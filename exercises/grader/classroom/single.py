@@ -247,11 +247,11 @@ def likeness(exercise: Exercise, source: str) -> str:
 
 def main() -> None:
     """Read one request and write its grade. On empty input, print `READY` to show that a grader can start."""
-    command = sys.stdin.buffer.read()
-    if not command:
+    received = sys.stdin.buffer.read()
+    if not received:
         sys.stdout.buffer.write(READY.encode())
         return
-    request = json.loads(command)
+    request = json.loads(received)
     result = grade(
         patient(load(Path(request["exercise"])), request["patience"]),
         PurePosixPath(request["file"]),

@@ -57,10 +57,10 @@ def _unneeded(body: Sequence[ast.stmt], wanted: set[str]) -> set[ast.stmt]:
     """Return the statements that none of the wanted names depends on, directly or not."""
     # A star import can provide any name, and one from __future__ changes how the rest is read.
     needed = wanted | {"*", "__future__"}
-    unneeded = {statement: set(_provided(statement)) for statement in body if not _is_docstring(statement)}
+    unneeded = {statement: set(_names_bound(statement)) for statement in body if not _is_docstring(statement)}
     while newly_needed := [statement for statement, names in unneeded.items() if names & needed]:
         for statement in newly_needed:
-            needed |= _used(statement)
+            needed |= _names_read(statement)
             del unneeded[statement]
     return set(unneeded)
 
@@ -89,11 +89,11 @@ def without_try_outs(cell: str, wanted: set[str], answer: str) -> str:
     body = parse(cell).body
     own_names = set(wanted)
     with suppress(*UNREADABLE):
-        own_names.update(_provided(parse(answer)))
+        own_names.update(_names_bound(parse(answer)))
     dropped = {statement for statement in body if _replaces_answer(statement, own_names)}
 
     steps = [statement for statement in body if not isinstance(statement, (*DEFINITIONS, *IMPORTS))]
-    uses_the_answer = any(_used(step) & wanted for step in steps)
+    uses_the_answer = any(_names_read(step) & wanted for step in steps)
     if uses_the_answer and not patches(cell, wanted):
         dropped.update(steps)
 
@@ -109,7 +109,7 @@ def _replaces_answer(statement: ast.stmt, own_names: set[str]) -> bool:
     if isinstance(statement, ast.ImportFrom) and statement.module:
         module = statement.module
     package = module.partition(".")[0]
-    names = set(_provided(statement))
+    names = set(_names_bound(statement))
 
     if SAVED_ANSWER.match(module) or ("*" in names and package in OF_THE_KIT):
         return True
@@ -142,7 +142,7 @@ def _line_numbers(statements: Iterable[ast.stmt]) -> set[int]:
     return numbers
 
 
-def _provided(node: ast.AST) -> Iterator[str]:
+def _names_bound(node: ast.AST) -> Iterator[str]:
     """Yield the global names that a statement binds or changes."""
     match node:
         case ast.ClassDef(name=name) | ast.FunctionDef(name=name) | ast.AsyncFunctionDef(name=name):
@@ -162,10 +162,10 @@ def _provided(node: ast.AST) -> Iterator[str]:
             yield name
         case ast.Tuple(elts=parts) | ast.List(elts=parts) | ast.Set(elts=parts):  # a, b = ...
             for part in parts:
-                yield from _provided(part)
+                yield from _names_bound(part)
         case _ if not isinstance(node, ast.expr):  # a comprehension's variable isn't global
             for child in ast.iter_child_nodes(node):
-                yield from _provided(child)
+                yield from _names_bound(child)
 
 
 def _decorator_arguments(decorators: Sequence[ast.expr]) -> Iterator[str]:
@@ -175,10 +175,10 @@ def _decorator_arguments(decorators: Sequence[ast.expr]) -> Iterator[str]:
             yield from (argument.id for argument in decorator.args if isinstance(argument, ast.Name))
 
 
-def _used(statement: ast.AST) -> set[str]:
+def _names_read(statement: ast.AST) -> set[str]:
     """Return the global names that a statement reads."""
     if isinstance(statement, ast.ClassDef):  # each method has local names of its own
-        return set[str]().union(*map(_used, ast.iter_child_nodes(statement)))
+        return set[str]().union(*map(_names_read, ast.iter_child_nodes(statement)))
 
     read = set()
     assigned = set()

@@ -55,15 +55,17 @@ def graded(exercise: Exercise, texts: Sequence[str | Text], hosts: int | None = 
     """
     cache = GradingCache(exercise)
     asked = [Text(text) if isinstance(text, str) else text for text in texts]
-    known = {
-        text: _checks(cache.get("checks", text.source) or cache.get(text.what, text.source)) for text in asked
-    }
+    known = {}
+    for text in asked:
+        # The results of all checks also serve a text that asks for only some.
+        cached = cache.get("checks", text.source) or cache.get(text.what, text.source)
+        known[text] = _checks_from_cache(cached)
     missing = [text for text, checks in known.items() if checks is None]
     if missing:
         with grading_pool(exercise, hosts) as pool:
             for text, checks in zip(missing, pool.grade(missing), strict=True):
                 known[text] = checks
-                if not _has(checks, OPEN):
+                if not _has_verdict(checks, OPEN):
                     cache.put(text.what, text.source, [asdict(check) for check in checks])
     path = str(shown_path(exercise))
     found = [known[text] or () for text in asked]
@@ -84,31 +86,35 @@ def refuted(exercise: Exercise, texts: Sequence[str]) -> list[bool]:
     return [known[text] for text in texts]
 
 
-def _checks(cached: Any) -> tuple[CheckResult, ...] | None:
+def _checks_from_cache(cached: Any) -> tuple[CheckResult, ...] | None:
     """Rebuild check results from a cache entry. Return None if the entry is missing or malformed."""
     try:
-        return tuple(_check(**fields) for fields in cached)
+        return tuple(_check_from_cache(**fields) for fields in cached)
     except (TypeError, ValueError):
         return None
 
 
-def _has(checks: Iterable[CheckResult], verdicts: set[Verdict]) -> bool:
+def _has_verdict(checks: Iterable[CheckResult], verdicts: set[Verdict]) -> bool:
     return any(check.verdict in verdicts for check in checks)
 
 
-def _check(*, verdict: str, trace: Sequence[str], line: dict[str, Any] | None, **others: Any) -> CheckResult:
+def _check_from_cache(
+    *, verdict: str, trace: Sequence[str], line: dict[str, Any] | None, **others: Any
+) -> CheckResult:
     place = SourceLine(**line) if line is not None else None
     return CheckResult(verdict=Verdict(verdict), trace=tuple(trace), line=place, **others)
 
 
 def _run_only(names: frozenset[str], run: Run, exercise: Exercise) -> tuple[CheckResult, ...]:
     """Run only the named checks and assume the others pass. A check with a failed prerequisite is skipped."""
-    some = tuple(replace(check, needs=()) for check in exercise.checks if check.name in names)
-    found = {result.name: result for result in run(replace(exercise, checks=some))}
+    selected = tuple(replace(check, needs=()) for check in exercise.checks if check.name in names)
+    found = {result.name: result for result in run(replace(exercise, checks=selected))}
     for check in exercise.checks:
         passed = CheckResult(check.name, check.task, check.points, check.promise, Verdict.PASS)
-        waits = any(found[need].verdict is not Verdict.PASS for need in check.needs)
-        found[check.name] = replace(passed, verdict=Verdict.SKIPPED) if waits else found.get(check.name, passed)
+        if any(found[need].verdict is not Verdict.PASS for need in check.needs):
+            found[check.name] = replace(passed, verdict=Verdict.SKIPPED)
+        else:
+            found.setdefault(check.name, passed)
     return tuple(found[check.name] for check in exercise.checks)
 
 
@@ -117,7 +123,7 @@ class GradingPool:
 
     def __init__(self, exercise: Exercise, hosts: list[Host]) -> None:
         self._exercise = patient(replace(exercise, misconceptions=()), PATIENCE)
-        self._with_patience = patient(self._exercise, MORE_PATIENCE, each_call=MORE_PATIENCE)
+        self._with_more_time = patient(self._exercise, MORE_PATIENCE, each_call=MORE_PATIENCE)
         self._path = shown_path(exercise)
         self._hosts: SimpleQueue[Host] = SimpleQueue()
         for free_host in hosts:
@@ -132,7 +138,7 @@ class GradingPool:
                 source = text.source.encode()
                 return runner.run(exercise, source, self._path, copies=False, at=at, seed=SEED).checks
 
-            return self._patiently(partial(_run_only, text.only, run) if text.only else run)
+            return self._run_with_retries(partial(_run_only, text.only, run) if text.only else run)
 
         return self._on_free_hosts(grade_on, texts)
 
@@ -140,26 +146,28 @@ class GradingPool:
         """Yield, for each answer, whether any check fails or stops it; None if that is inconclusive."""
 
         def refute_on(text: str, at: Host) -> bool | None:
-            checks = self._patiently(lambda exercise: runner.up_to_a_failure(exercise, text, self._path, at))
-            if _has(checks, runner.REFUTING):
+            checks = self._run_with_retries(
+                lambda exercise: runner.up_to_a_failure(exercise, text, self._path, at)
+            )
+            if _has_verdict(checks, runner.REFUTING):
                 return True
-            return None if _has(checks, OPEN) else False
+            return None if _has_verdict(checks, OPEN) else False
 
         return self._on_free_hosts(refute_on, texts)
 
-    def _patiently(self, run: Run) -> tuple[CheckResult, ...]:
+    def _run_with_retries(self, run: Run) -> tuple[CheckResult, ...]:
         """Run the checks, and rerun them with higher time limits if any was stopped or inconclusive."""
         checks = run(self._exercise)
         for verdicts in (STOPPED, OPEN):
-            if _has(checks, verdicts):
-                checks = run(self._with_patience)
+            if _has_verdict(checks, verdicts):
+                checks = run(self._with_more_time)
         return checks
 
-    def _on_free_hosts(self, check: Callable[[Asked, Host], Found], texts: Iterable[Asked]) -> Iterator[Found]:
+    def _on_free_hosts(self, work: Callable[[Asked, Host], Found], texts: Iterable[Asked]) -> Iterator[Found]:
         def on_a_host(text: Asked) -> Found:
             at = self._hosts.get()
             try:
-                return check(text, at)
+                return work(text, at)
             finally:
                 if at.process is not None and at.process.used_seconds > SECONDS_OF_A_PROCESS:
                     at.end()
@@ -180,9 +188,9 @@ def grading_pool(exercise: Exercise, hosts: int | None = None) -> Iterator[Gradi
     """
     number = hosts or min(usable_processors(), MOST_HOSTS) + 1
     with ExitStack() as stack:
-        found = GradingPool(exercise, [stack.enter_context(host()) for _ in range(number)])
-        stack.callback(found.close)
-        yield found
+        pool = GradingPool(exercise, [stack.enter_context(host()) for _ in range(number)])
+        stack.callback(pool.close)
+        yield pool
 
 
 def shown_path(exercise: Exercise) -> Path:

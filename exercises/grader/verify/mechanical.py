@@ -56,19 +56,23 @@ def order_slips(source: str) -> list[Mechanical]:
 def _mutants(source: str, rules: Rules) -> list[Mechanical]:
     """Return one mutant for each change that the rules allow at any node of the source."""
     tree = parse(source)
-    above = _parents(tree)
+    original_parents = _parents(tree)
     by_line: dict[int, list[Mechanical]] = {}
     for place, node in enumerate(ast.walk(tree)):
-        for number in range(len(list(rules(node, above)))):
+        change_count = len(list(rules(node, original_parents)))
+        for number in range(change_count):
             changed = parse(source)  # each change is made in a tree of its own, at the node in the same place
             parents = _parents(changed)
-            target = _node(changed, place)
-            statement = _statement(target, parents)
-            where = _where(target, parents)
+            target = _node_at(changed, place)
+            statement = _enclosing_statement(target, parents)
+            where = _scope_name(target, parents)
             before = _first_line(statement)
-            breaks = _breaks(statement)
-            list(rules(target, parents))[number]()
-            after = "break" if _breaks(statement) > breaks else _first_line(statement)
+            breaks = _count_breaks(statement)
+
+            make_change = list(rules(target, parents))[number]
+            make_change()
+
+            after = "break" if _count_breaks(statement) > breaks else _first_line(statement)
             if after == before:
                 after = "dropped"
             mutant = Mechanical(f"{where}: {before} -> {after}", ast.unparse(changed) + "\n")
@@ -89,20 +93,22 @@ def split_blocks(source: str) -> list[Mechanical]:
     tree = parse(source)
     found = []
     for place, node in enumerate(ast.walk(tree)):
-        for number in range(1, len(node.body) if isinstance(node, ast.With) else 0):
+        if not isinstance(node, ast.With):
+            continue
+        for number in range(1, len(node.body)):
             changed = copy.deepcopy(tree)
-            block = _node(changed, place)
+            block = _node_at(changed, place)
             assert isinstance(block, ast.With)  # noqa: S101  it is the copy of one
             parents = _parents(changed)
-            where = f"{_where(block, parents)}: {_first_line(block.body[number])}"
+            where = f"{_scope_name(block, parents)}: {_first_line(block.body[number])}"
             second = ast.With(copy.deepcopy(block.items), block.body[number:], lineno=block.lineno)
             del block.body[number:]
-            _put_behind(block, second, parents[block])
+            _insert_after(block, second, parents[block])
             found.append(Mechanical(f"{where} -> in a block of its own", ast.unparse(changed) + "\n"))
     return found
 
 
-def _put_behind(step: ast.stmt, other: ast.stmt, parent: ast.AST) -> None:
+def _insert_after(step: ast.stmt, other: ast.stmt, parent: ast.AST) -> None:
     for _, steps in ast.iter_fields(parent):
         if isinstance(steps, list) and step in steps:
             steps.insert(steps.index(step) + 1, other)
@@ -141,7 +147,7 @@ def _condition_changes(node: ast.AST, parents: Parents) -> Iterator[Change]:
             yield lambda: setattr(node, "test", _not(node.test))
         case ast.If():
             yield lambda: setattr(node, "test", _not(node.test))
-            if any(isinstance(outer, ast.For | ast.While) for outer in _above(node, parents)):
+            if any(isinstance(outer, ast.For | ast.While) for outer in _enclosing_nodes(node, parents)):
                 yield lambda: node.body.append(ast.Break())
 
 
@@ -196,23 +202,23 @@ def _parents(tree: ast.AST) -> Parents:
     return {child: node for node in ast.walk(tree) for child in ast.iter_child_nodes(node)}
 
 
-def _above(node: ast.AST, parents: Parents) -> Iterator[ast.AST]:
+def _enclosing_nodes(node: ast.AST, parents: Parents) -> Iterator[ast.AST]:
     """Yield the nodes that enclose this node, innermost first, up to but excluding its function."""
     while (node := parents[node]) in parents and not isinstance(node, ast.FunctionDef):
         yield node
 
 
-def _node(tree: ast.AST, place: int) -> ast.AST:
+def _node_at(tree: ast.AST, place: int) -> ast.AST:
     return list(ast.walk(tree))[place]
 
 
-def _statement(node: ast.AST, parents: Parents) -> ast.stmt:
+def _enclosing_statement(node: ast.AST, parents: Parents) -> ast.stmt:
     while not isinstance(node, ast.stmt):
         node = parents[node]
     return node
 
 
-def _where(node: ast.AST, parents: Parents) -> str:
+def _scope_name(node: ast.AST, parents: Parents) -> str:
     names = []
     while node in parents:
         if isinstance(node, ast.FunctionDef | ast.ClassDef):
@@ -225,5 +231,5 @@ def _first_line(statement: ast.AST) -> str:
     return ast.unparse(statement).partition("\n")[0]
 
 
-def _breaks(statement: ast.AST) -> int:
+def _count_breaks(statement: ast.AST) -> int:
     return sum(isinstance(node, ast.Break) for node in ast.walk(statement))

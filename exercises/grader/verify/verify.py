@@ -59,7 +59,7 @@ def verify(
     found: list[str] = []
     parts = QUICK_PARTS if quick and not write else PARTS
     for name, part in parts.items():
-        if write and part is _written:
+        if write and part is _verdicts_problems:
             continue
         tell(name)
         found += [f"{exercise.id}, {name}: {problem}" for problem in part(exercise)]
@@ -75,7 +75,7 @@ def skipped(exercise: Exercise) -> str:
     return "" if os.environ.get("CI") or not exercise.server else postgres_server.missing()
 
 
-def _files(exercise: Exercise) -> Iterator[str]:
+def _file_problems(exercise: Exercise) -> Iterator[str]:
     present = {path.name for path in exercise.folder.iterdir()} - IGNORED
     wanted = FILES | verify_flaws.FILES if exercise.kind == "tests" else FILES
     # The kit holds its own exercises to more than a teacher has to do.
@@ -91,10 +91,10 @@ def _files(exercise: Exercise) -> Iterator[str]:
             yield f"there are fewer than {FEWEST_ALTERNATIVES} right answers that are built otherwise"
         if len(exercise.misconceptions) < FEWEST_MISCONCEPTIONS:
             yield f"there are fewer than {FEWEST_MISCONCEPTIONS} misconceptions"
-    yield from _references(exercise, root=None if is_lenient else exercise.folder.parent)
+    yield from _reference_problems(exercise, root=None if is_lenient else exercise.folder.parent)
 
 
-def _references(exercise: Exercise, root: Path | None) -> Iterator[str]:
+def _reference_problems(exercise: Exercise, root: Path | None) -> Iterator[str]:
     """Yield a message for each scenario or exercise that is named and doesn't exist."""
     scenarios = {"exercise.toml": exercise.scenario, **exercise.scenarios}
     scenarios |= {wrong.id: wrong.scenario for wrong in exercise.misconceptions}
@@ -102,16 +102,16 @@ def _references(exercise: Exercise, root: Path | None) -> Iterator[str]:
         if scenario and scenario not in SCENARIOS:
             yield f"{where}: no scenario is named {scenario!r}"
 
-    there = {folder.name.partition("_")[0] for folder in folders(root)}
+    existing = {folder.name.partition("_")[0] for folder in folders(root)}
     for name in exercise.prerequisites:
-        if name not in there or name >= exercise.short:
+        if name not in existing or name >= exercise.short:
             yield f"prerequisite {name!r} is no earlier exercise"
     for path in sorted(file for file in exercise.folder.iterdir() if file.suffix in {".py", ".md", ".toml"}):
         named = set(re.findall(r"\bex\d\d", path.read_text(encoding="utf-8")))
-        yield from (f"{path.name} names {name}, which does not exist" for name in sorted(named - there))
+        yield from (f"{path.name} names {name}, which does not exist" for name in sorted(named - existing))
 
 
-def _texts(exercise: Exercise) -> Iterator[str]:
+def _text_problems(exercise: Exercise) -> Iterator[str]:
     """Yield a message for each mismatch in names, titles or signatures among task, starter and solutions."""
     task = exercise.text("task.md")
     starter = exercise.text("starter.py")
@@ -120,7 +120,7 @@ def _texts(exercise: Exercise) -> Iterator[str]:
     yield from (f"task.md does not mention {name}" for name in sorted(names) if name not in task)
     titles = [f"Task {part.number}: {part.title}" for part in exercise.tasks]
     yield from (f"task.md does not say '{title}'" for title in titles if title not in task)
-    yield from _holes(exercise, starter)
+    yield from _hole_problems(exercise, starter)
     for path in [exercise.folder / "solution.py", *exercise.alternatives()]:
         other = public_methods(path.read_text(encoding="utf-8"))
         for method, parameters in wanted.items():
@@ -128,7 +128,7 @@ def _texts(exercise: Exercise) -> Iterator[str]:
                 yield f"{path.name}: {method} differs from the starter's"
 
 
-def _holes(exercise: Exercise, starter: str) -> Iterator[str]:
+def _hole_problems(exercise: Exercise, starter: str) -> Iterator[str]:
     holes = re.findall(r'NotImplementedError\("(.*)"\)', starter)
     tasks = {task.number for task in exercise.tasks}
     for hole in holes:
@@ -139,13 +139,13 @@ def _holes(exercise: Exercise, starter: str) -> Iterator[str]:
         yield "the starter has no holes"
 
 
-def _starter(exercise: Exercise) -> Iterator[str]:
+def _starter_problems(exercise: Exercise) -> Iterator[str]:
     (result,) = graded(exercise, [exercise.text("starter.py")])
     unkind = [check.name for check in result.checks if check.verdict not in KINDLY]
     yield from (f"{name} is neither 'not attempted' nor 'skipped'" for name in unkind)
 
 
-def _right_answers(exercise: Exercise) -> Iterator[str]:
+def _right_answer_problems(exercise: Exercise) -> Iterator[str]:
     paths = [exercise.folder / "solution.py", *exercise.alternatives()]
     results = graded(exercise, [path.read_text(encoding="utf-8") for path in paths])
     for path, result in zip(paths, results, strict=True):
@@ -154,7 +154,7 @@ def _right_answers(exercise: Exercise) -> Iterator[str]:
                 yield f"{path.name}: {check.name}: {check.verdict.value}: {check.reason or check.got}"
 
 
-def _misconceptions(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
+def _misconception_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
     """Yield a message for each mistake that survives its check, is misdiagnosed, or fails like another."""
     solution = exercise.text("solution.py")
     for wrong, form in _forms(exercise):
@@ -166,8 +166,8 @@ def _misconceptions(exercise: Exercise, *, quick: bool = False) -> Iterator[str]
             exercise = replace(exercise, misconceptions=others)
     forms = list(_forms(exercise))
     results = _graded_forms(exercise, quick=quick)
-    seen = [_failed(result) for result in results]
-    known = _as_seen(exercise, seen)
+    seen = [_failures_in(result) for result in results]
+    known = _with_failures(exercise, seen)
     patterns: dict[frozenset[tuple[str, str]], str] = {}
     for (wrong, form), result, fails in zip(forms, results, seen, strict=True):
         if form is wrong.forms[0] and exercise.happy_path not in result.named(Verdict.PASS):
@@ -201,11 +201,11 @@ def _graded_forms(exercise: Exercise, *, quick: bool) -> list[Result]:
     return graded(exercise, texts)
 
 
-def _failed(result: Result) -> dict[str, str]:
+def _failures_in(result: Result) -> dict[str, str]:
     return {check.name: check.how for check in result.checks if check.verdict is Verdict.FAIL}
 
 
-def _as_seen(exercise: Exercise, seen: Sequence[dict[str, str]]) -> list[Misconception]:
+def _with_failures(exercise: Exercise, seen: Sequence[dict[str, str]]) -> list[Misconception]:
     """Return the known mistakes with their recorded failures replaced by those just observed."""
     failures = iter(seen)  # in the order of `_forms`
     mistakes = []
@@ -218,19 +218,19 @@ def _as_seen(exercise: Exercise, seen: Sequence[dict[str, str]]) -> list[Misconc
 def found_verdicts(exercise: Exercise, *, quick: bool = False) -> str:
     """Grade every known mistake, and return the text that verdicts.toml should have."""
     results = _graded_forms(exercise, quick=quick)
-    known = _as_seen(exercise, [_failed(result) for result in results])
-    left = iter(results)
+    known = _with_failures(exercise, [_failures_in(result) for result in results])
+    remaining_results = iter(results)
     verdicts: dict[str, list[Written]] = {}
     for wrong in known:
         for form in wrong.forms:
-            result = next(left)
+            result = next(remaining_results)
             seen = replace(result, diagnosis=diagnose(result.checks, known))
             head = report.head(seen) if form is wrong.forms[0] else ""
             verdicts.setdefault(wrong.id, []).append(Written(form.fails, head))
     return as_text(exercise.short, verdicts)
 
 
-def _written(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
+def _verdicts_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
     """Yield a diff if verdicts.toml differs from the checks that the known mistakes really fail."""
     try:
         found = found_verdicts(exercise, quick=quick)
@@ -249,21 +249,21 @@ def _written(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
     )
 
 
-def _equivalents(exercise: Exercise) -> Iterator[str]:
+def _equivalent_problems(exercise: Exercise) -> Iterator[str]:
     """Yield a message for each mutant that is listed as equivalent but is no longer generated."""
     if not exercise.equivalents:
         return
     if exercise.kind == "tests":  # there the queue is changed, and the solution has to notice
         mutants = mechanical_mutants(subjects(exercise.folder).text)
     else:
-        mutants = _mechanical(exercise)
+        mutants = _mutants_of(exercise)
     names = {mutant.change for mutant in mutants}
     yield from (
         f"equivalent {name!r} is no change that is made" for name in exercise.equivalents if name not in names
     )
 
 
-def _mechanical(exercise: Exercise) -> list[Mechanical]:
+def _mutants_of(exercise: Exercise) -> list[Mechanical]:
     """Return the mutants of the solution, and those of each alternative with a heap or a sorted list."""
     mutants = mechanical_mutants(exercise.text("solution.py"))
     for path in exercise.alternatives():
@@ -282,7 +282,7 @@ def unnoticed(exercise: Exercise) -> Iterator[str]:
     if exercise.kind == "tests":
         yield from verify_flaws.unnoticed(exercise)
         return
-    mutants = _mechanical(exercise)
+    mutants = _mutants_of(exercise)
     killed = refuted(exercise, [mutant.text for mutant in mutants])
     for mutant, is_killed in zip(mutants, killed, strict=True):
         listed = mutant.change in exercise.equivalents
@@ -292,7 +292,7 @@ def unnoticed(exercise: Exercise) -> Iterator[str]:
             yield f"no check fails {mutant.change!r}: add one, or list it as equivalent with the reason"
 
 
-def _hints(exercise: Exercise) -> Iterator[str]:
+def _hint_problems(exercise: Exercise) -> Iterator[str]:
     """Yield a message for each hint or diagnosis that quotes a line of the solution."""
     lines = {line.strip() for line in exercise.text("solution.py").splitlines()}
     quotes = sorted(line for line in lines if len(line) >= SHORTEST_QUOTE)
@@ -309,27 +309,27 @@ def public_methods(source: str) -> dict[str, str]:
     """
     found: dict[str, str] = {}
     classes = [node for node in parse(source).body if isinstance(node, ast.ClassDef)]
-    for kind in classes:
-        for node in kind.body:
+    for class_node in classes:
+        for node in class_node.body:
             if isinstance(node, ast.FunctionDef) and (node.name == "__init__" or node.name[0] != "_"):
-                found[f"{kind.name}.{node.name}"] = ", ".join(arg.arg for arg in node.args.args)
+                found[f"{class_node.name}.{node.name}"] = ", ".join(arg.arg for arg in node.args.args)
     return found
 
 
 PARTS: dict[str, Callable[[Exercise], Iterator[str]]] = {
-    "files": _files,
-    "texts": _texts,
-    "starter": _starter,
-    "right answers": _right_answers,
-    "misconceptions": _misconceptions,
+    "files": _file_problems,
+    "texts": _text_problems,
+    "starter": _starter_problems,
+    "right answers": _right_answer_problems,
+    "misconceptions": _misconception_problems,
     "flaws": verify_flaws.flaws,
-    "equivalents": _equivalents,
-    "hints": _hints,
-    "written verdicts": _written,
+    "equivalents": _equivalent_problems,
+    "hints": _hint_problems,
+    "written verdicts": _verdicts_problems,
 }
 QUICK_PARTS = PARTS | {
-    "misconceptions": partial(_misconceptions, quick=True),
-    "written verdicts": partial(_written, quick=True),
+    "misconceptions": partial(_misconception_problems, quick=True),
+    "written verdicts": partial(_verdicts_problems, quick=True),
 }
 
 
@@ -342,12 +342,12 @@ def as_text(short: str, verdicts: Mapping[str, Sequence[Written]]) -> str:
     lines = [HEADING.format(short=short)]
     for name, forms in verdicts.items():
         for form in forms:
-            lines += [f"[[{name}]]", *_lines(form)]
+            lines += [f"[[{name}]]", *_toml_lines(form)]
         lines.append("")
     return "\n".join(lines).rstrip("\n") + "\n"
 
 
-def _lines(form: Written) -> Iterator[str]:
+def _toml_lines(form: Written) -> Iterator[str]:
     by_how: dict[str, list[str]] = {}
     for check, how in form.fails.items():
         by_how.setdefault(how, []).append(check)

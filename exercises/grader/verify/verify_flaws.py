@@ -51,29 +51,29 @@ def flaws(exercise: Exercise) -> Iterator[str]:
     yield from _texts(exercise, known)
     broken = dict(_unfit(known))
     yield from broken.values()
-    whole = [flaw for flaw in known.flaws if flaw.id not in broken]
+    usable = [flaw for flaw in known.flaws if flaw.id not in broken]
 
-    def look(trials: Trials) -> list[str]:
-        ends = {flaw.id: trials.end(exercise.worked_example, known.flawed(flaw)) for flaw in whole}
+    def experiment(trials: Trials) -> list[str]:
+        ends = {flaw.id: trials.end(exercise.worked_example, known.flawed(flaw)) for flaw in usable}
         return [name for name, end in ends.items() if end is not End.PASSED]
 
-    seen, problems = _seen(exercise, "worked example", exercise.text("solution.py"), look)
+    failing, problems = _run_with_tests(exercise, "worked example", exercise.text("solution.py"), experiment)
     yield from problems
-    yield from (f"{name} does not even pass the worked example" for name in seen)
-    yield from _draws(exercise, known, whole)
+    yield from (f"{name} does not even pass the worked example" for name in failing)
+    yield from _draws(exercise, known, usable)
 
 
-def _draws(exercise: Exercise, known: Subjects, whole: list[Flaw]) -> Iterator[str]:
+def _draws(exercise: Exercise, known: Subjects, usable: list[Flaw]) -> Iterator[str]:
     """Yield a message for each flaw that a correct answer misses, or whose variants grade unequally."""
     for path in [exercise.folder / "solution.py", *exercise.alternatives()]:
-        caught, problems = _caught(exercise, path.read_text(encoding="utf-8"), whole)
+        caught, problems = _caught(exercise, path.read_text(encoding="utf-8"), usable)
         yield from problems
-        yield from (f"{path.name} does not catch {flaw.id}" for flaw in whole if flaw.id not in caught)
+        yield from (f"{path.name} does not catch {flaw.id}" for flaw in usable if flaw.id not in caught)
 
     drawn: list[Flaw] = []  # the flaws of which a learner gets one variant or another
     for variants in known.hidden():
         if len(variants) > 1:
-            drawn += [flaw for flaw in variants if flaw in whole]
+            drawn += [flaw for flaw in variants if flaw in usable]
     solution = exercise.text("solution.py")
     for wrong in exercise.misconceptions:
         for form in wrong.forms:
@@ -88,7 +88,7 @@ def _draws(exercise: Exercise, known: Subjects, whole: list[Flaw]) -> Iterator[s
 def _caught(exercise: Exercise, tests: str, flaws: Sequence[Flaw]) -> tuple[set[str], list[str]]:
     """Return the ids of the flaws that these tests catch, and any problems in running the tests."""
     what = f"caught of {' '.join(flaw.id for flaw in flaws)}"
-    caught, problems = _seen(
+    caught, problems = _run_with_tests(
         exercise, what, tests, lambda trials: [flaw.id for flaw in flaws if trials.catches(flaw)]
     )
     return set(caught), problems
@@ -101,11 +101,11 @@ def unnoticed(exercise: Exercise) -> Iterator[str]:
     """
     mutants = mechanical_mutants(subjects(exercise.folder).text)
 
-    def look(trials: Trials) -> list[str]:
+    def experiment(trials: Trials) -> list[str]:
         return [mutant.change for mutant in mutants if _is_noticed(trials, mutant)]
 
     what = "\n".join(["noticed of", *(mutant.change for mutant in mutants)])
-    noticed, problems = _seen(exercise, what, exercise.text("solution.py"), look)
+    noticed, problems = _run_with_tests(exercise, what, exercise.text("solution.py"), experiment)
     yield from problems
     if problems:
         return
@@ -155,10 +155,13 @@ def _unfit(known: Subjects) -> Iterator[tuple[str, str]]:
             yield other.id, f"{other.id} is the same queue as {flaw.id}"
 
 
-def _seen(
-    exercise: Exercise, what: str, tests: str, look: Callable[[Trials], list[str]]
+def _run_with_tests(
+    exercise: Exercise, what: str, tests: str, experiment: Callable[[Trials], list[str]]
 ) -> tuple[list[str], list[str]]:
-    """Load the tests and call `look` on them, or use its cached result. Return the result and any problems."""
+    """Load the `tests` and call `experiment` on them. Return its result, and any problems in running them.
+
+    A result without problems is cached under `what`, so `what` must tell this experiment from all others.
+    """
     cache = GradingCache(exercise)
     known = cache.get(what, tests)
     if isinstance(known, list):
@@ -167,10 +170,11 @@ def _seen(
 
     def story(case: Case) -> None:
         trials = Trials(case, subjects(exercise.folder))
-        found.extend(look(trials))
+        found.extend(experiment(trials))
         trials.demand_tried()  # a test for which there was no time has not let a flaw pass
 
-    check = Check("tests", "The tests can be run.", 1, 1, (), "", story)
+    # The experiment is the only check of a copy of the exercise, so the tests load as a learner's do.
+    check = Check("tests", "The tests can be run.", task=1, points=1, needs=(), about="", run=story)
     patient = replace(exercise.limits, total_seconds=PATIENCE_SECONDS)
     alone = replace(exercise, checks=(check,), misconceptions=(), limits=patient)
     result = runner.run(alone, tests.encode(), shown_path(exercise), copies=False)
