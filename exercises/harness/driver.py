@@ -1,6 +1,13 @@
 """Drives an object of the answer through a script: calls it, compares the results, and writes the trace.
 
 This module knows no exercise. Each exercise declares its class as an `AnswerClass` for the driver to use.
+
+The answer is the learner's code. It runs in another process, which the driver reaches through a `Case`. The
+trace is the list of steps that a report shows. Three argument names come up in every driver:
+
+    words  a step's text in the trace, such as "A polls"
+    gives  the result that the step must have
+    tell   a function that formats the actual result for the trace
 """
 
 import ast
@@ -25,7 +32,7 @@ UNCHECKED = object()  # as `gives`: the step doesn't say what must come back
 GETS_A_JOB = "gets a job"
 GETS_NOTHING = "gets nothing"
 
-Judge = Callable[["Driver", str, Any, Any], None]
+Judge = Callable[["Driver", str, Any, Any], None]  # see `Method`
 
 
 class Method:
@@ -61,6 +68,7 @@ class Method:
         values = self.defaults | given
         has_optional = any(name in given for name in self.defaults)
 
+        # "poll[, lease {lease}]" loses either its brackets, or the whole part in them.
         template = re.sub(r"\[(.*)\]", r"\1" if has_optional else "", self._words)
         shown = {name: f"{seconds(value)} s" if name in INSTANTS else value for name, value in values.items()}
         passed = parameters if has_optional else self._required
@@ -98,7 +106,10 @@ class HeldLease:
 def handed_out(
     case: Case, worker_id: str, job_id: str | None, poll: Callable[..., Any], tell: Callable[[Any], str]
 ) -> Any:
-    """Call `poll` and return its result. Fail the check unless it is None exactly when `job_id` is None."""
+    """Call `poll` and return its result. Fail the check unless it is None exactly when `job_id` is None.
+
+    The caller still has to check that the result is the right job.
+    """
     wanted = f"{worker_id} gets {job_id or 'nothing'}"
     got = poll(expected=wanted)
     if job_id is None and got is not None:
@@ -132,7 +143,7 @@ class Driver:
         args = (*args, *defaults[len(args) :])
         self.settings = dict(zip(declared.settings, args, strict=False))
 
-        self._clock: Any = None
+        self._clock: Any = None  # a handle to a `ManualClock` in the answer's process, if the class takes one
         if declared.clock:
             clock_args = (begins,) if begins else ()
             self._clock = case.make("ManualClock", *clock_args, library=True)
@@ -166,7 +177,7 @@ class Driver:
         """
         method = self._methods[name]
         words, passed = method.bind(*args, **self.settings, **named)
-        if method.returns == NEW_ID:
+        if method.returns == NEW_ID:  # a submit: the script needn't name the id, since ids come in order
             gives = f"J{len(self.jobs) + 1}"
             self.jobs[gives] = method.defaults | passed
         if gives is UNCHECKED:
@@ -196,7 +207,7 @@ class Driver:
         untouched = "only the check moves the clock"
         self.case.call("time passes", self._clock, "advance_to", instant, expected=untouched)
         self.now = instant
-        self.case.replace_last(self.words("time passes"))
+        self.case.replace_last(self.words("time passes"))  # with the new time, and without a result
 
     def words(self, words: str) -> str:
         """Return a step's text as the trace shows it, prefixed with the time or with the object's name."""
@@ -227,6 +238,7 @@ class Driver:
         return kept
 
     def _caller(self) -> Handle:
+        """Wrap the answer's object in a `Caller`, which lives in the answer's process."""
         return self.case.make("exercises.harness.interleaving.Caller", self.object, library=True)
 
     def refuses(self, words: str, method: str, *args: Any, error: str | tuple[str, ...], effect: Any) -> None:
@@ -289,7 +301,10 @@ def broken_as(circumstance: str) -> Iterator[None]:
 
 @contextmanager
 def named_failures(patterns: Mapping[str, str]) -> Iterator[None]:
-    """Relabel a failure in the `with` block by the first of `patterns` (label: regex) that its text matches."""
+    """Relabel a failure in the `with` block by the first of `patterns` (label: regex) that its text matches.
+
+    The label is `Broken.how`. The diagnosis tells known mistakes apart by it.
+    """
     try:
         yield
     except Broken as broken:

@@ -9,9 +9,9 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-LONGEST_STATEMENT = 76
+LONGEST_STATEMENT = 76  # characters, in a trace
 WAITS = "waits"
-STEP_MILLIS = 1_000
+STEP_MILLIS = 1_000  # of the `RunningClock`
 
 
 @dataclass(slots=True)
@@ -25,7 +25,12 @@ class Action:
 
 
 class Interleaving:
-    """Counts one client's SQL statements from 1, and runs other clients' calls just before a chosen one."""
+    """Counts one client's SQL statements from 1, and runs other clients' calls just before a chosen one.
+
+    A check calls `arm`, adds the actions with `then`, and makes the client's call. Afterwards it calls
+    `disarm`, and reads each action's `outcome`. The subclasses are in databases/. The one in
+    postgres_database.py also uses `_is_next`, `_acting` and the counters.
+    """
 
     def __init__(self) -> None:
         self._caller = ""  # the client whose statements are counted
@@ -51,7 +56,7 @@ class Interleaving:
 
     def statement(self, caller: str, text: str) -> None:
         """Record an SQL statement that is about to run. If it is the chosen one, run the actions first."""
-        if self._acting or caller != self._caller:
+        if self._acting or caller != self._caller:  # the actions' own statements arrive here too
             return
         self._number += 1
         if self._number == self._place:

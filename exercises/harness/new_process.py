@@ -1,4 +1,8 @@
-"""Simulates a process restart for an answer: new string hashes, emptied globals. Runs in its process."""
+"""Simulates a process restart for an answer: new string hashes, emptied globals. Runs in its process.
+
+Python hashes strings differently in each process. An answer that stores `hash(key)`, or keeps its state in a
+global, works until it's restarted. queues/shop.py creates a `Restart` to show that.
+"""
 
 import sys
 from collections.abc import Callable
@@ -27,7 +31,8 @@ class Restart:
     """
 
     def __init__(self) -> None:
-        names = vars(sys.modules["answer"])
+        names = vars(sys.modules["answer"])  # the grader loads the learner's file under this name
+        # A global `hash` hides the built-in one. Replace an earlier `Restart`'s, but never the learner's own.
         has_own_hash = getattr(names.get("hash"), "__module__", __name__) != __name__
         if not has_own_hash:
             names["hash"] = hash_of_process(next(_PROCESSES))

@@ -1,6 +1,10 @@
 """The oracle: a simple queue that answers are compared with. Each exercise switches on what it asks for.
 
 It is slow and naive on purpose. An answer is never compared with another clever queue, only with these rules.
+
+`Oracle` is that queue. It has no clock: each call takes `now`, and first expires the leases that are due. A
+hand-out is one lease of a job. `shown` identifies the hand-out that a worker reports with, as a token does.
+`Followed` makes each call on both the oracle and an answer.
 """
 
 from dataclasses import dataclass, field
@@ -16,7 +20,7 @@ DEAD = "DEAD"
 CANCELLED = "CANCELLED"
 
 EXPIRED = "lease expired"
-NO_LIMIT = 1 << 40
+NO_LIMIT = 1 << 40  # more attempts than any script makes
 
 Row = tuple[str, str]  # of a bulk redrive: a job's id, and its outcome
 
@@ -278,7 +282,7 @@ class Followed:
             return None
 
         self.leases.append(held)
-        if self._token_is_text:
+        if self._token_is_text:  # the job's id and its generation, which counts its hand-outs
             job.hand_out = f"{job.id}:{len(job.history)}"
         else:  # the answer chooses its tokens, so the oracle knows a lease by its index in `leases`
             job.hand_out = len(self.leases) - 1
@@ -295,9 +299,11 @@ class Followed:
         """Call "complete", "fail" or "renew" on both queues, and require that both accept or both refuse.
 
         `held` can be a current lease, a stale one or another job's. None stands for a made-up token.
+        `number` is the job to report on; by default the lease's own. `args` has the error of a "fail", or the
+        lease length of a "renew".
         """
         held = held or HeldLease(f"J{number}", MADE_UP_TOKEN, "somebody")
-        job = self.job(number or int(held.job_id[1:]))
+        job = self.job(number or int(held.job_id[1:]))  # "J3" is job 3
         is_accepted = getattr(self.oracle, method)(self.now, job.number, self._hand_out_of(held), *args, **more)
 
         call_answer = getattr(self.queue, method)
@@ -324,7 +330,7 @@ class Followed:
     def retry_dead(self, number: int) -> None:
         """Redrive a job in both queues, and require that both accept or both refuse."""
         job = self.job(number)
-        refusal = ("refused", job.status, job.attempts)
+        refusal = ("refused", job.status, job.attempts)  # what a refused redrive must leave unchanged
         is_accepted = self.oracle.retry_dead(self.now, number)
         self.queue.retry_dead(job.id, gives="accepted" if is_accepted else refusal)
 

@@ -35,7 +35,7 @@ LOOKS = {"view", "history", "dead", "notes", "counts", "differ", "forged", "wait
 """The steps that only look at the answer's object, and change nothing."""
 
 Make = Callable[..., Any]
-"""A function that creates a driver."""
+"""A function that creates a driver. `checks` and `retell` pass it the `Case` first; `take` has that bound."""
 
 Texts = Collection[tuple[str, int | str]]
 """The parameters and results that a starter types as `str`: (method, parameter index or name, or "gives")."""
@@ -53,7 +53,7 @@ _QUOTED_OR_LITERAL = re.compile(
     """,
     re.VERBOSE,
 )
-_LIST_END = re.compile(r"\](?=[\s;]|$)")
+_LIST_END = re.compile(r"\](?=[\s;]|$)")  # a bracket that ends a word
 _PLACEHOLDER = "\ue000"  # a character for private use, so no word of a script begins with it
 
 
@@ -132,6 +132,7 @@ def _check(
                 retell(case, make, steps, broken, all_can_go=all_can_go)
     else:
         story = partial(functions[name])  # a wrapper, so that the function keeps its own name and docstring
+    # `check` takes a check's name and description from its function.
     story.__name__ = name
     story.__doc__ = entry["about"]
 
@@ -154,7 +155,11 @@ def retell(
     *,
     all_can_go: bool = True,
 ) -> NoReturn:
-    """Shrink a failing script to the shortest that fails in the same way, and fail the check with it."""
+    """Shrink a failing script to the shortest that fails in the same way, and fail the check with it.
+
+    Each step is paired with its place, so that the kept steps and the required ones can be merged in order.
+    `checks` explains `make` and `all_can_go`. With `timed`, the gaps between the steps shrink too.
+    """
     droppable: list[Numbered] = []
     required: list[Numbered] = []
     for place, step in enumerate(steps):
@@ -210,7 +215,7 @@ def steps_of(story: str, texts: Texts = ()) -> Iterator[Step]:
 
         calls, literals = _extract_literals(calls)
         words: list[str] = []
-        for word in [*_split(calls), ";"]:
+        for word in [*_split(calls), ";"]:  # the added ";" ends the line's last step
             if word == ";":
                 yield _step(words, literals, texts)
                 words = []
@@ -308,6 +313,7 @@ def _step(words: list[str], literals: dict[str, _Literal], texts: Texts) -> Step
         given = given[:arrow]
 
     def read(word: str, parameter: int | str) -> Any:
+        """Return a word's value. A float or list stays text where the starter types it as `str`."""
         if word not in literals:
             return value_of(word)
         literal = literals[word]

@@ -1,4 +1,8 @@
-"""Checks that several exercises share. Each exercise binds them to its own driver."""
+"""Checks that several exercises share. Each exercise binds them to its own driver.
+
+A module creates one `SharedChecks`, and decorates its functions with that object's `check`; see
+queues/whole_queue_races.py. An exercise's checks file then calls `bound_to` with the second argument.
+"""
 
 from collections.abc import Callable, Container
 from functools import partial

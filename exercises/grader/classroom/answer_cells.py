@@ -2,7 +2,10 @@
 
 `Notebook` gathers the evidence: which cells hold an answer, and what the other cells add to it. Once each of
 those answers has its points, `Notebook.choose` decides which one counts.
-docs/reference/grading.md has the rules.
+single.py grades the answers in between. docs/reference/grading.md has the rules.
+
+The starter is the code that a learner begins with. An answer cell starts with `%%exercise`, or has nbgrader's
+mark. A patch changes the answer's class from another cell, as `Queue.poll = poll` does.
 """
 
 import ast
@@ -43,6 +46,7 @@ from exercises.grader.judging.syntax import FUNCTIONS, UNREADABLE
 A_TEST = re.compile(r"(?m)^def (test_\w*)\( *make_queue\b")  # a learner's own tests can have any name
 FUTURE = re.compile(r"(?m)^from __future__ import .*$")
 HOLE = "raise NotImplementedError"
+# What a learner writes above a cell, such as "first try, don't grade" or "final version".
 CALLED_OLD = re.compile(
     r"(?i)\b(?:old(?:er)?|draft|backup|previous|earlier|ignore|experiment|first (?:try|attempt|version))\b"
     r"|(?:not|n.?t) grade"
@@ -97,6 +101,7 @@ class Notebook:
         self._starters = [answer for answer in defining if is_untouched(exercise, answer.source)]
         self._written = [answer for answer in defining if answer not in self._starters]
 
+        # The first reading that finds any answer counts. The last resort is the lowest untouched starter.
         answers = (
             self._complete_answers()
             or self._answers_from_parts()
@@ -233,6 +238,7 @@ class Notebook:
             return choice
         chosen = choice.answer
 
+        # A cell that couldn't run may be the real answer, unless the chosen one is known to have run after it.
         if points[chosen] < self._exercise.points and chosen not in ungraded:
             for other in ungraded:
                 if run_last([chosen.cell, other.cell], self._all_cells) != chosen.cell:
@@ -258,10 +264,11 @@ class Notebook:
 
         last_cell = run_last([rival.cell for rival in rivals], self._all_cells)
         last = next((rival for rival in rivals if rival.cell == last_cell), None)
+        # The cell that was run last counts if it's among the best, or if the learner gave all better ones up.
         if last and (last in best or all(self._was_given_up(better, most_points, last) for better in best)):
             why = "which was run last" if len(rivals) > 1 else "the answer cell"
             return Choice(last, note=f"Graded cell {last.cell.number}, {why}")
-        if best == rivals:
+        if best == rivals:  # all have the same points, so the choice changes nothing
             return Choice(best[0], note=f"Graded cell {best[0].cell.number}")
 
         top_down = sorted(rivals, key=lambda rival: rival.cell.number)

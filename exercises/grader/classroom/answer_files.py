@@ -1,4 +1,8 @@
-"""Finds which exercise a file answers, which of several files counts, and the modules that it imports."""
+"""Finds which exercise a file answers, which of several files counts, and the modules that it imports.
+
+submissions.py uses it in three steps. `Recogniser` makes a `Finding` of each file. `choose` picks one of a
+learner's `Candidate` files for an exercise. `helpers_of` adds the modules that this file imports.
+"""
 
 import re
 from collections.abc import Collection, Mapping, Sequence
@@ -31,7 +35,7 @@ OF_THE_KIT = re.compile(
 )
 PYTHON = re.compile(r"(?i)\.py(\.txt)?$")
 ARCHIVE = re.compile(r"(?i)\.(rar|7z|tar|tgz|gz)$")
-CONFTEST = re.compile(rf"(?i)(?:.*[ _-])?conftest{UPLOADED_AGAIN}?\.py(?:\.txt)?")
+CONFTEST = re.compile(rf"(?i)(?:.*[ _-])?conftest{UPLOADED_AGAIN}?\.py(?:\.txt)?")  # ada_conftest (1).py
 A_TEST_FILE = "it's a test file"
 SAME_TIME_SECONDS = 5  # files that were copied together differ by less
 
@@ -146,6 +150,7 @@ class Recogniser:
             else:
                 matches += self._test_exercises
 
+        # Where the content fits several exercises, the file's name decides first, and then what was assigned.
         matches = _prefer(matches, named)
         matches = _prefer(matches, self._assigned)
         if set(matches).issubset(named):
@@ -286,6 +291,7 @@ def choose(candidates: Sequence[Candidate]) -> tuple[Candidate, list[Candidate]]
 
 
 def _is_rival_with_lower_rank(other: Candidate, best: Candidate) -> bool:
+    """Return whether a file could be the intended answer, although it ranks below the best."""
     if other.rank.has_work != best.rank.has_work or other.has_the_class != best.has_the_class:
         return False
     if other.upload.undated_attempt != best.upload.undated_attempt:
@@ -301,6 +307,7 @@ def _is_rival_with_lower_rank(other: Candidate, best: Candidate) -> bool:
 
 
 def _is_rival_with_same_rank(other: Candidate, best: Candidate, tied: Sequence[Candidate]) -> bool:
+    """Return whether a file could be the intended answer, although it lost the tie-break."""
     if other.upload.home != best.upload.home:
         return True  # these may be two people
     if other.upload.undated_attempt != best.upload.undated_attempt:

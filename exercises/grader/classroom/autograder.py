@@ -70,6 +70,7 @@ def _wheel() -> dict[str, bytes]:
     for name in ("METADATA", "entry_points.txt", "licenses/LICENSE"):
         files[f"{stem}.dist-info/{name}"] = (installed.read_text(name) or "").encode()
     files[f"{stem}.dist-info/WHEEL"] = WHEEL.encode()
+    # A wheel's RECORD lists each file with its hash and size, and itself without them.
     record = "".join(f"{name},sha256={_digest(content)},{len(content)}\n" for name, content in files.items())
     files[f"{stem}.dist-info/RECORD"] = f"{record}{stem}.dist-info/RECORD,,\n".encode()
     return {f"{stem}-py3-none-any.whl": _zipped(files)}
@@ -80,6 +81,7 @@ def _digest(content: bytes) -> str:
 
 
 def _files_in(folder: Path) -> Iterator[tuple[str, bytes]]:
+    """Yield each file's path, from the folder's name on, and its content. Skip hidden files and caches."""
     for path in sorted(folder.rglob("*")):
         name = path.relative_to(folder.parent)
         if path.is_file() and not any(part[0] == "." or part == "__pycache__" for part in name.parts):
@@ -93,7 +95,7 @@ def _zipped(files: Mapping[str, bytes]) -> bytes:
             member = zipfile.ZipInfo(name)
             member.create_system = 3  # Unix, also when packed on Windows: only then the mode counts
             mode = EXECUTABLE_FILE if data.startswith(b"#!") else PLAIN_FILE
-            member.external_attr = mode << 16
+            member.external_attr = mode << 16  # the upper 16 bits hold the Unix mode
             archive.writestr(member, data, zipfile.ZIP_DEFLATED)
     return content.getvalue()
 
@@ -112,7 +114,7 @@ def results_for(root: Path) -> str:
         expected = ", ".join(f"{name}.py" for name in assigned)
         return json.dumps({"score": 0, "output": f"Not graded: {problem} Hand in only {expected}."})
 
-    found.learners.setdefault(LEARNER, Learner(LEARNER))
+    found.learners.setdefault(LEARNER, Learner(LEARNER))  # an empty submission needs a record too
     with working_folder() as scratch:
         run = Run(found, exercises, Results(scratch, file_names([LEARNER]), formats=()))
         run.go(WorkerPool(exercises), at_once=1, tell=lambda _: None)

@@ -18,10 +18,11 @@ from exercises.grader.judging.syntax import UNREADABLE, parse
 
 MAGIC = re.compile(r"(?m)get_ipython\(\)\.(run_line_magic|run_cell_magic|getoutput|system)\(.*\)$")
 """The call that IPython turns a magic or a shell command into."""
-MAGIC_LINE = re.compile(r"(?m)^[ \t]*(\w+ *= *)?[%!]\w")
+MAGIC_LINE = re.compile(r"(?m)^[ \t]*(\w+ *= *)?[%!]\w")  # like `%pip install x` or `files = !ls`
 CELL_MAGICS = re.compile(r"\A(?:\s*%%.*)*(?:\s*\n)?")  # at the top of a cell, with the blank lines around them
 EXERCISE_LINE = re.compile(r"(?m)^[ \t]*%%exercise\b(.*)$")
-TIMED = re.compile(r"^([ \t]*(?:[\w, ]+= *)?)%time +(?:--[\w-]+ +)?", re.MULTILINE)  # Python follows, and stays
+# The `%time` in `result = %time run()`. Only the magic is removed, since Python follows it.
+TIMED = re.compile(r"^([ \t]*(?:[\w, ]+= *)?)%time +(?:--[\w-]+ +)?", re.MULTILINE)
 DEFINITION = re.compile(r"(?m)^[ \t]*(?:class|def) +(\w+)")
 NOT_PYTHON = re.compile(r"\s*%%(script|bash|sh|markdown|html|latex|javascript|js)\b")
 REPORT = re.compile(r"(?m)^ex\d\d .* (\d+) of \d+ points$")  # the first line of what `%%exercise` shows
@@ -167,6 +168,7 @@ def were_run_in_a_row(upper: Cell, lower: Cell, notebook: Sequence[Cell]) -> boo
 
     The counts of the cells between them prove nothing: those may have been run again, or added, since.
     """
+    # Cell numbers start at 1, so this slice runs from the cell below `upper` down to `lower` itself.
     runnable = [cell for cell in notebook[upper.number : lower.number] if cell.is_code and cell.text.strip()]
     return 0 < (lower.count or 0) - (upper.count or 0) <= len(runnable)
 

@@ -1,4 +1,8 @@
-"""Grades a class's submissions in parallel processes, and writes the results, also after Ctrl-C."""
+"""Grades a class's submissions in parallel processes, and writes the results, also after Ctrl-C.
+
+`WorkerPool` starts one process of single.py for each submission. Its threads only wait for those processes.
+`Run` collects the grades, looks for similar answers, and passes the records to results.py.
+"""
 
 import base64
 import json
@@ -38,8 +42,8 @@ from jobqueue.installation import module_command
 GRACE_SECONDS = 60.0  # beyond the exercise's own limit: starting Python counts for nobody
 PATIENCE = 2  # an answer gets this many times as long as in `jobkit check`
 PATIENCE_ALONE = 4  # the same, for one that is run once more, alone
-ENDING_SECONDS = 5.0
-LOOK_SECONDS = 0.5
+ENDING_SECONDS = 5.0  # between terminating a grader process and killing it
+LOOK_SECONDS = 0.5  # how often to check whether a grader process is suspended
 COMMAND = tuple(module_command("exercises.grader.classroom.single"))
 
 Outcome = tuple[Submission, Grade]
@@ -66,7 +70,7 @@ class WorkerPool:
         self._exercises = exercises
         self._most_seconds = most_seconds
         self._running: set[subprocess.Popen[bytes]] = set()
-        self._lock = threading.Lock()
+        self._lock = threading.Lock()  # guards `_running` and `_stopped`, so no process starts after `stop`
         self._stopped = False
 
     def grade(self, submissions: Sequence[Submission], at_once: int) -> Generator[Outcome, None, None]:
@@ -118,8 +122,9 @@ class WorkerPool:
             done.put(fault)
 
     def _graded(self, submission: Submission, scratch: Path, patience: int) -> Grade:
+        """Grade a submission in a new process. If that process fails, the grade says why."""
         exercise = self._exercises[submission.exercise]
-        request = {
+        request = {  # `single.main` reads these keys
             "file": str(submission.path),
             "content": base64.b64encode(submission.content).decode(),
             "helpers": {name: base64.b64encode(text).decode() for name, text in submission.helpers.items()},
@@ -127,6 +132,7 @@ class WorkerPool:
             "patience": patience,
             "seed": self.seed,
         }
+        # The grader allows an answer `NET` times its limit on the wall clock. This limit is beyond that.
         seconds = self._most_seconds or exercise.limits.total_seconds * patience * NET + GRACE_SECONDS
 
         file = submission.path.as_posix()
@@ -159,12 +165,13 @@ class WorkerPool:
             raise _Failed("its grade cannot be read") from None
 
     def _start_process(self, request: bytes, exercise: Exercise, scratch: Path) -> subprocess.Popen[bytes]:
+        """Start a grader process with the request on its standard input, unless the pool was stopped."""
         temporary = dict.fromkeys(("TMPDIR", "TEMP", "TMP"), str(scratch))
         environment = {**os.environ, "PYTHONPATH": str(PACKAGE_ROOT), "PYTHONUTF8": "1", **temporary}
         command: Sequence[str] = COMMAND
         if self.isolates(exercise):
             command = isolation.isolated(COMMAND, scratch, exercise.folder)
-            environment = {}
+            environment = {}  # the isolated command sets its own variables
 
         # Ctrl-C reaches every process of the terminal's group; these are ended in turn, by `stop`.
         own_group: dict[str, Any] = {"start_new_session": True}
@@ -213,7 +220,7 @@ def _wait_for_output(process: subprocess.Popen[bytes], seconds: float) -> tuple[
                 _end_process(process)
                 raise _Failed("the answer stopped its process") from None
             if left <= LOOK_SECONDS:
-                late.timeout = seconds
+                late.timeout = seconds  # the message names the whole limit, not the last short wait
                 raise
 
 

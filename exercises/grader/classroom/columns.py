@@ -137,6 +137,7 @@ class _Chooser:
         self._candidates = [self._evidence(column) for column in columns]
 
     def choose(self) -> Chosen:
+        """Take the teacher's column, else a new one if there is none, else the certain ones. Otherwise ask."""
         if wanted := self._request.column:
             asked_for = self._asked_for(wanted)
             return self._checked([self._evidence(asked_for)]) if asked_for else Chosen(to_add=wanted)
@@ -314,6 +315,7 @@ class _Chooser:
         if not named:
             return self._assigned
 
+        # The column stands for the whole assignment if the teacher named it, or if it has the download's title.
         is_the_assignments = request.column or _padded_words(evidence.column.title) == _padded_words(
             request.title
         )
@@ -349,6 +351,7 @@ class _Chooser:
         return column
 
     def _objection(self, evidence: Evidence, column: Column) -> _Objection | None:
+        """Return why points shouldn't go into a column without the teacher's decision, or None."""
         if evidence.is_self_filled and not self._request.column:
             return _Objection(
                 "looks like one that the course system fills itself",
@@ -389,6 +392,7 @@ def _exercises_of(columns: Iterable[Column]) -> list[str]:
 
 
 def _names_one_exercise(title: str) -> bool:
+    """Return whether a title names exactly one exercise: "ex01" does, "ex01-03" and "Exercise 3.1" don't."""
     mentions = list(EXERCISE.finditer(title))
     numbers = {int(mention[1]) for mention in mentions}
     # The pattern starts at a mention's last digit.

@@ -31,8 +31,9 @@ LEFT_BY_TOOLS = {"__pycache__", "__macosx", "node_modules", "site-packages", "ve
 # A learner who hands in a whole clone of the kit hands in its solutions too. These folders give it away.
 KIT_FOLDERS = {"jobqueue", "exercises", "webui"}
 OF_THE_KIT = {*KIT_FOLDERS, "notebooks", "tests", "docs"}
+# The folders of a virtual environment, skipped where they are beside a pyvenv.cfg.
 OF_AN_ENVIRONMENT = {"bin", "Scripts", "lib", "lib64", "Lib", "include", "Include", "share"}
-UTF8_FLAG = 0x800
+UTF8_FLAG = 0x800  # set in a zip member's flags if its name is in UTF-8
 DAMAGED = (zipfile.BadZipFile, zlib.error, lzma.LZMAError, RuntimeError, OSError, EOFError, ValueError)
 
 Parts = tuple[str, ...]
@@ -114,7 +115,7 @@ class _Reader:
             path = relative(Path(problem.filename or root))
             self.listing.refused[path] = f"it can't be read: {problem.strerror}"
 
-        in_clones: set[Path] = set()
+        in_clones: set[Path] = set()  # the folders of Git clones, whose files' times are those of the checkout
         for folder_path, folders, names in os.walk(root, onerror=note_unreadable):
             here = Path(folder_path)
             if ".git" in (*folders, *names) or here.parent in in_clones:
@@ -144,6 +145,7 @@ class _Reader:
             self.listing.refused[path] = f"it can't be read: {problem.strerror}"
 
     def add_zip(self, file: Path | IO[bytes], below: PurePosixPath, depth: int) -> None:
+        """Add a zip file's members under the path `below`. `depth` counts the zip files around them."""
         try:
             archive = zipfile.ZipFile(file)
         except DAMAGED:
@@ -197,6 +199,7 @@ class _Reader:
         return False
 
     def _add(self, path: PurePosixPath, content: bytes, depth: int) -> None:
+        """Add a file that was read. A zip file is opened, and its members are added instead."""
         self._bytes_read += len(content)
         if path.suffix.lower() != ".zip":
             self.listing.files[path] = content
@@ -212,6 +215,7 @@ class _Reader:
                 self.listing.refused[path] = "it's empty"
 
     def _demand_room(self, *, files: int = 0, size: int = 0) -> None:
+        """Raise `_RefusedError` if this many more files or bytes would exceed the download's limits."""
         if self._file_count + files > self._most_files:
             raise _RefusedError(f"it takes the download past the limit of {self._most_files:,} files")
         if self._bytes_read + size > MOST_UNPACKED_BYTES:
@@ -230,6 +234,7 @@ class _Reader:
 
 
 def _parts(member: zipfile.ZipInfo) -> Parts:
+    """Split a zip member's path. Dropping ".." keeps the path inside the download."""
     name = member.filename
     if not member.flag_bits & UTF8_FLAG:  # macOS writes UTF-8 without saying so; zipfile then takes it as cp437
         with suppress(UnicodeError):
@@ -238,6 +243,7 @@ def _parts(member: zipfile.ZipInfo) -> Parts:
 
 
 def _normalised(name: str) -> str:
+    """Return a path with forward slashes and composed accents."""
     try:
         name.encode()
     except UnicodeEncodeError:  # unpacked on Linux from a Windows zip file

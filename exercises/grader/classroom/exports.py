@@ -22,6 +22,7 @@ PARTICIPANT = re.compile(r"(?P<word>[^\W\d][^\d@]*?) ?(?P<id>\d+)")
 """The first column of Moodle's worksheet: `Participant 11`, `Teilnehmer/in11`."""
 
 NO_GRADE = {"", "-", "--", "\u2013", "\u2014", "N/A", "n/a", "NA"}
+# How "excused" or "exempt" begins in several languages, and the short form "EX".
 EXCUSED = re.compile(r"(?i)ex$|exe[mn]|excus|befreit|entschuldigt|vrijgest|dispens|isent|esonerat")
 
 AMBIGUOUS = re.compile(r"[1-9]\d{0,2}[.,]\d{3}")
@@ -35,6 +36,7 @@ _GROUPED = re.compile(
     re.VERBOSE,
 )
 _POINTS = re.compile(rf"(?:(?<![\w.,])(?:-?[.,](?=\d)|-))?{NUMBER.pattern}")  # also -2 and .5
+# A mark that can only separate thousands: the comma in 1,000.00, or the space in 1 000.
 _THOUSANDS = re.compile(r"(?<=\d)(?:[.,](?=\d{3}[.,]\d)|[ '](?=\d{3}(?!\d)))")
 _LETTER_GRADE = re.compile(r"[A-F][+-]?")
 _KNOWN_PARTICIPANT = re.compile(r"(?i)participante?|partecipante|teilnehmer(?:/in|in)?|deelnemer")
@@ -54,6 +56,7 @@ _ASSIGNMENTS = {
     # like "Assignment: ex01 (Real)"
     MOODLE_GRADEBOOK: re.compile(r"(?P<title>.+) \((?P<shown_as>[^()\d]+)\)"),
 }
+# How a column is shown, in several languages, if not as points: as a percentage, a letter or text.
 _NOT_POINTS = re.compile(r"(?i)percent|pro[zc]ent|pourcent|porcent|lett|letra|buchst|text|complete|feedback")
 _TOTAL = re.compile(r"(?i) total \(|\bup to\b")
 
@@ -142,6 +145,7 @@ def export_of(rows: Sequence[list[str]]) -> Export:
     keys = [letters(heading) for heading in headings]
     body = [row for row in rows[1:] if "".join(row).strip()]
 
+    # The keys are the headings without case and gaps: "SIS Login ID" is "sisloginid".
     if {"id", "section", "sisloginid"} <= set(keys) or keys[:2] == ["student", "id"]:
         return Export(CANVAS, {}, tuple(_assignments(CANVAS, headings, points_possible(body))))
     if "endoflineindicator" in keys or "orgdefinedid" in keys:
@@ -163,7 +167,7 @@ def _assignments(system: str, headings: Sequence[str], maximums: Sequence[str] =
                 most = re.sub(r"[.,](?=\d{3}(?!\d))", "", most)
             is_points = not _NOT_POINTS.search(parts.get("shown_as", "")) and not _TOTAL.search(heading)
             yield Column(place, found["title"], most, is_points)
-        elif letters(most) == "readonly":
+        elif letters(most) == "readonly":  # Canvas has "(read only)" in place of a total's maximum
             yield Column(place, heading, is_points=False)
         elif NUMBER.fullmatch(most):  # added by hand: Canvas makes an assignment of it
             yield Column(place, heading, most)
@@ -190,12 +194,12 @@ def _worksheet(headings: Sequence[str], body: Sequence[list[str]]) -> Export | N
         if participant := PARTICIPANT.fullmatch(cell(row, id_place)):
             rows.append(row)
             words.add(participant["word"])
-    if len(words) != 1 or 2 * len(rows) < len(body):
+    if len(words) != 1 or 2 * len(rows) < len(body):  # at least half of the rows have to be participants
         return None
 
     people = {id_place: "id"}
     maximum_place = _place_of_maximum(keys, rows)
-    if maximum_place is None:
+    if maximum_place is None:  # the word alone has to show that it's a worksheet
         return Export(WORKSHEET, people) if _KNOWN_PARTICIPANT.fullmatch(words.pop()) else None
     grade_place = keys.index("grade") if "grade" in keys else maximum_place - 1
 

@@ -6,9 +6,9 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import NamedTuple
 
-GAP = r"[ _.+-]"
+GAP = r"[ _.+-]"  # what people put between the words of a file's name
 ENDINGS = re.compile(r"(?i)(\.(py|ipynb|txt|json|zip|pdf|docx?|html?|md|png|jpe?g|rar|7z|tar|gz|tgz))+$")
-# Not in "alex01", but in "AdaEx01".
+# An exercise with its number, like "ex01" or "Exercise 1". It's found in "AdaEx01", but not in "alex01".
 EXERCISE = re.compile(rf"(?:(?<![^\W\d_])|(?<=[a-z])(?=Ex))(?i:exercise|ex){GAP}?(\d{{1,2}})(?!\d)")
 KITS_ID = re.compile(r"(?i)(?<![a-z])ex\d\d(?!\d)")  # any course can have an "Exercise 1" of its own
 # These are cut off a name. None is a surname, so cutting them can't make one person of two.
@@ -19,7 +19,9 @@ _EXTRA = rf"""
     | (?:hw|homework|assignment|week|lab|pset|sheet){GAP}?\d?\d?  # hw, week 3
 """
 EXTRA = re.compile(rf"^(?:{_EXTRA})(?:{GAP}+|$) | {GAP}+(?:{_EXTRA})$", re.IGNORECASE | re.VERBOSE)
+# What a system adds to the name of a copy: "ex01 (1)", "ex01 copy 2", "ex01 - Kopie", "Copy of ex01".
 SECOND_FILE = re.compile(rf"(?i) ?\(\d+\)$|(?:^|{GAP}+)(?:copy|[ck]opi[ae]) ?\d*$|^copy of ")
+# Letters that Unicode doesn't split into a plain letter and an accent.
 PLAIN_LETTERS = str.maketrans(
     {"ø": "o", "ł": "l", "đ": "d", "ð": "d", "\u0131": "i", "æ": "ae", "œ": "oe", "þ": "th"}
 )
@@ -116,7 +118,9 @@ class NameReader:
         if re.fullmatch(r"\d{1,2}(\D+\d{1,2})*", person_after):  # ex01-2.py is a second file, not learner 2
             person_after = ""
 
+        # Words like "old" or "v2" count only outside a leading name. The spaces give each word a gap around it.
         remarks = (f" {after} " if person_before else f" {before} {after} ").lower()
+        # In "ex01_late" the word is a remark. In "Kim Late" and "ex01_kim_late" it can be a surname.
         late_is_a_remark = not person_after and (bool(numbers) or not person_before)
         return Name(
             exercises=tuple(dict.fromkeys(exercises)),

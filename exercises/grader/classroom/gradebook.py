@@ -1,4 +1,7 @@
-"""Fills a class's points into the gradebook file that the course system exported, ready to upload."""
+"""Fills a class's points into the gradebook file that the course system exported, ready to upload.
+
+columns.py chooses the columns, and matching.py each learner's row. A place is a column's index in a row.
+"""
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -70,7 +73,7 @@ class Gradebook:
         most = f"{maximum or sum(self._points.values()):.10g}"
 
         row_of_maximums = points_possible(self._rows)
-        for row in filter(None, self._rows):
+        for row in filter(None, self._rows):  # a blank line stays blank; a short row is padded first
             row.extend([""] * (len(headings) - len(row)))
             row.insert(place, most if row is row_of_maximums else "")
         self._rows[0][place] = f"{title} Points Grade" if self.system == exports.BRIGHTSPACE else title

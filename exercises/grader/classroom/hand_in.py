@@ -1,4 +1,8 @@
-"""Notices signs that a learner's work is in a file that isn't graded. Each sign becomes a flag."""
+"""Notices signs that a learner's work is in a file that isn't graded. Each sign becomes a flag.
+
+A flag is a sentence for the teacher. The gradebook gets no points for a flagged learner. submissions.py calls
+these checks after it has chosen each learner's files.
+"""
 
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass

@@ -29,13 +29,16 @@ SYSTEM = (
     "/nix/store",
 )
 SYSTEM_FILES = ("/etc/ld.so.cache", "/etc/alternatives", "/etc/localtime", "/etc/passwd", "/etc/group")
-OF_A_PYTHON = ("bin", "lib", "lib64", "pyvenv.cfg")
-NOBODY = "65534"
+OF_A_PYTHON = ("bin", "lib", "lib64", "pyvenv.cfg")  # the parts of a Python's prefix that are mounted
+NOBODY = "65534"  # the id of the user and group without privileges
 TRIAL_SECONDS = 60
 
 
 def obstacle(command: Sequence[str], scratch: Path, expected: str) -> str:
-    """Run a trial command under bubblewrap. Return why isolation doesn't work here; empty if it works."""
+    """Run a trial command under bubblewrap. Return why isolation doesn't work here; empty if it works.
+
+    It works if the command, given no input, prints exactly `expected`.
+    """
     if sys.platform != "linux":
         return "that needs Linux with bubblewrap"
     if shutil.which("bwrap") is None:

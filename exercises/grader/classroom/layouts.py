@@ -2,6 +2,9 @@
 
 Sources: Canvas, lib/content_zipper.rb; Moodle, mod/assign/classes/downloader.php. Blackboard, Brightspace and
 Gradescope are closed, so their readers follow what open tools for their downloads expect.
+
+Each reader yields an `Upload` for every file whose path fits its system's naming. `recognise_layout` tries all
+of `READERS`. Files that no system named go to plain_layout.py.
 """
 
 import re
@@ -82,7 +85,10 @@ class _Hit(NamedTuple):
 
 
 def _matching(listing: Listing, pattern: re.Pattern[str]) -> list[_Hit]:
-    """Return the files whose name, or the name of a folder above them, matches the pattern."""
+    """Return the files whose name, or the name of a folder above them, matches the pattern.
+
+    The outermost match counts. The learner's own path is the pattern's group `file`, and all that is below it.
+    """
     hits = []
     for path in (*listing.files, *listing.refused):
         for depth, part in enumerate(path.parts):
@@ -201,6 +207,7 @@ MONTHS = (
     "jan|ene", "f[eé][bv]", "m[aä]r|mrt", "a[pvb]r", "ma[yi]|mei", "jui?n",
     "jui?l", "a[ou][gtuû]|ago", "se[pt]", "o[cku]t", "nov", "d[eéi][cz]",
 )  # fmt: skip
+# The time at the end of a date, such as "215 PM", "14_15" or "14h15".
 CLOCK = re.compile(r"(?i)(?P<hour>\d{1,2})[ :_.h]?(?P<minute>\d\d)(?: ?(?P<half>[ap])\.? ?m\.?)?$")
 
 
@@ -220,6 +227,7 @@ def brightspace(listing: Listing) -> Iterator[Upload]:
         upload = Upload(path, match["name"], match["id"], own_path, assignment=match["assignment"])
         date = match["at"]
         own_dates = dates_by_learner[upload.id]
+        # The format that reads more dates wins. On a tie both are tried, and only what they agree on counts.
         times = _times(own_dates, is_day_first=fit_day_first >= fit_month_first)
         other_times = _times(own_dates, is_day_first=False) if fit_day_first == fit_month_first else times
 
@@ -258,12 +266,12 @@ def _brightspace_time(text: str, *, is_day_first: bool) -> float | None:
     numbers = [int(digits) for digits in re.findall(r"\d+", date)]
     named_months = [month for month, names in enumerate(MONTHS, 1) if re.search(rf"(?i)\b(?:{names})", date)]
     match named_months, numbers:
-        case [month, *_], [_, _]:
+        case [month, *_], [_, _]:  # Mar 1, 2026
             day, year = sorted(numbers)
             return _instant(year, month, day, hour, minute)
-        case [], [year, month, day] if year == max(numbers):
+        case [], [year, month, day] if year == max(numbers):  # 2026-03-01
             return _instant(year, month, day, hour, minute)
-        case [], [first, second, year] if year == max(numbers):
+        case [], [first, second, year] if year == max(numbers):  # 3-1-2026 or 1.3.2026
             # Where dates are written with dots, the day comes first.
             day, month = (first, second) if is_day_first or "." in date else (second, first)
             return _instant(year, month, day, hour, minute)

@@ -1,4 +1,9 @@
-"""Matches the download's learners with a roster. Where the evidence disagrees, the teacher decides."""
+"""Matches the download's learners with a roster. Where the evidence disagrees, the teacher decides.
+
+A `Learner` comes from the download, and has a label: their name, made unique. An `Entry` is a person on the
+roster. `match` pairs them by the rules in name_keys.py, and then takes back the doubtful pairs. `enrol` and the
+`flag_` functions write the result into the learners.
+"""
 
 import re
 import unicodedata
@@ -92,6 +97,7 @@ def match(found: Sorted, roster: Roster) -> Matches:
                 del waiting[label]
     matches.unknown = list(waiting)
 
+    # An entry stays in `taken` when its match is taken back, so that it isn't listed as missing.
     unmatched = [entry for entry in roster.entries if entry not in taken]
     _dispute(found, roster, matches)
     _doubt_logins(found, matches, unmatched)
@@ -182,6 +188,7 @@ def _against_id(learner: Learner, entry: Entry, by_name: Index, *, is_one_system
 
 def _against_login_in_name(learner: Learner, entry: Entry, by_name: Index) -> str:
     """Return a warning if the name and the login in `Lark, Bo(blark)` seem to be different people; else ""."""
+    # The name is what is left without the login's last occurrence, digits and brackets.
     login = max(keys.logins_and_ids(entry) & keys.login_parts(learner.name), key=len)
     without_login = " ".join(learner.name.casefold().rsplit(login, 1))
     name = re.sub(r"[^\w,]|\d", " ", without_login)

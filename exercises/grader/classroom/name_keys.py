@@ -1,6 +1,7 @@
 """The rules by which a learner in the download can fit an entry of a roster.
 
-A rule makes keys of both, such as the spellings of a name. They fit if they share a key.
+A rule makes keys of both, such as the spellings of a name. They fit if they share a key. matching.py tries the
+rules in order. Several can have the same name: the stricter spelling comes first.
 """
 
 import re
@@ -73,6 +74,7 @@ def _word_for_word(name: str) -> set[str]:
 
 
 def _rotations(words: Sequence[str]) -> set[str]:
+    """Return the words joined in each rotated order, since a surname of any length can come first or last."""
     rotations = ("".join([*words[start:], *words[:start]]) for start in range(len(words)))
     return {"".join(filter(str.isalnum, rotation)) for rotation in rotations}
 
@@ -144,6 +146,7 @@ def _learners_ids_with_name(learner: Learner) -> set[str]:
 
 
 def _learners_exact_logins(learner: Learner) -> set[str]:
+    """Return what may be a learner's login: their address, and their id or else their name."""
     possible = (learner.email, learner.id or learner.name)
     return {login.casefold() for login in possible if login and not login.isdecimal()}
 

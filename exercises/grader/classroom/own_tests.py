@@ -40,12 +40,13 @@ def own_tests(
         only: The ids of the assigned exercises; empty if the teacher didn't name them.
     """
     assigned = set(only)
-    if not only:
+    if not only:  # then an exercise counts as assigned if anybody answers it in a file that is no test
         for upload in chain.from_iterable(people):
             if not _is_test(upload):
                 assigned.update(findings[upload.path].exercises)
 
     def is_answer(test: Upload, exercise_id: str, answers: Sequence[Upload]) -> bool:
+        """Return whether a test file is the learner's answer to an exercise, given their other `answers`."""
         exercise = recogniser.exercises[exercise_id]
         is_named = exercise_id in recogniser.named(test.own_path)
         rivals = [answer for answer in answers if exercise_id in findings[answer.path].exercises]

@@ -15,6 +15,7 @@ from pathlib import PurePosixPath
 from exercises.grader.classroom.file_names import ENDINGS, EXERCISE, NameReader, folded, spaced
 from exercises.grader.classroom.layouts import Upload
 
+# A folded name like "section a", "group-2" or "sec1".
 SECTION = re.compile(
     r"(?:sec|section|group|class|cohort|tutorial|recitation|period)(?:[ -]*\d+\w?|[ -]+\w+|\w)"
 )
@@ -130,7 +131,7 @@ def plain(
     uploads = []
     for learner in learners:
         learner.add_doubt(same_person.get(learner.name, ""))
-        id = ""
+        id = ""  # only namesakes get one, their path, so that their files aren't merged
         if name_counts[folded(learner.name)] > 1:
             learner.add_doubt("Another folder has a learner of this name too; each has a row.")
             id = "/".join(step.name for step in learner.files[0].trail[: learner.level + 1])
@@ -147,6 +148,7 @@ def plain(
 def _with_trail(
     path: PurePosixPath, exercises: Sequence[str], names: NameReader, wrappers: Collection[PurePosixPath]
 ) -> _File:
+    """Return a file with its trail: the parts of its path that may name a person, outermost first."""
     is_zip = path.suffix.lower() == ".zip"  # it couldn't be opened, and stands for a folder
     file_name = names.folder(path.name) if is_zip else names.file(path.name)
     all_names = [*map(names.folder, path.parts[:-1]), file_name]
@@ -209,7 +211,7 @@ def _learners(files: list[_File], is_enrolled: Callable[[str], bool]) -> list[_L
         by_roster = _wrappers_by_roster(groups, level, is_enrolled)
         doubts |= {key: why for key, why in _doubts(answers, level, wrappers).items() if key not in by_roster}
 
-        files = []
+        files = []  # those in wrappers, which go on to the next level
         for key, group in groups.items():
             is_wrapper = by_roster.get(key, key in wrappers)
             if is_wrapper:
@@ -237,7 +239,7 @@ def _wrappers(answers: Groups, level: int) -> set[Key]:
     """Return the folders at this level that aren't learners but contain learners, such as sections."""
     with_own_answer = {key for key, files in answers.items() if any(file.ends_at(level) for file in files)}
     without_own_answer = answers.keys() - with_own_answer
-    crowded = set()
+    crowded = set()  # the folders that seem to hold several people
     people: set[str] = set()
     for key, files in answers.items():
         if inside := _people_inside(files, level):
@@ -249,6 +251,7 @@ def _wrappers(answers: Groups, level: int) -> set[Key]:
     if len(people) > len(with_own_answer | crowded) and len(people) >= len(answers):
         return crowded | without_own_answer
 
+    # Otherwise a wrapper is named like a section, or is the level's only name and holds nothing but folders.
     wrappers = set()
     for key in without_own_answer:
         holds_only_folders = all(file.trail[level + 1].is_folder for file in answers[key])
@@ -288,6 +291,7 @@ def _doubts(answers: Groups, level: int, wrappers: Collection[Key]) -> dict[Key,
 
 
 def _doubts_about_wrappers(answers: Groups, level: int, wrappers: Collection[Key]) -> dict[Key, str]:
+    """Return a warning for each wrapper, unless one of them is clearly a section."""
     doubts = {}
     for key in wrappers:
         if LIKE_A_SECTION.fullmatch(key[-1]) or len(_people_inside(answers[key], level)) > MOST_PROJECTS:
@@ -298,6 +302,7 @@ def _doubts_about_wrappers(answers: Groups, level: int, wrappers: Collection[Key
 
 
 def _doubts_about_learners(answers: Groups, level: int) -> dict[Key, str]:
+    """Return a warning for each learner if all of them could be sections with one person each."""
     inner_names: dict[Key, str] = {}
     for key, files in answers.items():
         if any(file.ends_at(level) or not file.trail[level + 1].is_likely_a_person for file in files):

@@ -13,7 +13,7 @@ from exercises.grader.judging.records import CheckResult, Result, SourceLine, Ve
 from exercises.grader.lines import Line
 from exercises.grader.reports import report
 
-VERSION = 1
+VERSION = 1  # of the JSON format
 UNDECIDED = {Verdict.INCONCLUSIVE, Verdict.GRADER_FAULT}
 
 
@@ -158,6 +158,7 @@ class Record:
             id=saved.get("id", ""),
             not_graded=tuple(saved.get("not_graded", {}).items()),
             flags=tuple(saved.get("flags", ())),
+            # The JSON has only `possible`. With 0 here, that property adds up the grades again.
             assigned=saved["possible"] if saved["possible"] != sum(grade.possible for grade in grades) else 0,
             missing=tuple(saved.get("missing", ())),
             unique_name=label if label != name else "",
@@ -249,6 +250,7 @@ def _mark(check: CheckResult, path: str) -> CheckMark:
 
 
 def _finding(check: CheckResult, path: str) -> tuple[str, ...]:
+    """Return the lines that say why a check didn't pass: the reason, the values, and the learner's line."""
     found = [check.reason or check.promise]
     if check.expected:
         found.append(f"expected {check.expected}, got {check.got}")

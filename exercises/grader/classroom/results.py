@@ -22,8 +22,8 @@ from exercises.grader.classroom.record import VERSION, Course, Record
 SIGN = "grades.json"  # a folder that has it is ours
 RESERVED = re.compile(r"(?i)(con|prn|aux|nul|com\d|lpt\d)(\..*)?")  # Windows opens devices under these
 NOT_IN_NAMES = re.compile(r'[<>:"/\\|?*%\x00-\x1f]')
-LONGEST_NAME = 80
-LONGEST_BYTES = 200
+LONGEST_NAME = 80  # characters
+LONGEST_BYTES = 200  # many file systems allow 255, and a number and an ending are still added
 
 Texts = Mapping[str, str | bytes]
 
@@ -115,7 +115,7 @@ class Results:
         self.folder.mkdir(parents=True, exist_ok=True)
         if any(self.folder.iterdir()) and not (self.folder / SIGN).is_file():
             raise ExerciseError(f"{self.folder} holds other files. Choose an empty or new folder with --out.")
-        if not (self.folder / SIGN).exists():
+        if not (self.folder / SIGN).exists():  # written first, so that a rerun accepts a half-filled folder
             self._write({SIGN: _as_json(Course(()))})
 
     def write_learner(self, record: Record) -> None:

@@ -1,4 +1,9 @@
-"""Reads who is in the class from a roster or a gradebook."""
+"""Reads who is in the class from a roster or a gradebook.
+
+tables.py offers several readings of the file. `read_roster` takes the one with the best row of headings, and
+reads each column by its kind, a key of `HEADINGS`. Without known headings, it guesses from each cell's form.
+A place is a column's index in a row.
+"""
 
 import re
 import unicodedata
@@ -22,7 +27,7 @@ from exercises.grader.classroom.file_names import letters, spaced, words_of
 from exercises.grader.classroom.submissions import MOST_LEARNERS
 from exercises.grader.classroom.tables import Table, readings
 
-_OF = "(?:student|learner|participant|user|preferred|legal)?s?"
+_OF = "(?:student|learner|participant|user|preferred|legal)?s?"  # a prefix, as in "Student's first name"
 # Headings as `letters` writes them: without case, accents and gaps.
 HEADINGS = {
     "first": rf"{_OF}(?:first|given|fore)names?|first|vorname|prenom|voornaam",
@@ -40,7 +45,9 @@ NOT_IDENTIFYING = {"role", "group"}
 STATUS_HEADINGS = {"status", "estado", "statut", "stato"}
 MOST_TITLE_ROWS = 30
 EMAIL = re.compile(r"[\w.+-]+@[\w.-]+")
+# Rows that stand among the learners but are none, such as "Points Possible" or "24 students".
 NO_LEARNER = re.compile(r"(?i)points possible|student, test|test student|(?:grand )?total\b.*|average|\d+ \w+s")
+# `_is_title` uses these three: signs of a title, those that are surnames too, and words that settle it.
 TITLE = re.compile(r"(?i)^#|:|\b(?:roster|list|course|class|export(?:ed)?|report|semester|generated|20\d\d)\b")
 SURNAME_OR_TITLE = re.compile(r"(?i)\b(?:list|class|course)\b")
 TITLE_WORD = re.compile(
@@ -187,7 +194,7 @@ def _with_headings(path: Path, table: Table) -> Roster:
     export = export_of(table.rows)
     columns = _people_columns(table.rows[0], export)
 
-    entries: dict[object, Entry] = {}
+    entries: dict[object, Entry] = {}  # by name and id; without an id, each row is a person of its own
     for row_index in range(1, len(table.rows)):
         entry = _entry(table, row_index, columns, export)
         if entry is None:

@@ -17,11 +17,11 @@ ALIKE = 0.8  # of the shorter answer is in the longer one; the kit's right answe
 SMALLEST = 0.6  # of the kit's shortest solution: an answer that is hardly begun is part of any other
 FEWEST_TOKENS = 60  # about five statements: strangers write so few in the same way
 KIT = "the kit's solution"
-MOST_NAMED = 3
-NOT_COMPARED = {"ctx", "annotation", "type_comment", "kind"}
+MOST_NAMED = 3  # classmates in one message
+NOT_COMPARED = {"ctx", "annotation", "type_comment", "kind"}  # fields of syntax nodes
 NOT_WORK = (ast.ClassDef, ast.FunctionDef, ast.Import, ast.ImportFrom, ast.Pass)
 
-Statement = tuple[str, ...]
+Statement = tuple[str, ...]  # its tokens; see `_tokens`
 Item = tuple[Statement, int]  # a statement that comes twice is in a bag with 0 and with 1
 Bag = frozenset[Item]
 
@@ -83,6 +83,7 @@ def _bag(source: str, starter: Counter[Statement]) -> Bag:
 def _describe_matches(
     by_bag: Mapping[Bag, list[Answer]], alike: Mapping[Bag, set[Bag]], kits: set[Bag]
 ) -> dict[str, str]:
+    """Return whose work each learner's answer resembles, like "the kit's solution, Ada, Bo, Cy and 2 more"."""
     whose: dict[str, str] = {}
     for bag, answers in by_bag.items():
         everybody = _learners(alike[bag], by_bag)
@@ -99,6 +100,7 @@ def _describe_matches(
 
 
 def _groups(by_bag: Mapping[Bag, list[Answer]], alike: Mapping[Bag, set[Bag]], kits: set[Bag]) -> list[Group]:
+    """Return the groups of learners whose answers are connected by similarity."""
     groups = []
     grouped: set[Bag] = set()
     for bag in by_bag:
@@ -144,7 +146,8 @@ def _alike(bags: Collection[Bag]) -> dict[Bag, set[Bag]]:
     for bag in bags:
         weight = _weight(bag)
 
-        # A bag that holds nearly all of this one holds one of its rarest statements, so few are compared.
+        # A similar bag can lack at most 1 - ALIKE of this one's weight. So among statements that weigh more
+        # than that, it holds at least one. Taking the rarest statements leaves few bags to compare.
         candidates: set[Bag] = set()
         rare_weight = 0
         for statement, number in sorted(bag, key=lambda item: len(holders[item])):

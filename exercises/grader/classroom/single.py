@@ -3,6 +3,9 @@
 A grader that runs out of memory or hangs then affects no other submission. The answer runs in a further
 process, so its prints can't mix with the grade. The request holds the submission's content,
 so an isolated grader needs no access to the class's files.
+
+class_run.py starts this module. A grade can carry three texts for the teacher: a `note` says what was done to
+grade it, a `flag` asks for a decision, and a `problem` says why it couldn't be graded.
 """
 
 import base64
@@ -114,6 +117,7 @@ class _Grader:
             return replace(whole, note=whole.note or "Graded with the other cells that continue the answer.")
         if not is_patched:
             return alone
+        # A patch is part of the answer. If it makes the answer worse, the teacher decides.
         if whole.problem or whole.points < alone.points:
             outcome = "doesn't run" if whole.problem else f"gets {whole.points}"
             flag = f"Its answer cell gets {alone.points} points, but with the later cells it {outcome}."
@@ -121,11 +125,15 @@ class _Grader:
         return whole
 
     def _of_text(self, source: str, origin: _Origin | None) -> Grade:
-        """Grade an answer's source. If it can't run, retry without stray code, or with the cells it needs."""
+        """Grade an answer's source. If it can't run, retry without stray code, or with the cells it needs.
+
+        The retry counts only if it earns more points. `origin` is None for a .py file.
+        """
         exercise = self.exercise
         for text in (source, *self.modules.values()):
             if objection := provenance.objection(exercise, text):
-                return ungraded(exercise, str(self.file), objection[0])  # never a silent 0
+                # `runner.run` would give 0 points for this. As a problem, it reaches the teacher.
+                return ungraded(exercise, str(self.file), objection[0])
 
         source, note = _with_wanted_names(exercise, source)
         result = self._run(source)

@@ -1,4 +1,8 @@
-"""Sorts a download into learners and their submissions, and records why each other file isn't graded."""
+"""Sorts a download into learners and their submissions, and records why each other file isn't graded.
+
+`sort_out` is the entry point. An upload is any file of a learner, and a submission is the one that is graded
+for an exercise. A flag asks the teacher to decide about one learner; a doubt concerns no single learner.
+"""
 
 import math
 from collections import Counter
@@ -26,7 +30,7 @@ from exercises.grader.classroom.plain_layout import plain
 from exercises.grader.judging.catalogue import Exercise
 
 MOST_LEARNERS = 5_000
-# So many learners don't all save their work in the same minute.
+# If the files of this many learners were all saved within a minute, the times are those of a copy.
 FEWEST_COPIED = 3
 COPIED_WITHIN_SECONDS = 60
 TEST_STUDENT = {"studenttest", "teststudent"}  # the account behind Canvas's Student View

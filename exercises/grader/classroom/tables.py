@@ -19,7 +19,7 @@ from exercises.grader.judging.answers import read_regular
 LARGEST_TABLE_BYTES = 20_000_000
 MOST_ROWS = 50_000
 SEPARATORS = ",;\t|"
-OLD_EXCEL = b"\xd0\xcf\x11\xe0"
+OLD_EXCEL = b"\xd0\xcf\x11\xe0"  # how an .xls file begins
 # What Excel saves as "CSV": by the computer's language, or on an old Mac. The likeliest comes first.
 CODE_PAGES = ["cp1252", "mac_roman", "cp1250", "cp1251", "cp1254", "cp932", "gb18030", "cp949"]
 
@@ -52,7 +52,7 @@ def readings(path: Path) -> list[Table]:
     content = read_regular(path, LARGEST_TABLE_BYTES)
     if len(content) > LARGEST_TABLE_BYTES:
         raise ExerciseError(f"{path} is larger than the limit for a table, {LARGEST_TABLE_BYTES // 10**6} MB.")
-    if content.startswith(b"PK"):
+    if content.startswith(b"PK"):  # a zip file, as every .xlsx workbook is
         return list(_sheets(path, content))
     text, encoding = _decoded(content)
     if content.startswith((OLD_EXCEL, b"%PDF")) or "\0" in text:
@@ -101,7 +101,11 @@ def _in_a_code_page(content: bytes) -> str:
 
 
 def _looks_like_names(text: str) -> bool:
-    """Return whether the characters beyond ASCII are such as Western European names have."""
+    """Return whether the characters beyond ASCII are such as Western European names have.
+
+    Text in another code page, read as cp1252, tends to show one of three signs: symbols in words, four such
+    characters in a row, or an accented capital after a small letter.
+    """
     in_words = re.findall(r"(?<=\w)[^\x00-\x7f]|[^\x00-\x7f](?=\w)", text)
     has_symbols = any(not character.isalpha() and character not in "\xa0\u2019" for character in in_words)
     has_other_script = re.search(r"[^\x00-\x7f]{4}", text)

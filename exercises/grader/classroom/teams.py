@@ -15,7 +15,7 @@ def share_with_members(found: Sorted, rosters: Sequence[Roster]) -> None:
         people = {letters(entry.name) for entry in roster.entries}
         for label, learner in list(found.learners.items()):
             name = letters(learner.name)
-            if name in teams and name not in people:
+            if name in teams and name not in people:  # a person's name wins over a team's
                 _share(found, label, teams[name], has_same_ids=roster.has_ids_of(found.layout))
     found.sort_submissions()
 
@@ -39,6 +39,7 @@ def _teams(found: Sorted, roster: Roster) -> dict[str, list[Entry]]:
 
 
 def _share(found: Sorted, label: str, members: Sequence[Entry], *, has_same_ids: bool) -> None:
+    """Replace the team with this label by one learner for each member, each with the team's submissions."""
     team = found.learners.pop(label)
     team_work = [submission for submission in found.submissions if submission.learner == label]
     found.submissions = [submission for submission in found.submissions if submission.learner != label]

@@ -14,8 +14,9 @@ from exercises.grader.judging.syntax import UNREADABLE, lines_of, parse
 
 DEFINITIONS = (ast.ClassDef, ast.FunctionDef, ast.AsyncFunctionDef)
 IMPORTS = (ast.Import, ast.ImportFrom)
-SAVED_ANSWER = re.compile(r"(?:answers\.)?ex\d\d")
+SAVED_ANSWER = re.compile(r"(?:answers\.)?ex\d\d")  # a module like answers.ex01_who_is_next
 OF_THE_KIT = {"jobqueue", "exercises", "lesson"}
+# Appended to an answer, this hides the built-in `print` and changes no line's number.
 SILENT_PRINT = "def print(*_, **__): pass\n"
 
 

@@ -48,7 +48,7 @@ class GradingCache:
         if self._folder is None:
             return self._in_memory.get((self._version, name))
         try:
-            os.utime(self._folder)
+            os.utime(self._folder)  # marks this version as used, so that `_drop_old` keeps it
             return json.loads((self._folder / f"{name}.json").read_text(encoding="utf-8"))
         except (OSError, ValueError):
             return None
@@ -68,6 +68,7 @@ class GradingCache:
             return
 
     def _drop_old(self) -> None:
+        """Delete the results of this exercise's versions that haven't been used for `DAYS_KEPT` days."""
         assert self._folder is not None  # noqa: S101  for the type checker
         oldest = time.time() - DAYS_KEPT * 24 * 3600
         for cached in self._folder.parent.iterdir():
@@ -88,7 +89,7 @@ def version(exercise: Exercise) -> str:
 
 def with_imports(roots: list[Path]) -> list[Path]:
     """Return these files and all of the kit's files that they import, directly or not, in a fixed order."""
-    found = dict.fromkeys(roots)
+    found = dict.fromkeys(roots)  # a set that keeps its order
     waiting = list(roots)
     while waiting:
         path = waiting.pop()
@@ -102,6 +103,7 @@ def with_imports(roots: list[Path]) -> list[Path]:
 
 @cache
 def _imported(text: str) -> tuple[str, ...]:
+    """Return the kit's modules that a text may import. In `from a import b`, both a and a.b count."""
     names: list[str] = []
     for node in ast.walk(ast.parse(text)):
         if isinstance(node, ast.Import):
@@ -116,7 +118,9 @@ def _files_of(module: str) -> tuple[Path, ...]:
     """Return the file of a module, and those of the packages that it is in; none for a name inside a module."""
     parts = module.split(".")
     files: list[Path] = []
-    if module in MOVED and not KIT.joinpath(*parts).with_suffix(".py").exists():  # a teacher's older exercise
+    # A teacher's exercise can import a module by its path in an earlier release. `MOVED` lists the new places,
+    # separated by spaces. Each is a module, perhaps followed by a colon and names.
+    if module in MOVED and not KIT.joinpath(*parts).with_suffix(".py").exists():
         for place in MOVED[module].split():
             files += _files_of(place.partition(":")[0])
         return tuple(files)
@@ -129,5 +133,5 @@ def _files_of(module: str) -> tuple[Path, ...]:
 def _hash(*texts: str) -> str:
     made = hashlib.sha256()
     for text in texts:
-        made.update(f"{len(text)}:{text}".encode())
+        made.update(f"{len(text)}:{text}".encode())  # the length tells ("ab", "c") from ("a", "bc")
     return made.hexdigest()[:24]

@@ -1,4 +1,8 @@
-"""Grades the kit's own answers in parallel, and reuses cached results."""
+"""Grades the kit's own answers in parallel, and reuses cached results.
+
+`jobkit verify` and the tests call `graded` for each check's result, or `refuted` to learn only whether any
+check fails. A host is a working folder with a process that runs answers; see process/workspace.py.
+"""
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -19,10 +23,11 @@ from exercises.grader.verify.cache import GradingCache
 
 MOST_HOSTS = 3
 PATIENCE = 8  # times as long as a learner's answer may take: a busy machine is nobody's fault
-MORE_PATIENCE = 4  # times, also for each call, if the text was stopped or something stayed open
-SECONDS_OF_A_PROCESS = 15.0  # the system ends a process that has computed for longer than one answer may
+MORE_PATIENCE = 4  # multiplies that limit, and each call's, when a stopped or undecided answer is run again
+# A reused process is replaced after this long, before it reaches the system's limit on its processor time.
+SECONDS_OF_A_PROCESS = 15.0
 SEED = 1  # what is found about a mutant must be the same tomorrow
-OPEN = {Verdict.INCONCLUSIVE, Verdict.GRADER_FAULT}  # on another day it may end otherwise, so it isn't kept
+OPEN = {Verdict.INCONCLUSIVE, Verdict.GRADER_FAULT}  # a rerun may end differently, so these aren't cached
 STOPPED = OPEN | {Verdict.STOPPED}
 
 Asked = TypeVar("Asked")
@@ -158,12 +163,15 @@ class GradingPool:
     def _run_with_retries(self, run: Run) -> tuple[CheckResult, ...]:
         """Run the checks, and rerun them with higher time limits if any was stopped or inconclusive."""
         checks = run(self._exercise)
+        # A stop is accepted once it repeats with more time. An undecided check gets a third run.
         for verdicts in (STOPPED, OPEN):
             if _has_verdict(checks, verdicts):
                 checks = run(self._with_more_time)
         return checks
 
     def _on_free_hosts(self, work: Callable[[Asked, Host], Found], texts: Iterable[Asked]) -> Iterator[Found]:
+        """Call `work` on each text in parallel, lending it a host that no other thread is using."""
+
         def on_a_host(text: Asked) -> Found:
             at = self._hosts.get()
             try:

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 
 from exercises.grader.judging.syntax import parse
 
+# The comparison that differs from each only at the boundary.
 NEIGHBOURS: dict[type[ast.cmpop], type[ast.cmpop]] = {
     ast.Lt: ast.LtE,
     ast.LtE: ast.Lt,
@@ -18,9 +19,9 @@ NEIGHBOURS: dict[type[ast.cmpop], type[ast.cmpop]] = {
     ast.GtE: ast.Gt,
 }
 
-Change = Callable[[], None]
+Change = Callable[[], None]  # makes one change to a syntax tree, in place
 Parents = dict[ast.AST, ast.AST]
-Rules = Callable[[ast.AST, Parents], Iterator[Change]]
+Rules = Callable[[ast.AST, Parents], Iterator[Change]]  # yields the possible changes to one node
 INSERTING = {"heappush", "insort", "insort_left", "insort_right"}
 
 
@@ -72,6 +73,7 @@ def _mutants(source: str, rules: Rules) -> list[Mechanical]:
             make_change = list(rules(target, parents))[number]
             make_change()
 
+            # Adding a `break` to the statement, or removing the statement, leaves its first line as it was.
             after = "break" if _count_breaks(statement) > breaks else _first_line(statement)
             if after == before:
                 after = "dropped"
@@ -209,6 +211,7 @@ def _enclosing_nodes(node: ast.AST, parents: Parents) -> Iterator[ast.AST]:
 
 
 def _node_at(tree: ast.AST, place: int) -> ast.AST:
+    """Return the node at this index of `ast.walk`. Equal trees have the same node there."""
     return list(ast.walk(tree))[place]
 
 
@@ -219,6 +222,7 @@ def _enclosing_statement(node: ast.AST, parents: Parents) -> ast.stmt:
 
 
 def _scope_name(node: ast.AST, parents: Parents) -> str:
+    """Return the class and function around a node, like "Queue.poll"; "module" if there is none."""
     names = []
     while node in parents:
         if isinstance(node, ast.FunctionDef | ast.ClassDef):

@@ -2,6 +2,13 @@
 
 The learner's trust rests on this. A check that lets a misconception pass, or a hint that names the wrong one,
 is worse than none.
+
+`verify` runs each function in `PARTS`, which yields a sentence for each problem. Some words:
+
+    alternative    a right answer that is designed differently from solution.py
+    misconception  a known mistake, from mutants.toml. Each of its forms is a set of edits to solution.py
+    mutant         a copy of a right answer with one change, made by mechanical.py
+    equivalent     a mutant that is still right, so that no check can fail it
 """
 
 import ast
@@ -32,12 +39,12 @@ from jobqueue.simulation import SCENARIOS
 
 FILES = {"task.md", "starter.py", "checks.py", "solution.py", "exercise.toml", "mutants.toml", "alternatives"}
 IGNORED = {"__pycache__"}
-SHORTEST_QUOTE = 12
+SHORTEST_QUOTE = 12  # characters; a hint can contain a shorter line of the solution
 FEWEST_ALTERNATIVES = 2
 FEWEST_MISCONCEPTIONS = 8
 MOST_SHOWN = 40  # lines of a difference
-WHOLE_ONE_IN = 8  # of the wrong answers, in a quick run
-KINDLY = {Verdict.NOT_ATTEMPTED, Verdict.SKIPPED}
+WHOLE_ONE_IN = 8  # even in a quick run, every eighth wrong answer takes all checks
+KINDLY = {Verdict.NOT_ATTEMPTED, Verdict.SKIPPED}  # the only verdicts that an untouched starter can get
 
 Tell = Callable[[str], None]
 
@@ -76,6 +83,7 @@ def skipped(exercise: Exercise) -> str:
 
 
 def _file_problems(exercise: Exercise) -> Iterator[str]:
+    """Yield a message for each file that is missing or out of place, and for too few answers to test with."""
     present = {path.name for path in exercise.folder.iterdir()} - IGNORED
     wanted = FILES | verify_flaws.FILES if exercise.kind == "tests" else FILES
     # The kit holds its own exercises to more than a teacher has to do.
@@ -129,6 +137,7 @@ def _text_problems(exercise: Exercise) -> Iterator[str]:
 
 
 def _hole_problems(exercise: Exercise, starter: str) -> Iterator[str]:
+    """Yield a message unless the starter has stubs, each like `NotImplementedError("ex01, task 2: ...")`."""
     holes = re.findall(r'NotImplementedError\("(.*)"\)', starter)
     tasks = {task.number for task in exercise.tasks}
     for hole in holes:
@@ -162,13 +171,14 @@ def _misconception_problems(exercise: Exercise, *, quick: bool = False) -> Itera
             form.applied_to(solution)
         except BadExerciseError as problem:
             yield f"{wrong.id}: {problem}"
+            # A mistake whose edits don't apply can't be graded, so the rest goes on without it.
             others = tuple(other for other in exercise.misconceptions if other is not wrong)
             exercise = replace(exercise, misconceptions=others)
     forms = list(_forms(exercise))
     results = _graded_forms(exercise, quick=quick)
     seen = [_failures_in(result) for result in results]
-    known = _with_failures(exercise, seen)
-    patterns: dict[frozenset[tuple[str, str]], str] = {}
+    known = _with_failures(exercise, seen)  # verdicts.toml may be out of date, or not written yet
+    patterns: dict[frozenset[tuple[str, str]], str] = {}  # each mistake's id, by its (check, how) pairs
     for (wrong, form), result, fails in zip(forms, results, seen, strict=True):
         if form is wrong.forms[0] and exercise.happy_path not in result.named(Verdict.PASS):
             yield f"{wrong.id} does not even pass the happy path"
@@ -202,6 +212,7 @@ def _graded_forms(exercise: Exercise, *, quick: bool) -> list[Result]:
 
 
 def _failures_in(result: Result) -> dict[str, str]:
+    """Return how each failed check failed, by the check's name."""
     return {check.name: check.how for check in result.checks if check.verdict is Verdict.FAIL}
 
 
@@ -235,7 +246,7 @@ def _verdicts_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[s
     try:
         found = found_verdicts(exercise, quick=quick)
     except BadExerciseError:
-        return  # the mistakes' own part says so
+        return  # an edit doesn't apply, which `_misconception_problems` reports
     path = exercise.folder / FILE
     written = path.read_text(encoding="utf-8") if path.is_file() else ""
     if found == written:
@@ -348,6 +359,7 @@ def as_text(short: str, verdicts: Mapping[str, Sequence[Written]]) -> str:
 
 
 def _toml_lines(form: Written) -> Iterator[str]:
+    """Yield the lines of one form's table, such as `fails.accepted = ["late_report", "old_token"]`."""
     by_how: dict[str, list[str]] = {}
     for check, how in form.fails.items():
         by_how.setdefault(how, []).append(check)

@@ -1,6 +1,8 @@
 """Verifies an exercise in which the learner writes tests: its flaws are valid, and its solution catches them.
 
-A flaw is a deliberate bug in the queue under test.
+A flaw is a deliberate bug in the queue under test. A hidden flaw can have variants, of which each run draws
+one. `Subjects` holds the correct and the flawed queues, and `Trials` runs tests on them. verify.py calls
+`flaws` and `unnoticed`.
 """
 
 from collections.abc import Callable, Iterator, Sequence
@@ -46,7 +48,7 @@ def flaws(exercise: Exercise) -> Iterator[str]:
     hidden = known.hidden()
     if len(hidden) < FEWEST_HIDDEN:
         yield f"there are {len(hidden)} hidden flaws, not {FEWEST_HIDDEN} or more"
-    if len(known.rights) <= FEWEST_OTHERS:
+    if len(known.rights) <= FEWEST_OTHERS:  # `rights` also has the main queue
         yield f"there are fewer than {FEWEST_OTHERS} right queues that are built otherwise"
     yield from _texts(exercise, known)
     broken = dict(_unfit(known))
@@ -74,6 +76,8 @@ def _draws(exercise: Exercise, known: Subjects, usable: list[Flaw]) -> Iterator[
     for variants in known.hidden():
         if len(variants) > 1:
             drawn += [flaw for flaw in variants if flaw in usable]
+
+    # Tests with a known mistake must catch all variants of a flaw or none. Otherwise luck decides their grade.
     solution = exercise.text("solution.py")
     for wrong in exercise.misconceptions:
         for form in wrong.forms:
@@ -118,6 +122,7 @@ def unnoticed(exercise: Exercise) -> Iterator[str]:
 
 
 def _is_noticed(trials: Trials, mutant: Mechanical) -> bool:
+    """Return whether any of the tests fails on a mutant of the correct queue."""
     try:
         made = maker(mutant.text, "mechanical")
         made()
@@ -127,6 +132,7 @@ def _is_noticed(trials: Trials, mutant: Mechanical) -> bool:
 
 
 def _texts(exercise: Exercise, known: Subjects) -> Iterator[str]:
+    """Yield a message for each mismatch between the flaws, their families and the task's text."""
     task = exercise.text("task.md")
     names = {name for methods in known.methods.values() for name in methods}
     yield from (f"task.md does not mention {name}" for name in sorted(names) if name not in task)
