@@ -186,6 +186,7 @@ def _pgqueuer(place: str) -> Iterator[Subject]:
             runner.run(connection.close())
 
 
+# The contestants of the three benchmarks in `races.py`: with several workers, in batches, and one by one (ALL).
 BY_SEVERAL = (kit(), Contestant("hand-written SQL, SKIP LOCKED, psycopg", _statements, "psycopg"))
 PGQUEUER = Contestant("PgQueuer, asyncpg", _pgqueuer, "pgqueuer")
 IN_BATCHES = (*BY_SEVERAL, PGQUEUER)

@@ -1,4 +1,8 @@
-"""Lists the benchmarks of `jobkit bench`, and formats their results as tables and as JSON values."""
+"""Lists the benchmarks of `jobkit bench`, and formats their results as tables and as JSON values.
+
+`cli/bench.py` calls these. A race is one benchmark (`race.py`), and a place is the URL of a queue to run it on.
+A row holds one queue's figures, as they appear in the JSON report.
+"""
 
 import os
 import platform

@@ -127,7 +127,7 @@ def worker(  # noqa: PLR0917 - what the command line has
     resize   draws a picture (needs Pillow)
     """
     protect_streams()
-    background = background_work()
+    background = background_work()  # what exists before the handlers load, and so isn't their leftover
     keep_warnings()
     try:
         known = handlers(folder) if module is None else own_handlers(module)
@@ -145,7 +145,7 @@ def worker(  # noqa: PLR0917 - what the command line has
         refuse_queue_flags("with --url the board decides that; give the flag to `jobkit board`")
     # The worker times its handlers itself, from their start. And it submits nothing, so it needs no limit.
     queue = queue_of(db, url, token, replace(rules, timeout_millis=None, most_queued=None))
-    keep_warnings()  # the store has brought its loggers
+    keep_warnings()  # again, for the loggers that opening the store has created
     log = WorkerLog(name, queue)
     lease_millis = round(lease * 1000)
     chosen = {type_: paced(known[type_], round(pace * 1000)) for type_ in asked}
@@ -180,7 +180,8 @@ def worker(  # noqa: PLR0917 - what the command line has
         )
         in_time(refusal.show)
     finally:
-        # These handlers end with this process, in a moment.
+        # Handlers that still run are about to die with this process, so their jobs can be released.
+        # Each step from here on could block, so `in_time` waits only a second for it.
         if made.has_running_handlers and not in_time(made.release_abandoned):
             log.say(
                 "could not release its jobs in time, so their leases expire and these attempts count. Does a "
@@ -214,7 +215,7 @@ def _stop_on_signals(made: Worker) -> None:
     before = {number: signal.signal(number, lambda *_: made.stop()) for number in numbers}
     if not hasattr(os, "register_at_fork"):
         return
-    masks = threading.local()
+    masks = threading.local()  # each thread has its own signal mask, and any thread can fork
 
     # A handler's child processes must end on SIGTERM, which is how a pool stops them. Signals are blocked
     # during the fork: Python drops one that reaches the child before it has restored the handlers.
@@ -246,7 +247,7 @@ def demo_load(db: str | None, url: str | None, token: str | None, jobs: int, see
     queue = queue_of(db, url, token)
     random = Random(seed)  # noqa: S311 - a mixture, no secret
     now = None if url is not None else _running_on_from(queue.stats().at)
-    run = secrets.token_hex(3)
+    run = secrets.token_hex(3)  # part of each request key, so that a second run submits new jobs
     kinds = (
         "ready at once",
         "delayed",
@@ -285,6 +286,7 @@ def _submit_one(  # noqa: PLR0917 - one call in one place
 ) -> None:
     """Submit one random demo job, and count its kind. Without `clock`, it gets no delay or deadline."""
     type_ = random.choices(["mail", "invoice", "resize"], [6, 3, 1])[0]
+    # 3% get a bad payload (poison), and 4% meet an outage, except resize jobs, which call no service.
     luck = random.random()
     poison = luck < 0.03  # noqa: PLR2004 - the mixture
     outage = luck > 0.96 and type_ != "resize"  # noqa: PLR2004
@@ -297,7 +299,7 @@ def _submit_one(  # noqa: PLR0917 - one call in one place
     if clock is not None:
         now = clock()
         submission["tenant"] = random.choices(_DEMO_TENANTS, [8, 3, 1])[0]
-        fate = random.random()
+        fate = random.random()  # 15% are delayed, and another 10% get a deadline
         if fate < 0.15:  # noqa: PLR2004
             submission["run_at_millis"] = now + random.randint(5_000, 120_000)
         elif fate < 0.25:  # noqa: PLR2004
@@ -332,7 +334,7 @@ def _payload(type_: str, number: int, *, poison: bool, outage: bool) -> str:
     payload = mixture[type_]
     if poison:
         payload |= mistakes[type_]
-    if outage:
+    if outage:  # the demo handlers then fail this many hand-outs: by default, all until a redrive
         payload["outage"] = DEFAULT_RULES.policy.max_attempts
     return json.dumps(payload)
 

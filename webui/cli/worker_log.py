@@ -1,4 +1,8 @@
-"""What `jobkit worker` prints: a line for each step, an outage once, and types that no worker takes."""
+"""What `jobkit worker` prints: a line for each step, an outage once, and types that no worker takes.
+
+`Worker` reports each step to `WorkerLog.tell`, from several threads, and that must not block. So each line goes
+through one `Backlog` (`worker_output.py`).
+"""
 
 import logging
 import sys
@@ -24,6 +28,7 @@ REMIND_MILLIS = 60_000
 """How often, in milliseconds, the log repeats that the queue is unreachable."""
 
 _SIGNS_OF_LIFE = frozenset({"answered", "leased", "renewed", "done", "failed", "released"})
+"""The worker's steps that show that the queue has answered, and so end an outage."""
 
 
 def _now() -> str:
@@ -52,6 +57,7 @@ class _KeptLogger(logging.Logger):
         return level >= logging.WARNING or super().isEnabledFor(level)
 
     def handle(self, record: logging.LogRecord) -> None:
+        """Pass a record to the application's handlers. Print a warning unless one of them shows it already."""
         handlers = list(self._handlers_for(record)) if super().isEnabledFor(record.levelno) else []
         if handlers:
             super().handle(record)
@@ -72,7 +78,7 @@ def keep_warnings() -> None:
     """Print the warnings and tracebacks of the library's loggers that exist by now, each with its time."""
     for name, logger in list(logging.root.manager.loggerDict.items()):
         if name.partition(".")[0] == "jobqueue" and type(logger) is logging.Logger:
-            logger.__class__ = _KeptLogger
+            logger.__class__ = _KeptLogger  # changed in place, because its module already holds this object
 
 
 class WorkerLog:
@@ -83,12 +89,16 @@ class WorkerLog:
         self._queue = queue
         self._out = sys.stdout  # a handler can redirect that for its own output
         self._clock = MonotonicClock()
-        self._outage_said_at: int | None = None
-        self._ready: dict[str, str | None] = {}  # the jobs that were ready at the last look; a type once known
-        self._said_types: set[str] = set()
+        self._outage_said_at: int | None = None  # when an outage was last logged; None while there is none
+        # The jobs that were ready at the last look: each id, with the job's type once that is known.
+        self._ready: dict[str, str | None] = {}
+        self._said_types: set[str] = set()  # the types that were logged as having no worker
 
     def tell(self, word: str, lease: Lease | None, words: str) -> None:
-        """Print one step of the worker."""
+        """Print one step of the worker. `word` names it, such as "leased" or "done", and `words` adds detail.
+
+        "unanswered" means that the queue didn't answer. That is logged once a minute, however often it happens.
+        """
         if word == "unanswered":
             if self._outage_said_at is not None and self._clock.now() < self._outage_said_at + REMIND_MILLIS:
                 return
@@ -101,7 +111,7 @@ class WorkerLog:
         about = "" if lease is None else f"{lease.job_id} "
         more = f": {plain_text(words)}" if words else ""
         if lease is not None and word == "leased":
-            replace_broken_streams()
+            replace_broken_streams()  # before the job's handler can start a child process
             more = f": {lease.type}, attempt {lease.attempt}, token {lease.token}"
         elif lease is not None and word == "failed":
             more += self._fate(lease.job_id)

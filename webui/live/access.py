@@ -15,6 +15,7 @@ live = Blueprint("live", __name__, url_prefix="/live")
 
 COOKIE = "jobkit_token"
 _OPEN = frozenset({"live.sign_in", "live.enter"})
+"""The endpoints that need no sign-in: the form, and the POST that it sends."""
 
 
 @live.before_request

@@ -1,4 +1,9 @@
-"""The operators' actions on the live pages (submit, cancel, redrive, pause). Each POST reports its result."""
+"""The operators' actions on the live pages (submit, cancel, redrive, pause). Each POST reports its result.
+
+A route usually ends in a redirect, to a page that shows the result as a notice. The queue's refusal of an
+action becomes such a notice too. A `StoreError` is re-raised first, because it's an outage and not a refusal:
+`access.py` turns it into a 503. A bulk redrive takes two requests, `confirm` and then `redrive_many`.
+"""
 
 import re
 from collections import Counter
@@ -18,7 +23,7 @@ from webui.live.job_path import in_words
 from webui.live.pages import filters_of, job_or_404, page_url
 from webui.live.presenters import SHOWN_PAYLOAD
 
-__all__ = ["live"]  # with every page on it: those that only show came with `pages`
+__all__ = ["live"]  # `app.py` imports the blueprint from here, where it has both these routes and `pages`'s
 
 _ID = re.compile(ID_PATTERN)
 _LONGEST_NUMBER = 17
@@ -67,7 +72,7 @@ def submit() -> Response | tuple[str, int]:
     """Submit a job from the form. If it is refused, show the form again with the error and the input."""
     form = request.form
     try:
-        now = service().queue.stats().at
+        now = service().queue.stats().at  # the queue's time, which can differ from this machine's
         submission: dict[str, Any] = {
             "payload": form.get("payload", "").replace("\r\n", "\n"),
             "priority": _whole_number("priority", 0),
@@ -142,13 +147,13 @@ def _corrected(typed: str, old: str) -> str | None:
 @live.post("/dead/confirm")
 def confirm() -> str:
     """Show which dead letters can be redriven, how many, and why the others can't; nothing has changed yet."""
-    # In the address, not in hidden fields: a form changes the line breaks of a name on its way.
+    # The filters come in the URL, not in hidden fields: a browser would change the line breaks in a name.
     filters = filters_of(request.values) | {"status": "DEAD"}
     if request.form.get("which") == "all":
         ids, is_all = _matching(filters)
-    else:
+    else:  # the jobs of one group's button, or else the ticked ones
         ids = _ids(request.form.get("group", "").split() or request.form.getlist("ids"))
-        is_all = True
+        is_all = True  # none of the chosen jobs was left out for the limit
     del filters["status"]
     rows = service().queue.redrivable(ids)
     return render_template(
@@ -267,6 +272,7 @@ def _words(error: Exception) -> str:
     text = in_words(str(error))
     for name, shown in NAMES.items():
         text = text.replace(f"{name}: ", f"{shown}: ")
+    # The advice in `jobqueue/redrive.py` is written for programmers. These two must match its wording.
     text = text.replace("pass a corrected payload, or unchanged=True to retry it as it is", _CORRECT_IT)
     text = text.replace("pass a later deadline", "enter a new deadline")
     return text[:1].upper() + text[1:].removesuffix(".") + "."

@@ -1,4 +1,8 @@
-"""Health checks for the live queue, and the thread that sweeps it."""
+"""Health checks for the live queue, and the thread that sweeps it.
+
+A sweep applies what time alone has changed: it ends expired leases, and gives up jobs that have missed their
+deadline. `problems` serves the API's /healthz, and `complaints` the overview page.
+"""
 
 import logging
 import threading

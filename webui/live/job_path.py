@@ -1,6 +1,8 @@
 """Reconstructs a job's state transitions for the live pages, and formats the times in the queue's messages.
 
 A durable queue keeps no events, so the transitions are derived from the job's attempts and redrives.
+An era is the part of a job's life between two redrives; the first is era 0. The steps use the verbs of
+`jobqueue/transitions.py`: "bury" makes a dead letter, and "retry_dead" is a redrive.
 """
 
 from collections.abc import Iterator, Sequence
@@ -70,10 +72,11 @@ def _era(job: JobView, attempts: Sequence[Attempt], ended_by: Redrive | None) ->
         is_last = place == len(attempts)
         was_buried = is_last and (ended_by is not None or died_at == attempt.ended_at)
         yield Step(_verb(attempt.outcome, was_buried=was_buried), attempt.ended_at)
+    # A job that died, but not at the end of an attempt, has missed its deadline.
     if died_at is not None and (not attempts or attempts[-1].ended_at != died_at):
         yield Step(MISS, died_at)
     if ended_by is not None and not attempts:
-        yield Step(MISS, ended_by.at)  # not recorded when; it was before the redrive
+        yield Step(MISS, ended_by.at)  # the true time isn't recorded, so the redrive's stands in
 
 
 def _verb(outcome: Outcome | None, *, was_buried: bool) -> str:

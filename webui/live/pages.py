@@ -105,6 +105,7 @@ def dead() -> str:
 
 
 def _list(template: str, endpoint: str, filters: dict[str, str]) -> str:
+    """Render one page of the jobs that match `filters`. The query's `after` is the previous page's last id."""
     shared = service()
     after = request.args.get("after", "")[:20]
     asked: dict[str, Any] = {**filters, "after": after or None, "limit": ON_PAGE}
@@ -112,7 +113,9 @@ def _list(template: str, endpoint: str, filters: dict[str, str]) -> str:
         abort(400, "There is no such page of jobs.")
     views, following = shared.page(operator(), **asked)
     snapshot = shared.snapshots.now()
+    # The dead letters' page implies its status, so its links leave that filter out.
     shown = {name: value for name, value in filters.items() if endpoint == "live.jobs" or name != "status"}
+    # A snapshot can be older than these jobs, and the queue's clock can be ahead of ours: take the later time.
     now = max(snapshot.stats.at, shared.wall.now())
     return render_template(
         template,
@@ -136,12 +139,12 @@ def job(job_id: str) -> str:
     view = job_or_404(job_id)
     history = shared.queue.history(view.id)
     redrives = shared.queue.redrives(view.id)
-    now = max(shared.snapshots.now().stats.at, shared.wall.now())
+    now = max(shared.snapshots.now().stats.at, shared.wall.now())  # as in `_list`
     is_ready = view.status is JobStatus.PENDING and view.next_run_at <= now
     why = in_words(shared.queue.why_not(view.id)) if is_ready else ""
     if is_ready and view.type in shared.snapshots.now().untaken:
         why += f", but no worker has taken type {view.type} in the last minute"
-    elif why == "it is next":  # the queue doesn't know which types its workers take
+    elif why == "it is next":  # the words of `why_not`, which doesn't know which types the workers take
         why += f" for a worker that takes type {view.type}"
     return render_template(
         "live/job.html",
@@ -204,7 +207,7 @@ def stream() -> Response:
         answer.headers["Retry-After"] = "5"
         return answer
     answer = Response(_events(shared), mimetype="text/event-stream")
-    answer.headers["X-Accel-Buffering"] = "no"
+    answer.headers["X-Accel-Buffering"] = "no"  # or nginx holds the events back
     # Not in the generator's `finally`: that never runs if the generator is never started.
     answer.call_on_close(shared.streams.leave)
     return answer
@@ -212,7 +215,7 @@ def stream() -> Response:
 
 def _events(shared: Service) -> Iterator[str]:
     """Yield a server-sent event whenever the queue's snapshot changes, and a keep-alive when it doesn't."""
-    yield ": welcome\n\n"
+    yield ": welcome\n\n"  # a line that starts with ":" is a comment, which the page's script never sees
     shown: Snapshot | None = None
     quiet_ticks = 0
     while not shared.streams.wait(shared.tick_seconds):

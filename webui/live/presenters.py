@@ -1,4 +1,9 @@
-"""Turns job views and statistics into plain records for the live pages' templates. It doesn't use Flask."""
+"""Turns job views and statistics into plain records for the live pages' templates. It doesn't use Flask.
+
+`pages.py` calls the public functions. In the records, `look` is the CSS class that colours a state, such as
+"run" or "dead", and `words` is a short text for the reader. Times are milliseconds since 1970, and a count that
+is a `str` is already formatted.
+"""
 
 from collections import Counter
 from collections.abc import Iterable, Mapping
@@ -56,7 +61,13 @@ def counted(number: int) -> str:
 
 @dataclass(frozen=True, slots=True)
 class JobRow:
-    """One job in a list."""
+    """One job in a list.
+
+    Attributes:
+        words: a note on its state, such as "due in 4.0 s".
+        at: the time that the note is about.
+        is_past: whether its error no longer matters, because a later attempt succeeded.
+    """
 
     id: str
     type: str
@@ -173,7 +184,14 @@ class WorkerRow:
 
 @dataclass(frozen=True, slots=True)
 class Figure:
-    """One row of statistics on the overview page, for a priority band, a tenant or a job type."""
+    """One row of statistics on the overview page, for a priority band, a tenant or a job type.
+
+    Attributes:
+        live: how many of its jobs are pending or running.
+        oldest: the age of its oldest ready job.
+        promised: a band's target share of the hand-outs.
+        actual: the share that the band got.
+    """
 
     name: str
     live: str
@@ -194,7 +212,17 @@ class Tile(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Overview:
-    """All the data that the overview page shows."""
+    """All the data that the overview page shows.
+
+    Attributes:
+        more_tenants: how many tenants didn't fit into `tenants`; `more_types` likewise.
+        summary: the workers by state, such as "2 working, 1 idle".
+        has_shares: whether the bands' actual shares are known.
+        sampled: from how many leases those shares are estimated; 0 if they aren't an estimate.
+        attempts: the queue's totals, as (label, value).
+        lines: the recent-activity feed, newest first.
+        untaken: the job types that no worker seems to take, each with the id of a waiting job.
+    """
 
     at: int
     tiles: list[Tile]
@@ -289,6 +317,7 @@ def _figures(live: Mapping[str, int], oldest: Mapping[str, int]) -> list[Figure]
 
 
 def _types(snapshot: Snapshot) -> list[Figure]:
+    """Return a row for each job type: first the paused ones, even those without jobs, then by name."""
     live = snapshot.stats.by_type
     names = sorted({*live, *snapshot.paused}, key=lambda name: (name not in snapshot.paused, name))
     return [Figure(name, counted(live.get(name, 0)), "", is_paused=name in snapshot.paused) for name in names]
@@ -319,6 +348,7 @@ def _without_lease(name: str, sign: Seen, snapshot: Snapshot) -> WorkerRow:
         return WorkerRow(name, "idle", "wait", f"Last {last_sign} {ago}.", [])
     if sign.polls:
         return WorkerRow(name, "silent", "wait", f"Last seen {ago}. A worker that runs polls more often.", [])
+    # This worker's polls are invisible to us. Its silence only means something if a job has been kept waiting.
     if max(snapshot.stats.oldest_ready_millis_by_band.values(), default=0) < UNTAKEN_MILLIS:
         return WorkerRow(name, "no job", "wait", f"Last job {ago}. It shows up again with its next job.", [])
     words = f"Last job {ago}, although jobs are ready. It has stopped, or it takes other types."

@@ -2,6 +2,9 @@
 
 A durable queue keeps counters, not events. So a line of the feed usually gives a count. It names a job only if
 a snapshot saw that job running, and few jobs have ended since.
+
+`snapshots.py` passes each new snapshot to `Recent`. `presenters.py` calls `trend_of` for the charts, and
+`waiting_of` for the scheduled jobs. A stretch is a series of samples without a gap.
 """
 
 from bisect import bisect_right
@@ -71,15 +74,16 @@ class Recent:
 
     def __init__(self, history: Callable[[str], Sequence[Attempt]]) -> None:
         self._history = history
-        self._running: dict[str, JobView] = {}
-        self._lost: dict[str, JobView] = {}
-        self._bands: deque[str] = deque(maxlen=MOST_SAMPLED)
+        self._running: dict[str, JobView] = {}  # the previous snapshot's running jobs, by id
+        self._lost: dict[str, JobView] = {}  # jobs whose lease expired, until a later attempt is found
+        self._bands: deque[str] = deque(maxlen=MOST_SAMPLED)  # the band of each lease that was seen
+        # The previous snapshot's counts of dead letters, and of attempts started.
         self._dead = 0
         self._started = 0
         # Who took a job over, by the worker that lost it and the job's id.
         self.successors: dict[tuple[str, str], str] = {}
-        self.samples: deque[Sample] = deque()
-        self.lines: deque[Line] = deque(maxlen=MOST_LINES)
+        self.samples: deque[Sample] = deque()  # oldest first
+        self.lines: deque[Line] = deque(maxlen=MOST_LINES)  # newest first
 
     def note(self, stats: Stats, running: Sequence[JobView]) -> list[tuple[str, str]]:
         """Record the next snapshot. Return (worker id, job id) for each lease found to have expired."""
@@ -98,7 +102,7 @@ class Recent:
 
         expired = [job for job, attempt in ended if attempt.outcome == Outcome.EXPIRED]
         self._lost |= {job.id: job for job in expired}
-        if expired or stats.attempts_started != self._started:
+        if expired or stats.attempts_started != self._started:  # otherwise there can be no new takeover
             self._report_takeovers(stats.at, running_by_id)
 
         self._bands.extend(band_of(job.priority) for job in running if not _has_same_lease(job, self._running))
@@ -121,6 +125,7 @@ class Recent:
             pending=stats.by_status.get(JobStatus.PENDING, 0),
         )
         self.samples.append(sample)
+        # The last sample from before the five minutes stays.
         while len(self.samples) > 1 and self.samples[1].at <= stats.at - SPAN_MILLIS:
             self.samples.popleft()
         return sample
@@ -139,6 +144,7 @@ class Recent:
         return ended
 
     def _report_attempts(self, at: int, done: int, failed: int, ended: Sequence[_Ended]) -> None:
+        """Give the first few failures a line each, and count all other attempts in a tally."""
         failures = [lease for lease in ended if lease.attempt.outcome in {Outcome.FAILED, Outcome.EXPIRED}]
         named = failures[:MOST_NAMED]
         self._report_tally(at, done, failed - len(named))
@@ -333,6 +339,7 @@ def _y(value: float, top: int) -> str:
 
 
 def _stairs(values: Sequence[float], top: int, left: float, right: float) -> str:
+    """Return the SVG path of the area below a step curve, whose values share the width from left to right."""
     width = (right - left) / len(values)
     stairs = (f"V{_y(value, top)}H{left + end * width:.0f}" for end, value in enumerate(values, 1))
     return f"M{left:.0f} {HEIGHT}{''.join(stairs)}V{HEIGHT}z"

@@ -33,6 +33,7 @@ class Seconds(click.FloatRange):
         return float(super().convert(value, param, ctx))
 
     def _describe_range(self) -> str:
+        """Override Click's private method that words the range, for the help and for errors."""
         return f"{self.min:g} to a year"
 
 
@@ -92,13 +93,13 @@ def rule_flags(command: Callable[..., Any]) -> Callable[..., Any]:
                 raise click.UsageError(
                     f"--backoff is {backoff:g} s, longer than --max-backoff, {cap / 1000:g} s"
                 )
-            base = cap
+            base = cap  # only the default backoff is too long, which isn't the user's mistake
         timeout_millis = None if timeout is None else round(timeout * 1000)
         return command(
             rules=Rules(RetryPolicy(max_attempts, base, cap), timeout_millis, order == "fair"), **more
         )
 
-    for flag in reversed(_FLAGS):
+    for flag in reversed(_FLAGS):  # as with stacked decorators, the last one applied comes first in the help
         with_rules = flag(with_rules)
     return with_rules
 

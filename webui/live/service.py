@@ -1,4 +1,8 @@
-"""The queue that board and workers share: opened with one set of rules, and served over API and pages."""
+"""The queue that board and workers share: opened with one set of rules, and served over API and pages.
+
+`create_app` takes a `Service`, and routes reach it through `api.calls.service()`. The second half of this file
+opens the queue for the commands: `open_shared` alone, or `serving_queue` with a service around it.
+"""
 
 import os
 import sys
@@ -96,7 +100,7 @@ class Service:
 
         # One more than asked for tells whether there is a next page.
         lists = [self.queue.list_jobs(tenant=name, limit=limit + 1, **asked) for name in tenants]
-        jobs = list(merge(*lists, key=lambda job: -job_number(job.id)))
+        jobs = list(merge(*lists, key=lambda job: -job_number(job.id)))  # each list is newest first already
         page = jobs[: min(limit, _fitting(jobs))]
         cursor = page[-1].id if len(jobs) > len(page) else None
         return page, cursor
@@ -202,7 +206,7 @@ def without_secrets(url: str) -> str:
 def open_shared(url: str | None, rules: Rules = DEFAULT_RULES) -> JobQueue:
     """Open the queue at `url` with these rules. None means `default_url()`."""
     url = default_url() if url is None else url
-    # A page or a request should not hang for as long as a program in the background may.
+    # A request shouldn't wait for a busy database as long as a background program would.
     patience: dict[str, Any] = {} if url == "memory:" else {"busy_timeout_millis": BUSY_MILLIS}
     return open_queue(
         url,

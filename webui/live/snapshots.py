@@ -1,4 +1,8 @@
-"""Snapshots of a queue that all viewers share: one statistics query per tick."""
+"""Snapshots of a queue that all viewers share: one statistics query per tick.
+
+A tick is how long a snapshot is reused: by default a second. Nothing runs in the background, so the queue is
+only watched while somebody asks. `Service` also holds a `Workers`, and a `Streams` each for pages and claims.
+"""
 
 import threading
 from collections import OrderedDict
@@ -96,9 +100,11 @@ class Snapshots:
         self._workers = Workers(time) if workers is None else workers
         self._lock = threading.Lock()
         self._newest: Snapshot | None = None
-        self._leases: dict[str, _SeenLease] = {}
-        self._next_jobs: dict[str, JobView] = {}
+        # What one snapshot leaves for the next to compare with. The lock guards all of it.
+        self._leases: dict[str, _SeenLease] = {}  # of the running jobs, by id
+        self._next_jobs: dict[str, JobView] = {}  # the cache of `_views_of_next`
         self._recent = Recent(self._history)
+        # When the newest snapshot was finished, and how long taking it took.
         self._taken_at = 0
         self._took_millis = 0
 
@@ -164,7 +170,7 @@ class Snapshots:
             ready_since = max(job.next_run_at, job.submitted_at)
             if job.type in unserved and stats.at - ready_since >= UNTAKEN_MILLIS:
                 waiting.setdefault(job.type, job.id)
-        # Short jobs begin and end between two snapshots.
+        # A short job can begin and end between two snapshots, so a recent success also shows a worker.
         return {
             type_: job_id for type_, job_id in waiting.items() if not self._succeeded_lately(type_, stats.at)
         }
@@ -217,10 +223,10 @@ class Workers:
     def __init__(self, time: TimeSource) -> None:
         self._time = time
         self._lock = threading.Lock()
-        self._seen: OrderedDict[str, Seen] = (
-            OrderedDict()
-        )  # here `millis` is an instant; `seen` makes it an age
-        self._served: OrderedDict[str | None, int] = OrderedDict()  # when, by type; None for all types
+        # By worker, least recently seen first. Here `millis` is an instant; `seen` turns it into an age.
+        self._seen: OrderedDict[str, Seen] = OrderedDict()
+        # When a worker last asked for each type, or ran it. The key None stands for all types.
+        self._served: OrderedDict[str | None, int] = OrderedDict()
 
     def serves(self, types: Iterable[str] | None) -> None:
         """Note that a worker asks for these types, or runs them; None for all."""
