@@ -2,6 +2,14 @@
 
 This module knows nothing about queues or exercises. A script is a list of steps. Each step must stay
 meaningful, or be skipped, when others are dropped. If steps have times, the gaps between them shrink too.
+
+To draw a script is to generate it at random. To tell it is to run it on the answer. `story` is another word for
+a script. A check passes one function for each of the two to `tell_drawn`:
+
+    draw(chance)       returns the steps; `drawn` and `around` help to write it
+    tell(case, story)  runs the steps on a new object, and raises `Broken` at a wrong result
+
+`shortest` does the shrinking, also for scripts that come from elsewhere.
 """
 
 import logging
@@ -16,13 +24,15 @@ from exercises.grader.judging.case import Broken, Case
 LOG = logging.getLogger(__name__)
 MOST_TRIES = 200  # a shortest script is worth some hundredths of a second, not the learner's patience
 SPARE_SECONDS = 0.5  # of the checks' time: running out while shrinking would lose the failure
-SHORT = 12  # so few steps are tried two by two as well
-SAME_INSTANT_SHARE = 0.4
+SHORT = 12  # pairs of steps are dropped only from a script of at most this many steps
+SAME_INSTANT_SHARE = 0.4  # of the steps: no time passes before them
 
 Step = TypeVar("Step")
 Draw = Callable[[random.Random], Iterable[Step]]
+"""A function that generates a script's steps from a source of random numbers."""
 Tell = Callable[[Case, Sequence[Step]], None]
-GAPS = (0, 1, 1_000, 10_000)  # between two steps, in place of a longer one
+"""A function that runs a script from the start on a new object, and raises `Broken` at a wrong result."""
+GAPS = (0, 1, 1_000, 10_000)  # the milliseconds between two steps that are tried in place of a longer gap
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,7 +67,7 @@ def drawn(
     """
     now = 0
     for _ in range(steps):
-        when = [now := next_instant(now)] if next_instant else []
+        when = [now := next_instant(now)] if next_instant else []  # a list, so that `*when` can add nothing
         (act,) = chance.choices([*acts], [*acts.values()])
         yield act, *when, *details(act)
 
@@ -66,6 +76,7 @@ def around(chance: random.Random, now: int, due: Iterable[int]) -> int:
     """Pick a random time for the next step: now, a little later, or within 1 ms of a time in `due`."""
     if chance.random() < SAME_INSTANT_SHARE:
         return now
+    # The exact instant is listed three times, so it's three times as likely as the millisecond on either side.
     near = [at + shift for at in due for shift in (-1, 0, 0, 0, 1) if at + shift >= now]
     return chance.choice([now + 1_000, now + 2_000, *near])
 
@@ -113,14 +124,19 @@ def shortest(
     shrinker.drop_pairs(how)
     if timed is not None:
         shrinker.shorten_gaps(timed)
+    # Run the result once more, so that the report shows only what the answer prints during this script.
     case.begin_output()
-    shrinker.adopt(shrinker.kept, shrinker.broken.how)  # once more, for what is printed in this one alone
+    shrinker.adopt(shrinker.kept, shrinker.broken.how)
     return shrinker.kept, shrinker.broken, shrinker.trace
 
 
 @dataclass(slots=True)
 class _Shrinker(Generic[Step]):
-    """The shortest failing script so far, with its failure and trace, and the ways to make it shorter."""
+    """The shortest failing script so far, with its failure and trace, and the ways to make it shorter.
+
+    `kept`, `broken` and `trace` always describe the same run, and only `adopt` replaces them. A method's `how`
+    is the label that the failure must keep (`Broken.how`); with None, any failure will do.
+    """
 
     case: Case
     tell: Tell[Step]
@@ -130,7 +146,10 @@ class _Shrinker(Generic[Step]):
     tries: int = 0
 
     def adopt(self, story: list[Step], how: str | None) -> bool:
-        """Run a script, and keep it if it fails; with `how`, only if it fails in that way."""
+        """Run a candidate script, and make it the new `kept` if it still fails. Return whether it did.
+
+        With too little time left, nothing is run, and the shortest script so far stays.
+        """
         self.tries += 1
         if self.case.seconds_left() < SPARE_SECONDS:
             return False
@@ -145,6 +164,8 @@ class _Shrinker(Generic[Step]):
         size = max(len(self.kept) // 2, 1)
         while self.tries < MOST_TRIES:
             length_before = len(self.kept)
+            # From the end, so that dropping a chunk doesn't move those still to try. The last one tried
+            # can start before index 0, and is then shorter.
             for start in range(length_before - size, -size, -size):
                 self.adopt(self.kept[: max(start, 0)] + self.kept[start + size :], how)
             if size == 1 and len(self.kept) == length_before:
@@ -157,7 +178,7 @@ class _Shrinker(Generic[Step]):
             for pair in combinations(range(len(self.kept)), 2):
                 if self.adopt([step for place, step in enumerate(self.kept) if place not in pair], how):
                     break
-            else:
+            else:  # no pair can be dropped
                 return
 
     def shorten_gaps(self, timed: Timed[Step]) -> None:
@@ -174,6 +195,7 @@ def _sooner(story: Sequence[Step], place: int, timed: Timed[Step]) -> Iterator[l
     if now is None:
         return
     gap = now - max((timed.now(step) or 0 for step in story[:place]), default=0)
+    # Besides the `GAPS`, try this gap rounded down to whole seconds. All later steps move by as much.
     for shorter in sorted({*GAPS, gap // 1_000 * 1_000}):
         if shorter < gap:
             less = gap - shorter

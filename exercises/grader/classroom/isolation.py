@@ -78,9 +78,8 @@ def isolated(command: Sequence[str], scratch: Path, *readable: Path) -> list[str
         line += ["--unshare-user", "--uid", NOBODY, "--gid", NOBODY, "--cap-drop", "ALL"]
     line += ["--proc", "/proc", "--dev", "/dev", "--bind", str(scratch), "/tmp"]  # noqa: S108
 
-    mounts = dict.fromkeys(
-        map(str, (*SYSTEM, *SYSTEM_FILES, *_python_paths(), *readable))
-    )  # in order, each once
+    # A dict keeps the paths in order, and each only once.
+    mounts = dict.fromkeys(map(str, (*SYSTEM, *SYSTEM_FILES, *_python_paths(), *readable)))
     for path in mounts:
         line += ["--ro-bind-try", path, path]
 

@@ -19,6 +19,7 @@ FOLDER = "answers"
 COPIED = ".copied.json"  # marks a folder with a learner's copies of the lessons
 LARGEST_ANSWER_BYTES = 256_000
 NEVER_WAIT = getattr(os, "O_NONBLOCK", 0)  # opening a pipe would wait for its other end
+# The text after `from` or `import` at the start of a line: "a" in `from a.b import c`, "a, b" in `import a, b`.
 IMPORT = re.compile(r"(?m)^[ \t]*(?:from +(\w+)|import +([\w., ]+))")
 AS_IT_IS = getattr(os, "O_BINARY", 0)  # Windows would translate line ends
 
@@ -150,7 +151,7 @@ def source_of(content: bytes) -> str:
     try:
         return importlib.util.decode_source(content)
     except (SyntaxError, LookupError, ValueError, ArithmeticError) as problem:
-        if content.decode("utf-8", "replace").encode() == content:
+        if content.decode("utf-8", "replace").encode() == content:  # valid UTF-8: the coding line is at fault
             raise ValueError(str(problem)) from None
     # In another code page only comments and strings come out differently, and no check compares those.
     return _with_newlines(content.removeprefix(b"\xef\xbb\xbf").decode("cp1252", "replace"))

@@ -1,4 +1,14 @@
-"""`Case`, through which a check calls the learner's answer, and the exceptions that end a check early."""
+"""`Case`, through which a check calls the learner's answer, and the exceptions that end a check early.
+
+The answer runs in another process. `Case` sends it commands, and process/loaded_answer.py carries them out.
+Both commands and replies are dicts. The `kind` of a call's reply says which other keys it has:
+
+    "value"    `value`, packed as wire.py describes
+    "raised"   `error`, `message`, and `ancestors`: the names of the error's class and its base classes
+    "missing"  `name`, which the answer lacks, and `present`, the names that it has
+
+runner.py creates one `Case` for each check, and turns `Broken`, `Hole`, `Stop` and `Undecided` into verdicts.
+"""
 
 import logging
 import math
@@ -15,8 +25,10 @@ from exercises.grader.wire import Handle, Record, pack, unpack
 
 LOG = logging.getLogger(__name__)
 NO_REPLY = "no answer"
+# Part of the message of a `WaitsForEver` error, which the answer's process raises in place of a hang.
 TAKEN = re.compile(r"taken in line (\d{1,7}) was never given back")
-# Nobody means to raise these. Something that was not found may stand for a refusal, but not where none is due.
+# Errors that no answer raises on purpose, so they count as a crash. An error like KeyError can be meant as a
+# refusal, so it counts as a crash only in a call that should have worked.
 SLIPS = {"AttributeError", "ImportError", "NameError", "RecursionError", "TypeError"}
 SLIPS_WHERE_ALL_IS_WELL = SLIPS | {"ArithmeticError", "LookupError"}
 WITHOUT_ERROR = {
@@ -103,6 +115,7 @@ class Case:
         self.shows_hidden = False  # whether the trace is free of hidden inputs, and so can be shown
         self.hidden_how = "hidden"  # a hidden check's failure label; a check can add what gives no input away
         self._seed = seed
+        # The runner replaces these four with its own; see `_run_check` in runner.py.
         self.begin_again: Callable[..., None] = _nowhere  # executes the answer's file afresh
         self.seconds_left: Callable[[], float] = lambda: math.inf  # for all checks together
         self.begin_output: Callable[[], None] = lambda: None  # only what is printed from now on is shown
@@ -195,7 +208,7 @@ class Case:
             self._end_step(f"refused: {reply['message'] or reply['error']}")
             return
         if reply["kind"] == "value":
-            self._end_step(WITHOUT_ERROR[How.NO_ERROR])  # the look at the effect may never come back
+            self._end_step(WITHOUT_ERROR[How.NO_ERROR])  # written first, because `effect` can hang
             how = effect()
             self._trace[-1] = self._trace[-1].removesuffix(WITHOUT_ERROR[How.NO_ERROR]) + WITHOUT_ERROR[how]
             returned = "" if reply["value"] is None else f" (it returned {unpack(reply['value'])!r})"
@@ -291,6 +304,7 @@ class Case:
         self._trace[-1] = self._trace[-1].removesuffix(NO_REPLY) + outcome
 
     def _outcome_of(self, command: dict[str, Any], expected: str) -> Any:
+        """Send a command and return its value. If the answer raises, end the check."""
         reply = self._ask(command)
         self._note(reply)
         if reply["kind"] == "value":
@@ -298,6 +312,7 @@ class Case:
         return self._raise_for(reply, expected, How.RAISED)
 
     def _note(self, reply: dict[str, Any]) -> None:
+        """Keep a reply's source line for the report, and note whether the answer has left threads running."""
         self.line = source_line(reply.get("line"), self.source)
         self.stray_threads = self.stray_threads or reply.get("threads", 1) > 1
 
@@ -313,7 +328,7 @@ class Case:
         if "WaitsForEver" in reply["ancestors"]:
             taken = TAKEN.search(reply["message"])
             if taken:
-                self.line = source_line((int(taken[1]), ""), self.source)  # who waits is not to blame
+                self.line = source_line((int(taken[1]), ""), self.source)  # blame the line that took the lock
             how_long = How.OWN_LOCK if "WaitsForItself" in reply["ancestors"] else How.WAITS
             self.broken(expected, f"it waits forever: {reply['message']}", how_long)
         slips = SLIPS if how is How.OTHER_ERROR else SLIPS_WHERE_ALL_IS_WELL
@@ -330,7 +345,10 @@ def _call(target: Handle, method: str, args: tuple[Any, ...], options: dict[str,
 
 
 def source_line(place: Any, lines: Sequence[str]) -> SourceLine | None:
-    """Return the learner's source line for a location in a reply; None if there is no such line."""
+    """Return the learner's source line for a location in a reply; None if there is no such line.
+
+    `place` is the line's number, its function's name, and then any `before` lines for `shown_line`.
+    """
     if not place or not 1 <= place[0] <= len(lines):
         return None
     number, function, *before = place

@@ -1,4 +1,8 @@
-"""Reads the exercise folders and checks their form. It never runs an answer."""
+"""Reads the exercise folders and checks their form. It never runs an answer.
+
+`load` builds an `Exercise` from a folder's exercise.toml, mutants.toml and verdicts.toml. It also executes the
+folder's checks.py and checks_*.py, to collect their checks.
+"""
 
 import difflib
 import importlib.util
@@ -137,7 +141,7 @@ def folders(root: Path | None = None) -> list[Path]:
         )
     found = sorted([*folders(EXERCISES), *folders(own)], key=lambda folder: folder.name)
     for first, second in pairwise(found):
-        if first.name[:4] == second.name[:4]:
+        if first.name[:4] == second.name[:4]:  # the short names, like ex03
             raise BadExerciseError(f"{first} and {second} have the same number. Give yours one from 51 on.")
     return found
 
@@ -172,7 +176,7 @@ def find(name: str, root: Path | None = None) -> Exercise:
     raise UnknownExerciseError(f"There is no exercise {name!r}. {advice}")
 
 
-_known: dict[Path, tuple[list[bytes], Exercise]] = {}  # with the texts that each was read from
+_known: dict[Path, tuple[list[bytes], Exercise]] = {}  # `load`'s cache: the files' contents, and the result
 
 
 def patient(exercise: Exercise, times: int, each_call: int = 1) -> Exercise:
@@ -249,7 +253,7 @@ def _read(folder: Path) -> Exercise:
         repairable=tuple(read_repairable(name, words) for name, words in shared["repairable"].items()),
         interview=_interview(**settings["interview"]) if "interview" in settings else None,
     )
-    for problem in _contradictions(exercise):
+    for problem in _contradictions(exercise):  # only the first is reported
         raise BadExerciseError(f"{folder.name}: {problem}")
     return exercise
 
@@ -268,6 +272,7 @@ def check_files(folder: Path) -> list[Path]:
 
 
 def _checks(path: Path) -> tuple[Check, ...]:
+    """Execute a checks file, and return the checks among its globals, in the order of their definitions."""
     spec = importlib.util.spec_from_file_location(f"{path.parent.name}_{path.stem}", path)
     if spec is None or spec.loader is None:
         raise ValueError(f"{path.name} cannot be imported")

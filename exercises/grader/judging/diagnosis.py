@@ -13,8 +13,8 @@ from exercises.grader.judging.misconceptions import Form, Misconception
 from exercises.grader.judging.records import PAID_TWICE, CheckResult, Diagnosis, How, Result, Verdict
 from exercises.grader.judging.syntax import FUNCTIONS, bare_code, spans, statements
 
-LIKE_ENOUGH = 0.6
-EVIDENCE = (Verdict.PASS, Verdict.FAIL, Verdict.SKIPPED)
+LIKE_ENOUGH = 0.6  # the least `likeness` at which a mistake that doesn't fit is still named
+EVIDENCE = (Verdict.PASS, Verdict.FAIL, Verdict.SKIPPED)  # with any other verdict, no diagnosis is exact
 
 Pattern = frozenset[tuple[str, str]]  # pairs of a check and how it failed
 
@@ -158,6 +158,10 @@ def _diagnosis(
     *,
     conclusive: bool,
 ) -> Diagnosis:
+    """Build the `Diagnosis` for the first of the `found` suspects, with the others as its rivals.
+
+    `lucky` names the hidden checks that passed, perhaps by chance. `shown_by` is the check for the report.
+    """
     first = found[0]
     fails = {pair for pair in first.fails if pair[0] not in lucky}
     names = [name for name, _ in failed]

@@ -2,6 +2,10 @@
 
 A test is sound, and counts, only if it passes on every correct queue. A flaw is caught if a sound test fails on
 it, and fails again on a rerun. A failure that depends on chance or on other tests proves nothing.
+
+A check creates `Trials`, and calls one of its `demands_` methods. The tests run in the answer's process, but
+their queues run here, so `RemoteObjects` can record each call. Replaying those calls on a flawed queue shows
+whether a test meets the flaw, without running the test again. `right` is the name of a correct queue.
 """
 
 import ast
@@ -23,6 +27,7 @@ SHOWN_CALLS = 30
 MOST_TESTS = 60
 NOT_MET = "not met"  # no test makes a call at which the flaw shows
 NOT_NOTICED = "not noticed"  # some test does, and passes all the same
+# What a test returns if it's a generator or a coroutine, whose body a plain call never runs.
 NOTHING_RAN = tuple(map(Opaque, NEVER_RUN.values()))
 
 
@@ -59,9 +64,9 @@ class Survey:
     """
 
     kept_seconds: float
-    outcomes: dict[str, dict[str, Outcome]] = field(default_factory=dict)
-    steady: set[str] = field(default_factory=set)
-    unsteady: set[str] = field(default_factory=set)
+    outcomes: dict[str, dict[str, Outcome]] = field(default_factory=dict)  # by test, then by correct queue
+    steady: set[str] = field(default_factory=set)  # the tests whose reruns gave the same results
+    unsteady: set[str] = field(default_factory=set)  # those whose reruns didn't; they don't count
 
 
 class Trials:
@@ -71,7 +76,7 @@ class Trials:
         self._case = case
         self._subjects = subjects
         self._names = _tests_in(case.source)
-        self._first = next(iter(subjects.rights))
+        self._first = next(iter(subjects.rights))  # the correct queue that the flaws are edits to
         self._survey: Survey = case.memory.setdefault("survey", Survey(case.seconds_left() / 2))
 
     def demands_a_sound_test(self) -> None:
@@ -177,6 +182,7 @@ class Trials:
         return False
 
     def _summary(self) -> Iterator[str]:
+        """Yield the trace for an uncaught flaw: why some tests don't count, and how many do."""
         sound = self._sound_tests()
         for name, outcomes in self._outcomes().items():
             if name in sound:
@@ -227,7 +233,7 @@ class Trials:
             self._case.begin_again(new_process=True)
             return Outcome(End.STOPPED, "stopped", problem.reason, line, remote)
         if problem is not None:
-            if not problem.reason.startswith("Still to write"):
+            if not problem.reason.startswith("Still to write"):  # how `problem_of` describes a stub
                 raise problem
             return Outcome(End.HOLE, "hole", problem.reason, line)
         if reply["kind"] == "raised":
@@ -242,7 +248,10 @@ class Trials:
         return source_line((self._names[name], name), self._case.source)
 
     def _demand_written(self, task: int | None, *, unless_any: bool = False) -> None:
-        """End the check as not attempted if a test of this task is still a stub, or there is no test."""
+        """End the check as not attempted if a test of this task is still a stub, or there is no test.
+
+        With `task` None, any task's stub counts. With `unless_any`, one written test is enough to go on.
+        """
         holes: list[Outcome] = []
         for outcomes in self._outcomes().values():
             holes += [outcome for outcome in outcomes.values() if outcome.end is End.HOLE]
@@ -262,6 +271,7 @@ class Trials:
             raise Undecided(f"Only {tried} of your {tests} tests were tried: they used up half of the time.")
 
     def _tell(self, name: str, outcome: Outcome) -> None:
+        """Make a test's last calls the check's trace, and its failing line the line to show."""
         self._case.line = outcome.line
         self._retell([f"{name}:", *_last_calls(outcome.asked)])
 

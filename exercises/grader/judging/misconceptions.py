@@ -38,13 +38,14 @@ def read_verdicts(folder: Path) -> dict[str, list[Written]]:
 
 
 def _as_read(fails: Mapping[str, Sequence[str]] | None = None, report: str = "") -> Written:
+    """Build a `Written` from its table. The file lists the checks by how they fail, so this inverts it."""
     how_by_check: dict[str, str] = {}
     for how, checks in (fails or {}).items():
         how_by_check |= dict.fromkeys(checks, how)
     return Written(how_by_check, report)
 
 
-HINTS = 3
+HINTS = 3  # every mistake has exactly this many
 SHARED = "misconceptions.toml"  # the words about ideas that are met in several exercises
 
 
@@ -138,6 +139,7 @@ def read_misconception(
         entry["id"],
         words["title"],
         words["sentence"],
+        # A hint that is a single identifier is the name of a shared one.
         tuple(shared["hints"][hint] if hint.isidentifier() else hint for hint in words["hints"]),
         tuple(
             _form({"killed_by": entry["killed_by"], **form}, found)

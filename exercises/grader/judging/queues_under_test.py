@@ -19,7 +19,7 @@ RIGHT = "right_queue.py"
 OTHERS = "right_queues"
 FLAWS = "flaws.toml"
 
-Maker = Callable[..., tuple[Any, ...]]
+Maker = Callable[..., tuple[Any, ...]]  # a `make_queue` factory, which returns the objects for one test
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,8 +55,8 @@ class Subjects:
     `methods` lists the methods that a test can call on each object that `make_queue` returns, by index.
     """
 
-    text: str
-    rights: Mapping[str, Maker]
+    text: str  # the source of right_queue.py
+    rights: Mapping[str, Maker]  # the correct queues by file stem, right_queue.py first
     flaws: tuple[Flaw, ...]
     families: Mapping[str, str]
     methods: Mapping[int, tuple[str, ...]]
@@ -106,6 +106,7 @@ def _flaw(entry: dict[str, Any]) -> Flaw:
     edits = [(old, new)] if isinstance(old, str) else zip(old, new, strict=True)
     description = entry.get("description", "")
     variant_of = entry.get("variant_of", "")
+    # A flaw without a description is hidden.
     return Flaw(entry["id"], entry["family"], description, not description, tuple(edits), variant_of)
 
 

@@ -1,6 +1,11 @@
 """Searches thread interleavings for one in which the answer goes wrong, and reports the simplest.
 
 The answer's process runs the schedules. Their results are judged here, in the grader's process.
+
+A check calls `holds`, `all_hold` or `none_waits` with race tests (`story`) from races/race_test.py. A schedule
+is the threads' order, and the places where they are switched. `case.meet("begin", ...)` calls the method of
+that name in races/service.py; so do "more", "retell" and "find". The answer can corrupt the replies, so an
+error in reading one stops the check with `SPOILED`.
 """
 
 import re
@@ -19,11 +24,16 @@ from exercises.grader.races.schedules import Bounds, Tried
 from exercises.grader.races.two_column_trace import reason, two_column_trace
 
 NESTED = Bounds(two=0, drawn=0, nested=1)  # one switch, where a thread holds a lock and wants another
-Event = Sequence[Any]  # what happened, to which thread, and a detail
+Event = Sequence[Any]
+"""One event of a run: (what, thread, detail).
+
+`what` is "calls" or "returns" for a call, "takes" or "frees" for a lock, "interrupted" for a thread switch, or
+"line", whose detail is the line's number. Other events don't matter here.
+"""
 
 GIVES_UP = "your code waits only so long, and goes wrong if that is too short"
 BLIND = "on Python {python} the race finder can't see {access}. Use an older Python, or a newer jobkit"
-MOST_BOUNDS = 2  # in the race tests of one check
+MOST_BOUNDS = 2  # a check stops searching after this many of its race tests have hit a limit
 CHUNK_SECONDS = 0.25  # how long the answer's process searches before it reports back
 SPOILED = (
     "What came back about your threads cannot be read: your code broke a part of Python that the grader needs."
@@ -158,7 +168,7 @@ class _Search:
         self._story = story
         self._judge = judge
         self.name = name
-        self._undecided: str | None = None
+        self._undecided: str | None = None  # why finding no failure would prove nothing
         self.tried = Tried()
         self.nested = False
 
@@ -198,6 +208,7 @@ class _Search:
         self._judged(reply)
 
     def _begin(self, bounds: Mapping[str, int]) -> None:
+        """Set the race test up in the answer's process."""
         self._case.retell((f"{' and '.join(self._story.threads)} at the same time -> no answer",))
         reply = self._case.meet("begin", self._story.kind, self._story.made_with, self._story.packed(), bounds)
         if reply.get("blind"):  # a race that is found still counts, but finding none proves nothing
@@ -213,6 +224,7 @@ class _Search:
         return seen
 
     def _show(self, seen: Seen) -> None:
+        """Run a schedule again to get its events, and fail the check with its trace."""
         self._judged(self._case.meet("retell", seen.order, seen.switches))
 
     def _judged(self, reply: Mapping[str, Any]) -> None:
@@ -232,6 +244,7 @@ class _Search:
             raise Undecided(f"It cannot be decided: {self._undecided}.")
 
     def _wrong(self, seen: Seen) -> Wrong | None:
+        """Return a run's failure, or None. A run that proves nothing is noted in `_undecided` instead."""
         for calls in seen.calls.values():
             for got in calls:
                 self._raise_for(got)
@@ -310,6 +323,7 @@ def with_locks(how: str, events: Sequence[Event], by: str = "") -> str:
     name = next((name for what, name, _ in events if what == "interrupted"), None)
     if name is None:
         return how
+    # Split that thread's events within the interrupted call into those before the switch and those after it.
     mine = [what for what, who, _ in events if who == name]
     place = mine.index("interrupted")
     begin = max(number for number, what in enumerate(mine[:place]) if what == "calls")

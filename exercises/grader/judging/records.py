@@ -37,9 +37,11 @@ class How(StrEnum):
     NO_RECORD = "no record"  # what came back lacks a field
 
 
+# The failures in which a call never returns.
 WITHOUT_END = (How.WAITS, How.OWN_LOCK, How.DEADLOCK, How.LEFT_HELD, How.NEVER_WOKEN)
 
 PAID_TWICE = "paid twice"  # a way to fail that does harm: it is reported before any other
+# A report shows the check whose verdict has the lowest number here.
 REPORTED_FIRST = {
     Verdict.GRADER_FAULT: 0,
     Verdict.FAIL: 1,

@@ -59,7 +59,9 @@ def _keep_per_object(tree: ast.Module) -> None:
         for step in kind.body:
             if isinstance(step, ast.Assign | ast.AnnAssign) and step.value and _is_empty_container(step.value):
                 shared.add(last_name(step.targets[0] if isinstance(step, ast.Assign) else step.target))
+                # A `cached_property` builds the container once for each instance.
                 step.value = _filled("__import__('functools').cached_property(lambda _: {})", step.value)
+        # Access through the class, as in `Queue.jobs`, has to go through the instance now.
         owners = {kind.name, "type(self)", "self.__class__"}
         for node in ast.walk(kind):
             if isinstance(node, ast.Attribute) and node.attr in shared and ast.unparse(node.value) in owners:
@@ -82,6 +84,7 @@ class _KeepMillis(ast.NodeTransformer):
         self.generic_visit(node)
         if _by_thousand(node, ast.FloorDiv):
             return _filled(self._quotient, node.left)
+        # The quotient now holds the milliseconds, so the remainder `% 1000` must not add them again.
         return ast.Constant(0) if _by_thousand(node, ast.Mod) else node
 
     def visit_Call(self, node: ast.Call) -> ast.expr:
@@ -104,6 +107,7 @@ class _WholeMillis(ast.NodeTransformer):
 
 
 def _keep_millis(quotient: str, tree: ast.Module) -> None:
+    """Keep the milliseconds in divisions by 1,000. `quotient` is the template for one, like "{} / 1000"."""
     before = ast.dump(tree)
     if ast.dump(_KeepMillis(quotient).visit(tree)) != before:
         _WholeMillis().visit(tree)
@@ -125,6 +129,7 @@ def _lock_every_method(tree: ast.Module) -> None:
         guarded = {method.name for method in methods if _guard_of(method)}
         for method in public:
             called = {last_name(node.func) for node in ast.walk(method) if isinstance(node, ast.Call)}
+            # A method that calls a locked one is left alone: it might wait for its own lock.
             if method.name not in guarded and guarded.isdisjoint(called):
                 _add_guard(method, usual)
 

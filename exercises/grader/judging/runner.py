@@ -2,6 +2,9 @@
 
 One process serves check after check. When it dies, hangs or leaves threads behind, that check has its verdict
 and a fresh process takes the next one: one broken method costs its own checks, not the others.
+
+`run` is the entry point. There are three time limits: one for each call, one for all checks together, and a
+safety net on the wall clock. The first two leave out waits for a processor; see process/stopwatch.py.
 """
 
 import secrets
@@ -30,8 +33,10 @@ from exercises.grader.process.workspace import Host, host
 
 LARGEST_SEED = 1_000_000
 REFUTING = {Verdict.FAIL, Verdict.STOPPED}
-FREE_STARTS = 30  # an answer that leaves a thread behind each time needs a new process each time
-COMES_BACK = "Every call comes back: nobody waits forever."  # whatever else was to be seen there
+# Further process starts count against the answer's time. An answer that leaves threads behind needs many.
+FREE_STARTS = 30
+# In an exercise with threads, this replaces the promise of any check in which a call hangs.
+COMES_BACK = "Every call comes back: nobody waits forever."
 
 
 class Unloadable(Exception):  # noqa: N818  a verdict, not a fault
@@ -180,12 +185,12 @@ class _Run:
     path: PurePath
     at: Host
     used: float = 0.0  # of the time for all checks, as a `Stopwatch` counts it
-    net_at: float = 0.0  # on the wall clock
-    replay: str | None = None
+    net_at: float = 0.0  # the deadline on the wall clock, as `time.monotonic` counts
+    replay: str | None = None  # the id of the one thread schedule to run
     seed: int = 0
     helpers: Mapping[str, str] = field(default_factory=dict)
-    memory: dict[str, Any] = field(default_factory=dict)
-    starts: int = 0
+    memory: dict[str, Any] = field(default_factory=dict)  # shared by all checks, as `Case.memory`
+    starts: int = 0  # of the answer's process
     check_name: str = ""  # of the check that is running
     loads: int = 0  # of the file, in that check
 
@@ -238,6 +243,7 @@ class _Run:
         return _result(check, Verdict.INCONCLUSIVE, reason, trace=trace)
 
     def _verdict(self, check: Check, case: Case) -> CheckResult:
+        """Run a check's function, and turn how it ends into a result."""
         try:
             check.run(case)
         except Broken as broken:
@@ -285,14 +291,14 @@ class _Run:
     def _load(self, *, goes_on: bool = False) -> None:
         """Load the answer afresh, starting a process if needed. Unless `goes_on`, drop old output."""
         if self.at.process is not None and self.at.process.ended:
-            self.at.end()  # the check before went on after it
+            self.at.end()  # the process died, and the check that used it carried on
         goes_on = goes_on and self.at.process is not None
         try:
             if self.at.process is None:
                 before = time.monotonic()
                 self.at.process = AnswerProcess(self.exercise.folder, self.exercise.limits, self.at.folder)
                 self.starts += 1
-                if self.starts > FREE_STARTS:  # before, starting Python is not the answer's time
+                if self.starts > FREE_STARTS:
                     self.used += time.monotonic() - before
         except Stopped as problem:
             reason = f"The grader could not start Python: {problem.reason}"
@@ -318,6 +324,11 @@ class _Run:
             raise Unloadable(Verdict.FAIL, reason, line)
 
     def _ask(self, command: dict[str, Any], serve: Serve | None = None) -> dict[str, Any]:
+        """Send a command to the answer's process, and count its time against the limit for all checks.
+
+        If the answer stays silent for less than a call's full limit, the total time ran out, and the call isn't
+        to blame.
+        """
         assert self.at.process is not None  # noqa: S101  for the type checker: _load made it
         left = self._seconds_left()
         call_seconds = self.exercise.limits.call_seconds * command.get("patience", 1)

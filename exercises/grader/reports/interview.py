@@ -70,6 +70,7 @@ def steps_per_poll(
                 raise Hole(IN_SQLITE)
             steps[jobs] = int(counted)
 
+    # The measurement runs as the only check of a copy of the exercise, for 0 points.
     counting = replace(
         exercise,
         checks=(Check("steps_per_poll", "", exercise.tasks[0].number, 0, (), "", count),),

@@ -15,7 +15,7 @@ from exercises.grader.reports.trace import AGAIN, HERE, folded, own_line, story
 MOST_LINES = 30
 """The length of a report that fits on one screen."""
 
-FEWEST_STEPS = 5
+FEWEST_STEPS = 5  # a trace is never shortened below this
 EXPLAINED = {
     Verdict.NOT_ATTEMPTED: "this part is still to write",
     Verdict.SKIPPED: "a check that it builds on has to pass first",
@@ -175,6 +175,8 @@ def _not_passed(result: Result, exercise: Exercise, room: int | None, *, hints: 
         below = list(_diagnosis(result, check)) if _breaks_its_promise(check) else []
     if not hints:
         below = []
+
+    # Shorten until it fits: first fold a race's source lines, then show fewer steps, and finally cut the end.
     whole = [*above, *story(check, result), *below]
     if check.schedule and room is not None and len(whole) > room:
         check = folded(check)
@@ -247,9 +249,9 @@ def _misfit(found: Diagnosis) -> Iterator[Line]:
 
 def _not_attempted(check: CheckResult, result: Result, exercise: Exercise, *, hints: bool) -> Iterator[Line]:
     yield from _next_task(check, exercise)
-    yield from list(own_line(check.line, result.path))[:1]
+    yield from list(own_line(check.line, result.path))[:1]  # the location, without the line's text
     if hints:
-        yield from _first_step(check, exercise)[1:]
+        yield from _first_step(check, exercise)[1:]  # without its blank line
 
 
 def _next_task(check: CheckResult, exercise: Exercise) -> list[Line]:
@@ -279,6 +281,7 @@ def _tasks(result: Result, exercise: Exercise, *, every: bool) -> Iterator[Line]
 
 def _overview(result: Result, exercise: Exercise) -> Iterator[Line]:
     tones = {Verdict.PASS: "good", Verdict.FAIL: "bad", Verdict.STOPPED: "bad", Verdict.GRADER_FAULT: "bad"}
+    # If the file can't be loaded, all checks have the same reason, and one line for each task is enough.
     is_unread = len({check.reason for check in result.checks}) == 1 and bool(result.checks[0].reason)
     for task in exercise.tasks:
         checks = [check for check in result.checks if check.task == task.number]

@@ -14,13 +14,14 @@ PRINTED_LINES = 10
 HERE = "   <-- here"
 AGAIN = "  again      "
 TIME_PASSES = "time passes"
+# In a race's trace (races/two_column_trace.py): a row with a line of source, and the rule at a thread switch.
 OWN_LINE = re.compile(r" +(\d+|\.\.\.)  \S")
 RULE = "- - "
 FAULT = re.compile(
     r"crashes before|freezes;|raises; no effect|the reply is lost|the power (fails|will fail)|is restarted"
 )
 """Matches a step that injects a fault. A shortened trace keeps it, since later steps depend on it."""
-MOST_FAULTS = 2
+MOST_FAULTS = 2  # how many such steps a shortened trace keeps
 
 Row = tuple[str, bool]  # its text, and whether the promise is broken there
 
@@ -56,7 +57,7 @@ def _step_lines(check: CheckResult, where: str, most: int | None) -> Iterator[Li
     """Yield a line for each step of a trace, or for at most `most` of them."""
     last = len(check.trace) - 1
     broken = last if check.here is None else min(check.here, last)
-    # That time passes is said by the instant of the next step.
+    # Leave out "time passes": the next step shows the new time anyway.
     steps = [
         (step, place == broken)
         for place, step in enumerate(check.trace)
@@ -112,6 +113,7 @@ def _shown_steps(
     """
     if most is None or steps <= most:
         return list(range(steps))
+    # Show the opening steps below `before`, and the window from `since` to `until` with the broken step in it.
     before = min(first, broken)
     until = min(steps, max(broken + 1, most))
     since = max(before, until - (most - before))
@@ -120,6 +122,7 @@ def _shown_steps(
         # Each kept step takes the place of another, and so does the gap behind it.
         room = max(1, most - 2 * len(kept) - min(before, 1))
         places = sorted({*range(min(before, 1)), *kept, *range(max(0, broken + 1 - room), broken + 1)})
+    # The added -1 and `steps` reveal a gap at either end. `steps` is no index, so it's cut off again.
     shown: list[int | str] = []
     for last, place in pairwise([-1, *places, steps]):
         if place - last > 1:

@@ -116,12 +116,12 @@ class CodingRound(WholeQueue):
         if number not in self._overdue or job.status != needs:
             act(number)
             return
-        before = replace(job)
+        before = replace(job)  # a copy: `act` changes the oracle's job, and a retry has to undo that
         lease = self._overdue.pop(number)
         try:
             act(number)
         except Broken as broken:
-            if broken.how != f"{How.RAISED}, {method}":
+            if broken.how != f"{How.RAISED}, {method}":  # the label that `_change_state` gives a refusal
                 raise
             self.oracle.jobs[number] = before
             self._overdue[number] = lease

@@ -8,6 +8,8 @@ hide another method's damage.
 Few scripts show a given slip, so the exercises list seeds that do. After a change here, run the long tests in
 tests/exercises/test_mechanical.py, which build such slips into each alternative with a heap.
 
+`_Director` chooses each step, and `_Player` makes its call and records it. Shrinking replays those steps.
+
 Chance rarely shows a slip in removing an entry from the middle, so `removal_walks` has scripts built for that.
 """
 
@@ -178,6 +180,7 @@ def _shrunk(
     """Return the failure of the shortest script that still fails, and make that script the case's trace."""
 
     def steps_about(jobs: Sequence[int]) -> list[Step]:
+        """Return the steps about these jobs or about no job, and always the last step, which failed."""
         return [step for step in steps[:-1] if step.job is None or step.job in jobs] + steps[-1:]
 
     # Whole jobs go first. Without a job's submit, its polls would get other jobs and change the whole script.
@@ -340,6 +343,7 @@ class _Director:
         self._player.play(Step(self._now, "submit", len(self._oracle.jobs) + 1, priority, run_at))
 
     def _poll(self, lease_millis: int = 0) -> None:
+        """Poll with a lease of this length; with 0, choose a length that suits the queue."""
         if not self._oracle.leases_expire:
             lease_millis = HOUR if self._player.queue.queue.declared.clock else 0
         elif not lease_millis:  # it lasts until all jobs are handed out, so that the leases pile up
@@ -353,6 +357,7 @@ class _Director:
         self._now = max(self._now, ahead[min(place, len(ahead) - 1)])
 
     def _ticks(self) -> int:
+        """Return a random duration of 1 to `size` ticks, in milliseconds."""
         return self._chance.randint(1, self._crowd.size) * TICK
 
     def _with_status(self, status: str) -> list[Job]:

@@ -38,19 +38,23 @@ from exercises.harness.queues.queue_words import (
 TOKEN_AGAIN = "token again"  # noqa: S105  a way to fail
 TOKEN_AGAIN_FOR_ONE_WORKER = "token again for one worker"  # noqa: S105  a way to fail
 TOO_LATE = "too late"  # the error text of a failure report that must be refused
-A_NEW_END = "a new end"  # a renewal that must be refused tells one
+A_NEW_END = "a new end"  # a renewal that must be refused returns an expiry time
 
 MADE_UP = "please"  # the token of somebody to whom no job was handed out
-NOTE = "The disk has space again "
+NOTE = "The disk has space again "  # a redrive's default note
+# The arguments of `Driver.call` for a step that only has to raise nothing.
 ACCEPTED: dict[str, Any] = {"expected": "accepted", "tell": lambda _: "accepted"}
-ATTEMPT = ("attempt", "generation", "outcome", "error")
+ATTEMPT = ("attempt", "generation", "outcome", "error")  # the fields of one entry in a job's history
 
 
 class QueueDriver(Driver):
     """Calls the methods of an answer's queue, and requires the result that each step names in `gives`.
 
-    For a call that must be refused, `gives` is "refused" and the status that the job must keep. A lease is
-    stored under its worker's name, unless the poll passes another name as `called`.
+    For a call that must be refused, `gives` is a tuple such as `("refused", "RUNNING")`, so `gives[1]` is the
+    status that the job must keep. For a redrive, the attempts that it must keep come third.
+
+    A lease is stored under its worker's name, unless the poll passes another name as `called`. The argument
+    `held` is that name, or the lease itself.
     """
 
     def __init__(self, declared: AnswerClass, case: Case, *args: int, **more: Any) -> None:
@@ -63,8 +67,9 @@ class QueueDriver(Driver):
             case.retell((*case.trace, self.words(f"{declared.name}(clock{options})")))
         self.lease_millis = 10_000 if declared.clock else None  # without a clock, leases have no length
         self.wrong_choice: Callable[[str, Any], str] = lambda *_: ""  # says why a poll's job is the wrong one
+        # By name. With "somebody", a script reports on a job without ever having polled.
         self.leases = {"somebody": HeldLease("J1", MADE_UP, "somebody")}
-        self._ends: dict[str | None, Any] = {}  # of leases that were renewed, by token
+        self._ends: dict[str | None, Any] = {}  # the expiry times of renewed leases, by token
 
     # -- the life of a job ---------------------------------------------------------------------------------
 
@@ -76,7 +81,8 @@ class QueueDriver(Driver):
             words += f", deadline {seconds(until)} s"
         for name in several(gives):
             wanted = f"the job is called {name}"
-            args = (type, payload, *more.values()) if payload or more else (type,)  # then the default has to do
+            # Without a payload, pass the type alone. That tests the answer's default.
+            args = (type, payload, *more.values()) if payload or more else (type,)
             got = self.call(words, "submit", *args, expected=wanted)
             self.case.same("job id", name, got)
             self.jobs[name] = {"type": type, "payload": payload}
@@ -176,7 +182,7 @@ class QueueDriver(Driver):
             return
         look = self._effect(job_id, gives[1], "PENDING")
 
-        def effect() -> How:
+        def effect() -> How:  # the status can be PENDING either way, but an accepted fail leaves its error
             heard = self.glance("view", job_id).get("last_error") == TOO_LATE
             return How.ACCEPTED if heard else look()
 
@@ -201,6 +207,8 @@ class QueueDriver(Driver):
             self._refuse_renewal(words, args, gives[1])
 
     def _refuse_renewal(self, words: str, args: tuple[Any, ...], stays: str) -> None:
+        """Require a renewal to be refused. `args` is (method name, job id, token, lease length)."""
+
         def effect() -> How:
             status = self.glance("view", args[1]).get("status")
             if status == stays:
@@ -310,6 +318,7 @@ class QueueDriver(Driver):
     def _effect(self, job_id: str, stays: str, becomes: str) -> Callable[[], How]:
         """Return a function that finds out what a wrongly accepted call did to the job.
 
+        `stays` is the status that the job must keep, and `becomes` the one that an accepted call gives it.
         The job is viewed only after the call, because a view before it could expire a lease.
         """
 

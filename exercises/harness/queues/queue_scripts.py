@@ -2,6 +2,9 @@
 
 Each script runs on both the answer and the oracle, which supplies the expected results. So a script can find a
 mistake that no author has thought of.
+
+`_Drawing` generates a script on an oracle alone, and `_Telling` then runs it on the answer. Jobs have numbers
+from 1, and steps have numbers from 0. random_scripts.py shrinks a script that fails.
 """
 
 import random
@@ -16,7 +19,7 @@ from exercises.harness.random_scripts import Timed, around, drawn, tell_drawn
 
 LEASES = (1, 1_000, 1_000, 4_000, 10_000)  # lengths that differ let the lease that began last end first
 WORKERS = ("A", "B", "C")
-HEARD_SHARE = 0.3  # of the holders of a job about which somebody else has just reported
+HEARD_SHARE = 0.3  # how often the holder completes its job after a report that left its lease in place
 PAYLOADS = (
     "payload {}",
     "00{}",
@@ -128,10 +131,12 @@ def _tell(follow: Callable[[Case], Follows], case: Case, story: Sequence[Step]) 
 
 
 def _draw_hard(kind: Kind, chance: random.Random) -> list[Step]:
+    """Generate the script of `hard_walk`."""
     drawing = _Drawing(kind, MANY, chance, kind.new_oracle(), now=REAL_INSTANT)
     poll = partial(drawing.add, "poll", worker="O'Neil", lease_millis=HARD_LEASE if kind.leases else 0)
     drawing.add("submit", text=HARD_TEXT)
     first = drawing.submits[0]
+    # J1 is handed out `MANY` times. Each attempt but the last fails or expires, and its backoff passes.
     for attempt in range(1, MANY):
         poll()
         if "fail" in kind.acts and (attempt % 2 or not kind.leases):
@@ -141,9 +146,11 @@ def _draw_hard(kind: Kind, chance: random.Random) -> list[Step]:
             drawing.model.expire_due(drawing.now)
         drawing.add("view", job=first)
     poll()
+    # Then the other jobs are submitted and handed out, so that all `MANY` are running.
     for _ in range(1, MANY):
         drawing.add("submit", text=HARD_TEXT)
         poll()
+    # J1, J11 and J12 are each completed with J1's first token, with its eleventh, and then with the right one.
     for number in (1, MANY - 1, MANY):
         job = drawing.submits[number - 1]
         for shown in (drawing.polls[1][0], drawing.polls[1][-2], drawing.polls[number][-1]):
@@ -172,8 +179,8 @@ class _Drawing:
     model: Oracle
     now: int = 0
     story: list[Step] = field(default_factory=list)
-    submits: list[int] = field(default_factory=list)
-    polls: dict[int, list[int]] = field(default_factory=dict)
+    submits: list[int] = field(default_factory=list)  # the step that submitted each job; job 1 is at index 0
+    polls: dict[int, list[int]] = field(default_factory=dict)  # the steps that leased each job, by its number
 
     def advance(self, now: int) -> int:
         """Submit jobs until `width` are unfinished, then pick and return the time of the next call."""
@@ -198,7 +205,7 @@ class _Drawing:
     def add_call(self, act: str, job: int, details: Mapping[str, Any]) -> None:
         """Append a call to the script, sometimes followed by the holder's `complete` or by a view of a job."""
         held = self.model.jobs[job].hand_out
-        if act != "view":
+        if act != "view":  # views come only from the last branch below
             self.add(act, **details)
         still_held = held is not None and self.model.jobs[job].hand_out == held
         if act in REPORTS and still_held and self.chance.random() < HEARD_SHARE:
@@ -227,6 +234,7 @@ class _Drawing:
                 self.model.renew(step.at, self._id(step), step.shown, step.lease_millis)
 
     def _id(self, step: Step) -> int:
+        """Return the number of the job that a step is about."""
         return self.submits.index(step.job or 0) + 1
 
     def _job(self) -> int:
@@ -235,7 +243,7 @@ class _Drawing:
         held = [number for number, job in jobs.items() if job.status == "RUNNING"]
         due = [number for number in held if self.kind.leases and jobs[number].lease_until <= self.now]
         others = [number for number in held if number not in due]
-        chosen = self.chance.choices([others, due, []], [5, 2, 2])[0]
+        chosen = self.chance.choices([others, due, []], [5, 2, 2])[0]  # an empty list stands for any job
         return self.chance.choice(chosen or list(jobs))
 
     def _token(self, job: int) -> int | None:
@@ -252,8 +260,8 @@ class _Telling:
 
     def __init__(self, queue: Follows) -> None:
         self._queue = queue
-        self._leases: dict[int, Any] = {}
-        self._ids: dict[int, int] = {}
+        self._leases: dict[int, Any] = {}  # by the number of the poll step
+        self._ids: dict[int, int] = {}  # each job's number in this queue, by the number of its submit step
 
     def tell(self, step: Step) -> None:
         """Run one step, or skip it if the submit or poll that it refers to was dropped from the script."""

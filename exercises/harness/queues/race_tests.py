@@ -2,6 +2,16 @@
 
 One rule covers all tests: the results must be linearizable, that is, as if the calls had run one at a time in
 some order. Specific failures are looked for first, so that a report can say more than "no order gives this".
+
+The checks of ex06 build each thread's calls with `submit`, `poll` and the like, and pass them to `meet`. The
+records come from grader/races/race_test.py:
+
+    RaceTest (`story`)  the calls of each thread. The setup and the final calls are threads "before" and "after"
+    Got                 how one call ended. Its `kind` is "value", "raised", or "passed over" if it was skipped
+    Seen                one run, with a `Got` for each call
+    Wrong               the failure that a report shows
+
+A `place` identifies one call, as (thread name, index among that thread's calls).
 """
 
 from collections.abc import Iterator, Mapping
@@ -19,7 +29,8 @@ from exercises.harness.driver import GETS_NOTHING
 from exercises.harness.queues.queue_driver import TOKEN_AGAIN
 from exercises.harness.queues.shared_queue import ERROR, KIND, counted, new_oracle, tell_value
 
-ONE_SWITCH = Bounds(two=0, drawn=0)  # enough where a race test is about many calls
+# No schedules with two thread switches, and no random ones: enough for a race test with many calls.
+ONE_SWITCH = Bounds(two=0, drawn=0)
 
 # The ways in which threads break a promise.
 TWO_WORKERS = "one job, two workers"
@@ -81,7 +92,14 @@ def meet(
 ) -> None:
     """Run the threads' calls in many interleavings, and require every outcome to be linearizable.
 
-    `tokens` says whether a repeated token is reported as such. That bug can occur with a single thread too.
+    Args:
+        case: The running check.
+        before: The setup calls, which run alone.
+        after: The final calls, which run alone when the threads have finished.
+        tokens: Whether to report a token that is handed out twice. That bug needs no second thread, so most
+            race tests ignore it.
+        bounds: How many schedules to try.
+        **threads: Each thread's calls, by its letter, like `A=(poll("A"),)`.
     """
     story = RaceTest(KIND, threads, before, after, tell)
     holds(case, story, lambda seen: judge(story, seen, tokens=tokens), bounds)
@@ -114,10 +132,11 @@ def judge(story: RaceTest, seen: Seen, *, tokens: bool = True) -> Wrong | None:
 
 
 CallId = tuple[str, int]  # whose call it is, and its number among theirs
-Made = list[tuple[CallId, Call, Got]]
+Made = list[tuple[CallId, Call, Got]]  # every call of a run, with its result
 
 
 def _raised(calls: Made) -> Wrong | None:
+    """Detect an exception. Only a `complete` or a `fail` can raise, and only the error for a stale token."""
     for place, call, got in calls:
         if got.kind == "raised" and (ERROR not in got.ancestors or call.method not in {"complete", "fail"}):
             how = How.CRASHED if SLIPS_WHERE_ALL_IS_WELL & set(got.ancestors) else How.RAISED
@@ -128,6 +147,7 @@ def _raised(calls: Made) -> Wrong | None:
 
 def _two_workers(calls: Made) -> Wrong | None:
     """Detect a job that was leased twice without failing in between, or a token that was issued twice."""
+    # The poll and the worker that got each job, and each token.
     held: dict[Any, tuple[CallId, str]] = {}
     tokens: dict[Any, tuple[CallId, str]] = {}
     failed = any(call.method == "fail" and got.kind == "value" for _, call, got in calls)
@@ -135,7 +155,7 @@ def _two_workers(calls: Made) -> Wrong | None:
         job_id = got.field("job_id")
         if call.method != "poll" or job_id is None:
             continue
-        worker = str(call.args[0])
+        worker = str(call.args[0])  # a poll's only argument
         token = got.field("token")
         if job_id in held and not failed:
             first, other = held[job_id]
@@ -150,6 +170,7 @@ def _two_workers(calls: Made) -> Wrong | None:
 
 
 def _one_id(calls: Made) -> Wrong | None:
+    """Detect two submits that returned the same id."""
     given: dict[Any, CallId] = {}
     for place, call, got in calls:
         if call.method != "submit" or got.kind != "value":
@@ -167,7 +188,7 @@ def _both_accepted(calls: Made) -> Wrong | None:
     for place, call, got in calls:
         if call.method not in {"complete", "fail"} or got.kind != "value":
             continue
-        first = heard.setdefault(call.args[:2], place)
+        first = heard.setdefault(call.args[:2], place)  # by job id and token
         if first != place:
             found = f"both accepted, from {first[0]} and from {place[0]}"
             wanted = "one report is accepted, the other one refused"
@@ -190,7 +211,7 @@ def _no_sum(calls: Made) -> Wrong | None:
 
 def _half_a_change(calls: Made) -> Wrong | None:
     """Detect a view of a half-updated job, whose status and attempt count contradict each other."""
-    if any(call.method == "fail" for _, call, _ in calls):
+    if any(call.method == "fail" for _, call, _ in calls):  # a failed job is rightly PENDING with 1 attempt
         return None
     for place, call, got in calls:
         if call.method == "view" and isinstance(got.value, Record):
@@ -202,8 +223,10 @@ def _half_a_change(calls: Made) -> Wrong | None:
 
 
 def _no_order(story: RaceTest, seen: Seen, calls: Made) -> Wrong:
+    """Return the failure for results that no serial order gives. Blame an empty poll if that explains them."""
     nothing = [place for place, call, got in calls if call.method == "poll" and got.value is None]
-    nothing = [place for place in nothing if place[0] in story.threads]  # the others are alone
+    # Only the racing threads' empty polls count. The setup and the final calls run alone.
+    nothing = [place for place in nothing if place[0] in story.threads]
     wanted = "what the calls give one after the other, in some order"
     names = [name for name in seen.calls if name != "before" and seen.of(name)]
     found = "; ".join(f"{name}: {', '.join(tell(got) for got in seen.of(name))}" for name in names)
@@ -229,7 +252,7 @@ def _orders(story: RaceTest) -> Iterator[tuple[str, ...]]:
 def _agrees(story: RaceTest, seen: Seen, order: tuple[str, ...], *, forgiving: bool = False) -> bool:
     """Return whether the oracle gives the observed results when the calls are made in this order."""
     model = _Model(forgiving=forgiving)
-    place = dict.fromkeys(story.all, 0)
+    place = dict.fromkeys(story.all, 0)  # the index of each thread's next call
     for name in order:
         number = place[name]
         place[name] += 1
@@ -239,7 +262,12 @@ def _agrees(story: RaceTest, seen: Seen, order: tuple[str, ...], *, forgiving: b
 
 
 class _Model:
-    """Replays a race test's calls one at a time on the oracle, and compares the results with the answer's."""
+    """Replays a race test's calls one at a time on the oracle, and compares the results with the answer's.
+
+    This queue has no clock, so every call passes 0 as the oracle's `now`. The answer chooses its own tokens, so
+    the model numbers the hand-outs, and shows the oracle that number in place of a token. If `forgiving`, a
+    racing thread's poll can get nothing even while a job is ready.
+    """
 
     def __init__(self, *, forgiving: bool) -> None:
         self._oracle = new_oracle()
@@ -256,11 +284,13 @@ class _Model:
             case "complete" | "fail":
                 return self._report(call, got)
             case "view":
-                job = self._oracle.jobs[int(call.args[0][1:])]
+                job = self._oracle.jobs[int(call.args[0][1:])]  # the argument is a job id: "J3" is job 3
                 return _has(got, {"status": job.status, "attempts": job.attempts, "last_error": job.last_error})
+        # The only other method is `counts`.
         return _has(got, dict(zip(("pending", "running", "succeeded"), counted(self._oracle), strict=True)))
 
     def _poll(self, place: CallId, call: Call, got: Got) -> bool:
+        """Poll the oracle, and return whether the answer gave the same job, or nothing too."""
         if self._forgiving and got.value is None and place[0] not in {"before", "after"}:
             return True
         hand_out = len(self._hand_outs) + 1
@@ -271,11 +301,13 @@ class _Model:
         return _has(got, {"job_id": job.id, "attempt": job.attempts, "worker_id": call.args[0]})
 
     def _report(self, call: Call, got: Got) -> bool:
+        """Complete or fail a job on the oracle, and return whether the answer accepted or refused alike."""
+        # A call from `complete_with` has a made-up token. The oracle refuses that for any job, so job 1 serves.
         shown = None
         number = 1
-        if isinstance(call.args[0], Take):
+        if isinstance(call.args[0], Take):  # the call uses the lease of an earlier poll
             took = call.args[0]
-            if (took.thread, took.number) not in self._hand_outs:
+            if (took.thread, took.number) not in self._hand_outs:  # that poll got no job
                 return got.kind == "passed over"
             number, shown = self._hand_outs[took.thread, took.number]
         if call.method == "complete":

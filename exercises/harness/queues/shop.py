@@ -1,4 +1,8 @@
-"""Drives the answer to ex12: a queue with request keys, and a payment receiver whose store can lose power."""
+"""Drives the answer to ex12: a queue with request keys, and a payment receiver whose store can lose power.
+
+Each public method of `Shop` is a step of ex12's scripts; scripts.py explains their syntax and `gives`. A token
+such as "J1:2" is a job's id and the number of its hand-out.
+"""
 
 from contextlib import suppress
 from functools import cached_property
@@ -30,7 +34,7 @@ class Shop:
 
     @cached_property
     def _store(self) -> Driver:
-        self.case.make(_RESTART, library=True)
+        self.case.make(_RESTART, library=True)  # the first `Restart` notes which globals are empty
         return Driver(AnswerClass("Store"), self.case)
 
     @cached_property
@@ -104,6 +108,7 @@ class Shop:
 
     def restart(self) -> None:
         """Simulate a process restart: create a new receiver on the same store."""
+        # This read changes nothing. It only puts the restart into the trace.
         self._store.call("the receiver is restarted", "get", "anything", tell=lambda _: "it is back")
         self.case.make(_RESTART, library=True)
         self._receiver = Driver(RECEIVER, self.case, self._store.object)
@@ -112,7 +117,7 @@ class Shop:
         """Let the power fail in the next commit, before or after it is written."""
         written = {"before": "nothing of it is written", "after": "all of it is written"}[when]
         words = f"the power will fail in the next commit; {written}"
-        assert self._receiver  # noqa: S101  it is there before the power fails
+        assert self._receiver  # noqa: S101  creates the receiver, so that this happens before the power cut
         self._store.call(words, "cut_power", when, tell=lambda _: "nobody knows yet")
 
     def tries(self, token: str, account: str, amount: int, when: str) -> None:

@@ -1,7 +1,11 @@
 """Drives the whole queue of ex07 and ex17: each call goes to the answer and the oracle, and they must agree.
 
 Visible and hidden checks use the same steps. When a result is wrong, the oracle's state is used to label the
-failure with the known mistake that would give that result.
+failure with the known mistake that would give that result. The diagnosis matches those labels with each
+exercise's verdicts.toml, so changing one means writing that file again.
+
+`WholeQueue` has the steps, which name a job by its number: 3 for "J3". `walk` makes random steps, and `Noted`
+records them, so that a failing run can be shrunk.
 """
 
 import random
@@ -33,9 +37,10 @@ UNKNOWN = "UnknownJobError"
 MADE_UP = "a made-up token"
 SETTINGS = {"max_attempts": 3, "base_backoff": 1_000, "max_backoff": 60_000}
 QUEUE = AnswerClass("JobQueue", clock=True, settings=SETTINGS, error=STALE)
-RENEWED_SHARE = 0.3
+RENEWED_SHARE = 0.3  # of the leases in a `walk`: they are renewed at once
 ALPHABETICAL = "in alphabetical order"
 SHORTENED = "shortened"
+# The steps of a `walk`, each with its weight.
 ACTS = {"submit": 3, "poll": 12, "report": 8, "renew": 4, "cancel": 1, "retry_dead": 3, "view": 3, "dead": 3}
 
 
@@ -54,6 +59,7 @@ class WholeQueue:
         self.queue = QueueDriver(self.declared, case, most, base, cap)
         self.queue.leases["somebody"] = made_up(1)
         self.queue.wrong_choice = self._label_choice
+        # These two steps need no oracle, so they go straight to the driver.
         self.lease = self.queue.lease
         self.view_stays = self.queue.view_stays
         self.handed_out: list[HeldLease] = []
@@ -320,6 +326,7 @@ def _wrong_date(oracle: Oracle, job: Job, got: Any, now: int) -> str:
         return "now instead of 0" if job.run_at == 0 else "now instead of the past"
     base = oracle.base
     doubled = oracle.base * 2 ** max(job.attempts - 1, 0)
+    # First the wrong instants, then the wrong lengths of the backoff. Of equal keys, the later one wins.
     names = {
         job.run_at_before: "as before",
         now + min(oracle.cap, doubled): "counted from now",
@@ -379,9 +386,10 @@ class Noted:
 def walk(noted: Noted, chance: random.Random, calls: int) -> None:
     """Make `calls` random calls on the queue, at and around the times at which leases and backoffs end."""
     queue = noted.queue
-    leases = list[str]()
+    leases = list[str]()  # the names of the leases so far; each poll's last argument names its lease
 
     def details(act: str) -> tuple[Any, ...]:
+        """Return random arguments for the `WholeQueue` method of this name, in the order of its parameters."""
         match act:
             case "submit":
                 run_at = chance.choice((None, None, (queue.now // 1_000 + chance.randint(0, 4)) * 1_000))

@@ -1,4 +1,9 @@
-"""The hidden checks of ex07 and ex17, and one visible check that needs code. `kind` is the driver's class."""
+"""The hidden checks of ex07 and ex17, and one visible check that needs code. `kind` is the driver's class.
+
+A family is a script with random values. A report names only the family, so that a learner can't fit the answer
+to the script. The scripts state no results: `WholeQueue` compares every call with the oracle. Each check's
+docstring is shown to the learner.
+"""
 
 import random
 from collections.abc import Callable
@@ -42,7 +47,7 @@ def _letters(views: Any) -> str:
     return ", ".join(f"{letter.get('id')} {letter.get('status')}" for letter in fields) or "none"
 
 
-TIMES = 3
+TIMES = 3  # how often each family runs
 ABOUT_TOKENS = {"tokens", "anything"}  # only there a repeated token breaks the promise
 
 
@@ -113,7 +118,7 @@ def ends(case: Case, kind: type[WholeQueue]) -> None:
             lambda held: queue.retry_dead(int(held.job_id[1:])),
             lambda _: queue.dead(),
         )
-        for meet in first:
+        for meet in first:  # `meet` is the first call to meet the expired lease
             number = queue.submit()
             held = queue.poll("A", lease)
             queue.passes(lease - 1)

@@ -1,4 +1,9 @@
-"""The race tests of ex07 and ex17: two workers at the same time. `queue` declares the answer's class."""
+"""The race tests of ex07 and ex17: two workers at the same time. `queue` declares the answer's class.
+
+Most tests call `meet`, and list the allowed results of A's and B's last calls. Those are texts, as `tell`
+writes them: "None" is a call that returned nothing. A test with another rule passes its own judge to `follow`.
+`Take("before", 1, "token")` is the token that setup call number 1 returned, counting from 0.
+"""
 
 from functools import partial
 from typing import Any
@@ -13,17 +18,17 @@ from exercises.harness.driver import GETS_NOTHING, AnswerClass, seconds
 from exercises.harness.shared_checks import SharedChecks
 
 RACES = SharedChecks()
-STILL = Library("ManualClock")
-RUNS = Library("exercises.harness.interleaving.RunningClock")
+STILL = Library("ManualClock")  # a clock that stands still
+RUNS = Library("exercises.harness.interleaving.RunningClock")  # each reading adds a second
 LEASE_MILLIS = 10_000
 SUBMIT = Call("submit mail", "submit", ("mail", "", 0, None))
-TAKEN = (Take("before", 1, "job_id"), Take("before", 1, "token"))
+TAKEN = (Take("before", 1, "job_id"), Take("before", 1, "token"))  # the setup's second call must be a poll
 COMPLETE = Call("complete, with the token from above", "complete", TAKEN)
 FAIL = Call("fail, with the token from above", "fail", (*TAKEN, "disk full"))
 RENEW = Call("renew, with the token from above", "renew", (*TAKEN, 20_000))
 VIEW = Call("view J1", "view", ("J1",))
 LIST = Call("dead letters", "dead_letters")
-AGREED = ("StaleTokenError", "IllegalStateError", "UnknownJobError")
+AGREED = ("StaleTokenError", "IllegalStateError", "UnknownJobError")  # the errors that count as refusals
 ILLEGAL = "refused with IllegalStateError"
 
 Calls = tuple[Call, ...]
@@ -101,7 +106,20 @@ def meet(
     clock: Library = STILL,
     backoff: int = 0,
 ) -> None:
-    """Run the calls of A and B concurrently, and require their last results to be an `allowed` pair."""
+    """Run the calls of A and B concurrently, and require their last results to be an `allowed` pair.
+
+    Args:
+        case: The running check.
+        queue: The answer's class.
+        how: The label of a failure, for the diagnosis.
+        before: The setup calls, which run alone.
+        threads: A's calls and B's calls.
+        *allowed: The pairs of results that a correct queue can give.
+        most: The maximum number of attempts per job.
+        after: The final calls, which run alone. A poll by worker C always follows them.
+        clock: The queue's clock.
+        backoff: The constant backoff, in milliseconds.
+    """
 
     def judge(seen: Seen) -> Wrong | None:
         ends = (_tell_for(queue)(seen.of("A")[-1]), _tell_for(queue)(seen.of("B")[-1]))

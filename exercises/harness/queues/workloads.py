@@ -1,4 +1,8 @@
-"""Long runs of calls to the queue of ex17. They run in the answer's process, so each is one step of a check."""
+"""Long runs of calls to the queue of ex17. They run in the answer's process, so each is one step of a check.
+
+reports/interview.py uses `steps_per_poll` to show how a poll's cost grows. It counts steps instead of timing
+them: lines through `sys.settrace`, and comparisons through `_Number`.
+"""
 
 import sys
 from types import FrameType
@@ -7,7 +11,7 @@ from typing import Any
 from jobqueue import RetryPolicy
 
 LEASE_MILLIS = 10_000
-LATER = 10**9
+LATER = 10**9  # a run_at that the clock never reaches
 POLLS = 20
 ENOUGH_STEPS = 100_000  # counting is slow, and a poll that looks at every job costs about the same each time
 COMPARISONS = ("__eq__", "__ne__", "__lt__", "__le__", "__gt__", "__ge__")
@@ -109,7 +113,7 @@ class Workload:
         self._submit(number, later=False)
 
     def _count_poll(self, number: int) -> int:
-        """Count the steps of one poll."""
+        """Count the steps of one poll. `_Number` has its counting comparisons only during that poll."""
         self._steps = 0
         for name in COMPARISONS:
             setattr(_Number, name, self._counting(getattr(int, name)))
@@ -124,6 +128,8 @@ class Workload:
         return self._steps
 
     def _counting(self, compare: Any) -> Any:
+        """Wrap a comparison of ints so that it counts as one step."""
+
         def counted(left: int, right: Any) -> Any:
             self._steps += 1
             return compare(left, right)
@@ -131,6 +137,7 @@ class Workload:
         return counted
 
     def _trace(self, frame: FrameType, event: str, _: Any) -> Any:
+        """Count each line that runs, except those of this module. It's the function for `sys.settrace`."""
         if frame.f_globals is globals():
             return None
         if event == "line":
