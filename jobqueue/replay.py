@@ -31,7 +31,7 @@ def changes_of(event: Event, job: Job, ending: Event | None, lifecycle: Lifecycl
             return lifecycle.renewed(job, at, details["lease_until"] - at, details["checkpoint"])
         case EventKind.COMPLETED:
             return lifecycle.completed(job, at, details["result"])
-        case EventKind.RELEASED if job.deadline is None or at < job.deadline:
+        case EventKind.RELEASED if job.deadline is None or at < job.deadline:  # else `_changes_of_death`
             return lifecycle.released(job, at)
         case EventKind.RETRY_SCHEDULED if ending:
             error, outcome = _ending(ending)

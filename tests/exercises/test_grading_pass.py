@@ -138,7 +138,7 @@ def test_a_version_is_what_decides_and_nothing_else(copy: Path) -> None:
         "exercises/harness/queues/queue_driver.py",
         "jobqueue/clock.py",
     } <= files
-    assert "exercises/harness/queues/whole_queue.py" not in files
+    assert "exercises/harness/queues/whole_queue_races.py" not in files
 
 
 def test_an_installed_kit_keeps_nothing_on_disk(monkeypatch: pytest.MonkeyPatch) -> None:
