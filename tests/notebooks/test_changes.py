@@ -98,7 +98,7 @@ CHANGE_IT = {
             "clock.advance(500)",
             "its first attempt",
             {
-                "given-up": "A's lease from 0 s to 1 s; backs off from 1 s to 1.5 s.",
+                "given-up": "A's lease from 0 s to 1 s; backs off from 1 s to 2 s.",
                 "given-up-reveal": "Here it is “nothing, but J1 is PENDING”",
             },
             same={"given-up-run": "A gets None"},

@@ -8,7 +8,8 @@ import pytest
 from jobqueue.simulation import find_scenario
 from jobqueue.simulation.animation.animation import animation_of
 from jobqueue.simulation.saved_runs.recipe import Recipe
-from tests.notebooks.conftest import finished, first_job, run_to
+from tests.notebooks.conftest import code_cells, finished, first_job, run_to
+from tests.notebooks.edits import run_all
 
 
 @pytest.fixture(scope="module")
@@ -35,6 +36,16 @@ def test_the_lessons_the_board_and_the_simulator_have_the_same_events(name: str,
     assert events == first_job(lesson.scenario(story))[: len(events)]
     assert events == first_job(animation_of(Recipe(story)).log)[: len(events)]
     assert names["policy"] == find_scenario(story).policy
+
+
+def test_a_crashed_worker_with_a_long_lease_is_not_drawn_at_work() -> None:
+    """A's first lease outlasts the story, and the picture shows that lease."""
+    written = code_cells("05_dead_letters")
+    cells = {cell_id: written[cell_id] for cell_id in ("imports", "three-crash", "given-up")}
+    cells["three-crash"] = cells["three-crash"].replace("lease_millis=1000", "lease_millis=20_000")
+    picture = run_all(cells)["given-up"]
+    assert "A's lease from 0 s to 20 s." in picture
+    assert "A works" not in picture
 
 
 def test_an_attempt_counted_at_its_end_is_never_counted_in_a_crash(dying: Any) -> None:
