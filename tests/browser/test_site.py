@@ -168,7 +168,7 @@ def test_the_sites_map_ends_a_path_and_leads_to_the_next(new_context, publish):
 
 
 def test_without_python_the_presets_are_there_and_each_link_to_a_mission_is_marked(page, publish):
-    top = publish("/course", "/load", "/load?preset=outage")
+    top = publish("/course", "/load", "/load?preset=outage", "/plot.css")
     page.goto(f"{top}/course.html")
     links = page.locator("a[href^='missions'], a[href='free.html'], a[href='open.html']").all_text_contents()
     assert len(links) > 3
