@@ -147,7 +147,7 @@ def test_when_all_is_right_the_next_exercise_begins(
     assert looked == ["ex03_tokens.py"] * 2
     assert "ex03: Another, 39 points" in said.output
     assert f"Watching {ANSWER} now." in said.output
-    assert said.output.endswith("All exercises are done.\n")
+    assert said.output.endswith("That was the last exercise. For what comes next: jobkit progress\n")
     assert said.exit_code == 0
 
 
