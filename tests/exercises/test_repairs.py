@@ -9,6 +9,7 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.diagnosis import diagnose
 from exercises.grader.judging.misconceptions import edited
+from exercises.grader.judging.repairs import REPAIRS, repaired
 from tests.exercises.graded_answers import OWN_ANSWER, need_server_for, patient
 from tests.exercises.test_verdicts import as_written
 from webui.cli import main
@@ -105,3 +106,8 @@ def test_a_file_without_now_is_never_told_about_now(code, is_told):
     exercise = find("ex11")
     failures = as_written(exercise, dict(exercise.mistake("dated_from_the_beginning").forms[0].fails))
     assert (diagnose(failures, exercise.misconceptions, code) is not None) == is_told
+
+
+@pytest.mark.parametrize("line", ["buckets[end // 1000].append(job)", "buckets.setdefault(end // 1000, [])"])
+def test_a_bucket_for_each_second_is_no_rounded_time(line):
+    assert list(repaired(line, REPAIRS)) == []

@@ -17,6 +17,7 @@ CONTAINERS = {"dict", "list", "set", "deque", "defaultdict", "OrderedDict", "Cou
 ROUNDING = {"int", "round", "floor", "ceil", "trunc"}
 NO_LOCKS = {"property", "cached_property", "setter", "staticmethod", "classmethod"}  # among decorators
 MILLIS_A_SECOND = 1_000
+BY_KEY = {"setdefault", "get", "pop"}  # a dict's methods whose first argument is a key
 SQL_DIVISION = re.compile(r"/\s*1000(?![\d.])")
 
 Repair = Callable[[ast.Module], object]  # changes the tree in place
@@ -75,7 +76,10 @@ def _is_empty_container(node: ast.expr) -> bool:
 
 
 class _KeepMillis(ast.NodeTransformer):
-    """Rewrites divisions by 1,000, in Python and in SQL strings, so that they don't round to whole seconds."""
+    """Rewrites divisions by 1,000, in Python and in SQL strings, so that they don't round to whole seconds.
+
+    A key is left alone: a bucket for each second rounds no time, and finer buckets would hide a slip in them.
+    """
 
     def __init__(self, quotient: str) -> None:
         self._quotient = quotient
@@ -87,7 +91,13 @@ class _KeepMillis(ast.NodeTransformer):
         # The quotient now holds the milliseconds, so the remainder `% 1000` must not add them again.
         return ast.Constant(0) if _by_thousand(node, ast.Mod) else node
 
+    def visit_Subscript(self, node: ast.Subscript) -> ast.expr:
+        node.value = self.visit(node.value)
+        return node
+
     def visit_Call(self, node: ast.Call) -> ast.expr:
+        if last_name(node.func) in BY_KEY:
+            return node
         self.generic_visit(node)
         match node.args:
             case [ast.BinOp() as inner] if last_name(node.func) in ROUNDING and _by_thousand(inner, ast.Div):
