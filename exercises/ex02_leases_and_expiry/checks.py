@@ -38,6 +38,8 @@ CROWDS = (
     Crowd(14, "submit", seeds=(6,), policy=(2, 3_000)),
     Crowd(20, "renew", seeds=(89, 105), policy=(1, 3_000)),
 )
+RUSH = {"complete": 3, "renew": 5, "idle renew": 2, "submit": 1, "poll": 1}
+MIXED = Crowd(32, "mixed", seeds=(0, 1, 2), policy=(1, 3_000), mix=RUSH)
 
 
 def any_story(case: Case) -> None:
@@ -47,6 +49,7 @@ def any_story(case: Case) -> None:
     hard_walk(case, _kind(MANY, 30), partial(_followed, most=MANY, rest=30))
     crowded_walks(case, _followed, CROWDS)
     removal_walks(case, _followed, ("complete", "renew"), policy=(1, 3_000))
+    crowded_walks(case, _followed, [MIXED])  # last, since its scripts are the longest
 
 
 def _kind(most: int, rest: int) -> Kind:

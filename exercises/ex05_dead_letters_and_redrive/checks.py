@@ -25,12 +25,15 @@ queue = partial(QueueDriver, QUEUE)
 ACTS = {"submit": 3, "poll": 8, "complete": 1, "fail": 4, "fail for good": 3, "retry": 2, "many": 2, "look": 4}
 STEPS = 50
 RECENT = 3
+RUSH = {"fail": 4, "submit": 4, "poll": 3, "complete": 1}
 CROWDS = (
     Crowd(6, "fail", seeds=(0, 1, 6), policy=(2, 3_000)),
     Crowd(6, "redrive_many", seeds=(1, 3), policy=(1, 3_000)),
     Crowd(6, "retry_dead", seeds=(2, 3, 4, 5, 7), policy=(1, 3_000)),
     Crowd(6, "submit", seeds=(2, 3, 5), policy=(3, 3_000)),
     Crowd(14, "redrive_many", seeds=(2,), policy=(1, 3_000)),
+    # The wait outlasts the rush, so that each new job has to pass the retries.
+    Crowd(28, "mixed", seeds=(0, 1, 2, 3), policy=(2, 30_000), mix=RUSH),
 )
 EXHAUSTED = """
 submit -> J1; poll A 10_000 -> J1; fail A "disk full"

@@ -32,6 +32,12 @@ def changed(short, file, *edits):
     return edited(find(short).text(file), edits, file)
 
 
+def passes_the_walks(short, answer):
+    exercise = patient(find(short))
+    walks = tuple(replace(check, needs=()) for check in exercise.checks if check.name in WALKS)
+    return graded(replace(exercise, checks=walks, misconceptions=()), answer).passed
+
+
 def without_heapify(heap):
     return f"{heap}[:] = [entry for entry in {heap} if entry[-1] != _number(job_id)]"
 
@@ -79,11 +85,69 @@ RISE = "heapq._siftdown(heap, 0, place)"
 )
 @pytest.mark.parametrize("heap", ["self._ends", "self._delayed", "self._ready"])
 def test_the_entry_that_fills_a_gap_in_a_heap_must_move_both_ways(heap, sifts, is_right):
-    exercise = patient(find("ex07"))
-    walks = tuple(replace(check, needs=()) for check in exercise.checks if check.name in WALKS)
     edit = (f"_remove({heap}, _number(job_id))", f"remove_by_swap({heap}, _number(job_id))")
     answer = changed("ex07", HEAPS["ex07"], edit) + REMOVE_BY_SWAP.format(sifts=sifts)
-    assert graded(replace(exercise, checks=walks, misconceptions=()), answer).passed is is_right
+    assert passes_the_walks("ex07", answer) is is_right
+
+
+OWN_HEAPPUSH = """
+def heappush(heap, entry):
+    heap.append(entry)
+    place = len(heap) - 1
+    while place > 0 and entry < heap[parent := {parent}]:
+        heap[place], heap[parent] = heap[parent], entry
+        place = parent
+"""
+COMPLETE = "        self._change(number, status=Status.SUCCEEDED)\n"
+COMPACT = """\
+        if len(self._ends) > max(16, 2 * len(self._leases)):
+            self._ends = [entry for entry in self._ends if self._leases.get(entry[2]) == entry[0]]
+"""
+WITH_TOMBSTONES = """
+class LeaseQueue(LeaseQueue):
+    def __init__(self, *args):
+        super().__init__(*args)
+        self._gone = set()
+
+    def complete(self, job_id, token):
+        number = self._demand(job_id, token)
+        self._gone.add((self._leases[token], number, token))
+        super().complete(job_id, token)
+
+    def renew(self, job_id, token, lease_millis):
+        number = self._demand(job_id, token)
+        old, end = self._leases[token], self._clock.now() + lease_millis
+        if end > old:
+            self._gone.add((old, number, token))
+        if end {renews_if} old:
+            self._lease(number, token, end)
+        return self._leases[token]
+
+    def sweep(self):
+        due = [entry for entry in self._ends if entry[0] <= self._clock.now()]
+        super().sweep()
+        return len(due) - len(self._gone.intersection(due))
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("parent", "is_right"), [("place // 2", False), ("(place - 1) // 2", True)])
+def test_a_new_job_must_rise_through_a_large_heap_by_the_right_parents(parent, is_right):
+    answer = find("ex05").text(HEAPS["ex05"]).replace("heapq.heappush", "heappush")
+    assert passes_the_walks("ex05", answer + OWN_HEAPPUSH.format(parent=parent)) is is_right
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("then", "is_right"), [("pass", False), ("self._ends.sort()", True)])
+def test_a_large_heap_must_be_put_in_order_after_its_outdated_entries_are_dropped(then, is_right):
+    answer = changed("ex02", HEAPS["ex02"], (COMPLETE, f"{COMPLETE}{COMPACT}            {then}\n"))
+    assert passes_the_walks("ex02", answer) is is_right
+
+
+@pytest.mark.parametrize(("renews_if", "is_right"), [(">=", False), (">", True)])
+def test_a_renewal_that_extends_nothing_must_leave_no_second_entry(renews_if, is_right):
+    answer = find("ex02").text(HEAPS["ex02"]) + WITH_TOMBSTONES.format(renews_if=renews_if)
+    assert passes_the_walks("ex02", answer) is is_right
 
 
 def named_in_ex17(last_check, *edits, file=HEAPS["ex17"]):

@@ -3,10 +3,13 @@
 With three jobs, a broken heap or sorted list is still right by luck. A crowded script submits many jobs in
 shuffled order, hands them all out, and then lets their leases end instant by instant. Meanwhile it disturbs the
 order with one kind of call, such as `cancel`. It uses only one kind, since a method that rebuilds a heap would
-hide another method's damage.
+hide another method's damage. Few such scripts show a given slip, so the exercises list seeds that do.
 
-Few scripts show a given slip, so the exercises list seeds that do. After a change here, run the long tests in
-tests/exercises/test_mechanical.py, which build such slips into each alternative with a heap.
+Other slips need several kinds of call to meet in a large heap. So a mixed crowd hands out all jobs, and then
+makes many different calls in a rush. Its seeds are simply the first few.
+
+After a change here, run the long tests in tests/exercises/test_mechanical.py, which build slips into each
+alternative with a heap.
 
 `_Director` chooses each step, and `_Player` makes its call and records it. Shrinking replays those steps.
 
@@ -14,8 +17,8 @@ Chance rarely shows a slip in removing an entry from the middle, so `removal_wal
 """
 
 import random
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any
 
@@ -30,6 +33,7 @@ DISTURBED_SHARE = 0.3  # of the steps: a disturbance follows them
 LEAP_SHARE = 0.15  # of the times that the clock moves: past several instants, so that several things are due
 REDRIVES = {"retry_dead", "redrive_many"}
 FEWEST_REDRIVEN = 4  # by one redrive_many
+RUSH_CALLS = 2  # for each job of a mixed crowd
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,9 +45,12 @@ class Crowd:
         disturbance: The call that disturbs the order: "submit", "cancel", "complete", "fail", "renew",
             "retry_dead" or "redrive_many". With "expire", some leases end while other jobs still wait.
             With "late submit", a submit is the first call after some leases have ended.
+            With "mixed", the calls of `mix` come in a rush between the polls and the ends of the leases.
         seeds: One for each script. They're fixed, so that the same answer always gets the same verdict.
         policy: The arguments of the queue and its oracle, such as the maximum number of attempts.
         later: The share of the jobs that are submitted for later, if `submit` takes a time.
+        mix: The calls of a rush, each with its weight: "submit", "poll", "complete", "fail", "renew", or
+            "idle renew", which is too short to extend its lease.
     """
 
     size: int
@@ -51,6 +58,7 @@ class Crowd:
     seeds: tuple[int, ...]
     policy: tuple[int, ...] = ()
     later: float = 0.5
+    mix: Mapping[str, int] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True)
@@ -261,8 +269,12 @@ class _Director:
         """Fill the queue, hand out all jobs, and let their leases end. Then hand out the retries."""
         for _ in range(self._crowd.size):
             self._submit()
-        self._hand_out_all(is_disturbed=self._crowd.disturbance not in {"complete", "renew"})
-        if self._crowd.disturbance != "cancel":
+        self._hand_out_all(is_disturbed=self._crowd.disturbance not in {"complete", "renew", "mixed"})
+        if self._crowd.disturbance == "mixed":
+            self._rush()
+            self._sweep_at_each_end()
+            self._hand_out_all(is_disturbed=False)
+        elif self._crowd.disturbance != "cancel":
             self._end_all_leases()
             self._hand_out_all(is_disturbed=False)
         self._poll()
@@ -280,6 +292,38 @@ class _Director:
             self._poll(TICK if is_short else 0)
             if is_disturbed:
                 self._maybe_disturb()
+
+    def _rush(self) -> None:
+        """Make the calls of the mix in random order, in so little time that no lease ends."""
+        mix = self._crowd.mix
+        for act in self._chance.choices([*mix], [*mix.values()], k=RUSH_CALLS * self._crowd.size):
+            self._now += self._chance.choice((0, 0, 0, TICK // 5))
+            running = self._with_status(RUNNING)
+            if act == "poll":
+                self._poll()
+            elif act == "submit" or not running:
+                self._submit()
+            else:
+                self._report(act, self._chance.choice(running))
+
+    def _report(self, act: str, job: Job) -> None:
+        """Make a call of the mix on a running job. An idle renewal asks for the same end, or an earlier one."""
+        left = job.lease_until - self._now
+        if act == "idle renew":
+            self._play("renew", job, self._chance.choice((left, TICK)))
+        elif act == "renew":
+            self._play("renew", job, left + self._ticks())
+        else:
+            self._play(act, job)
+
+    def _sweep_at_each_end(self) -> None:
+        """Sweep whenever a lease ends, and long after. Unlike a view, a count shows a lease that ends twice."""
+        if not self._oracle.leases_expire:
+            return
+        ends = {job.lease_until for job in self._with_status(RUNNING)}
+        for end in [*sorted(ends), self._now + HOUR]:
+            self._now = end
+            self._play("sweep")
 
     def _end_all_leases(self) -> None:
         for _ in range(self._crowd.size):
