@@ -53,7 +53,7 @@ def test_a_tenant_that_calls_everything_urgent_gains_and_a_quota_limits_that():
 @pytest.mark.slow
 def test_the_fluid_approximation_matches_the_simulation():
     names = after(CAPACITY, "load", "backlog", "nineteen-run")
-    assert names["simulated"] == pytest.approx(names["fluid"], abs=1)
+    assert names["simulated"] == pytest.approx(names["rows"]["fluid"], abs=1)
 
 
 @pytest.mark.slow
