@@ -2,9 +2,9 @@
 
 Most statements serve every engine. Where engines differ, a statement has a name in braces, and the `Dialect`
 has the SQL for that name. Parameters are written `:name`. For example, `Dialect.sql` turns the `{skip}` in
-`SELECT ... LIMIT :most {skip}` into `FOR UPDATE SKIP LOCKED` for PostgreSQL, and into nothing for SQLite.
+`SELECT ... LIMIT :most {skip}` into `FOR UPDATE SKIP LOCKED` for a server, and into nothing for a file.
 
-The implementations are in `sqlite/` and `postgres/`. The package's docstring explains "prefetch", "claim",
+The implementations are in the subfolders, one an engine. The package's docstring explains "prefetch", "claim",
 "head" and "floor".
 """
 

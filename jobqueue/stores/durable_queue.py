@@ -94,7 +94,7 @@ class DurableQueue(JobQueue):
         self, database: Database, time: TimeSource, policy: RetryPolicy, *, connections: int = 1, **options: Any
     ) -> None:
         self._database = database
-        # Whether "now" is read from the server's clock. SQLite has none, and a manual clock isn't replaced.
+        # Whether "now" is read from the server's clock. A file has none, and a manual clock isn't replaced.
         self._asks_database = database.dialect.clock != "NULL" and isinstance(time, SystemClock)
         # Only the database's clock is read again after a row lock. With any other clock, a thread that waited
         # for another connection's lock would act at a stale instant, so all threads share one connection.

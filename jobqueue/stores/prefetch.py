@@ -149,7 +149,7 @@ def found_in(rows: list[Row], used: tuple[str, ...], access: Access) -> Found:
 def _once_each(requests: Iterable[JobRequest]) -> str:
     """Return a JSON array with the tenant, request key and deadline of each job to be added.
 
-    PostgreSQL draws a job number for an entry only if its `until` is still ahead, so that a refused submit uses
+    A server draws a job number for an entry only if its `until` is still ahead, so that a refused submit uses
     up none. Requests with the same key add one job at most, so they share an entry with their latest deadline.
     """
     jobs: dict[object, dict[str, Any]] = {}

@@ -172,7 +172,9 @@ def test_the_route_for_fastapi_starts_one_report(app):
             return [await client.post(address) for address in addresses]
 
     good = "/years/2025/reports?key=form-1"
-    answers = asyncio.run(post(good, good, "/years/2025/reports?key=", "/years/10000/reports?key=form-1"))
+    requests = post(good, good, "/years/2025/reports?key=", "/years/10000/reports?key=form-1")
+    with ThreadPoolExecutor(1) as pool:  # after a browser test, this thread has Playwright's event loop
+        answers = pool.submit(asyncio.run, requests).result()
     assert [answer.status_code for answer in answers] == [202, 202, 422, 422]
     assert answers[0].json() == answers[1].json() == {"status": "/reports/J1"}
     app.worker.run_once()

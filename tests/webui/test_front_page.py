@@ -388,7 +388,10 @@ def test_whatever_is_pressed_the_picture_is_whole_and_true(visitor, seed, caplog
             assert (len(shown), shown <= jobs) == (min(len(jobs), 5), True)
             assert visitor.counts[status.lower()] == len(jobs)
         held_back = visitor.counts["pending"] - len(queue.next_up(1000))
-        assert re.search(r'class="shelf">\s*(\d*)', visitor.html)[1] == str(held_back or "")
+        assert re.search(r'class="shelf"( hidden)?>\s*(\d+)', visitor.html).groups() == (
+            None if held_back else " hidden",
+            str(held_back),
+        )
     assert caplog.records == []  # the queue only logs what a subscriber raises
 
 
