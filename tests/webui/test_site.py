@@ -35,7 +35,7 @@ def jobkit_site(monkeypatch):
     monkeypatch.setattr(build, "cached_outputs", lambda _: {})
     monkeypatch.setattr(build, "static_board", lambda *_: None)
     monkeypatch.setattr(Writer, "write_static", lambda _: None)
-    monkeypatch.setattr(Writer, "write", lambda self, _: self._put("index.html", b"new") or [])
+    monkeypatch.setattr(Writer, "write", lambda self, _: self._write_file("index.html", b"new") or [])
     return lambda *arguments: CliRunner().invoke(main, ["site", *map(str, arguments)])
 
 
