@@ -31,9 +31,10 @@ CROWDS = (
     Crowd(6, "redrive_many", seeds=(1, 3), policy=(1, 3_000)),
     Crowd(6, "retry_dead", seeds=(2, 3, 4, 5, 7), policy=(1, 3_000)),
     Crowd(6, "submit", seeds=(2, 3, 5), policy=(3, 3_000)),
-    Crowd(14, "redrive_many", seeds=(2,), policy=(1, 3_000)),
     # The wait outlasts the rush, so that each new job has to pass the retries.
     Crowd(28, "mixed", seeds=(0, 1, 2, 3), policy=(2, 30_000), mix=RUSH),
+    # For a right answer the board plays the last script, so that one has dead letters and redrives.
+    Crowd(14, "redrive_many", seeds=(2,), policy=(1, 3_000)),
 )
 EXHAUSTED = """
 submit -> J1; poll A 10_000 -> J1; fail A "disk full"
