@@ -55,7 +55,7 @@ def open_schema(database: Database, schema: str, quoted: str) -> None:
         if is_newest(_version(database, schema)) and not is_behind(database):
             database.commit()
             return
-        database.commit()
+        database.rollback()  # a commit can bring the upkeep with it, whose tables may not exist yet
         database.begin()
         database.lock("schema")
         # Not IF NOT EXISTS: that needs the right to create schemas even if it's there.
