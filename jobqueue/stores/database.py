@@ -81,7 +81,6 @@ class Dialect(ABC):
     greatest: str  # the function that returns the greatest of its arguments
     position: str  # the function that returns where a text contains another one; 0 for nowhere
     names: str  # the rows of a JSON array of names
-    numbers: str  # the rows of a JSON array of integers
     is_listed: str  # whether a job is in the JSON array `:numbers`; never a join, which could read all jobs
     line_floor: str  # a condition that all ready jobs meet, and that says where in their index to start
     due_floor: str  # the same for the jobs that have a `due_at`
@@ -116,7 +115,7 @@ class Dialect(ABC):
 
         `{names:types}` becomes a query for the rows of the JSON array `:types`.
         """
-        lists = {"names": _Listed(self.names), "numbers": _Listed(self.numbers)}
+        lists = {"names": _Listed(self.names)}
         # Each annotated attribute of this class is a placeholder.
         words = {name: getattr(self, name) for name in Dialect.__annotations__}
         return text.format_map(words | lists | parts)

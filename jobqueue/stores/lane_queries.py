@@ -86,7 +86,7 @@ _WITHIN_BAND = 1
 _WITHIN_TENANT = 2
 
 
-def _next_head(same: int = 0, unless: str = "false", but: str = "") -> str:
+def _next_head(same: int = 0, unless: str = "false") -> str:
     """Return the query that leads from the first job of a lane to that of the next lane.
 
     The walk skips all lanes of a tenant at its limit in one step, because `:beyond` sorts after every type.
@@ -95,7 +95,6 @@ def _next_head(same: int = 0, unless: str = "false", but: str = "") -> str:
         same: how many leading columns of `LANE` must keep their values during the walk: none,
             `_WITHIN_BAND` or `_WITHIN_TENANT`.
         unless: an SQL condition that ends the walk at a lane.
-        but: an extra `AND ...` clause that excludes jobs.
     """
     fixed = LANE.split(", ")[:same]
     here = {name: f"jobs.{name}" for name in LANE.split(", ")[same:]}
@@ -104,12 +103,12 @@ def _next_head(same: int = 0, unless: str = "false", but: str = "") -> str:
             "CASE WHEN :all_open = 0 AND jobs.tenant IN ({names:full_tenants}) THEN :beyond ELSE jobs.type END"
         )
     return f"""
-        SELECT CASE WHEN {unless} THEN NULL ELSE {_next_along(fixed, here, but)} END
+        SELECT CASE WHEN {unless} THEN NULL ELSE {_next_along(fixed, here)} END
         FROM head CROSS JOIN {{job_of_head}} WHERE jobs.number = head.number
     """
 
 
-def _next_along(fixed: Sequence[str], here: Mapping[str, str], but: str = "") -> str:
+def _next_along(fixed: Sequence[str], here: Mapping[str, str]) -> str:
     """Return the query for the next ready job in index order after `here`, with `fixed` columns equal.
 
     It does one index lookup per column, the last column first. A single comparison of whole rows would be
@@ -125,7 +124,7 @@ def _next_along(fixed: Sequence[str], here: Mapping[str, str], but: str = "") ->
         within = "".join(f"AND later.{name} = {here[name]} " for name in names[:place])
         searches.append(f"""(
             SELECT later.number FROM jobs AS later
-            WHERE later.is_ready = 1 {same} {within} AND later.{names[place]} > {here[names[place]]} {but}
+            WHERE later.is_ready = 1 {same} {within} AND later.{names[place]} > {here[names[place]]}
             ORDER BY {columns_of("later", LANE)}, {columns_of("later", ORDER)} LIMIT 1)""")
     return f"coalesce({', '.join(searches)})"
 
@@ -204,40 +203,16 @@ NEXT_TICKETS = f"""
     WHERE jobs.number = head.number
 """
 
-# taken: jobs that other transactions turned out to have; the next one of their lane stands for them.
-# It's formatted with the table's name first, so the dialect's placeholder has double braces.
-_NOT_TAKEN = "AND {table}.number NOT IN ({{numbers:taken}})"
-
-
-def _heads_of_tenants(which: str, but: str = "") -> str:
-    """Return a WITH clause whose table `head` has the first job of each lane of the `:tenants`.
-
-    `which` is a WHERE clause over the tenants, or empty. `but` excludes jobs, as `_NOT_TAKEN` does.
-    """
-    first = f"{_of_tenant('place')} {but.format(table='jobs')}"
-    return f"""
-        WITH RECURSIVE asked(tenant) AS ({{names:tenants}}),
-        place(band, tenant) AS (
-            SELECT 'H', tenant FROM asked {which} UNION ALL SELECT 'N', tenant FROM asked {which}
-            UNION ALL SELECT 'L', tenant FROM asked {which}),
-        head(number) AS (
-            SELECT ({_first_head(first)}) FROM place
-            UNION ALL {_next_head(_WITHIN_TENANT, but=but.format(table="later"))})
-    """
-
-
-# The first job of each open lane of the tenants that are asked for.
+# The first job of each open lane of the `:tenants`.
+_OPEN_TENANTS = "asked WHERE tenant NOT IN ({names:full_tenants})"
+_BANDS_OF_TENANTS = " UNION ALL ".join(f"SELECT '{band}', tenant FROM {_OPEN_TENANTS}" for band in BANDS)
 HEADS_OF_TENANTS = f"""
-    {_heads_of_tenants("WHERE tenant NOT IN ({names:full_tenants})")}
+    WITH RECURSIVE asked(tenant) AS ({{names:tenants}}),
+    place(band, tenant) AS ({_BANDS_OF_TENANTS}),
+    head(number) AS (
+        SELECT ({_first_head(_of_tenant("place"))}) FROM place
+        UNION ALL {_next_head(_WITHIN_TENANT)})
     SELECT {columns_of("jobs", TICKET)} {_OPEN_HEADS}
-"""
-
-# Strict priority for some tenants: the best of the first jobs of their lanes.
-BEST_OF_TENANTS = f"""
-    {_heads_of_tenants("", but=_NOT_TAKEN)}
-    SELECT jobs.number FROM {{jobs_of_heads}}
-      AND (:any_type = 1 OR type IN ({{names:types}})) AND type NOT IN (SELECT type FROM paused)
-    ORDER BY {columns_of("jobs", ORDER)} LIMIT 1
 """
 
 

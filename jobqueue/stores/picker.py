@@ -12,6 +12,7 @@ The plain picker's queries are here, and those that walk along lanes are in `lan
 import json
 from collections.abc import Iterator
 from dataclasses import replace
+from operator import attrgetter
 from typing import Protocol
 
 from jobqueue.model import Job, Outcome
@@ -68,23 +69,32 @@ _READY_TYPES = """
     FROM kind WHERE kind.type IS NOT NULL
 """
 
-# The best of each type, and the best of those. taken: jobs that other transactions turned out to have.
-# Two bounds rather than `=`, and the type in the order: else a planner may walk along all ready jobs instead,
-# in the hope of meeting one of this type soon.
-# Braces are doubled for the f-string and again for `format`, which leaves `{numbers:taken}` for the dialect.
-_BEST_OF_TYPES = f"""
-    WITH RECURSIVE kind(type) AS ({{kinds}})
-    SELECT number FROM jobs WHERE number IN (
-        SELECT (
-            SELECT number FROM jobs
-            WHERE is_ready = 1 AND jobs.type >= kind.type AND jobs.type <= kind.type
-              AND number NOT IN ({{{{numbers:taken}}}})
-            ORDER BY jobs.type, {ORDER} LIMIT 1)
-        FROM kind WHERE kind.type IS NOT NULL AND kind.type NOT IN (SELECT type FROM paused))
-    ORDER BY {ORDER} LIMIT 1
+
+def _heads_of_types(kinds: str) -> str:
+    """Return the query for the first ready job of each type that `kinds` selects, unless it's paused."""
+    return f"""
+        WITH RECURSIVE kind(type) AS ({kinds})
+        SELECT {lane_queries.TICKET} FROM jobs WHERE number IN (
+            SELECT (SELECT number FROM jobs WHERE {_of_type("kind.type")} LIMIT 1)
+            FROM kind WHERE kind.type IS NOT NULL AND kind.type NOT IN (SELECT type FROM paused))
+    """
+
+
+def _of_type(type_: str) -> str:
+    """Return the WHERE and ORDER BY for the ready jobs of one type, which is given as SQL."""
+    # Two bounds rather than `=`, and the type in the order: else a planner may walk along all ready jobs
+    # instead, in the hope of meeting one of this type soon.
+    return f"is_ready = 1 AND jobs.type >= {type_} AND jobs.type <= {type_} ORDER BY jobs.type, {ORDER}"
+
+
+HEADS_OF_ALL_TYPES = _heads_of_types(_READY_TYPES)
+HEADS_OF_SOME_TYPES = _heads_of_types("{names:types}")
+
+# {skip}: one round trip passes over all the jobs that others have locked.
+LOCK_FIRST_FREE_OF_TYPE = f"""
+    SELECT {statements.columns()} FROM jobs
+    WHERE {statements.IS_SETTLED} AND {_of_type(":type")} LIMIT 1 {{skip}}
 """
-BEST_OF_ALL_TYPES = _BEST_OF_TYPES.format(kinds=_READY_TYPES)
-BEST_OF_SOME_TYPES = _BEST_OF_TYPES.format(kinds="{names:types}")
 
 NEXT_IN_LINE = f"""
     SELECT number FROM jobs
@@ -143,20 +153,27 @@ class PlainPicker:
         return self._best_of(types, tenants)
 
     def _best_of(self, types: Asked, tenants: Asked) -> Job | None:
-        """Choose a job, then lock it; a job that another transaction has locked meanwhile is passed over."""
-        text = BEST_OF_ALL_TYPES if types is None else BEST_OF_SOME_TYPES
-        asked = asked_values(types, tenants)
-        taken: list[int] = []
-        while found := self._session.read(
-            text if tenants is None else lane_queries.BEST_OF_TENANTS, **asked, taken=json.dumps(taken)
-        ):
-            ((number,),) = found
-            if job := self._session.job(
-                statements.LOCK_READY, number=number, swept_until=self._session.swept_until
-            ):
-                return job
-            taken.append(number)
-        return None
+        """Lock and return the best job that no other transaction has locked.
+
+        It reads the head of each type, or for some tenants of each lane, and takes the best. If that one is
+        locked, the first free job behind it stands in, and has to beat the other heads.
+        """
+        if tenants is not None:
+            heads_query, lock_query = lane_queries.HEADS_OF_TENANTS, lane_queries.LOCK_FIRST_FREE
+        elif types is not None:
+            heads_query, lock_query = HEADS_OF_SOME_TYPES, LOCK_FIRST_FREE_OF_TYPE
+        else:
+            heads_query, lock_query = HEADS_OF_ALL_TYPES, LOCK_FIRST_FREE_OF_TYPE
+        rows = self._session.read(heads_query, **_NOTHING_CLOSED, **asked_values(types, tenants))
+
+        free_by_rank: dict[tuple[int, ...], Job] = {}
+        for head in sorted(map(ticket_from, rows), key=attrgetter("rank")):
+            if free_by_rank and min(free_by_rank) < head.rank:
+                break
+            lane = lane_queries.lane_of(head)._asdict()
+            if job := self._session.job(lock_query, **lane, swept_until=self._session.swept_until):
+                free_by_rank[_rank_of(self._session, job)] = job
+        return free_by_rank[min(free_by_rank)] if free_by_rank else None
 
     def next_up(self, most: int, most_attempts: int) -> list[int]:
         """Return the numbers of the next `most` jobs that polls would get, in order."""
@@ -252,7 +269,8 @@ class LanePicker:
             missed = heads.pop(number)
             if job is not None:
                 locked[job.number] = job
-                heads[job.number] = self._ticket_of(job, missed.group)
+                rank = _rank_of(self._session, job)
+                heads[job.number] = Ticket(job.number, missed.group, job.tenant, job.cost, rank)
             elif not has_all_lanes:  # the turn can go to a tenant whose lanes haven't been read
                 heads = self._heads(types, tenants, all_lanes=True)
                 heads.pop(number, None)
@@ -262,12 +280,6 @@ class LanePicker:
         """Lock and return the first job in a ticket's lane that nobody else has locked, if there is one."""
         lane = lane_queries.lane_of(head)._asdict()
         return self._session.job(lane_queries.LOCK_FIRST_FREE, **lane, swept_until=self._session.swept_until)
-
-    def _ticket_of(self, job: Job, group: GroupKey) -> Ticket:
-        """Return the ticket of a ready job that this transaction has read."""
-        stored = self._session.stored(job.number)
-        assert stored is not None, "it was read when it was locked"  # noqa: S101 - for the type checker
-        return Ticket(job.number, group, job.tenant, job.cost, tuple(stored.position.rank(job.number).values()))
 
     def take_turns(self, types: Asked, most: int) -> list[Ticket] | None:
         """Pick up to `most` jobs by round robin, from one query and without locks, for the fast path to claim.
@@ -397,6 +409,13 @@ class LanePicker:
         # Defaults for every parameter first; what is closed now, and then the caller's values, override them.
         asked = _NOTHING_CLOSED | asked_values(None, None) | closed_now | {"all_open": all_open}
         return list(map(ticket_from, self._session.read(text, **asked | values)))
+
+
+def _rank_of(session: Session, job: Job) -> tuple[int, ...]:
+    """Return the rank of a ready job that this transaction has locked, as a `Ticket` has it."""
+    stored = session.stored(job.number)
+    assert stored is not None, "it was read when it was locked"  # noqa: S101 - for the type checker
+    return tuple(stored.position.rank(job.number).values())
 
 
 def asked_values(types: Asked, tenants: Asked) -> dict[str, object]:

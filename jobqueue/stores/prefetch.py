@@ -25,13 +25,13 @@ NEXT_DUE = "(SELECT due_at FROM jobs WHERE due_at IS NOT NULL {due_floor} ORDER 
 _IS_PAUSED = "EXISTS (SELECT 1 FROM paused)"
 
 
-def prefetch_of(wanted: str, also: str, first: str = "") -> str:
+def prefetch_of(wanted: str, also: str) -> str:
     """Return a prefetch statement for the jobs that the query `wanted` selects.
 
-    `also` is the SQL for each row's extra value. `first` is an optional WITH table to define before `wanted`.
+    `also` is the SQL for each row's extra value.
     """
     return f"""
-        WITH {first} wanted AS {{materialized}} ({wanted})
+        WITH wanted AS {{materialized}} ({wanted})
         SELECT {NEXT_DUE}, {{clock}}, {also}, wanted.* FROM {{wanted_or_null}}
     """
 
@@ -102,7 +102,7 @@ class Found:
         jobs: the jobs that the transaction is about.
         candidates: the numbers of the next jobs in line, last first.
         may_be_more: more jobs can be ready, because the prefetch stopped at its limit.
-        must_search: other jobs can be next, because a type is paused or others have locked the first ones.
+        must_search: other jobs can be next, because a type is paused, or the sweep has skipped a candidate.
         numbers: the numbers reserved for new jobs, last first.
         keys: the id of the job of each request key that has one, by tenant and key.
         last_number: the newest job's number, if an id was unknown.

@@ -48,12 +48,6 @@ LISTED = f"{_JOBS} ORDER BY number"
 # A job that the sweep had to skip can be free by now, and past its deadline. A poll doesn't take it.
 IS_SETTLED = "coalesce(due_at > :swept_until, true)"
 
-# is_ready again: it may have been taken between choosing and locking. {skip}: then there are others.
-# + 0: else a planner that knows of no ready jobs reads through an index of all of them.
-LOCK_READY = f"""
-    SELECT {columns()} FROM jobs WHERE number = :number AND is_ready + 0 = 1 AND {IS_SETTLED} {{skip}}
-"""
-
 # {skip}: every call sweeps, so if a sweep waited for a frozen client's job, everybody would.
 LOCK_DUE = f"""
     SELECT {columns()} FROM jobs WHERE due_at <= :now {{due_floor}}

@@ -99,6 +99,56 @@ def test_wherever_a_client_freezes_the_others_go_on(postgres, order, call):
     assert done
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("asked", [{}, {"types": ["mail", "fax"]}, {"tenants": ["default"]}], ids=str)
+@pytest.mark.parametrize("is_paused", [False, True])
+@pytest.mark.parametrize("enough_characters", [None, 99], ids=["fast path", "general path"])
+@pytest.mark.parametrize("order", ["strict", "fair"])
+def test_more_locked_jobs_cost_a_poll_no_more_round_trips(postgres, order, enough_characters, is_paused, asked):
+    """Else slow polls would keep their own locks for longer, and slow each other down until all stand still."""
+    queue = postgres.open(ManualClock(), AT_ONCE, **ORDERS[order])
+    queue.submit_many(["mail", "fax"] * 100)
+    if is_paused:
+        queue.pause("print")
+    messages = []
+    freeze(queue, lambda: messages.append("sent"))
+
+    def round_trips_past(locked):
+        with stranger(postgres) as others:
+            others.lock(*range(1, locked + 1))
+            messages.clear()
+            leases = queue.poll_many("w", 1000, 4, enough_characters=enough_characters, **asked)
+            sent = len(messages)
+        numbers = [int(lease.job_id.removeprefix("J")) for lease in leases]
+        assert len(numbers) == 4
+        assert min(numbers) > locked
+        if order == "strict":
+            assert numbers == [locked + 1, locked + 2, locked + 3, locked + 4]
+        for lease in leases:
+            queue.release(lease.job_id, lease.token)
+        return sent
+
+    round_trips_past(2)  # it makes the indexes, and prepares the statements
+    assert round_trips_past(160) <= round_trips_past(8)
+
+
+@pytest.mark.parametrize("asked", [{"types": ["mail", "fax"]}, {"tenants": ["default"]}], ids=str)
+def test_a_strict_poll_locks_no_job_behind_those_that_it_takes(postgres, clock, asked):
+    queue = postgres.open(clock, AT_ONCE)
+    queue.submit_many(["mail", "fax"] * 3)
+    free = []
+
+    def look():
+        with stranger(postgres) as somebody:
+            free.extend(somebody.can_lock(number) for number in (3, 4, 5, 6))
+
+    queue.poll("w", 1000, **{**asked, "types": ["print"]})  # it makes the indexes
+    freeze(queue, look)
+    leases = queue.poll_many("w", 1000, 2, enough_characters=99, **asked)
+    assert [lease.job_id for lease in leases] == ["J1", "J2"]
+    assert set(free) == {True}
+
+
 @pytest.mark.parametrize("options", [{}, FAIR], ids=["strict", "fair"])
 def test_a_sweep_leaves_a_locked_job_to_a_later_call(postgres, clock, options):
     queue = postgres.open(clock, AT_ONCE, **options, **IMPATIENT)

@@ -110,7 +110,7 @@ def test_more_jobs_and_tenants_take_no_more_statements(place: Any, clock: Any, n
     assert cycle() == few <= 20
 
 
-LISTS = dict.fromkeys(("full_bands", "full_tenants", "closed_types", "held_types", "taken"), "[]")
+LISTS = dict.fromkeys(("full_bands", "full_tenants", "closed_types", "held_types"), "[]")
 
 LANES = {**LISTS, "beyond": "zzz", "all_open": 0, "any_type": 1, "types": "[]"}
 
@@ -146,19 +146,15 @@ PLANS = {
     ),
     "attempts": (statements.ATTEMPTS, {"number": 7}, {"attempts_pkey"}),
     "running": (lane_queries.RUNNING, {}, {"jobs_by_status"}),
-    "best of some types": (picker.BEST_OF_SOME_TYPES, {"types": '["a"]', "taken": "[]"}, {"jobs_by_type"}),
-    "best of all types": (picker.BEST_OF_ALL_TYPES, {"taken": "[]"}, {"jobs_by_type"}),
+    "heads of some types": (picker.HEADS_OF_SOME_TYPES, {"types": '["a"]'}, {"jobs_by_type"}),
+    "heads of all types": (picker.HEADS_OF_ALL_TYPES, {}, {"jobs_by_type"}),
+    "first free of a type": (picker.LOCK_FIRST_FREE_OF_TYPE, {"type": "a", "swept_until": 0}, {"jobs_by_type"}),
     "lane heads": (lane_queries.LANE_HEADS, LANES, {"jobs_in_lanes", "pkey"}),
     "next heads": (lane_queries.NEXT_HEADS, {**LANES, **AFTER}, {"jobs_in_lanes", "pkey"}),
     "next tickets": (lane_queries.NEXT_TICKETS, {**LANES, **AFTER, "most": 5}, {"jobs_in_lanes", "pkey"}),
     "count for totals": (statements.COUNT_FOR_TOTALS, {"numbers": "[1, 2]"}, {"pkey"}),
     "heads of tenants": (
         lane_queries.HEADS_OF_TENANTS,
-        {**LANES, "tenants": '["a", "b"]'},
-        {"jobs_in_lanes", "pkey"},
-    ),
-    "best of tenants": (
-        lane_queries.BEST_OF_TENANTS,
         {**LANES, "tenants": '["a", "b"]'},
         {"jobs_in_lanes", "pkey"},
     ),
@@ -184,13 +180,9 @@ PLANS = {
 
 # Where rows are sorted all the same, there are only a few: the best of each type, the rows that were asked for.
 SORTS = {
-    "best of some types",
-    "best of all types",
-    "best of tenants",
     "lock jobs",
     "next tickets",
     "listed",
-} | {
     "look at several jobs",
     "look at some types",
     "look to redrive",

@@ -57,24 +57,22 @@ def claim(columns: Columns, *, has_types: bool, in_lanes: bool = False) -> str:
     jobs behind the first one's instead of waiting. `usual` checks the assumptions, `past` keeps each job's
     previous attempt, and `leased` writes the `columns` that `Lifecycle.leased` has decided.
     """
-    head = ""
     is_all = NOTHING_PAUSED
     returned = LEASED
     locked = f"""
         SELECT {_CLAIMED} FROM jobs
         WHERE is_ready = 1 {LINE_FLOOR} AND EXISTS (TABLE calm) AND {NOTHING_PAUSED}
         ORDER BY {ORDER} LIMIT :most FOR UPDATE SKIP LOCKED"""
-    if has_types:  # the same, but among the first jobs of each of these types
-        head = f"head AS MATERIALIZED (SELECT * FROM ({_HEAD}) AS head WHERE EXISTS (TABLE calm)),"
-        locked = _free_of_head(_CLAIMED)
-        is_all = f"(SELECT count(*) FROM next) = :most OR NOT {_HEAD_IS_FULL}"
+    if has_types:  # the same, but only of these types
+        locked = _free_of_types(_CLAIMED, only_if="EXISTS (TABLE calm)")
+        is_all = "true"
     if in_lanes:  # in fair order: the first jobs of the lanes whose turn it is
         locked = _FREE_OF_LANES
         is_all = "(SELECT count(*) FROM next) = :most"
         returned = f"{LEASED}, {LANE}"
     # ended_at: between our look at the clock and our lock, somebody can have leased and released the job.
     return POSTGRES.sql(f"""{_CALM},
-        {head} next AS MATERIALIZED ({locked}),
+        next AS MATERIALIZED ({locked}),
         usual AS MATERIALIZED (
             SELECT now FROM calm WHERE ({is_all})
             AND NOT EXISTS (SELECT 1 FROM next WHERE attempts >= :most_attempts OR ended_at > now)),
@@ -96,33 +94,39 @@ _FREE_OF_LANES = f"""
     WHERE EXISTS (TABLE calm) AND lane.type NOT IN (SELECT type FROM paused)
 """
 
-# The head of the line of some types: the first jobs of each type that isn't paused, merged. It's longer than
-# asked for, because other workers can have locked some. Two bounds on the type rather than `=`: else the
-# planner may walk along all ready jobs.
-_HEAD_LENGTH = ":most + 16"
-_HEAD = f"""
-    SELECT number FROM (
-        SELECT first.* FROM ({{names:types}}) AS kind(type), (SELECT * {NEWEST_FLOOR}) AS floor, LATERAL (
-            SELECT {ORDER} FROM jobs
-            WHERE is_ready = 1
-              AND (type, {ORDER}) >= (kind.type, {columns_of("floor", ORDER)}) AND type <= kind.type
-            ORDER BY type, {ORDER} LIMIT {_HEAD_LENGTH}) AS first
-        WHERE kind.type NOT IN (SELECT type FROM paused)) AS firsts
-    ORDER BY {ORDER} LIMIT {_HEAD_LENGTH}
+# The numbers of the ready jobs of those `:types` that aren't paused, in order. It starts just below the floor,
+# and each step takes the best of each type's next job. The server takes only as many steps as rows are read.
+# Two bounds on the type rather than `=`: else the planner may walk along all ready jobs.
+_LINE_OF_TYPES = f"""
+    WITH RECURSIVE kind(type) AS MATERIALIZED (
+        SELECT type FROM ({{names:types}}) AS asked(type) WHERE type NOT IN (SELECT type FROM paused)),
+    line({ORDER}, is_job) AS (
+        (SELECT rank0, rank1, rank2, number - 1, false {NEWEST_FLOOR})
+        UNION ALL
+        SELECT best.*, true FROM line, LATERAL (
+            SELECT next_of_type.* FROM kind, LATERAL (
+                SELECT {ORDER} FROM jobs
+                WHERE is_ready = 1
+                  AND (type, {ORDER}) > (kind.type, {columns_of("line", ORDER)}) AND type <= kind.type
+                ORDER BY type, {ORDER} LIMIT 1) AS next_of_type
+            ORDER BY {ORDER} LIMIT 1) AS best)
+    SELECT number FROM line WHERE is_job
 """
-_HEAD_IS_FULL = f"(SELECT count(*) FROM head) = {_HEAD_LENGTH}"
 
 
-def _free_of_head(columns: str) -> str:
-    """Return the query that locks up to `:most` candidates from the table `head`, skipping locked ones.
+def _free_of_types(columns: str, only_if: str = "true") -> str:
+    """Return the query that locks the first `:most` free jobs of the `:types`, and no others.
 
-    `+ 0` keeps the planner on the primary key, as in `statements.LOCK_READY`.
+    It passes over any number of locked jobs. If it gave up after some, a large fleet would fall back to slower
+    polls, which hold their locks for longer, and so make still more polls give up.
+
+    `only_if` is an SQL condition. `+ 0` keeps the planner on the primary key, and off the index of ready jobs.
     """
     return f"""
-        SELECT job.* FROM head,
+        SELECT job.* FROM ({_LINE_OF_TYPES}) AS line,
         LATERAL (SELECT {columns} FROM jobs
-            WHERE number = head.number AND is_ready + 0 = 1 FOR UPDATE SKIP LOCKED) AS job
-        LIMIT :most"""
+            WHERE number = line.number AND is_ready + 0 = 1 FOR UPDATE SKIP LOCKED) AS job
+        WHERE {only_if} LIMIT :most"""
 
 
 @cache
@@ -276,7 +280,6 @@ class PostgresDialect(Dialect):
         "LOCK TABLE jobs IN SHARE ROW EXCLUSIVE MODE",
     )
     names = "SELECT jsonb_array_elements_text(CAST(:{0} AS jsonb))"
-    numbers = "SELECT CAST(jsonb_array_elements_text(CAST(:{0} AS jsonb)) AS bigint)"
     is_listed = "number = ANY (ARRAY(SELECT CAST(json_array_elements_text(:numbers) AS bigint)))"
     line_floor = LINE_FLOOR
     due_floor = DUE_FLOOR
@@ -304,9 +307,7 @@ class PostgresDialect(Dialect):
     keyed = ""
     columns_of_jobs = "SELECT attname AS name FROM pg_attribute WHERE attrelid = to_regclass('jobs')"
 
-    prefetch_of_types = prefetch_of(
-        _free_of_head(statements.columns()), _HEAD_IS_FULL, f"head AS MATERIALIZED ({_HEAD}),"
-    )
+    prefetch_of_types = prefetch_of(_free_of_types(statements.columns()), "false")
     prefetch_to_add = f"""{_NEXT_DUE_AND_NOW}
         SELECT next_due, now, CASE WHEN (next_due > now) IS NOT FALSE THEN {_NUMBER} END
         FROM clock, generate_series(1, :jobs)

@@ -92,7 +92,6 @@ class SqliteDialect(Dialect):
     position = "instr"
     lock_all = ()
     names = "SELECT value FROM json_each(:{0})"
-    numbers = "SELECT value FROM json_each(:{0})"
     is_listed = "number IN (SELECT value FROM json_each(:numbers))"
     line_floor = ""
     due_floor = ""
