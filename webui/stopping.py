@@ -1,7 +1,14 @@
-"""How a command that runs until Ctrl-C stops."""
+"""Signal handling for the commands that run until Ctrl-C.
 
+A server calls `stop_politely` and then `wait_for_stop`. A worker has jobs to finish first, so it uses
+`call_on_stop_signals`.
+"""
+
+import os
 import signal
+import threading
 import time
+from collections.abc import Callable
 from types import FrameType
 
 
@@ -25,6 +32,34 @@ def stop_politely() -> None:
 
     for number in stop_signals():
         signal.signal(number, stop)
+
+
+def call_on_stop_signals(stop: Callable[[], object]) -> None:
+    """Call `stop` on each stop signal, in place of raising. Forked children get the earlier signal handlers.
+
+    A job's child processes must still end on SIGTERM, because that is how a process pool stops them.
+    """
+    numbers = stop_signals()
+    earlier_handlers = {number: signal.signal(number, lambda *_: stop()) for number in numbers}
+    if not hasattr(os, "register_at_fork"):  # Windows can't fork
+        return
+
+    # Signals are blocked during a fork: Python drops one that reaches the child before it has its handlers.
+    saved = threading.local()  # each thread has its own signal mask, and any thread can fork
+
+    def block() -> None:
+        saved.mask = signal.pthread_sigmask(signal.SIG_BLOCK, numbers)
+
+    def unblock() -> None:
+        signal.pthread_sigmask(signal.SIG_SETMASK, saved.mask)
+
+    def restore_in_child() -> None:
+        for number, handler in earlier_handlers.items():
+            signal.signal(number, handler)
+        earlier_handlers.clear()  # so that this child's own children inherit the handlers that it sets
+        unblock()
+
+    os.register_at_fork(before=block, after_in_parent=unblock, after_in_child=restore_in_child)
 
 
 def wait_for_stop() -> None:

@@ -33,7 +33,7 @@ from exercises.grader.judging.catalogue import Exercise, catalogue
 from exercises.grader.judging.provenance import shape_of
 from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Verdict
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
-from webui.cli.classroom import notebook as command
+from webui.cli.handouts import notebook as command
 
 EVIL = "</script><script>alert(1)</script>\"'&<b>"
 CHECKS = (

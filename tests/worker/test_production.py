@@ -17,6 +17,7 @@ from tests.systems import need_program
 from tests.worker.boards import COMMAND, ROOT, lasting_port, until, untimed
 from webui import wsgi
 from webui.auth import Role, described
+from webui.cli.untaken_types import UntakenTypes
 from webui.cli.worker_log import WorkerLog
 from webui.live.service import POLICY
 
@@ -237,12 +238,12 @@ def test_a_stopped_worker_exits_and_leaves_no_process(start, environment, tmp_pa
 
 def test_the_log_names_a_type_that_no_worker_takes_once(clock, capsys):
     queue = JobQueue(clock, POLICY)
-    log = WorkerLog("w", queue)
+    untaken = UntakenTypes(queue, ["mail"], WorkerLog("w", queue))
     queue.submit_many(["taken", "mail", "maiil", "maiil", {"type": "later", "run_at_millis": 5}])
-    log.look_at_types(["mail"])
+    untaken.check()
     queue.poll("other", 1000)
     for _ in range(2):
-        log.look_at_types(["mail"])
+        untaken.check()
     (line,) = untimed(capsys.readouterr().out).splitlines()
     assert line.startswith("w: J3 is ready, but no worker has taken it")
     assert line.endswith("'maiil'. Did you mean 'mail'?")
@@ -259,5 +260,5 @@ def test_the_log_says_an_outage_once_and_its_end(capsys):
 
 
 def test_a_worker_starts_without_the_simulation_and_flask():
-    code = "import sys, webui.cli.queue; sys.exit(bool({'jobqueue.simulation', 'flask'} & {*sys.modules}))"
+    code = "import sys, webui.cli.worker; sys.exit(bool({'jobqueue.simulation', 'flask'} & {*sys.modules}))"
     assert subprocess.run([sys.executable, "-c", code], cwd=ROOT, check=False).returncode == 0

@@ -11,7 +11,7 @@ import pytest
 
 from jobqueue import JobQueue, RetryPolicy, SystemClock, Worker, open_queue
 from tests.worker.boards import COMMAND, ROOT, says, until, worker_process
-from webui.cli import worker_output
+from webui.cli import backlog as backlogs
 
 pytestmark = pytest.mark.skipif(os.name == "nt", reason="Windows has no such signals and pipes")
 
@@ -140,10 +140,10 @@ def test_with_a_full_pipe_a_worker_does_its_jobs_and_ends_on_sigterm(tmp_path, s
 
 
 def test_lines_wait_for_their_reader_and_too_many_are_counted(pipe, monkeypatch):
-    monkeypatch.setattr(worker_output, "MOST_WAITING", 3)
+    monkeypatch.setattr(backlogs, "MOST_WAITING", 3)
     fill(pipe[1])
     printed, is_read = [], threading.Event()
-    backlog = worker_output.Backlog(lambda count: printed.append(f"{count} dropped"))
+    backlog = backlogs.Backlog(lambda count: printed.append(f"{count} dropped"))
     with open(pipe[1], "w", encoding="utf-8", closefd=False) as stream:
         for line in range(5):
             backlog.add(stream, 1, lambda line=line: is_read.wait(20) and printed.append(line))

@@ -13,10 +13,15 @@ stories.py         trace, scenarios
 serve.py           lab, board
 servers.py         lite, postgres
 site.py            site
-classroom.py       grade, autograder, notebook; class_report.py has the lines that `grade` prints
+classroom.py       grade; class_plan.py reads the download, and class_report.py has the printed lines
+handouts.py        notebook, autograder
 verify.py          verify, new-exercise
-queue.py           worker, token, demo-load
-worker_log.py      a worker's log; worker_output.py keeps a closed stream from failing its jobs
+queue.py           the options that choose a live queue
+tokens.py          token
+demo_load.py       demo-load
+worker.py          worker
+worker_log.py      its log; untaken_types.py and worker_warnings.py add to it, and backlog.py prints it
+worker_output.py   keeps a closed stream from failing its jobs
 leftovers.py       ends a worker whose jobs have left threads or processes behind
 compare.py         compare
 bench.py           bench

@@ -1,7 +1,9 @@
 """The lines that `jobkit grade` prints: first about the download, then about the grades.
 
-`classroom.py` calls these in order. `found` is the download, sorted into learners and submissions. A flag is
-something about one learner that the teacher should look at. A doubt is the same for the download as a whole.
+`class_plan.py` calls the first group of functions and `classroom.py` the second; nothing here prints or changes
+anything. A *flag* asks the teacher to look at one learner, and a *doubt* at the download as a whole. A
+learner's *label* is their unique name in the results. A `Line`'s tone is its colour: see `TONES` in
+`terminal.py`.
 """
 
 from collections.abc import Iterator, Sequence
@@ -15,7 +17,7 @@ from exercises.grader.classroom.matching import Matches
 from exercises.grader.classroom.record import Grade, Record
 from exercises.grader.classroom.roster import Roster
 from exercises.grader.classroom.similarity import KIT
-from exercises.grader.classroom.submissions import Sorted, in_order
+from exercises.grader.classroom.submissions import Learner, Sorted, in_order
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.lines import Line
 from jobqueue.wording import plural
@@ -35,18 +37,19 @@ def listed(title: str, items: Sequence[str], tone: str = "bad", *, whole: bool =
 # -- before grading --------------------------------------------------------------------------------------
 
 
-def recognised(found: Sorted, *, whole: bool) -> Iterator[Line]:
+def recognised(download: Sorted, *, whole: bool) -> Iterator[Line]:
     """Say what the download holds, and which files aren't graded. `whole` is for a dry run."""
-    submissions = plural(len(found.submissions), "submission")
-    yield Line(f"Recognised: {submissions} of {plural(len(found.learners), 'learner')}.", "strong")
+    submissions = plural(len(download.submissions), "submission")
+    yield Line(f"Recognised: {submissions} of {plural(len(download.learners), 'learner')}.", "strong")
 
-    files = dict(found.strays)
-    are_listed_by_learner = whole and found.submissions  # by `who_is_who`
+    not_graded = dict(download.strays)  # the reason for each file; a stray belongs to no learner
+    are_listed_by_learner = whole and download.submissions  # by `who_is_who`
     if not are_listed_by_learner:
-        for learner in found.learners.values():
-            files |= learner.not_graded
-    yield from listed("  not graded", [f"{path}: {why}" for path, why in files.items()], "quiet", whole=whole)
-    yield Line(f"Layout: {found.layout}.")
+        for learner in download.learners.values():
+            not_graded |= learner.not_graded
+    reasons = [f"{path}: {why}" for path, why in not_graded.items()]
+    yield from listed("  not graded", reasons, "quiet", whole=whole)
+    yield Line(f"Layout: {download.layout}.")
 
 
 def skipped_titles(rosters: Sequence[Roster]) -> Iterator[Line]:
@@ -56,61 +59,68 @@ def skipped_titles(rosters: Sequence[Roster]) -> Iterator[Line]:
             yield Line(f"Skipped as a title in {roster.path.name}: {title}", "quiet")
 
 
-def assigned(found: Sorted, *, is_given: bool) -> Iterator[Line]:
+def assigned(download: Sorted, *, is_given: bool) -> Iterator[Line]:
     """Say which exercises count. `is_given` means that --only named them."""
-    counts = found.counts
-    exercises = ", ".join(f"{short_name(name)} ({counts[name]} handed in)" for name in found.assigned)
-    advice = "" if is_given or len(found.assigned) <= 1 else " If one wasn't, name the others with --only."
+    counts = download.counts
+    exercises = ", ".join(f"{short_name(name)} ({counts[name]} handed in)" for name in download.assigned)
+    advice = "" if is_given or len(download.assigned) <= 1 else " If one wasn't, name the others with --only."
     yield Line(f"Assigned: {exercises or 'nothing'}.{advice}")
-    if suggestion := other_exercise(found):
+    if suggestion := other_exercise(download):
         yield Line(suggestion)
 
 
-def other_exercise(found: Sorted) -> str:
+def other_exercise(download: Sorted) -> str:
     """Return a suggestion for --only, if more learners handed in an unassigned exercise; else ""."""
-    if not found.unassigned:
+    if not download.unassigned:
         return ""
-    most_common = max(sorted(found.unassigned), key=lambda name: len(found.unassigned[name]))
-    learner_count = len(found.unassigned[most_common])
-    if learner_count <= min(found.counts[name] for name in found.assigned):
+    most_common = max(sorted(download.unassigned), key=lambda name: len(download.unassigned[name]))
+    learner_count = len(download.unassigned[most_common])
+    if learner_count <= min(download.counts[name] for name in download.assigned):
         return ""
     short = short_name(most_common)
     return f"{plural(learner_count, 'learner')} handed in {short}. Did you mean --only {short}?"
 
 
-def lateness(found: Sorted, due: datetime | None) -> Iterator[Line]:
+def lateness(download: Sorted, due: datetime | None) -> Iterator[Line]:
     """Say how --due was read, and how many submissions it can't judge."""
     if due is None:
         return
     yield Line(f"Late means after {due.isoformat(' ', 'seconds')}.")
-    if found.undated:
-        count = plural(found.undated, "submission")
+    if download.undated:
+        count = plural(download.undated, "submission")
         yield Line(f"For {count} the download doesn't say when they came, so --due can't mark them.")
 
 
-def who_is_who(found: Sorted, matches: Matches | None) -> Iterator[Line]:
+def who_is_who(download: Sorted, matches: Matches | None) -> Iterator[Line]:
     """Yield a dry run's lines: each learner with their roster entry and files, then what needs a look."""
     answers: dict[str, list[Line]] = {}
-    for submission in found.submissions:
+    for submission in download.submissions:
         helpers = f", with {', '.join(submission.helpers)}" if submission.helpers else ""
         line = Line(f"  {short_name(submission.exercise)}: {submission.path}{helpers}")
         answers.setdefault(submission.learner, []).append(line)
 
-    for label in sorted(found.learners, key=in_order):
-        learner = found.learners[label]
-        yield Line(f"{learner.name}, id {learner.id}" if learner.id else learner.name, "strong")
-        if learner.team:
-            yield Line(f"  team: {learner.team}")
-        if learner.is_missing:
-            yield Line("  nothing in the download" if learner.flags else "  handed in nothing")
-        elif matches:
-            entry = matches.entries.get(label)
-            yield Line(f"  roster: {entry.name}, by {matches.rules[label]}" if entry else "  roster: no match")
+    for label in sorted(download.learners, key=in_order):
+        learner = download.learners[label]
+        yield from _identity(label, learner, matches)
         yield from answers.get(label, ())
-        yield from (Line(f"  not graded: {path}: {why}", "quiet") for path, why in learner.not_graded.items())
-        yield from (Line(f"  late: {exercise}") for exercise in learner.late)
+        for path, why in learner.not_graded.items():
+            yield Line(f"  not graded: {path}: {why}", "quiet")
+        for exercise in learner.late:
+            yield Line(f"  late: {exercise}")
 
-    yield from listed("Needs a look", found.doubts + found.flags, whole=True)
+    yield from listed("Needs a look", download.doubts + download.flags, whole=True)
+
+
+def _identity(label: str, learner: Learner, matches: Matches | None) -> Iterator[Line]:
+    """Yield a learner's name, their team, and their roster entry if there is a roster."""
+    yield Line(f"{learner.name}, id {learner.id}" if learner.id else learner.name, "strong")
+    if learner.team:
+        yield Line(f"  team: {learner.team}")
+    if learner.is_missing:
+        yield Line("  nothing in the download" if learner.flags else "  handed in nothing")
+    elif matches:
+        entry = matches.entries.get(label)
+        yield Line(f"  roster: {entry.name}, by {matches.rules[label]}" if entry else "  roster: no match")
 
 
 def isolation(pool: WorkerPool, exercises: Sequence[Exercise]) -> str:
@@ -146,6 +156,7 @@ def summary(run: Run) -> Iterator[Line]:
 
 
 def _points(record: Record) -> str:
+    """Return a learner's total and grades, such as "  14 of 20    ex01 10/10  ex03 4/10"."""
     if record.grades:
         return f"{record.points:>4} of {record.possible:<4}  {'  '.join(map(_grade, record.grades))}"
     if record.not_graded:
@@ -154,12 +165,14 @@ def _points(record: Record) -> str:
 
 
 def _grade(grade: Grade) -> str:
+    """Return "ex03 4/10"; with "4?" if a check is undecided, and with "-" if the grading failed."""
     points = "-" if grade.problem else grade.points
     doubt = "?" if grade.undecided else ""
     return f"{grade.short} {points}{doubt}/{grade.possible}"
 
 
 def _similar_groups(run: Run) -> Iterator[str]:
+    """Yield the learners of each group of similar answers, such as "ex03: ada, bo"."""
     for exercise_id, groups in run.groups.items():
         for group in groups:
             names = ", ".join(group.learners[:MOST_SHOWN])

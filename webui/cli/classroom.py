@@ -1,59 +1,54 @@
-"""The commands for a class: grade, notebook, autograder. They read arguments, ask the grader, and print.
+"""`jobkit grade`: grades a class's submissions, and writes the results and the gradebook.
 
-The work is in `exercises/grader/classroom/`. Throughout, `found` is the download, sorted into learners and
-submissions. The steps of `grade` change it in place: they add missing learners, and things that need a look.
+It has three steps: `class_plan.py` finds out who handed in what, `_run_answers` checks every answer, and
+`_report` prints the points and fills in the gradebook. --dry-run ends after the first. The printed lines are in
+`class_report.py`, and the grading itself is in `exercises/grader/classroom/`.
 """
 
 import math
 import sys
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager, suppress
+from collections.abc import Mapping
+from contextlib import suppress
 from datetime import datetime
 from pathlib import Path
+from typing import Any
 
 import click
 
-from exercises.grader import ExerciseError
 from exercises.grader.classroom import gradebook as gradebooks
-from exercises.grader.classroom.autograder import write_autograder
 from exercises.grader.classroom.class_run import Run, WorkerPool
-from exercises.grader.classroom.columns import Request
-from exercises.grader.classroom.download import files_below
-from exercises.grader.classroom.file_names import short_name
 from exercises.grader.classroom.gradebook import Gradebook
-from exercises.grader.classroom.matching import Matches, enrol, enrolled_in, flag_absent, flag_unmatched, match
-from exercises.grader.classroom.notebook import write_notebook
+from exercises.grader.classroom.matching import Matches
 from exercises.grader.classroom.results import FORMATS, Results, file_names
-from exercises.grader.classroom.roster import Roster, read_roster
-from exercises.grader.classroom.submissions import Sorted, in_order, sort_out
-from exercises.grader.classroom.teams import share_with_members
-from exercises.grader.judging.catalogue import catalogue, find
+from exercises.grader.classroom.submissions import Sorted, in_order
+from exercises.grader.judging.catalogue import Exercise, catalogue
 from exercises.grader.judging.runner import LARGEST_SEED
 from exercises.grader.process.interpreter import usable_processors
 from jobqueue.wording import plural
 from webui.cli import class_report
+from webui.cli.class_plan import GradeOptions, PlannedGradebook, plan_grading
 from webui.cli.exercises import explained, warn
 from webui.cli.own_exercises import own_exercises
 from webui.cli.terminal import examples, say, show
 
-STOPPED = 130  # what a shell gives for Ctrl-C
-A_FILE = click.Path(path_type=Path, dir_okay=False, exists=True)
+INTERRUPTED = 130  # the exit code that a shell reports after Ctrl-C
+EXISTING_FILE = click.Path(path_type=Path, dir_okay=False, exists=True)
 
 
-def _deadline(_: click.Context, __: click.Parameter, text: str | None) -> datetime | None:
+def _parse_deadline(_context: click.Context, _option: click.Parameter, text: str | None) -> datetime | None:
     """Read --due as an instant. A date alone means the last second of that day."""
     if text is None:
         return None
-    whole = (text if ":" in text else f"{text} 23:59:59").replace("T", " ")
+    date_and_time = (text if ":" in text else f"{text} 23:59:59").replace("T", " ")
     for form in ("%H:%M", "%H:%M:%S", "%H:%M%z", "%H:%M:%S%z"):
         with suppress(ValueError):
-            due = datetime.strptime(whole, f"%Y-%m-%d {form}")  # noqa: DTZ007  without a zone it's this machine's
-            return due if due.tzinfo else due.astimezone()
+            due = datetime.strptime(date_and_time, f"%Y-%m-%d {form}")  # noqa: DTZ007
+            return due if due.tzinfo else due.astimezone()  # without an offset, it's this machine's time
     raise click.BadParameter(f'{text!r} is no deadline. Write 2026-03-02, or "2026-03-02 18:00".')
 
 
-def _not_nan(_: click.Context, __: click.Parameter, number: float | None) -> float | None:
-    if number is not None and math.isnan(number):  # a range lets it through
+def _refuse_nan(_context: click.Context, _option: click.Parameter, number: float | None) -> float | None:
+    if number is not None and math.isnan(number):  # `click.FloatRange` accepts "nan"
         raise click.BadParameter("expected a number, such as 10.")
     return number
 
@@ -81,11 +76,13 @@ def _not_nan(_: click.Context, __: click.Parameter, number: float | None) -> flo
 @click.option("--format", "formats", multiple=True, type=click.Choice(FORMATS), help="By default all of them.")
 @click.option("--jobs", type=click.IntRange(1, 64), help="How many at once; by default one for each processor.")
 @click.option(
-    "--roster", type=A_FILE, help="Who is in the class, as text, CSV or .xlsx. Shows who handed in nothing."
+    "--roster",
+    type=EXISTING_FILE,
+    help="Who is in the class, as text, CSV or .xlsx. Shows who handed in nothing.",
 )
 @click.option(
     "--gradebook",
-    type=A_FILE,
+    type=EXISTING_FILE,
     help="An export from Canvas, Moodle, Blackboard or Brightspace. The results get it with the points.",
 )
 @click.option(
@@ -95,13 +92,13 @@ def _not_nan(_: click.Context, __: click.Parameter, number: float | None) -> flo
     "--max-points",
     type=click.FloatRange(0.01, 1_000_000),
     metavar="N",
-    callback=_not_nan,
+    callback=_refuse_nan,
     help="Scale full marks to N: in a gradebook that gives no maximum, and in a last column of grades.csv.",
 )
 @click.option(
     "--due",
     metavar="DATE",
-    callback=_deadline,
+    callback=_parse_deadline,
     help="The deadline, in this machine's time unless it ends like +01:00. A date alone means 23:59:59.",
 )
 @click.option(
@@ -114,24 +111,7 @@ def _not_nan(_: click.Context, __: click.Parameter, number: float | None) -> flo
 @own_exercises
 @click.pass_context
 @explained
-def grade(
-    context: click.Context,
-    *,
-    folder: Path,
-    out: Path | None,
-    only: tuple[str, ...],
-    learner: str | None,
-    formats: tuple[str, ...],
-    jobs: int | None,
-    roster: Path | None,
-    gradebook: Path | None,
-    column: str | None,
-    max_points: float | None,
-    due: datetime | None,
-    seed: int | None,
-    no_isolation: bool,
-    dry_run: bool,
-) -> None:
+def grade(context: click.Context, /, **parsed: Any) -> None:
     """Grade a folder of submissions, or a zip file of them.
 
     It reads the downloads of Canvas, Moodle, Blackboard, Brightspace and Gradescope, and one file, folder or
@@ -140,128 +120,60 @@ def grade(
 
     The exit code is 0 if the points can be taken as they are, and 1 if something needs your decision.
     """
-    if column and not gradebook:
+    options = GradeOptions(**parsed)
+    if options.column and not options.gradebook:
         raise click.UsageError("--column names a column of the gradebook, so it needs --gradebook.")
     exercises = {exercise.id: exercise for exercise in catalogue()}
-    # The first of these is the gradebook, if there is one. The last is the class list, which says who is
-    # missing; without --roster, the gradebook is both. `matches` below has the same order.
-    rosters = [read_roster(path, column) for path in (gradebook, roster) if path]
-    assigned = [find(name).id for name in only]
 
-    found = sort_out(
-        files_below(folder),
-        list(exercises.values()),
-        learner=learner,
-        due=due.timestamp() if due else math.inf,
-        only=assigned,
-        is_enrolled=enrolled_in(rosters),
-    )
-    show(class_report.recognised(found, whole=dry_run))
-    show(class_report.skipped_titles(rosters))
-    if not found.submissions and not (learner and found.learners):
-        raise _nothing_to_grade(folder, found)
+    plan = plan_grading(options, exercises)
+    if options.dry_run:
+        show(class_report.who_is_who(plan.download, plan.class_list))
+        context.exit(1 if plan.download.doubts or plan.download.flags else 0)
 
-    matches = _match_with_rosters(found, rosters, gradebook)
-    book = None
-    if gradebook:
-        points = {name: exercises[name].points for name in found.assigned}
-        request = Request(points, is_explicit=bool(only), column=column, maximum=max_points, title=found.title)
-        book = _plan_gradebook(found, rosters[0], request)
-    for class_list, matched in zip(rosters, matches, strict=True):
-        awaits_grading = book.awaits_grading if book and book.roster is class_list else lambda _: False
-        flag_absent(found, class_list, matched, awaits_grading)
-    show(class_report.assigned(found, is_given=bool(only)))
-    show(class_report.lateness(found, due))
-
-    if dry_run:
-        show(class_report.who_is_who(found, matches[-1] if matches else None))
-        context.exit(1 if found.doubts or found.flags else 0)
-
-    results = _prepared_results(found, out or _beside(folder), formats or FORMATS)
-    run = Run(found, exercises, results, maximum=max_points)
-    pool = WorkerPool(exercises, seed, isolate=not no_isolation)
-    say(class_report.isolation(pool, [exercises[name] for name in found.assigned]))
-    with _progress(len(found.submissions)) as bar:
-        run.go(pool, jobs or usable_processors(), lambda _: bar.update(1))
-
-    show(class_report.summary(run))
-    if book and book.columns:
-        _write_gradebook(book, run, matches[0])
-    show([class_report.last_line(run)])
-    _warn_of_left_overs(results)
+    run = _run_answers(plan.download, options, exercises)
+    _report(run, plan.gradebook)
     context.exit(_exit_code(run))
 
 
-def _nothing_to_grade(folder: Path, found: Sorted) -> ExerciseError:
-    if advice := class_report.other_exercise(found):
-        assigned = " or ".join(map(short_name, found.assigned))
-        return ExerciseError(f"No submission in {folder} answers {assigned}. {advice}")
-    names = "ada/ex03_tokens.py or ada_ex03.py"
-    return ExerciseError(f"No submission in {folder} was recognised. Name them like {names}.")
+def _run_answers(download: Sorted, options: GradeOptions, exercises: Mapping[str, Exercise]) -> Run:
+    """Grade every submission and write the result files, with a progress bar on standard error."""
+    results = _prepare_results(download, options)
+    run = Run(download, exercises, results, maximum=options.max_points)
+    pool = WorkerPool(exercises, options.seed, isolate=not options.no_isolation)
+    say(class_report.isolation(pool, [exercises[name] for name in download.assigned]))
+
+    count = len(download.submissions)
+    with click.progressbar(length=count, label=f"Grading {count}", file=sys.stderr, show_pos=True) as bar:
+        run.go(pool, options.jobs or usable_processors(), lambda _outcome: bar.update(1))
+    return run
 
 
-def _match_with_rosters(found: Sorted, rosters: Sequence[Roster], gradebook: Path | None) -> list[Matches]:
-    """Match the learners with each roster, flag those who don't fit, and add those who are missing."""
-    share_with_members(found, rosters)
-    matches = [match(found, roster) for roster in rosters]
-    for roster, matched in zip(rosters, matches, strict=True):
-        flag_unmatched(found, roster, matched, needs_all=roster.path == gradebook)
-    if matches:
-        enrol(found, matches[-1])
-    return matches
-
-
-def _plan_gradebook(found: Sorted, export: Roster, request: Request) -> Gradebook:
-    """Choose the gradebook's columns, and say what will go into them."""
-    book = Gradebook(export, request)
-    if not request.is_explicit:
-        _demand_clear_assignment(book, found)
-    say(f"Gradebook from {book.system or 'an unknown system'}: {'; '.join(book.plan())}.")
-    show(class_report.listed("Note", book.notes, "plain", whole=True))
-    if book.doubt:
-        found.doubts.append(book.doubt)
-    return book
-
-
-def _demand_clear_assignment(book: Gradebook, found: Sorted) -> None:
-    """Refuse to count an exercise that few handed in: it would lower everybody else's scaled grade."""
-    counts = found.counts
-    for column in book.columns:
-        usual = max(counts[name] for name in column.exercises)
-        for name in column.exercises:
-            is_rare = counts[name] < usual / 2
-            if is_rare and column.maximum != book.total(column):
-                raise ExerciseError(
-                    f"Only {counts[name]} of {usual} learners handed in {short_name(name)}. Was it assigned? "
-                    "Name each exercise that counts with --only."
-                )
-
-
-def _beside(download: Path) -> Path:
-    """Return the default folder for the results of a download."""
-    download = download.resolve()
-    return download.with_name(f"{download.name}-grades")
-
-
-def _prepared_results(found: Sorted, folder: Path, formats: Sequence[str]) -> Results:
-    handed_in = [label for label, learner in found.learners.items() if not learner.is_missing]
-    results = Results(folder, file_names(sorted(handed_in, key=in_order)), formats)
+def _prepare_results(download: Sorted, options: GradeOptions) -> Results:
+    """Prepare the folder for the results: --out, or else FOLDER-grades beside the download."""
+    folder = options.out
+    if folder is None:
+        source = options.folder.resolve()
+        folder = source.with_name(f"{source.name}-grades")
+    handed_in = [label for label, learner in download.learners.items() if not learner.is_missing]
+    results = Results(folder, file_names(sorted(handed_in, key=in_order)), options.formats or FORMATS)
     results.prepare()
     return results
 
 
-@contextmanager
-def _progress(count: int) -> Iterator["click._termui_impl.ProgressBar[int]"]:
-    """Show progress on standard error: a bar on a terminal, and otherwise a single line."""
-    with click.progressbar(length=count, label=f"Grading {count}", file=sys.stderr, show_pos=True) as bar:
-        yield bar
+def _report(run: Run, gradebook: PlannedGradebook | None) -> None:
+    """Print the points, write the gradebook, and warn of old files among the results."""
+    show(class_report.summary(run))
+    if gradebook and gradebook.book.columns:
+        _write_gradebook(gradebook.book, run, gradebook.matches)
+    show([class_report.last_line(run)])
+    _warn_of_left_overs(run.results)
 
 
 def _write_gradebook(book: Gradebook, run: Run, matches: Matches) -> None:
     filled = book.filled(run.records, matches.entries)
     path = run.results.folder / gradebooks.FILE
     path.write_bytes(filled.content)
-    run.results.written.add(path)
+    run.results.written.add(path)  # or it would count as left over from an earlier run
     show(class_report.gradebook(filled, path, len(book.roster.entries)))
 
 
@@ -273,58 +185,6 @@ def _warn_of_left_overs(results: Results) -> None:
 
 def _exit_code(run: Run) -> int:
     if run.stopped:
-        return STOPPED
+        return INTERRUPTED
     needs_a_look = run.found.doubts or any(record.needs_a_look for record in run.records)
     return 1 if needs_a_look else 0
-
-
-@click.command(
-    epilog=examples(
-        "jobkit notebook ex03 ex03.ipynb            to hand out",
-        "jobkit notebook --all FOLDER               every exercise",
-        "jobkit notebook ex03 source/ex03.ipynb --source    for `nbgrader generate_assignment`",
-    )
-)
-@click.argument("names", nargs=-1, required=True, metavar="[NAME] FILE")
-@click.option("--all", "everything", is_flag=True, help="Every exercise, into the folder FILE.")
-@click.option("--source", is_flag=True, help="With nbgrader's marks around what the learner writes.")
-@click.option("--replace", is_flag=True, help="Write over a file that is there.")
-@own_exercises
-@explained
-def notebook(names: tuple[str, ...], everything: bool, source: bool, replace: bool) -> None:  # noqa: FBT001  click passes flags so
-    """Write an exercise as a notebook for nbgrader.
-
-    A cell for the answer, and a locked one that checks it in a fresh process and gives the points. The kernel
-    that runs it (yours, each learner's, nbgrader's) needs jobkit installed; without it that cell says so.
-    """
-    if len(names) != (1 if everything else 2):
-        raise ExerciseError("Give a name and a file (jobkit notebook ex03 ex03.ipynb), or --all and a folder.")
-    target = Path(names[-1])
-    if everything:
-        pairs = [(exercise, target / f"{exercise.id}.ipynb") for exercise in catalogue()]
-    else:
-        pairs = [(find(names[0]), target)]
-    for exercise, path in pairs:
-        write_notebook(exercise, path, source=source, replace=replace)
-        say(f"{path}: {exercise.short} {exercise.title}, {exercise.points} points")
-
-
-@click.command(epilog=examples("jobkit autograder ex03", "jobkit autograder ex01 ex02 --out week1.zip"))
-@click.argument("names", nargs=-1, required=True, metavar="NAME...")
-@click.option(
-    "--out", type=click.Path(path_type=Path, dir_okay=False), help="By default like ex03-autograder.zip."
-)
-@click.option("--replace", is_flag=True, help="Write over a file that is there.")
-@own_exercises
-@explained
-def autograder(*, names: tuple[str, ...], out: Path | None, replace: bool) -> None:
-    """Write an autograder for Gradescope.
-
-    The zip file holds setup.sh, run_autograder and the kit. Upload it to a programming assignment.
-    """
-    exercises = list({exercise.id: exercise for exercise in map(find, names)}.values())
-    path = out or Path(f"{'-'.join(exercise.short for exercise in exercises)}-autograder.zip")
-    write_autograder(exercises, path, replace=replace)
-    points = sum(exercise.points for exercise in exercises)
-    say(f"{path}: upload it to a programming assignment of {points} points.")
-    say(f"Learners hand in {', '.join(f'{exercise.id}.py' for exercise in exercises)}, or a notebook.")

@@ -1,68 +1,83 @@
-"""The one command, `jobkit`, and the table of its subcommands. Each is imported when it is used."""
+"""The command `jobkit`, and the table of its subcommands.
+
+A subcommand's module is imported only when it is used, so that a worker, for example, doesn't load the grader.
+"""
 
 from collections.abc import Iterator, MutableMapping
 from importlib import import_module
+from typing import NamedTuple
 
 import click
 
 from webui.cli.own_exercises import own_exercises
 from webui.cli.terminal import PlainGroup
 
-# The groups of `jobkit --help`. For each subcommand: its module in webui.cli and its name there, and its line.
+
+class Subcommand(NamedTuple):
+    """Where a subcommand is defined, in `webui.cli`, and its line in `jobkit --help`."""
+
+    module: str
+    function: str
+    summary: str
+
+
+# The sections of `jobkit --help`. To add a command, add its row here and run `make docs`.
 GROUPS = {
     "Learn": {
-        "lab": ("serve.lab", "Serve the board and the lessons."),
-        "list": ("exercises.list_", "List all exercises."),
-        "start": ("exercises.start", "Start an exercise: write answers/NAME.py."),
-        "open": ("loop.open_", "Open the task and your answer in your editor."),
-        "check": ("exercises.check", "Check your answer."),
-        "hint": ("exercises.hint", "Show one more hint for what the last check found."),
-        "watch": ("loop.watch", "Check again on each save."),
-        "solution": ("loop.solution", "Show the kit's own answer, once yours has passed."),
-        "reset": ("exercises.reset", "Start an exercise again."),
-        "copy": ("loop.copy", "Copy an exercise and your answer to a folder."),
-        "progress": ("course.progress", "Show how far you are, and where to go on."),
-        "review": ("course.review", "Try your missed guesses again."),
-        "mission": ("mission.mission", "Break a flawed queue in as few moves as possible."),
-        "scenarios": ("stories.scenarios", "List the stories, each with its question."),
-        "trace": ("stories.trace", "Print a story as text."),
+        "lab": Subcommand("serve", "lab", "Serve the board and the lessons."),
+        "list": Subcommand("exercises", "list_", "List all exercises."),
+        "start": Subcommand("exercises", "start", "Start an exercise: write answers/NAME.py."),
+        "open": Subcommand("loop", "open_", "Open the task and your answer in your editor."),
+        "check": Subcommand("exercises", "check", "Check your answer."),
+        "hint": Subcommand("exercises", "hint", "Show one more hint for what the last check found."),
+        "watch": Subcommand("loop", "watch", "Check again on each save."),
+        "solution": Subcommand("loop", "solution", "Show the kit's own answer, once yours has passed."),
+        "reset": Subcommand("exercises", "reset", "Start an exercise again."),
+        "copy": Subcommand("loop", "copy", "Copy an exercise and your answer to a folder."),
+        "progress": Subcommand("course", "progress", "Show how far you are, and where to go on."),
+        "review": Subcommand("course", "review", "Try your missed guesses again."),
+        "mission": Subcommand("mission", "mission", "Break a flawed queue in as few moves as possible."),
+        "scenarios": Subcommand("stories", "scenarios", "List the stories, each with its question."),
+        "trace": Subcommand("stories", "trace", "Print a story as text."),
     },
     "Teach": {
-        "grade": ("classroom.grade", "Grade a folder of submissions, or a zip file of them."),
-        "autograder": ("classroom.autograder", "Write an autograder for Gradescope."),
-        "notebook": ("classroom.notebook", "Write an exercise as a notebook for nbgrader."),
-        "new-exercise": ("verify.new_exercise_", "Start an exercise of your own."),
-        "verify": ("verify.verify_", "Check the exercises and the missions themselves."),
-        "site": ("site.site", "Write the course as plain files for any static host."),
-        "lite": ("servers.lite", "Serve the lessons as a site that needs no Python."),
+        "grade": Subcommand("classroom", "grade", "Grade a folder of submissions, or a zip file of them."),
+        "autograder": Subcommand("handouts", "autograder", "Write an autograder for Gradescope."),
+        "notebook": Subcommand("handouts", "notebook", "Write an exercise as a notebook for nbgrader."),
+        "new-exercise": Subcommand("verify", "new_exercise_", "Start an exercise of your own."),
+        "verify": Subcommand("verify", "verify_", "Check the exercises and the missions themselves."),
+        "site": Subcommand("site", "site", "Write the course as plain files for any static host."),
+        "lite": Subcommand("servers", "lite", "Serve the lessons as a site that needs no Python."),
     },
     "Run a queue": {
-        "worker": ("queue.worker", "Work on a live queue."),
-        "board": ("serve.board", "Serve the board, and a live queue with its API."),
-        "token": ("queue.token", "Make a token for the API."),
-        "demo-load": ("queue.demo_load", "Submit a mixture of jobs for workers to do."),
-        "postgres": ("servers.postgres", "Run a PostgreSQL server, and print its URL."),
+        "worker": Subcommand("worker", "worker", "Work on a live queue."),
+        "board": Subcommand("serve", "board", "Serve the board, and a live queue with its API."),
+        "token": Subcommand("tokens", "token", "Make a token for the API."),
+        "demo-load": Subcommand("demo_load", "demo_load", "Submit a mixture of jobs for workers to do."),
+        "postgres": Subcommand("servers", "postgres", "Run a PostgreSQL server, and print its URL."),
     },
     "Other commands": {
-        "compare": ("compare.compare", "Crash a job on Celery, RQ, Dramatiq, huey or SQS."),
-        "bench": ("bench.bench", "Compare jobkit's speed with other queues."),
+        "compare": Subcommand("compare", "compare", "Crash a job on Celery, RQ, Dramatiq, huey or SQS."),
+        "bench": Subcommand("bench", "bench", "Compare jobkit's speed with other queues."),
     },
 }
-COMMANDS = {name: row for group in GROUPS.values() for name, row in group.items()}
 
 
 class _Subcommands(MutableMapping[str, click.Command]):
     """The subcommands by name. Looking one up imports its module; listing the names imports nothing."""
 
     def __init__(self) -> None:
-        self._commands: dict[str, click.Command | str] = {name: place for name, (place, _) in COMMANDS.items()}
+        # A `click.Command` in here is one that a program has added with `main.add_command`.
+        self._commands: dict[str, Subcommand | click.Command] = {}
+        for group in GROUPS.values():
+            self._commands |= group
 
     def __getitem__(self, name: str) -> click.Command:
         command = self._commands[name]
         if isinstance(command, click.Command):
             return command
-        module, _, attribute = command.partition(".")
-        loaded: click.Command = getattr(import_module(f"webui.cli.{module}"), attribute)
+        module = import_module(f"webui.cli.{command.module}")
+        loaded: click.Command = getattr(module, command.function)
         return loaded
 
     def __setitem__(self, name: str, command: click.Command) -> None:
@@ -83,16 +98,18 @@ class _Jobkit(PlainGroup):
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """List the subcommands by group, without importing them."""
-        groups = {}
+        sections = {}
+        unlisted = set(self.list_commands(ctx))  # what remains was added with `main.add_command`
         for title, group in GROUPS.items():
-            groups[title] = {name: summary for name, (_, summary) in group.items()}
-        # A program can add a command of its own, with `main.add_command`.
-        for name in sorted(set(self.list_commands(ctx)) - set(COMMANDS)):
-            groups["Other commands"][name] = self.commands[name].get_short_help_str()
-        width = max(map(len, self.commands))  # one column for all groups
-        for title, lines in groups.items():
+            sections[title] = {name: command.summary for name, command in group.items()}
+            unlisted -= group.keys()
+        for name in sorted(unlisted):
+            sections["Other commands"][name] = self.commands[name].get_short_help_str()
+
+        width = max(map(len, self.commands))  # one column for all sections
+        for title, summaries in sections.items():
             with formatter.section(title):
-                formatter.write_dl([(name.ljust(width), line) for name, line in lines.items()])
+                formatter.write_dl([(name.ljust(width), summary) for name, summary in summaries.items()])
 
 
 @click.group(cls=_Jobkit, commands=_Subcommands(), context_settings={"help_option_names": ["-h", "--help"]})

@@ -1,7 +1,8 @@
 """Ends a stopped worker's process, with the threads and child processes that its handlers still use.
 
 At exit, Python waits for pools, and for threads and processes that aren't daemons. Abandoned work would keep
-the worker alive, and run beside the job's retry.
+the worker alive, and run beside the job's retry. So `worker.py` compares `background_work()` before and after,
+and calls `exit_soon` if something is left, or `exit_now` if a handler itself still runs.
 """
 
 import multiprocessing
@@ -15,7 +16,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import NoReturn
 
-LAST_SECONDS = 2
+NORMAL_EXIT_SECONDS = 2
 """How many seconds a normal exit can take. That's enough for an idle pool to close."""
 
 
@@ -25,43 +26,48 @@ def background_work() -> set[object]:
     return {*threads, *(child for child in multiprocessing.active_children() if not child.daemon)}
 
 
-def in_time(call: Callable[[], None]) -> bool:
+def finishes_in_time(call: Callable[[], None]) -> bool:
     """Run `call` in a thread, and return whether it ended within a second: a store or a pipe can block."""
-    calling = threading.Thread(target=call, daemon=True)
-    calling.start()
-    calling.join(1)
-    return not calling.is_alive()
+    thread = threading.Thread(target=call, daemon=True)
+    thread.start()
+    thread.join(timeout=1)
+    return not thread.is_alive()
 
 
-def exit_soon(status: int) -> None:
-    """Start a timer that calls `exit_now` if the process hasn't ended within `LAST_SECONDS`."""
-    timer = threading.Timer(LAST_SECONDS, exit_now, [status])
+def exit_soon(exit_code: int) -> None:
+    """Start a timer that calls `exit_now` if the process hasn't ended within `NORMAL_EXIT_SECONDS`."""
+    timer = threading.Timer(NORMAL_EXIT_SECONDS, exit_now, [exit_code])
     timer.daemon = True
     timer.start()
 
 
-def exit_now(status: int) -> NoReturn:
+def exit_now(exit_code: int) -> NoReturn:
     """Kill all descendant processes, and exit without waiting for threads or `atexit` functions."""
     try:
         with suppress(RuntimeError):  # since 3.12, Python starts no thread while it exits
-            in_time(_flush)
-        if sys.platform != "win32":
-            # A pool would replace its killed processes. So later forks wait for an event that nobody sets.
-            os.register_at_fork(before=threading.Event().wait)
-            with suppress(OSError, subprocess.SubprocessError):
-                for pid in _descendants():
-                    with suppress(OSError):
-                        os.kill(pid, signal.SIGKILL)
+            finishes_in_time(_flush)
+        _kill_descendants()
         for child in multiprocessing.active_children():  # for Windows, or if the listing above has failed
             child.kill()
     finally:
-        os._exit(status)
+        os._exit(exit_code)
 
 
 def _flush() -> None:
     for stream in (sys.stdout, sys.stderr):
         with suppress(Exception):  # it can be closed
             stream.flush()
+
+
+def _kill_descendants() -> None:
+    """Kill this process's children, their children and so on. On Windows, it does nothing."""
+    if sys.platform != "win32":
+        # A pool would replace its killed processes. So later forks wait for an event that nobody sets.
+        os.register_at_fork(before=threading.Event().wait)
+        with suppress(OSError, subprocess.SubprocessError):
+            for pid in _descendants():
+                with suppress(OSError):  # it may have ended meanwhile
+                    os.kill(pid, signal.SIGKILL)
 
 
 def _descendants() -> list[int]:
@@ -87,5 +93,5 @@ def _parents() -> dict[int, int]:
             parents[int(file.parent.name)] = int(after_name[1])
     if parents:
         return parents
-    table = subprocess.check_output(["/bin/ps", "-A", "-o", "pid=", "-o", "ppid="], timeout=LAST_SECONDS)
+    table = subprocess.check_output(["/bin/ps", "-A", "-o", "pid=", "-o", "ppid="], timeout=NORMAL_EXIT_SECONDS)
     return {int(pid): int(parent) for pid, parent in map(bytes.split, table.splitlines())}

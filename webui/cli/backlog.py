@@ -1,0 +1,126 @@
+"""Prints a worker's log without blocking, even if nobody reads it.
+
+A write to a full pipe blocks until its reader catches up. That must not happen to the thread that renews the
+leases, or to the one that ends the process. So `print_log_line` prints directly only if the stream has room,
+and otherwise hands the line to a thread that can afford to block.
+"""
+
+import select
+import sys
+import threading
+from collections import deque
+from collections.abc import Callable
+from contextlib import suppress
+from datetime import datetime
+from enum import Enum, auto
+from functools import partial
+from typing import TextIO
+
+from jobqueue.wording import plural
+from webui.cli.terminal import say_if_open
+
+MOST_WAITING = 10_000
+"""How many lines of the log wait for a reader; later ones are dropped."""
+
+_LONGEST_DIRECT_LINE = 1000  # characters; a pipe of Linux that has room takes 4,096 bytes without blocking
+_PATIENCE_SECONDS = 0.5
+
+
+class Room(Enum):
+    """Whether a short line can be written to a stream without blocking."""
+
+    FREE = auto()
+    FULL = auto()
+    UNKNOWN = auto()
+
+
+def room_in(stream: TextIO) -> Room:
+    """Ask the system whether the stream can take a short line now."""
+    try:
+        descriptor = stream.fileno()
+    except (AttributeError, OSError, ValueError):  # in memory, or closed
+        return Room.FREE
+    try:
+        _, writable, _ = select.select([], [descriptor], [], 0)
+    except (OSError, ValueError):  # Windows can ask only about sockets
+        return Room.UNKNOWN
+    return Room.FREE if writable else Room.FULL
+
+
+class Backlog:
+    """Prints the log's lines in order, and never waits long for their reader.
+
+    A line is printed at once if it fits, so a crash loses none. Other lines wait for a thread that can block.
+
+    That thread runs exactly while `_waiting` has lines. Once a line is dropped, so are all later ones, until
+    `_waiting` is empty: that leaves one gap in the log, and the count is printed in its place.
+
+    Args:
+        say_dropped: prints how many lines were dropped.
+    """
+
+    def __init__(self, say_dropped: Callable[[int], None]) -> None:
+        self._say_dropped = say_dropped
+        self._waiting: deque[Callable[[], None]] = deque()  # the first one is being printed
+        self._dropped = 0
+        self._change = threading.Condition()  # guards changes to both; notified when `_waiting` is empty
+
+    def add(self, stream: TextIO, length: int, print_line: Callable[[], None]) -> None:
+        """Call `print_line`, now or later, which writes `length` characters to the stream."""
+        with self._change:
+            room = Room.FULL if self._waiting else room_in(stream)  # a line never overtakes waiting ones
+            could_block = room is not Room.FREE or length > _LONGEST_DIRECT_LINE
+            if could_block:
+                self._hand_over(print_line)
+                if room is not Room.FULL:  # the reader may be keeping up, so give the line a moment to get out
+                    self._change.wait_for(lambda: not self._waiting, _PATIENCE_SECONDS)
+                return
+        print_line()
+
+    def wait(self) -> None:
+        """Wait until all lines are printed."""
+        with self._change:
+            self._change.wait_for(lambda: not self._waiting)
+
+    def _hand_over(self, print_line: Callable[[], None]) -> None:
+        """Hand a line to the printing thread, or drop it. The caller holds the lock."""
+        if len(self._waiting) >= MOST_WAITING or self._dropped:
+            self._dropped += 1
+            return
+        if not self._waiting:  # before the append: if the thread can't start, no line is left waiting for it
+            threading.Thread(target=self._print_all, name="log", daemon=True).start()
+        self._waiting.append(print_line)
+
+    def _print_all(self) -> None:
+        """Print the waiting lines, in the printing thread. A write can block, so it doesn't hold the lock."""
+        with self._change:  # `add` holds the lock until `_hand_over` has appended the first line
+            pass
+        while True:
+            with suppress(Exception):  # a handler can have put anything in a stream's place
+                self._waiting[0]()
+            with self._change:
+                self._waiting.popleft()
+                if not self._waiting and self._dropped:
+                    self._waiting.append(partial(self._say_dropped, self._dropped))
+                    self._dropped = 0
+                if not self._waiting:
+                    self._change.notify_all()
+                    return
+
+
+def timestamp() -> str:
+    """Return the local time with which a line of the log begins, such as 2026-03-02T18:00:00+01:00."""
+    return datetime.now().astimezone().isoformat(timespec="seconds")
+
+
+def _say_dropped(count: int) -> None:
+    say_if_open(f"{timestamp()} nobody read this log, so it skips {plural(count, 'line')}", sys.stderr)
+
+
+BACKLOG = Backlog(_say_dropped)
+"""The process's one backlog, which keeps the lines of both standard streams in order."""
+
+
+def print_log_line(text: str, stream: TextIO) -> None:
+    """Print a line of the log, now or when the stream has room."""
+    BACKLOG.add(stream, len(text), partial(say_if_open, text, stream))

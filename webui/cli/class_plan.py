@@ -1,0 +1,182 @@
+"""The first half of `jobkit grade`: finds out who handed in what, before any answer runs.
+
+`plan_grading` sorts the download's files by learner and exercise, matches the learners with the teacher's
+lists, and chooses the gradebook's columns. It prints what it finds, and writes no file.
+
+The teacher can give two lists: the course system's export (--gradebook) and a roster (--roster). Both are read
+as a `Roster`. A *flag* asks the teacher to look at one learner, and a *doubt* at the download as a whole.
+"""
+
+import math
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from pathlib import Path
+from typing import NamedTuple
+
+from exercises.grader import ExerciseError
+from exercises.grader.classroom.columns import Request
+from exercises.grader.classroom.download import files_below
+from exercises.grader.classroom.file_names import short_name
+from exercises.grader.classroom.gradebook import Gradebook
+from exercises.grader.classroom.matching import Matches, enrol, enrolled_in, flag_absent, flag_unmatched, match
+from exercises.grader.classroom.roster import Roster, read_roster
+from exercises.grader.classroom.submissions import Sorted, sort_out
+from exercises.grader.classroom.teams import share_with_members
+from exercises.grader.judging.catalogue import Exercise, find
+from webui.cli import class_report
+from webui.cli.terminal import say, show
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class GradeOptions:
+    """The command line of `jobkit grade`. Each field is an option in `classroom.py`, where its help is."""
+
+    folder: Path
+    out: Path | None
+    only: tuple[str, ...]
+    learner: str | None
+    formats: tuple[str, ...]
+    jobs: int | None
+    roster: Path | None
+    gradebook: Path | None
+    column: str | None
+    max_points: float | None
+    due: datetime | None
+    seed: int | None
+    no_isolation: bool
+    dry_run: bool
+
+
+class MatchedRoster(NamedTuple):
+    """One of the teacher's lists, and which of its entries belongs to which learner."""
+
+    roster: Roster
+    matches: Matches
+
+
+class PlannedGradebook(NamedTuple):
+    """A gradebook whose columns are chosen, and which of its rows belongs to which learner."""
+
+    book: Gradebook
+    matches: Matches
+
+
+class Plan(NamedTuple):
+    """What will be graded, and where the points go.
+
+    Attributes:
+        download: the learners and their submissions, with the flags and doubts.
+        class_list: the learners' entries in --roster, or else in --gradebook; None without either.
+        gradebook: None without --gradebook.
+    """
+
+    download: Sorted
+    class_list: Matches | None
+    gradebook: PlannedGradebook | None
+
+
+def plan_grading(options: GradeOptions, exercises: Mapping[str, Exercise]) -> Plan:
+    """Read the download and the teacher's lists, and print what was recognised. `exercises` has all, by id."""
+    rosters = [read_roster(path, options.column) for path in (options.gradebook, options.roster) if path]
+    download = _sort_download(options, exercises, rosters)
+
+    # The steps from here on add learners, flags and doubts to `download`.
+    matched = _match_learners(download, rosters, export_path=options.gradebook)
+    class_list = None
+    if matched:
+        class_list = matched[-1].matches  # those of --roster, if both lists are given
+        enrol(download, class_list)
+
+    gradebook = None
+    if options.gradebook:
+        export = matched[0]
+        book = _choose_columns(download, export.roster, options, exercises)
+        gradebook = PlannedGradebook(book, export.matches)
+
+    for roster, matches in matched:
+        if gradebook and gradebook.book.roster is roster:
+            flag_absent(download, roster, matches, awaits_grading=gradebook.book.awaits_grading)
+        else:
+            flag_absent(download, roster, matches, awaits_grading=lambda _entry: False)
+
+    show(class_report.assigned(download, is_given=bool(options.only)))
+    show(class_report.lateness(download, options.due))
+    return Plan(download, class_list, gradebook)
+
+
+def _sort_download(
+    options: GradeOptions, exercises: Mapping[str, Exercise], rosters: Sequence[Roster]
+) -> Sorted:
+    """Sort the download's files into learners and submissions. Raise `ExerciseError` if there are none."""
+    assigned = [find(name).id for name in options.only]
+    download = sort_out(
+        files_below(options.folder),
+        list(exercises.values()),
+        learner=options.learner,
+        due=options.due.timestamp() if options.due else math.inf,
+        only=assigned,
+        is_enrolled=enrolled_in(rosters),
+    )
+    show(class_report.recognised(download, whole=options.dry_run))
+    show(class_report.skipped_titles(rosters))
+
+    has_named_learner = options.learner and download.learners
+    if not download.submissions and not has_named_learner:
+        raise _nothing_to_grade(options.folder, download)
+    return download
+
+
+def _nothing_to_grade(folder: Path, download: Sorted) -> ExerciseError:
+    if advice := class_report.other_exercise(download):
+        assigned = " or ".join(map(short_name, download.assigned))
+        return ExerciseError(f"No submission in {folder} answers {assigned}. {advice}")
+    names = "ada/ex03_tokens.py or ada_ex03.py"
+    return ExerciseError(f"No submission in {folder} was recognised. Name them like {names}.")
+
+
+def _match_learners(
+    download: Sorted, rosters: Sequence[Roster], export_path: Path | None
+) -> list[MatchedRoster]:
+    """Match the learners with each list, in the lists' order, and flag those who don't fit."""
+    share_with_members(download, rosters)
+    matched = [MatchedRoster(roster, match(download, roster)) for roster in rosters]
+    for roster, matches in matched:
+        # A learner without a row in the gradebook would get no points.
+        flag_unmatched(download, roster, matches, needs_all=roster.path == export_path)
+    return matched
+
+
+def _choose_columns(
+    download: Sorted, export: Roster, options: GradeOptions, exercises: Mapping[str, Exercise]
+) -> Gradebook:
+    """Choose the gradebook's columns, and print what will go into them."""
+    request = Request(
+        {name: exercises[name].points for name in download.assigned},
+        is_explicit=bool(options.only),
+        column=options.column,
+        maximum=options.max_points,
+        title=download.title,
+    )
+    book = Gradebook(export, request)
+    if not request.is_explicit:
+        _refuse_rare_exercises(book, download)
+    say(f"Gradebook from {book.system or 'an unknown system'}: {'; '.join(book.plan())}.")
+    show(class_report.listed("Note", book.notes, "plain", whole=True))
+    if book.doubt:
+        download.doubts.append(book.doubt)
+    return book
+
+
+def _refuse_rare_exercises(book: Gradebook, download: Sorted) -> None:
+    """Refuse to count an exercise that few handed in: it would lower everybody else's scaled grade."""
+    counts = download.counts
+    for column in book.columns:
+        usual = max(counts[name] for name in column.exercises)
+        for name in column.exercises:
+            is_rare = counts[name] < usual / 2
+            if is_rare and column.maximum != book.total(column):
+                raise ExerciseError(
+                    f"Only {counts[name]} of {usual} learners handed in {short_name(name)}. Was it assigned? "
+                    "Name each exercise that counts with --only."
+                )

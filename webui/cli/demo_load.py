@@ -1,0 +1,143 @@
+"""`jobkit demo-load`: submits a random mixture of jobs for the demo handlers in `webui/handlers`.
+
+The same --seed draws the same jobs, so a new or reordered draw in `_draw_job` changes every later job.
+"""
+
+import json
+import secrets
+from collections import Counter
+from collections.abc import Callable
+from dataclasses import dataclass
+from enum import StrEnum
+from random import Random
+from typing import Any, TypeVar
+
+import click
+
+from jobqueue import AdmissionError, JobQueueError, MonotonicClock
+from webui.cli.queue import open_chosen_queue, queue_options
+from webui.cli.terminal import examples, say
+from webui.live.service import DEFAULT_RULES, close
+
+_Choice = TypeVar("_Choice")
+
+# Each choice with its weight.
+_TYPES = {"mail": 6, "invoice": 3, "resize": 1}
+_PRIORITIES = {5: 2, 0: 5, -5: 3}
+_TENANTS = {"acme": 8, "bo": 3, "cy": 1}
+
+# Shares of all jobs.
+_BAD_PAYLOADS = 0.03
+_OUTAGES = 0.04
+_DELAYED = 0.15
+_WITH_DEADLINE = 0.10
+
+_MISTAKES = {"mail": {"to": "nobody"}, "invoice": {"lines": "none"}, "resize": {"width": "wide"}}
+"""For each type, a field that makes its handler fail permanently."""
+
+
+class _Kind(StrEnum):
+    """What the summary counts a job as, in the summary's order."""
+
+    READY = "ready at once"
+    DELAYED = "delayed"
+    WITH_DEADLINE = "with a deadline"
+    BAD_PAYLOAD = "bound to fail"
+    OUTAGE = "failing until redriven"
+    REFUSED = "refused"
+
+
+@dataclass(frozen=True, slots=True)
+class _DemoJob:
+    """A job to submit. `options` has further arguments of `submit_once`, such as the priority."""
+
+    type: str
+    payload: str
+    options: dict[str, Any]
+    kind: _Kind
+
+
+@click.command("demo-load", epilog=examples("jobkit demo-load --jobs 500"))
+@queue_options
+@click.option("--jobs", default=200, show_default=True, type=click.IntRange(1, 100_000), help="How many.")
+@click.option("--seed", default=1, show_default=True, help="Draws the mixture.")
+def demo_load(db: str | None, url: str | None, token: str | None, jobs: int, seed: int) -> None:
+    """Submit a mixture of jobs for workers to do.
+
+    Several tenants and priorities, some delayed, some with a deadline, and a few that become dead letters:
+    some have a bad payload, and some meet an outage and succeed once you redrive them.
+    Over HTTP, all of them belong to the token's tenant.
+    """
+    queue = open_chosen_queue(db, url, token)
+    random = Random(seed)  # noqa: S311 - a mixture, no secret
+    clock = _estimated_clock(queue.stats().at) if url is None else None
+    run_id = secrets.token_hex(3)  # part of each request key, so that a second run submits new jobs
+
+    counts: Counter[_Kind] = Counter()
+    try:
+        with click.progressbar(range(jobs), label="Submitting", width=30) as numbers:
+            for number in numbers:
+                job = _draw_job(random, number, now=clock() if clock else None)
+                try:
+                    queue.submit_once(f"demo {run_id} {number}", job.type, job.payload, **job.options)
+                    counts[job.kind] += 1
+                except AdmissionError:
+                    counts[_Kind.REFUSED] += 1
+    except (JobQueueError, PermissionError) as error:
+        raise click.ClickException(str(error)) from error
+    finally:
+        close(queue)
+
+    summary = ", ".join(f"{counts[kind]} {kind}" for kind in _Kind if counts[kind])
+    say(f"Submitted {jobs - counts[_Kind.REFUSED]} jobs: {summary}.")
+
+
+def _estimated_clock(begin: int) -> Callable[[], int]:
+    """Return a function that estimates the queue's time without asking it: `begin` plus the time since."""
+    monotonic = MonotonicClock()
+    started = monotonic.now()
+    return lambda: begin + monotonic.now() - started
+
+
+def _draw_job(random: Random, number: int, now: int | None) -> _DemoJob:
+    """Draw a job. `now` is the queue's time; over HTTP it's None, and no tenant, delay or deadline is drawn."""
+    job_type = _pick(random, _TYPES)
+    trouble = random.random()
+    is_bad = trouble < _BAD_PAYLOADS
+    has_outage = trouble > 1 - _OUTAGES and job_type != "resize"  # a resize calls no outside service
+    options: dict[str, Any] = {"priority": _pick(random, _PRIORITIES), "cost": random.randint(1, 20)}
+
+    kind = _Kind.READY
+    if now is not None:
+        options["tenant"] = _pick(random, _TENANTS)
+        timing = random.random()
+        if timing < _DELAYED:
+            kind = _Kind.DELAYED
+            options["run_at_millis"] = now + random.randint(5_000, 120_000)
+        elif timing < _DELAYED + _WITH_DEADLINE:
+            kind = _Kind.WITH_DEADLINE
+            options["deadline_millis"] = now + random.randint(20_000, 3_600_000)
+
+    payload = _payload(job_type, number)
+    if is_bad:
+        kind = _Kind.BAD_PAYLOAD
+        payload |= _MISTAKES[job_type]
+    elif has_outage:
+        kind = _Kind.OUTAGE
+        # The demo handlers fail a job's first "outage" hand-outs: by default, all until it is redriven.
+        payload["outage"] = DEFAULT_RULES.policy.max_attempts
+        options["priority"] = max(_PRIORITIES)  # each retry waits in line again, and it should die soon
+    return _DemoJob(job_type, json.dumps(payload), options, kind)
+
+
+def _pick(random: Random, weights: dict[_Choice, int]) -> _Choice:
+    return random.choices(list(weights), list(weights.values()))[0]
+
+
+def _payload(job_type: str, number: int) -> dict[str, Any]:
+    """Return a payload that the type's demo handler accepts."""
+    if job_type == "mail":
+        return {"to": f"customer{number}@example.org", "subject": f"News {number}", "text": "Hello."}
+    if job_type == "invoice":
+        return {"customer": f"Customer {number}", "lines": [["Hosting", 990], ["Support", 100 * number]]}
+    return {"width": 320, "height": 200}

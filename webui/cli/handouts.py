@@ -1,0 +1,66 @@
+"""`jobkit notebook` and `jobkit autograder`: export exercises for nbgrader and for Gradescope."""
+
+from pathlib import Path
+
+import click
+
+from exercises.grader import ExerciseError
+from exercises.grader.classroom.autograder import write_autograder
+from exercises.grader.classroom.notebook import write_notebook
+from exercises.grader.judging.catalogue import catalogue, find
+from webui.cli.exercises import explained
+from webui.cli.own_exercises import own_exercises
+from webui.cli.terminal import examples, say
+
+
+@click.command(
+    epilog=examples(
+        "jobkit notebook ex03 ex03.ipynb            to hand out",
+        "jobkit notebook --all FOLDER               every exercise",
+        "jobkit notebook ex03 source/ex03.ipynb --source    for `nbgrader generate_assignment`",
+    )
+)
+@click.argument("names", nargs=-1, required=True, metavar="[NAME] FILE")
+@click.option("--all", "everything", is_flag=True, help="Every exercise, into the folder FILE.")
+@click.option("--source", is_flag=True, help="With nbgrader's marks around what the learner writes.")
+@click.option("--replace", is_flag=True, help="Write over a file that is there.")
+@own_exercises
+@explained
+def notebook(*, names: tuple[str, ...], everything: bool, source: bool, replace: bool) -> None:
+    """Write an exercise as a notebook for nbgrader.
+
+    A cell for the answer, and a locked one that checks it in a fresh process and gives the points. The kernel
+    that runs it (yours, each learner's, nbgrader's) needs jobkit installed; without it that cell says so.
+    """
+    if len(names) != (1 if everything else 2):
+        raise ExerciseError("Give a name and a file (jobkit notebook ex03 ex03.ipynb), or --all and a folder.")
+    target = Path(names[-1])
+    if everything:
+        pairs = [(exercise, target / f"{exercise.id}.ipynb") for exercise in catalogue()]
+    else:
+        pairs = [(find(names[0]), target)]
+    for exercise, path in pairs:
+        write_notebook(exercise, path, source=source, replace=replace)
+        say(f"{path}: {exercise.short} {exercise.title}, {exercise.points} points")
+
+
+@click.command(epilog=examples("jobkit autograder ex03", "jobkit autograder ex01 ex02 --out week1.zip"))
+@click.argument("names", nargs=-1, required=True, metavar="NAME...")
+@click.option(
+    "--out", type=click.Path(path_type=Path, dir_okay=False), help="By default like ex03-autograder.zip."
+)
+@click.option("--replace", is_flag=True, help="Write over a file that is there.")
+@own_exercises
+@explained
+def autograder(*, names: tuple[str, ...], out: Path | None, replace: bool) -> None:
+    """Write an autograder for Gradescope.
+
+    The zip file holds setup.sh, run_autograder and the kit. Upload it to a programming assignment.
+    """
+    by_id = {exercise.id: exercise for exercise in map(find, names)}  # two names can mean the same exercise
+    exercises = list(by_id.values())
+    path = out or Path(f"{'-'.join(exercise.short for exercise in exercises)}-autograder.zip")
+    write_autograder(exercises, path, replace=replace)
+    points = sum(exercise.points for exercise in exercises)
+    say(f"{path}: upload it to a programming assignment of {points} points.")
+    say(f"Learners hand in {', '.join(f'{exercise.id}.py' for exercise in exercises)}, or a notebook.")

@@ -1,0 +1,27 @@
+"""`jobkit token`: makes a token for the HTTP API. `webui/auth.py` has the token file's format."""
+
+import click
+
+from jobqueue.arguments import check_name
+from webui.auth import ALL, Role, described, new_token, read_tenants
+from webui.cli.terminal import examples, say, say_lines
+
+
+@click.command(epilog=examples("jobkit token --name mailer --role worker --tenants acme,bo >> tokens.toml"))
+@click.option("--name", required=True, help="Who the token is for. Each redrive is recorded under this name.")
+@click.option("--role", required=True, type=click.Choice([role.value for role in Role]), help="What for.")
+@click.option("--tenants", default="default", show_default=True, help="Which, with commas between; * for all.")
+def token(name: str, role: str, tenants: str) -> None:
+    """Make a token for the API, and print its lines for the token file.
+
+    The file keeps only the token's hash; give it to `jobkit board --token-file`.
+    """
+    names = ALL if tenants.strip() == ALL else [tenant.strip() for tenant in tenants.split(",")]
+    try:
+        check_name("name", name)
+        covered = read_tenants(Role(role), names)
+    except (TypeError, ValueError) as error:
+        raise click.UsageError(f"--{error}") from error  # the message begins with the option's name
+    secret = new_token()
+    say(f"# The token, shown this once: {secret}")
+    say_lines(described(name, Role(role), covered, secret))

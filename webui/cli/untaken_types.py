@@ -1,0 +1,75 @@
+"""Warns in a worker's log of ready jobs that no worker takes, such as those with a misspelt type.
+
+A background thread lists some ready jobs every few seconds. If a job is ready in two lists in a row, no other
+worker has taken it. If this worker has no handler for its type either, the log says so, once for each type.
+"""
+
+import threading
+from collections.abc import Collection, Iterator
+from contextlib import contextmanager, suppress
+from difflib import get_close_matches
+
+from jobqueue import JobQueueError, SystemClock
+from jobqueue.client import QueueClient
+from webui.cli.worker_log import WorkerLog
+from webui.live.served_queue import ServedQueue
+
+CHECK_SECONDS = 2
+MOST_LISTED = 20
+
+
+class UntakenTypes:
+    """Finds the job types that no worker takes. `own_types` are those for which this worker has handlers."""
+
+    def __init__(self, queue: ServedQueue | QueueClient, own_types: Collection[str], log: WorkerLog) -> None:
+        self._queue = queue
+        self._own_types = own_types
+        self._log = log
+        self._ready: dict[str, str | None] = {}  # the last result of `_ready_jobs`, and the types fetched since
+        self._reported_types: set[str] = set()
+
+    @contextmanager
+    def watching(self) -> Iterator[None]:
+        """Call `check` every few seconds, in a background thread, until the end of the block."""
+        stopped = threading.Event()
+
+        def watch() -> None:
+            while not stopped.wait(CHECK_SECONDS):
+                if not self._log.is_queue_down:
+                    with suppress(JobQueueError, PermissionError):  # the worker's polls report these
+                        self.check()
+
+        threading.Thread(target=watch, name="types", daemon=True).start()
+        try:
+            yield
+        finally:
+            stopped.set()
+
+    def check(self) -> None:
+        """Report the other types among the jobs that are ready now, and were at the previous call too."""
+        previous = self._ready
+        self._ready = self._ready_jobs()
+        still_ready = [job_id for job_id in self._ready if job_id in previous]
+        for job_id in still_ready:
+            job_type = self._ready[job_id] or previous[job_id] or self._queue.view(job_id).type
+            self._ready[job_id] = job_type  # which saves the next call that query
+            if job_type not in self._own_types and job_type not in self._reported_types:
+                self._report(job_id, job_type)
+
+    def _ready_jobs(self) -> dict[str, str | None]:
+        """Return some ready jobs: each id with the job's type, or with None if that would cost a query."""
+        if hasattr(self._queue, "next_up"):  # jobs that nobody takes end up at the head of the line
+            return dict.fromkeys(self._queue.next_up(MOST_LISTED))
+        # An HTTP client has no `next_up`.
+        now = SystemClock().now()
+        newest = self._queue.list_jobs(status="PENDING", limit=MOST_LISTED)
+        return {job.id: job.type for job in newest if job.next_run_at <= now}
+
+    def _report(self, job_id: str, job_type: str) -> None:
+        self._reported_types.add(job_type)
+        similar = get_close_matches(job_type, self._own_types, n=1)
+        guess = f" Did you mean {similar[0]!a}?" if similar else ""
+        self._log.say(
+            f"{job_id} is ready, but no worker has taken it, and this one has no handler for its type "
+            f"{job_type!a}.{guess}"
+        )

@@ -1,0 +1,210 @@
+"""`jobkit worker`: runs a `jobqueue.worker.Worker` on a live queue, and logs what it does.
+
+The command loads the handlers, opens the queue, runs the worker until a signal stops it, and ends the process.
+Handlers are foreign code, which can close the standard streams, reconfigure logging or leave threads behind.
+`worker_output.py`, `worker_warnings.py` and `leftovers.py` each deal with one of these.
+"""
+
+import os
+import socket
+from collections.abc import Mapping
+from dataclasses import replace
+from pathlib import Path
+
+import click
+
+from jobqueue.client import QueueClient
+from jobqueue.handlers import Handler
+from jobqueue.worker import Worker
+from webui.cli.leftovers import background_work, exit_now, exit_soon, finishes_in_time
+from webui.cli.queue import open_chosen_queue, queue_options
+from webui.cli.terminal import examples, say_lines
+from webui.cli.untaken_types import UntakenTypes
+from webui.cli.worker_log import WorkerLog
+from webui.cli.worker_output import protect_streams
+from webui.cli.worker_warnings import keep_warnings
+from webui.handlers import HandlersError, handlers, own_handlers
+from webui.handlers.behaviour import BEHAVIOURS, misbehaving, paced
+from webui.live.rule_flags import Seconds, refuse_queue_flags, rule_flags
+from webui.live.served_queue import ServedQueue
+from webui.live.service import Rules, close, default_url, without_secrets
+from webui.stopping import call_on_stop_signals
+
+_DEMO_PACE_SECONDS = 0.5
+
+
+@click.command(
+    epilog=examples(
+        "jobkit worker --types mail,invoice",
+        "jobkit worker --url http://127.0.0.1:8000/ --token TOKEN",
+        "jobkit worker --handlers tasks --threads 4 --db sqlite:///jobs.db",
+    )
+)
+@click.option("--handlers", "module", metavar="MODULE", help="Your own handlers: a module such as tasks.mails.")
+@click.option("--types", help="Which types to work on, with commas between; by default all with a handler.")
+@queue_options
+@click.option("--id", "worker_id", help="The worker's name; by default the machine's name and the process id.")
+@click.option(
+    "--lease", default=30.0, show_default=True, help="Seconds that a lease lasts.", type=Seconds(0.001)
+)
+@click.option(
+    "--threads", default=1, show_default=True, type=click.IntRange(1, 100), help="Jobs to work on at once."
+)
+@click.option(
+    "--batch", default=1, show_default=True, type=click.IntRange(1, 100), help="Jobs to take at once."
+)
+@click.option(
+    "--grace",
+    default=10.0,
+    type=Seconds(),
+    show_default=True,
+    help="After a stop signal, seconds that running jobs have to finish.",
+)
+@click.option(
+    "--pace",
+    type=Seconds(),
+    help="The shortest time a job takes, in seconds. The default is 0.5, or 0 with --handlers.",
+)
+@click.option("--folder", default="jobkit-out", show_default=True, type=Path, help="Where its files go.")
+@click.option("--behave", type=click.Choice(BEHAVIOURS), help="Make the worker misbehave in one of these ways.")
+@rule_flags
+def worker(
+    *,
+    module: str | None,
+    types: str | None,
+    db: str | None,
+    url: str | None,
+    token: str | None,
+    worker_id: str | None,
+    lease: float,
+    threads: int,
+    batch: int,
+    grace: float,
+    pace: float | None,
+    folder: Path,
+    behave: str | None,
+    rules: Rules,
+) -> None:
+    """Work on a live queue, until Ctrl-C or SIGTERM.
+
+    Without --handlers it does the jobs of `jobkit demo-load`:
+
+    \b
+    mail     writes an .eml file
+    invoice  writes an HTML page
+    resize   draws a picture (needs Pillow)
+    """
+    protect_streams()
+    earlier_work = background_work()  # what runs before the handlers load isn't their leftover
+    keep_warnings()
+
+    available = _load_handlers(module, folder)
+    job_types = _choose_types(types, available)
+    if pace is None:
+        pace = _DEMO_PACE_SECONDS if module is None else 0
+    chosen = {job_type: paced(available[job_type], round(pace * 1000)) for job_type in job_types}
+
+    queue = _open_queue(db, url, token, rules)
+    keep_warnings()  # again, for the loggers that opening the store has created
+
+    name = worker_id or f"{socket.gethostname()}-{os.getpid()}"
+    log = WorkerLog(name, queue)
+    lease_millis = round(lease * 1000)
+    wrapped_handlers, wrapped_queue = misbehaving(behave, chosen, queue, lease_millis, log.say)
+    try:
+        runner = Worker(
+            wrapped_queue,
+            wrapped_handlers,
+            worker_id=name,
+            lease_millis=lease_millis,
+            threads=threads,
+            batch=batch,
+            grace_millis=round(grace * 1000),
+            timeout_millis=rules.timeout_millis,
+            tell=log.tell,
+        )
+    except (TypeError, ValueError) as error:
+        raise click.UsageError(str(error)) from error
+
+    call_on_stop_signals(runner.stop)
+    address = without_secrets(url or db or default_url())
+    log.say(f"works on {', '.join(job_types)} from {address}; Ctrl-C stops it")
+    try:
+        exit_code = _work(runner, UntakenTypes(queue, job_types, log))
+    finally:
+        _release_and_close(runner, queue, log)
+    _exit(
+        exit_code,
+        log,
+        has_running_handlers=runner.has_running_handlers,
+        has_leftovers=bool(background_work() - earlier_work),
+    )
+
+
+def _load_handlers(module: str | None, folder: Path) -> Mapping[str, Handler]:
+    """Return the handlers by job type: those in the user's module, or else the demo's."""
+    if module is None:
+        return handlers(folder)
+    try:
+        return own_handlers(module)
+    except HandlersError as error:
+        if error.traceback:
+            say_lines(error.traceback)
+        raise click.UsageError(f"--handlers: {error}") from error
+
+
+def _choose_types(types: str | None, available: Mapping[str, Handler]) -> list[str]:
+    """Parse --types, such as "mail,invoice". Without it, return every type that has a handler."""
+    names = list(available) if types is None else [name.strip() for name in types.split(",") if name.strip()]
+    if not names or any(name not in available for name in names):
+        raise click.UsageError(f"--types: expected some of {', '.join(available)}, found {types!r}")
+    return names
+
+
+def _open_queue(db: str | None, url: str | None, token: str | None, rules: Rules) -> ServedQueue | QueueClient:
+    if url is not None:
+        refuse_queue_flags("with --url the board decides that; give the flag to `jobkit board`")
+    # The worker times its handlers itself, from their start. And it submits nothing, so it needs no limit.
+    return open_chosen_queue(db, url, token, replace(rules, timeout_millis=None, most_queued=None))
+
+
+def _work(runner: Worker, untaken_types: UntakenTypes) -> int:
+    """Run the worker until it stops. Return the exit code: 1 if the board refused its token, else 0."""
+    try:
+        with untaken_types.watching():
+            runner.run()
+    except PermissionError as error:
+        refusal = click.ClickException(
+            f"the board does not accept this worker's token: {error}. Start the worker again with a token for "
+            "workers, as printed by the board or listed in its token file. A job that it held is retried when "
+            "its lease expires."
+        )
+        finishes_in_time(refusal.show)  # standard error can be a full pipe
+        return 1
+    return 0
+
+
+def _release_and_close(runner: Worker, queue: ServedQueue | QueueClient, log: WorkerLog) -> None:
+    """Release the jobs whose handlers are about to die with this process, and close the queue."""
+    if runner.has_running_handlers and not finishes_in_time(runner.release_abandoned):
+        log.say(
+            "could not release its jobs in time, so their leases expire and these attempts count. Does a "
+            "handler's transaction hold a lock on the store?"
+        )
+    finishes_in_time(lambda: close(queue))
+
+
+def _exit(exit_code: int, log: WorkerLog, *, has_running_handlers: bool, has_leftovers: bool) -> None:
+    """End the process, even if handlers, their threads or a full pipe would keep it alive."""
+
+    def finish_log() -> None:
+        if exit_code == 0:
+            log.say("stopped")
+        log.flush()
+
+    # At its exit Python flushes the streams too, and would wait for a reader that may never come.
+    if not finishes_in_time(finish_log) or has_running_handlers:
+        exit_now(exit_code)
+    if has_leftovers or log.is_full:
+        exit_soon(exit_code)  # the normal exit below gets a chance first
+    click.get_current_context().exit(exit_code)

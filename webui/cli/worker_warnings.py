@@ -1,0 +1,49 @@
+"""Makes sure that the library's warnings and tracebacks reach a worker's terminal.
+
+The user's handlers often configure Python's logging when they're imported. `dictConfig`, which Django's
+`LOGGING` uses, disables the loggers that it doesn't name, or sends them to a file. A failing job would then
+leave no trace in the worker's output. Adding a log handler doesn't help, because a disabled logger calls none.
+So `keep_warnings` changes the class of the library's loggers.
+"""
+
+import logging
+import sys
+from collections.abc import Iterator
+
+from webui.cli.backlog import print_log_line, timestamp
+from webui.cli.terminal import PlainFormatter
+
+
+def keep_warnings() -> None:
+    """Print the warnings of the `jobqueue` loggers that exist by now. Call it again after new ones are made."""
+    for name, logger in list(logging.root.manager.loggerDict.items()):
+        is_ours = name.partition(".")[0] == "jobqueue"
+        if is_ours and type(logger) is logging.Logger:  # not a placeholder, and not changed already
+            logger.__class__ = _WarningLogger  # in place, because its module already holds this object
+
+
+class _WarningLogger(logging.Logger):
+    """A logger that always prints warnings. The application's log handlers get only what it has configured."""
+
+    def isEnabledFor(self, level: int) -> bool:  # noqa: N802 - the standard library's name
+        return level >= logging.WARNING or super().isEnabledFor(level)
+
+    def handle(self, record: logging.LogRecord) -> None:
+        """Pass a record to the application's log handlers. Print a warning unless one of them does."""
+        is_wanted_by_application = super().isEnabledFor(record.levelno)
+        handlers = list(self._handlers_for(record)) if is_wanted_by_application else []
+        if handlers:
+            super().handle(record)
+
+        is_printed = any(getattr(handler, "stream", None) in (sys.stdout, sys.stderr) for handler in handlers)
+        if record.levelno >= logging.WARNING and not is_printed:
+            print_log_line(f"{timestamp()} {PlainFormatter().format(record)}", sys.stderr)
+
+    def _handlers_for(self, record: logging.LogRecord) -> Iterator[logging.Handler]:
+        """Yield the log handlers that would emit the record: this logger's, then its ancestors'."""
+        logger: logging.Logger | None = self
+        while logger is not None:
+            for handler in logger.handlers:
+                if handler.level <= record.levelno and handler.filter(record):
+                    yield handler
+            logger = logger.parent if logger.propagate else None
