@@ -21,8 +21,8 @@ from webui.course.pages import course
 from webui.failures import is_fragment_wanted, problem, words_of
 from webui.front.routes import front
 from webui.front.visitors import Visitors
-from webui.live.actions import live
 from webui.live.instants import iso, utc
+from webui.live.routes import live
 from webui.live.service import Service
 from webui.load.pages import load
 from webui.load.runs import computed, preset_run

@@ -15,8 +15,9 @@ import click
 
 from webui.app import create_app
 from webui.auth import read_tokens
+from webui.live.opening import Rules, open_shared
 from webui.live.rule_flags import rule_flags
-from webui.live.service import Rules, Service, open_shared
+from webui.live.service import Service
 
 _REQUIRED = {
     "JOBKIT_DB": "the queue's address, such as postgresql://user@host/name",

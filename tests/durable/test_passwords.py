@@ -11,7 +11,7 @@ from jobqueue import StoreError, open_queue
 from jobqueue.client import QueueClient
 from tests.systems import need_library
 from webui.cli import main
-from webui.live.service import without_secrets
+from webui.live.opening import without_secrets
 
 # Each part of a password has "hunter" in it. HOST stands for a port of this test's that refuses connections.
 URLS = (

@@ -15,7 +15,8 @@ from jobqueue import JobQueue, ManualClock, RetryPolicy, WeightedBands
 from tests.live.conftest import BEGIN, Live
 from tests.webui.pages import Parsed, spaced, words
 from webui.live.instants import iso, span, utc
-from webui.live.presenters import ATTEMPTS_ON_PAGE, attempts_page, counted
+from webui.live.job_details import ATTEMPTS_ON_PAGE, attempts_page
+from webui.live.labels import format_count
 
 PATHS = ["/", "/jobs", "/jobs?status=DEAD", "/dead", "/jobs/J1", "/submit"]
 
@@ -343,7 +344,7 @@ def test_durations_have_two_units(millis: Any, words_: Any) -> None:
 
 def test_large_counts_are_capped() -> None:
     """Nobody reads the digits of a million, and a store need not count them."""
-    assert [counted(n) for n in (0, 1234, 100_000, 100_001)] == ["0", "1,234", "100,000", "100,000+"]
+    assert [format_count(n) for n in (0, 1234, 100_000, 100_001)] == ["0", "1,234", "100,000", "100,000+"]
 
 
 def test_a_type_that_no_worker_takes_is_named(live: Any) -> None:

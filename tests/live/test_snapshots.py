@@ -15,7 +15,8 @@ import pytest
 from jobqueue import JobQueue, ManualClock, RetryPolicy, open_queue
 from tests.live.conftest import BEGIN, Live
 from tests.webui.pages import spaced, words
-from webui.live.recent import Recent, Sample, trend_of
+from webui.live.recent import Recent
+from webui.live.trend import Sample, trend_of
 from webui.server import listen, serving
 
 if TYPE_CHECKING:
@@ -192,7 +193,7 @@ def test_the_news_say_who_lost_a_job_and_who_has_it_now(clock: ManualClock) -> N
     look()
     queue.fail("J3", lease.token, "no route to host")
     look()
-    assert [line.text for line in reversed(recent.lines)] == [
+    assert [line.text for line in reversed(recent.feed.lines)] == [
         "2 done",
         "anna's lease on J3 expired",
         "bo took over J3 from anna",
@@ -219,7 +220,7 @@ def test_the_picture_begins_with_the_first_snapshot() -> None:
     samples = [Sample(BEGIN + 1000 * second, 2 * second, 0, 8 - second // 15) for second in range(61)]
     trend = trend_of(samples, BEGIN + 60_000)
     assert trend is not None
-    assert trend.words == "At most 2.0 done and 0.0 failed per second, and 8 pending."
+    assert trend.summary == "At most 2.0 done and 0.0 failed per second, and 8 pending."
     assert (trend.top_rate, trend.top_pending, trend.ticks[1:]) == (2, 10, ("30 s ago", "now"))
     assert trend.pending.startswith("M0 100L0 20.0L")
     assert trend.pending.endswith("L600 60.0V100z")
@@ -237,8 +238,8 @@ def test_nothing_is_drawn_where_no_page_was_open():
     assert trend.gaps == "M100 0H500V100H100z"
     points = [(int(x), float(y)) for x, y in re.findall(r"L(\d+) ([\d.]+)", trend.pending)]
     assert {(x <= 100, x >= 500, y) for x, y in points} == {(True, False, 100), (False, True, 40)}
-    assert trend.words.startswith("At most 0.0 done")
-    assert trend.words.endswith("not recorded.")
+    assert trend.summary.startswith("At most 0.0 done")
+    assert trend.summary.endswith("not recorded.")
 
 
 @pytest.mark.parametrize("earlier", [-780, 30, 7200], ids=["long ago", "one look", "the clock went back"])

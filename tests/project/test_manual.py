@@ -16,7 +16,7 @@ from tests.project import reference
 from tests.project.readme_blocks import PAGES
 from webui import create_app
 from webui.auth import own_tokens
-from webui.live import service
+from webui.live import opening, service
 
 
 def page(name):
@@ -45,7 +45,7 @@ def test_examples_print_what_they_show(path, tmp_path, monkeypatch):
 def test_the_options_shown_are_those_of_the_commands(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     _, names = run_examples(reference.DOCS / "running.md")
-    worker = service.open_shared("memory:", service.Rules(most_queued=None))
+    worker = opening.open_shared("memory:", opening.Rules(most_queued=None))
     assert (names["queue"]._options, type(names["queue"]._time)) == (worker._options, type(worker._time))
 
 
@@ -67,7 +67,7 @@ def test_the_reference_has_every_exported_name():
 def board(tmp_path):
     """Return a client of a new board, and its tokens by the first letter of their roles."""
     access, tokens = own_tokens(tmp_path / "tokens.toml")
-    app = create_app(service=service.Service(service.open_shared("memory:"), access))
+    app = create_app(service=service.Service(opening.open_shared("memory:"), access))
     return app.test_client(), {role[0].upper(): token for role, token in tokens.items()}
 
 
@@ -91,7 +91,7 @@ LIMITS = {
     "a job's cost": "jobqueue.arguments:HIGHEST_COST",
     "a cycle of bands": "jobqueue.scheduling.bands:LONGEST_CYCLE",
     "a text search": "jobqueue.store:SEARCHED_JOBS",
-    "PENDING jobs": "webui.live.service:MOST_QUEUED",
+    "PENDING jobs": "webui.live.opening:MOST_QUEUED",
     "nesting in JSON": "webui.api.bodies:DEEPEST",
     "a `payloadRef`": "webui.api.table:LONGEST_REF",
     "items in a batch": "webui.api.table:MOST_IN_BATCH",
@@ -99,7 +99,7 @@ LIMITS = {
     "jobs in a claim": "webui.api.table:MOST_CLAIMED",
     "types in a claim": "webui.api.table:MOST_TYPES",
     "a claim's `waitMillis`": "webui.api.table:LONGEST_WAIT",
-    "claims that wait": "webui.live.snapshots:MOST_CLAIMS",
+    "claims that wait": "webui.live.slots:MOST_CLAIMS",
     "jobs on a page": "webui.api.table:LARGEST_PAGE",
     "a search text": "webui.api.table:LONGEST_SEARCH",
     "tenants of a token": "webui.auth:MOST_TENANTS",

@@ -6,8 +6,8 @@ from click.testing import CliRunner
 
 from jobqueue import RetryPolicy
 from webui.cli import main
+from webui.live.opening import Rules, open_shared, without_secrets
 from webui.live.rule_flags import rule_flags
-from webui.live.service import Rules, open_shared, without_secrets
 
 
 @pytest.mark.parametrize(

@@ -20,12 +20,13 @@ from click.testing import CliRunner
 from jobqueue import JobQueue, Lease, ManualClock, RetryPolicy, SystemClock, open_queue
 from jobqueue.handlers import PermanentError
 from jobqueue.installation import install_command
+from jobqueue.stores.urls import POLICY
 from jobqueue.worker import Worker
 from tests.worker.boards import COMMAND, ROOT, ends_with, says
 from webui.cli import main
 from webui.handlers import handlers, own_handlers
 from webui.handlers.behaviour import misbehaving
-from webui.live.service import POLICY, default_url
+from webui.live.opening import default_url
 from webui.user_folder import own_folder
 
 

@@ -26,7 +26,7 @@ from jobqueue import (
 from tests.databases import need_postgres, sqlite_place
 from tests.systems import need_library, need_program
 from tests.worker.boards import ROOT, ends_with, says, until, untimed, worker_process
-from webui.live.service import without_secrets
+from webui.live.opening import without_secrets
 
 POLICY = RetryPolicy(3, 1000, 60_000)
 POSIX = pytest.mark.skipif(os.name == "nt", reason="Windows has no such signals")

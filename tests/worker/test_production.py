@@ -12,6 +12,7 @@ from werkzeug.test import Client
 
 from jobqueue import JobQueue, StoreError, SystemClock, open_queue
 from jobqueue.client import QueueClient
+from jobqueue.stores.urls import POLICY
 from tests.databases import need_postgres, restart_server
 from tests.systems import need_program
 from tests.worker.boards import COMMAND, ROOT, lasting_port, until, untimed
@@ -19,7 +20,6 @@ from webui import wsgi
 from webui.auth import Role, described
 from webui.cli.untaken_types import UntakenTypes
 from webui.cli.worker_log import WorkerLog
-from webui.live.service import POLICY
 
 POSIX = pytest.mark.skipif(os.name == "nt", reason="Windows has no fork")
 TOKENS = {Role.PRODUCER: "producer-token", Role.WORKER: "worker-token"}

@@ -89,7 +89,9 @@ def healthz(call: Call) -> Response:
     """Say whether the queue can serve, and what is wrong. Anybody can ask, so the store's errors stay out."""
     problems = call.service.health.problems()
     is_down = any(problem.is_outage for problem in problems)
-    return answer(HealthAnswer(not is_down, [problem.words for problem in problems]), 503 if is_down else 200)
+    return answer(
+        HealthAnswer(not is_down, [problem.description for problem in problems]), 503 if is_down else 200
+    )
 
 
 MOST_TENANTS = 20

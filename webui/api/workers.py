@@ -151,7 +151,7 @@ def polled_until_found(call: Call, poll: Callable[[], list[Lease]], wait_millis:
     connection = request.environ.get("werkzeug.socket") or request.environ.get("gunicorn.socket")
 
     def is_over() -> bool:
-        is_shutting_down = service.claims.wait(0)
+        is_shutting_down = service.health.is_stopped
         return is_shutting_down or _is_gone(connection)
 
     try:

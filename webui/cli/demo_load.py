@@ -17,7 +17,7 @@ import click
 from jobqueue import AdmissionError, JobQueueError, MonotonicClock
 from webui.cli.queue import open_chosen_queue, queue_options
 from webui.cli.terminal import examples, say
-from webui.live.service import DEFAULT_RULES, close
+from webui.live.opening import DEFAULT_RULES, close
 
 _Choice = TypeVar("_Choice")
 

@@ -12,8 +12,8 @@ import click
 
 from jobqueue import JobQueueError
 from jobqueue.client import QueueClient
+from webui.live.opening import DEFAULT_RULES, Rules, open_shared
 from webui.live.served_queue import ServedQueue
-from webui.live.service import DEFAULT_RULES, Rules, open_shared
 
 
 def queue_options(command: Callable[..., Any]) -> Callable[..., Any]:

@@ -18,8 +18,9 @@ from webui.cli.terminal import examples, say
 from webui.jupyter.copies import copy_lessons
 from webui.jupyter.exercise_notebooks import write_exercise_notebooks
 from webui.jupyter.lab import JupyterFailedError, is_installed, jupyter
+from webui.live.opening import Rules, own_token_file
 from webui.live.rule_flags import rule_flags
-from webui.live.service import Rules, Service, own_token_file, serving_queue
+from webui.live.service import Service, serving_queue
 from webui.running_boards import LOOPBACK, noted
 from webui.server import PortTakenError, listen, serving
 from webui.stopping import stop_politely, wait_for_stop

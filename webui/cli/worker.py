@@ -25,9 +25,9 @@ from webui.cli.worker_output import protect_streams
 from webui.cli.worker_warnings import keep_warnings
 from webui.handlers import HandlersError, handlers, own_handlers
 from webui.handlers.behaviour import BEHAVIOURS, misbehaving, paced
+from webui.live.opening import Rules, close, default_url, without_secrets
 from webui.live.rule_flags import Seconds, refuse_queue_flags, rule_flags
 from webui.live.served_queue import ServedQueue
-from webui.live.service import Rules, close, default_url, without_secrets
 from webui.stopping import call_on_stop_signals
 
 _DEMO_PACE_SECONDS = 0.5

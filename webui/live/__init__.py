@@ -1,12 +1,21 @@
 """The live pages: a real queue with real workers, for its operator.
 
-service.py       opens the queue that pages and API share; rule_flags.py has its flags
-served_queue.py  the calls that they need of a queue
-pages.py         the routes that show, and the event stream that refreshes them
-actions.py       the routes that redrive, cancel, pause and submit
-access.py        who can open them
-snapshots.py     one statistics query for all viewers
-recent.py        the last five minutes, and their chart
-presenters.py    records for the templates; job_path.py and instants.py add a job's path and times
-health.py        the health check, and the thread that sweeps the queue
+The queue
+    opening.py       opens it; rule_flags.py has the flags for that
+    served_queue.py  the calls that the pages and the API need of it
+    service.py       what they share between requests; with notices.py and slots.py
+    health.py        the health check, and the thread that sweeps the queue
+Watching it
+    snapshots.py     one set of queries for all viewers
+    recent.py        what has happened between snapshots; feed.py words it
+    sightings.py     when each worker was last seen; untaken.py finds job types without a worker
+Routes, which routes.py collects
+    access.py        who can open them
+    pages.py         those that show; stream.py refreshes them
+    actions.py       those that submit, cancel, redrive and pause; bulk_redrive.py for many dead letters
+    forms.py, navigation.py   what several of them need
+Data for the templates
+    overview.py      with worker_cards.py, and the charts in trend.py and scheduled.py
+    job_rows.py      lists of jobs; job_details.py and job_path.py are for one job's page
+    labels.py, instants.py   formatting
 """

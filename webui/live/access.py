@@ -14,20 +14,20 @@ from webui.failures import problem
 live = Blueprint("live", __name__, url_prefix="/live")
 
 COOKIE = "jobkit_token"
-_OPEN = frozenset({"live.sign_in", "live.enter"})
+_WITHOUT_SIGN_IN = frozenset({"live.sign_in", "live.enter"})
 """The endpoints that need no sign-in: the form, and the POST that it sends."""
 
 
 @live.before_request
-def _let_in() -> BaseResponse | None:
+def _require_operator() -> BaseResponse | None:
     """Let operators in, and send everybody else to the sign-in page."""
     access = service().access
     if not access.admits(request.remote_addr):
         abort(403, "No tokens are configured here, so these pages are for this machine alone.")
-    if request.endpoint in _OPEN or grant() is not None:
+    if request.endpoint in _WITHOUT_SIGN_IN or grant() is not None:
         return None
     if request.method not in {"GET", "HEAD"} or request.endpoint == "live.stream":
-        abort(401, "Sign in first.")
+        abort(401, "Sign in first.")  # only a page that a person looks at is redirected
     return redirect(url_for("live.sign_in"), 303)
 
 
@@ -37,17 +37,17 @@ def grant() -> Grant | None:
     if not access.is_configured:
         return Grant("operator on this machine", Role.OPERATOR)
     found = access.find(request.cookies.get(COOKIE, ""))
-    return found if found is not None and _is_for_all(found) else None
+    return found if found is not None and _is_operator_of_all_tenants(found) else None
 
 
 def operator() -> Grant:
     """Return the current operator's grant, in a route that only signed-in operators can reach."""
     found = grant()
-    assert found is not None, "_let_in admits nobody else"  # noqa: S101 - for the type checker
+    assert found is not None, "_require_operator admits nobody else"  # noqa: S101 - for the type checker
     return found
 
 
-def _is_for_all(found: Grant) -> bool:
+def _is_operator_of_all_tenants(found: Grant) -> bool:
     # The pages show every tenant beside every other, so a token for some of them is for the API only.
     return found.role is Role.OPERATOR and found.tenants is None
 
@@ -63,10 +63,10 @@ def enter() -> BaseResponse | tuple[str, int]:
     """Sign in: check the submitted token, and store it in a session cookie."""
     token = request.form.get("token", "").strip()
     found = service().access.find(token)
-    if found is None or not _is_for_all(found):
+    if found is None or not _is_operator_of_all_tenants(found):
         return render_template("live/sign_in.html", is_wrong=True), 401
-    answer = redirect(url_for("live.overview"), 303)
-    answer.set_cookie(
+    response = redirect(url_for("live.overview"), 303)
+    response.set_cookie(
         COOKIE,
         token,
         path=url_for("live.overview"),
@@ -74,17 +74,17 @@ def enter() -> BaseResponse | tuple[str, int]:
         samesite="Strict",
         secure=request.is_secure,
     )
-    return answer
+    return response
 
 
 @live.post("/sign-out")
 def leave() -> BaseResponse:
     """Sign out: delete the cookie that holds the token."""
-    answer = redirect(url_for("live.overview"), 303)
-    answer.delete_cookie(COOKIE, path=url_for("live.overview"), httponly=True, samesite="Strict")
-    return answer
+    response = redirect(url_for("live.overview"), 303)
+    response.delete_cookie(COOKIE, path=url_for("live.overview"), httponly=True, samesite="Strict")
+    return response
 
 
 @live.errorhandler(StoreError)
-def _no_store(error: StoreError) -> Response:
+def _show_outage(error: StoreError) -> Response:
     return problem(503, "The queue does not answer", f"{error}.")

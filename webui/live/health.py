@@ -24,12 +24,12 @@ class Problem(NamedTuple):
     """One problem that the health check has found.
 
     Attributes:
-        words: a description that is safe to show to anyone.
+        description: what is wrong, in words that are safe to show to anyone.
         is_outage: whether the queue can't serve. Only then should a load balancer take this server out.
         error: the store's error. It can name hosts, users and files, so only operators see it.
     """
 
-    words: str
+    description: str
     is_outage: bool = False
     error: str | None = None
 
@@ -55,7 +55,7 @@ class Health:
         self._wall = wall
         self._monotonic = monotonic
         self._swept_at = monotonic.now()  # the start counts as a sweep
-        self._error: str | None = None
+        self._error: str | None = None  # of the last sweep
         self._stopped = threading.Event()
         self._thread: threading.Thread | None = None
 
@@ -82,6 +82,11 @@ class Health:
         if self._thread is not None:
             self._thread.join(timeout=10)
 
+    @property
+    def is_stopped(self) -> bool:
+        """Whether `stop` has been called, as it is when the server shuts down."""
+        return self._stopped.is_set()
+
     def wait(self, seconds: float) -> bool:
         """Sleep for `seconds`, or until `stop` is called. Return True if it has been called."""
         return self._stopped.wait(seconds)
@@ -89,15 +94,15 @@ class Health:
     def problems(self) -> list[Problem]:
         """Return the queue's current health problems; an empty list if it is healthy."""
         found = []
-        since = self._monotonic.now() - self._swept_at
-        if since >= LONGEST_WITHOUT_SWEEP:
-            found.append(Problem(f"no sweep for {since // 1000} s", is_outage=True, error=self._error))
+        since_sweep = self._monotonic.now() - self._swept_at
+        if since_sweep >= LONGEST_WITHOUT_SWEEP:
+            found.append(Problem(f"no sweep for {since_sweep // 1000} s", is_outage=True, error=self._error))
 
         # Only a queue in a database has transactions.
         oldest_transaction_millis = getattr(self._queue, "oldest_transaction_millis", lambda: None)
         try:
             lag = self._snapshots.now().stats.at - self._wall.now()
-            age = oldest_transaction_millis()
+            transaction_age = oldest_transaction_millis()
         except JobQueueError as error:
             return [*found, Problem("the store does not answer", is_outage=True, error=str(error))]
 
@@ -108,13 +113,15 @@ class Health:
                     "or the database server's clock differs"
                 )
             )
-        if age is not None and age > LONGEST_TRANSACTION_MILLIS:
-            found.append(Problem(f"a transaction has been open for {age // 1000} s, which can slow polls"))
+        if transaction_age is not None and transaction_age > LONGEST_TRANSACTION_MILLIS:
+            found.append(
+                Problem(f"a transaction has been open for {transaction_age // 1000} s, which can slow polls")
+            )
         return found
 
     def complaints(self) -> list[str]:
         """Return each problem as a sentence for an operator, with the store's own error."""
-        return [": ".join(filter(None, [problem.words, problem.error])) for problem in self.problems()]
+        return [": ".join(filter(None, [problem.description, problem.error])) for problem in self.problems()]
 
     def _run(self) -> None:
         while not self.wait(SWEEP_MILLIS / 1000):

@@ -7,74 +7,86 @@ An era is the part of a job's life between two redrives; the first is era 0. The
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from jobqueue import Attempt, JobStatus, JobView, Outcome, Redrive
 from jobqueue.simulation.drawing.state_diagram import MISS, LifeDiagram, Step
 from jobqueue.simulation.units import in_seconds, seconds
 from jobqueue.transitions import TRANSITIONS
 from webui.live.instants import utc
-from webui.live.presenters import STATUS_WORDS
+from webui.live.labels import STATUS_LABELS
 
 MOST_STEPS = 60
-_WORDS = STATUS_WORDS | {"bury": "give up", MISS: "miss deadline", "retry_dead": "redrive"}
+_WORDS = STATUS_LABELS | {"bury": "give up", MISS: "miss deadline", "retry_dead": "redrive"}
 
 
-def in_words(text: str) -> str:
+def with_dates(text: str) -> str:
     """Return a message of the queue with its millisecond timestamps replaced by UTC dates.
 
-    >>> in_words("cannot cancel J1: the current lease is J1:1, held by w until 1627824019000")
+    >>> with_dates("cannot cancel J1: the current lease is J1:1, held by w until 1627824019000")
     'cannot cancel J1: the current lease is J1:1, held by w until 2021-08-01 13:20:19Z'
     """
     return in_seconds(text, utc)
 
 
+class StepRow(NamedTuple):
+    """One transition in words: when it happened, what happened, and the state that it leads to."""
+
+    at: str
+    verb: str
+    state: str
+
+
 @dataclass(frozen=True, slots=True)
 class Life:
-    """A job's path as SVG, and for narrow screens as a list of (time, verb, the state it leads to)."""
+    """A job's path as an SVG diagram, and as a list for narrow screens."""
 
     svg: str
-    steps: list[tuple[str, str, str]]
+    steps: list[StepRow]
 
 
 def life_of(job: JobView, history: Sequence[Attempt], redrives: Sequence[Redrive]) -> Life:
     """Return the job's path through the state machine; times count from its submit."""
     steps = [Step(step.verb, step.at - job.submitted_at) for step in steps_of(job, history, redrives)]
     if len(steps) > MOST_STEPS:
-        steps = steps[:1] + steps[1 - MOST_STEPS :]  # the submit, and the latest
+        submit = steps[0]
+        latest = steps[-(MOST_STEPS - 1) :]
+        steps = [submit, *latest]
 
     rows = []
     for step in steps:
         state = TRANSITIONS[step.verb].target
-        rows.append((seconds(step.at), _WORDS.get(step.verb, step.verb), _WORDS[state]))
+        rows.append(StepRow(seconds(step.at), _WORDS.get(step.verb, step.verb), _WORDS[state]))
     return Life(LifeDiagram(steps, job.id, words=_WORDS).svg(), rows)
 
 
 def steps_of(job: JobView, history: Sequence[Attempt], redrives: Sequence[Redrive]) -> Iterator[Step]:
     """Yield each state transition of a job, in order, derived from its attempts and redrives."""
     yield Step("submit", job.submitted_at)
-    redrive_by_era = {redrive.redrive_generation: redrive for redrive in redrives}
+    redrive_by_era = {redrive.redrive_generation: redrive for redrive in redrives}  # the era that it begins
     for era in range(job.redrive_generation + 1):
         if era in redrive_by_era:
             yield Step("retry_dead", redrive_by_era[era].at)
         attempts = [attempt for attempt in history if attempt.era == era]
-        yield from _era(job, attempts, redrive_by_era.get(era + 1))
+        yield from _steps_of_era(job, attempts, ended_by=redrive_by_era.get(era + 1))
     if job.status is JobStatus.CANCELLED and job.finished_at is not None:
         yield Step("cancel", job.finished_at)
 
 
-def _era(job: JobView, attempts: Sequence[Attempt], ended_by: Redrive | None) -> Iterator[Step]:
+def _steps_of_era(job: JobView, attempts: Sequence[Attempt], ended_by: Redrive | None) -> Iterator[Step]:
     """Yield a job's state transitions between two redrives. If `ended_by` is set, they end in a dead letter."""
     died_at = job.failed_at if ended_by is None else None  # known only for the last era
-    for place, attempt in enumerate(attempts, 1):
+    for number, attempt in enumerate(attempts, 1):
         yield Step("poll", attempt.started_at)
-        if attempt.ended_at is None:
+        if attempt.ended_at is None:  # it is still running
             continue
-        is_last = place == len(attempts)
+        is_last = number == len(attempts)
         was_buried = is_last and (ended_by is not None or died_at == attempt.ended_at)
         yield Step(_verb(attempt.outcome, was_buried=was_buried), attempt.ended_at)
     # A job that died, but not at the end of an attempt, has missed its deadline.
     if died_at is not None and (not attempts or attempts[-1].ended_at != died_at):
         yield Step(MISS, died_at)
+    # So has one that was redriven without an attempt in this era.
     if ended_by is not None and not attempts:
         yield Step(MISS, ended_by.at)  # the true time isn't recorded, so the redrive's stands in
 

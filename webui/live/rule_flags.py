@@ -1,4 +1,7 @@
-"""The flags that set a live queue's rules, for `jobkit worker`, `jobkit board` and the WSGI application."""
+"""The flags that set a live queue's rules, for `jobkit worker`, `jobkit board` and the WSGI application.
+
+To add one, give it a row in `_FLAGS`, a parameter in `with_rules`, and a field in `Rules`.
+"""
 
 from collections.abc import Callable
 from functools import wraps
@@ -6,10 +9,11 @@ from math import isfinite, nan
 from typing import Any
 
 import click
+from click.core import ParameterSource
 
 from jobqueue import RetryPolicy
 from jobqueue.stores.urls import POLICY
-from webui.live.service import Rules
+from webui.live.opening import Rules
 
 _YEAR_SECONDS = 365 * 86_400
 
@@ -37,9 +41,10 @@ class Seconds(click.FloatRange):
         return f"{self.min:g} to a year"
 
 
-def _flag(name: str, words: str, **more: Any) -> Callable[[Any], Any]:
+def _flag(name: str, help_text: str, **settings: Any) -> Callable[[Any], Any]:
+    """Return a click option that the environment can set too: --max-attempts as JOBKIT_MAX_ATTEMPTS."""
     variable = "JOBKIT_" + name.removeprefix("--").replace("-", "_").upper()
-    return click.option(name, help=words, envvar=variable, show_default=True, show_envvar=True, **more)
+    return click.option(name, help=help_text, envvar=variable, show_default=True, show_envvar=True, **settings)
 
 
 _FLAGS = (
@@ -84,28 +89,36 @@ def rule_flags(command: Callable[..., Any]) -> Callable[..., Any]:
         max_backoff: float | None,
         timeout: float | None,
         order: str,
-        **more: Any,
+        **other_options: Any,
     ) -> Any:
-        base = round(backoff * 1000)
-        cap = max(base, POLICY.max_backoff_millis) if max_backoff is None else round(max_backoff * 1000)
-        if base > cap:
-            if _is_given("backoff"):
-                raise click.UsageError(
-                    f"--backoff is {backoff:g} s, longer than --max-backoff, {cap / 1000:g} s"
-                )
-            base = cap  # only the default backoff is too long, which isn't the user's mistake
-        timeout_millis = None if timeout is None else round(timeout * 1000)
-        return command(
-            rules=Rules(RetryPolicy(max_attempts, base, cap), timeout_millis, order == "fair"), **more
+        rules = Rules(
+            policy=_retry_policy(max_attempts, backoff, max_backoff),
+            timeout_millis=None if timeout is None else round(timeout * 1000),
+            is_fair=order == "fair",
         )
+        return command(rules=rules, **other_options)
 
     for flag in reversed(_FLAGS):  # as with stacked decorators, the last one applied comes first in the help
         with_rules = flag(with_rules)
     return with_rules
 
 
-def _is_given(name: str) -> bool:
-    return click.get_current_context().get_parameter_source(name) is not click.core.ParameterSource.DEFAULT
+def _retry_policy(max_attempts: int, backoff: float, max_backoff: float | None) -> RetryPolicy:
+    """Return the policy for these flags, in seconds. A backoff that isn't given adapts to the one that is."""
+    base_millis = round(backoff * 1000)
+    if max_backoff is None:
+        return RetryPolicy(max_attempts, base_millis, max(base_millis, POLICY.max_backoff_millis))
+    cap_millis = round(max_backoff * 1000)
+    if base_millis > cap_millis and _source_of("backoff") is not ParameterSource.DEFAULT:
+        raise click.UsageError(
+            f"--backoff is {backoff:g} s, longer than --max-backoff, {cap_millis / 1000:g} s"
+        )
+    return RetryPolicy(max_attempts, min(base_millis, cap_millis), cap_millis)
+
+
+def _source_of(name: str) -> ParameterSource | None:
+    """Return where a flag's value comes from: the command line, the environment, or its default."""
+    return click.get_current_context().get_parameter_source(name)
 
 
 def refuse_queue_flags(why: str) -> None:
@@ -114,5 +127,5 @@ def refuse_queue_flags(why: str) -> None:
     Only the process that opens the queue itself can apply those flags.
     """
     for name in ("max_attempts", "backoff", "max_backoff", "order"):
-        if click.get_current_context().get_parameter_source(name) is click.core.ParameterSource.COMMANDLINE:
+        if _source_of(name) is ParameterSource.COMMANDLINE:
             raise click.UsageError(f"--{name.replace('_', '-')}: {why}")

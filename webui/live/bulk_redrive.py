@@ -1,0 +1,130 @@
+"""Redrives many dead letters from the live pages, in two requests.
+
+`confirm` turns the operator's choice into a list of ids, and shows what would happen. Its page posts exactly
+those ids to `redrive_many`, so a job that has died in between isn't redriven unseen.
+"""
+
+import re
+from collections import Counter
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from flask import abort, render_template, request
+from werkzeug.wrappers import Response
+
+from jobqueue import JobQueueError, StoreError
+from jobqueue.ids import ID_PATTERN, job_number
+from webui.api.calls import service
+from webui.api.table import LARGEST_PAGE, MOST_REDRIVEN
+from webui.live.access import live, operator
+from webui.live.forms import error_sentence, filters_of, millis_field
+from webui.live.navigation import page_url, redirect_with_notice
+
+_ID = re.compile(ID_PATTERN)
+
+
+class _Message(NamedTuple):
+    singular: str
+    plural: str
+
+
+_SKIP_MESSAGES = {
+    "unknown": _Message("is no longer kept.", "are no longer kept."),
+    "wrong_state": _Message("is no longer dead.", "are no longer dead."),
+    "deadline": _Message(
+        "has passed its deadline. Redrive it from its own page, with a new deadline.",
+        "have passed their deadlines. Redrive each from its own page, with a new deadline.",
+    ),
+    "permanent": _Message(
+        "failed permanently. Redrive it from its own page: correct its payload, or keep it unchanged.",
+        "failed permanently. Redrive each from its own page: correct its payload, or keep it unchanged.",
+    ),
+}
+"""For each reason why the queue skips a job, the words that follow the number of such jobs."""
+
+
+@live.post("/dead/confirm")
+def confirm() -> str:
+    """Show which dead letters can be redriven, how many, and why the others can't; nothing has changed yet."""
+    filters = _filters()
+    if request.form.get("which") == "all":
+        ids, is_all = _matching_ids(filters)
+    else:  # the jobs of one group's button, or else the ticked ones
+        ids = _checked_ids(request.form.get("group", "").split() or request.form.getlist("ids"))
+        is_all = True
+    rows = service().queue.redrivable(ids)
+    return render_template(
+        "live/confirm.html",
+        ids=[row.job_id for row in rows if row.reason is None],
+        total=len(rows),
+        skipped=_count_skipped(row.reason for row in rows),
+        filters=filters,
+        is_all=is_all,  # False if the limit has left some out
+        most=MOST_REDRIVEN,
+    )
+
+
+@live.post("/dead/redrive")
+def redrive_many() -> Response:
+    """Redrive exactly the dead letters that were confirmed."""
+    ids = _checked_ids(request.form.get("ids", "").split())
+    if not ids or str(len(ids)) != request.form.get("count"):
+        abort(400, "This is not what was confirmed, so nothing was done. Go back and choose again.")
+    url = page_url("live.dead", **_filters())
+    try:
+        rows = service().queue.redrive_many(
+            ids,
+            actor=operator().name,
+            note=request.form.get("note", "").strip(),
+            spread_millis=millis_field("spread") or 0,
+        )
+    except StoreError:  # an outage, not a refusal: `access.py` turns it into a 503
+        raise
+    except (JobQueueError, TypeError, ValueError) as refusal:
+        return redirect_with_notice(url, error_sentence(refusal), is_refusal=True)
+
+    skipped = _count_skipped(row.reason for row in rows if row.outcome != "done")
+    done = len(rows) - sum(skipped.values())
+    details = "".join(f" Skipped: {count} {why}" for why, count in skipped.items())
+    return redirect_with_notice(
+        url, f"{done} of {len(rows)} dead letters redriven.{details}", is_refusal=bool(skipped)
+    )
+
+
+def _filters() -> dict[str, str]:
+    """Return the filters of the dead letters' page, on which the status is implied."""
+    # They come in the URL, not in hidden fields: a browser would change the line breaks in a name.
+    filters = filters_of(request.values)
+    filters.pop("status", None)
+    return filters
+
+
+def _matching_ids(filters: dict[str, str]) -> tuple[list[str], bool]:
+    """Return up to `MOST_REDRIVEN` ids of dead letters that match the filters, and whether that is all."""
+    ids: list[str] = []
+    cursor: str | None = None
+    while True:
+        limit = min(LARGEST_PAGE, MOST_REDRIVEN - len(ids))
+        jobs, cursor = service().page(operator(), **filters, status="DEAD", after=cursor, limit=limit)
+        ids += [job.id for job in jobs]
+        is_all = cursor is None
+        if is_all or len(ids) >= MOST_REDRIVEN:
+            return sorted(ids, key=job_number), is_all
+
+
+def _checked_ids(given: list[str]) -> list[str]:
+    """Return the job ids without duplicates. Abort with 400 if one is malformed, or there are too many."""
+    ids = list(dict.fromkeys(given))
+    if len(ids) > MOST_REDRIVEN or not all(_ID.fullmatch(job_id) for job_id in ids):
+        abort(400, f"Expected at most {MOST_REDRIVEN} ids of jobs.")
+    return ids
+
+
+def _count_skipped(reasons: Iterable[str | None]) -> dict[str, int]:
+    """Count the skipped jobs by reason, keyed by the reason's message. None means not skipped."""
+    counts = Counter(reason for reason in reasons if reason is not None)
+    by_message = {}
+    for reason, count in sorted(counts.items()):
+        message = _SKIP_MESSAGES[reason]
+        by_message[message.singular if count == 1 else message.plural] = count
+    return by_message

@@ -1,0 +1,79 @@
+"""Reads what an operator has typed into the live pages' forms, and words the errors for them."""
+
+import re
+from collections.abc import Mapping
+
+from flask import abort, request
+
+from jobqueue import JobStatus
+from jobqueue.arguments import check_text
+from webui.api.problems import NAMES
+from webui.live.job_path import with_dates
+
+FILTERS = ("status", "type", "tenant", "q")
+_LONGEST_FILTER = 200  # characters
+_LONGEST_NUMBER = 17  # characters
+_MOST_SECONDS = 10_000_000
+
+# `jobqueue/redrive.py` gives programmers the advice on the left, which must match its wording exactly.
+_ADVICE_FOR_OPERATORS = {
+    "pass a corrected payload, or unchanged=True to retry it as it is": (
+        "correct the payload, or tick the box to redrive it unchanged"
+    ),
+    "pass a later deadline": "enter a new deadline",
+}
+
+
+def filters_of(given: Mapping[str, str]) -> dict[str, str]:
+    """Return the job filters in a URL query or a form. An unknown status is ignored.
+
+    A type or tenant isn't stripped: leading and trailing whitespace is part of a name.
+    """
+    filters = {name: given.get(name, "") for name in FILTERS}
+    filters = {name: text[:_LONGEST_FILTER] for name, text in filters.items() if text.strip()}
+    try:
+        for name, text in filters.items():
+            check_text(name, text)
+    except ValueError as error:
+        # A bad filter isn't ignored: more jobs would match without it, and they might all be redriven.
+        abort(400, f"{error}.")
+    if filters.get("status") not in set(JobStatus):
+        filters.pop("status", None)
+    if "q" in filters:
+        filters["q"] = filters["q"].strip()
+    return filters
+
+
+def number_field(field: str, default: int) -> int:
+    """Read a form field that holds a whole number; `default` if it is empty."""
+    typed = request.form.get(field, "").strip()
+    if not typed:
+        return default
+    if len(typed) > _LONGEST_NUMBER or not re.fullmatch(r"[+-]?[0-9]+", typed, re.ASCII):
+        raise ValueError(f"{field}: expected a whole number, such as 5 or -1, found {typed[:30]!a}")
+    return int(typed)
+
+
+def millis_field(field: str) -> int | None:
+    """Read a form field that holds seconds, and return it in milliseconds; None if it is empty."""
+    typed = request.form.get(field, "").strip()
+    if not typed:
+        return None
+    is_number = len(typed) <= _LONGEST_NUMBER and re.fullmatch(r"[0-9]+(\.[0-9]+)?", typed, re.ASCII)
+    if not is_number or float(typed) > _MOST_SECONDS:
+        raise ValueError(f"{field}: expected seconds, such as 5 or 1.5, found {typed[:30]!a}")
+    return round(float(typed) * 1000)
+
+
+def error_sentence(error: Exception) -> str:
+    """Rewrite an error's message as a sentence for the page, with dates and the form's field names.
+
+    >>> error_sentence(ValueError("request_key: is too long"))
+    'RequestKey: is too long.'
+    """
+    text = with_dates(str(error))
+    for parameter, field in NAMES.items():
+        text = text.replace(f"{parameter}: ", f"{field}: ")
+    for advice, replacement in _ADVICE_FOR_OPERATORS.items():
+        text = text.replace(advice, replacement)
+    return text[:1].upper() + text[1:].removesuffix(".") + "."

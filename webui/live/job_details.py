@@ -1,0 +1,92 @@
+"""The facts, the payload and the attempts of one job: the data for `templates/live/job.html`."""
+
+from dataclasses import dataclass
+from math import ceil
+from typing import NamedTuple
+
+from jobqueue import Attempt, JobView
+from jobqueue.model import band_of
+from jobqueue.wire import reference_of
+from webui.live.labels import cause_of_death
+
+ATTEMPTS_ON_PAGE = 50
+SHOWN_PAYLOAD = 64 * 1024  # characters
+
+
+class Fact(NamedTuple):
+    """A row of the table of facts. It has either a text or a time, in milliseconds since 1970."""
+
+    label: str
+    text: str = ""
+    at: int | None = None
+
+
+def facts_of(job: JobView) -> list[Fact]:
+    """Return those of a job's fields that have a value."""
+    facts = [
+        Fact("status in the API", job.status),
+        Fact("type", job.type),
+        Fact("tenant", job.tenant),
+        Fact("priority", f"{job.priority}, band {band_of(job.priority)}"),
+        Fact("cost", str(job.cost)),
+        Fact("attempts", str(job.attempts)),
+        Fact("total hand-outs", str(job.generation)),
+        Fact("submitted", at=job.submitted_at),
+        Fact("run at", at=job.next_run_at),
+        Fact("deadline", at=job.deadline),
+        Fact("request key", job.request_key or ""),
+        Fact("held by", job.worker_id or ""),
+        Fact("lease until", at=job.lease_until),
+        Fact("finished", at=job.finished_at),
+        Fact("died", at=job.failed_at),
+        Fact("cause", cause_of_death(job)),
+    ]
+    if job.redrive_generation:
+        times = "once" if job.redrive_generation == 1 else f"{job.redrive_generation} times"
+        facts.append(Fact("redriven", times))
+    return [fact for fact in facts if fact.text or fact.at is not None]
+
+
+@dataclass(frozen=True, slots=True)
+class Payload:
+    """A payload for display: its possibly truncated text, or its location if it is stored elsewhere."""
+
+    text: str
+    length: int
+    is_cut: bool
+    is_elsewhere: bool
+
+
+def payload_of(text: str) -> Payload:
+    """Return a payload for display: cut to `SHOWN_PAYLOAD` characters, or the location that it refers to."""
+    location = reference_of(text)
+    if location is not None:
+        return Payload(location, len(location), is_cut=False, is_elsewhere=True)
+    return Payload(text[:SHOWN_PAYLOAD], len(text), is_cut=len(text) > SHOWN_PAYLOAD, is_elsewhere=False)
+
+
+@dataclass(frozen=True, slots=True)
+class AttemptsPage:
+    """One page of a job's attempts.
+
+    Attributes:
+        first: the job's first attempt, shown above the rows; empty if the rows begin with it.
+        total: the number of attempts on all pages.
+    """
+
+    first: list[Attempt]
+    rows: list[Attempt]
+    total: int
+    page: int
+    pages: int
+
+
+def attempts_page(history: list[Attempt], number: int | None) -> AttemptsPage:
+    """Return the page with this number, or the nearest. Page 1 has the oldest, and None means the newest."""
+    pages = max(1, ceil(len(history) / ATTEMPTS_ON_PAGE))
+    page = pages if number is None else min(max(number, 1), pages)
+    # Counted from the end, so that the newest page is a full one.
+    end = len(history) - (pages - page) * ATTEMPTS_ON_PAGE
+    begin = max(0, end - ATTEMPTS_ON_PAGE)
+    first = history[:1] if begin > 0 else []
+    return AttemptsPage(first=first, rows=history[begin:end], total=len(history), page=page, pages=pages)

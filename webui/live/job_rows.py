@@ -1,0 +1,123 @@
+"""Jobs as rows, and dead letters in groups: the data for `templates/live/jobs.html` and `dead.html`.
+
+Times are milliseconds since 1970.
+"""
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from jobqueue import JobStatus, JobView
+from webui.live.instants import span
+from webui.live.labels import SCHEDULED_CLASS, STATUS_CLASSES, STATUS_LABELS, cause_of_death, truncate
+
+LONGEST_ERROR = 160
+
+
+@dataclass(frozen=True, slots=True)
+class JobRow:
+    """One job in a list.
+
+    Attributes:
+        status: the label of its status. A pending job is "ready" or "scheduled".
+        note: more about its state, such as "due in 4.0 s".
+        at: the time that the note is about.
+        error: the beginning of its last error; "" if it has none.
+        has_succeeded: if so, the page shows the error as a thing of the past.
+    """
+
+    id: str
+    type: str
+    tenant: str
+    priority: int
+    status: str
+    css_class: str
+    attempts: int
+    note: str
+    at: int
+    error: str
+    has_succeeded: bool
+    can_cancel: bool
+    can_redrive: bool
+
+
+class _Note(NamedTuple):
+    text: str
+    at: int
+
+
+def job_row(job: JobView, now: int) -> JobRow:
+    """Return a job's row as of the time `now`."""
+    status = STATUS_LABELS[job.status]
+    css_class = STATUS_CLASSES[job.status]
+    if job.status is JobStatus.PENDING:
+        if job.next_run_at <= now:
+            status = "ready"
+        else:
+            status = "scheduled"
+            css_class = SCHEDULED_CLASS
+
+    note = _note(job, now)
+    return JobRow(
+        id=job.id,
+        type=job.type,
+        tenant=job.tenant,
+        priority=job.priority,
+        status=status,
+        css_class=css_class,
+        attempts=job.attempts,
+        note=note.text,
+        at=note.at,
+        error=truncate(job.last_error or "", LONGEST_ERROR),
+        has_succeeded=job.status is JobStatus.SUCCEEDED,
+        can_cancel=job.status is JobStatus.PENDING,
+        can_redrive=job.status is JobStatus.DEAD,
+    )
+
+
+def _note(job: JobView, now: int) -> _Note:
+    """Describe a job's state. Each status has its time set; the `or` is only for the type checker."""
+    if job.status is JobStatus.RUNNING:
+        until = job.lease_until or now
+        return _Note(f"held by {job.worker_id}, {span(until - now)} of lease left", until)
+    if job.status is JobStatus.DEAD:
+        died = job.failed_at or 0
+        return _Note(f"{cause_of_death(job)}, {span(now - died)} ago", died)
+    if job.status in {JobStatus.SUCCEEDED, JobStatus.CANCELLED}:
+        ended = job.finished_at or 0
+        return _Note(f"{span(now - ended)} ago", ended)
+    if job.next_run_at > now:
+        return _Note(f"due in {span(job.next_run_at - now)}", job.next_run_at)
+    ready_since = max(job.next_run_at, job.submitted_at)  # a job can be submitted to run at a past time
+    held = ", held by the retry budget" if job.hold else ""
+    return _Note(f"ready for {span(now - ready_since)}{held}", job.next_run_at)
+
+
+@dataclass(frozen=True, slots=True)
+class DeadGroup:
+    """Dead letters with one cause and error. `obstacle` says what rules out a bulk redrive, if anything."""
+
+    cause: str
+    error: str
+    obstacle: str
+    rows: list[JobRow]
+
+
+def dead_groups(dead: Iterable[JobView], now: int) -> list[DeadGroup]:
+    """Group dead letters. Groups that can be redriven in bulk come first, and larger ones before smaller."""
+    groups: dict[tuple[str, str, str], DeadGroup] = {}
+    for job in dead:
+        row = job_row(job, now)
+        cause = cause_of_death(job)
+        obstacle = _obstacle(job, now)
+        group = groups.setdefault((cause, row.error, obstacle), DeadGroup(cause, row.error, obstacle, rows=[]))
+        group.rows.append(row)
+    return sorted(groups.values(), key=lambda group: (bool(group.obstacle), -len(group.rows), group.error))
+
+
+def _obstacle(job: JobView, now: int) -> str:
+    if job.deadline is not None and job.deadline <= now:
+        return "Open a job to give it a new deadline."
+    if job.dead_reason == "permanent":
+        return "The same payload would fail again. Open a job to correct it."
+    return ""

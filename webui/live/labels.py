@@ -1,0 +1,50 @@
+"""Labels, colours and formatted values that several live pages share."""
+
+from jobqueue import JobStatus, JobView
+
+MOST_COUNTED = 100_000
+LONGEST_TEXT = 4096
+
+STATUS_LABELS: dict[str, str] = {
+    JobStatus.PENDING: "pending",
+    JobStatus.RUNNING: "running",
+    JobStatus.SUCCEEDED: "done",
+    JobStatus.DEAD: "dead",
+    JobStatus.CANCELLED: "cancelled",
+}
+"""The label for each job status, the same as on the board."""
+
+STATUS_CLASSES = {
+    JobStatus.PENDING: "ready",
+    JobStatus.RUNNING: "run",
+    JobStatus.SUCCEEDED: "ok",
+    JobStatus.DEAD: "dead",
+    JobStatus.CANCELLED: "wait",
+}
+"""The CSS class that colours each job status. A pending job that isn't due yet gets `SCHEDULED_CLASS`."""
+SCHEDULED_CLASS = "wait"
+
+_CAUSES = {
+    "permanent": "permanent failure",
+    "attempts_exhausted": "out of attempts",
+    "deadline": "missed deadline",
+}
+
+
+def cause_of_death(job: JobView) -> str:
+    """Return why a job became a dead letter, such as "out of attempts"; "" for any other job."""
+    return _CAUSES.get(job.dead_reason or "", "")
+
+
+def format_count(number: int) -> str:
+    """Format a count with thousands separators, capped at "100,000+".
+
+    >>> format_count(12345), format_count(250_000)
+    ('12,345', '100,000+')
+    """
+    return f"{number:,}" if number <= MOST_COUNTED else f"{MOST_COUNTED:,}+"
+
+
+def truncate(text: str, most: int = LONGEST_TEXT) -> str:
+    """Truncate a text to `most` characters, and append its full length if anything was cut."""
+    return text if len(text) <= most else f"{text[:most]}... ({len(text):,} characters in total)"

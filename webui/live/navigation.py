@@ -1,0 +1,40 @@
+"""What the live pages' routes share: finding a job, building a URL, and redirecting with a notice."""
+
+from urllib.parse import urlencode
+
+from flask import abort, redirect, request, url_for
+from werkzeug.wrappers import Response
+
+from jobqueue import JobView, UnknownJobError
+from webui.api.calls import service
+from webui.live.notices import Notice
+
+
+def job_or_404(job_id: str) -> JobView:
+    """Return the job with this id, or abort with a 404 page."""
+    try:
+        return service().queue.view(job_id)
+    except UnknownJobError:
+        abort(404, "There is no such job, or it ended long ago and has been deleted.")
+
+
+def page_url(endpoint: str, **values: str | None) -> str:
+    """Return an endpoint's URL, with the non-empty `values` as its query."""
+    given = {name: value for name, value in values.items() if value}
+    path = url_for(endpoint)
+    return f"{path}?{urlencode(given)}" if given else path
+
+
+def redirect_with_notice(
+    url: str, text: str, *, is_refusal: bool = False, typed: dict[str, str] | None = None
+) -> Response:
+    """Redirect to `url`, where `text` is shown as a notice. `typed` refills a form there."""
+    service().snapshots.forget()  # so that the page shows the action's effect
+    key = service().notices.keep(text, is_refusal=is_refusal, typed=typed)
+    separator = "&" if "?" in url else "?"
+    return redirect(f"{url}{separator}notice={key}", 303)
+
+
+def current_notice() -> Notice | None:
+    """Return the notice about the action that redirected to this page, or None."""
+    return service().notices.find(request.args.get("notice", ""))

@@ -1,0 +1,42 @@
+"""Carries the result of an operator's action across the redirect that follows it.
+
+The action keeps its message here, and redirects to a URL with `?notice=KEY`. The page looks the key up. The
+message itself isn't in the URL, so no link can make a page show somebody else's text.
+"""
+
+from collections import OrderedDict
+from collections.abc import Mapping
+from secrets import token_urlsafe
+from threading import Lock
+from typing import NamedTuple
+
+MOST_NOTICES = 500
+
+
+class Notice(NamedTuple):
+    """A message about the result of an operator's action. After a refusal, `typed` refills the form."""
+
+    text: str
+    is_refusal: bool
+    typed: Mapping[str, str]
+
+
+class Notices:
+    """Keeps the latest result messages of operators' actions, for the pages that they redirect to."""
+
+    def __init__(self) -> None:
+        self._lock = Lock()
+        self._notices: OrderedDict[str, Notice] = OrderedDict()
+
+    def keep(self, text: str, *, is_refusal: bool = False, typed: Mapping[str, str] | None = None) -> str:
+        """Store a notice, and return a random key for `find`."""
+        key = token_urlsafe(9)
+        with self._lock:
+            self._notices[key] = Notice(text, is_refusal, typed or {})
+            if len(self._notices) > MOST_NOTICES:
+                self._notices.popitem(last=False)
+        return key
+
+    def find(self, key: str) -> Notice | None:
+        """Return the notice with this key; None if it is unknown, or newer notices have pushed it out."""
+        return self._notices.get(key)

@@ -1,0 +1,102 @@
+"""Opens the live queue for `jobkit board`, `worker` and `demo-load`, and for `wsgi.py`, all in the same way.
+
+Each process opens the store itself, with its own `Rules`. `rule_flags.py` reads those from the command line.
+"""
+
+import os
+import sys
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+from urllib.parse import urlsplit
+
+from jobqueue import (
+    JobQueue,
+    Limits,
+    RetryPolicy,
+    StrictPriority,
+    SystemClock,
+    open_queue,
+)
+from jobqueue.stores.urls import FAIR_ORDER, POLICY
+from jobqueue.wording import masked, scheme_of
+from jobqueue.worker_queue import LeasingQueue
+from webui.live.served_queue import ServedQueue
+from webui.user_folder import own_folder
+
+MOST_QUEUED = 1_000_000
+BUSY_MILLIS = 5000
+
+
+@dataclass(frozen=True, slots=True)
+class Rules:
+    """The options that the commands open a queue with, as far as their flags can change them.
+
+    Attributes:
+        policy: how many times a job is attempted, and how long it backs off.
+        timeout_millis: how long one attempt can take; None for no limit.
+        is_fair: bands and tenants take turns, with aging; else strict priority.
+        most_queued: how many jobs can be PENDING before a submit is refused; None for no limit.
+    """
+
+    policy: RetryPolicy = POLICY
+    timeout_millis: int | None = None
+    is_fair: bool = True
+    most_queued: int | None = MOST_QUEUED
+
+
+DEFAULT_RULES = Rules()
+
+
+def own_token_file() -> Path:
+    """Return the path of the file with the hashes of the tokens that the board generates when none are set."""
+    return own_folder(sys.platform, os.environ, Path.home()) / "board-tokens.toml"
+
+
+def default_url() -> str:
+    """Return the default queue URL: JOBKIT_DB, or a SQLite file in the user's data folder, which it creates."""
+    if url := os.environ.get("JOBKIT_DB"):
+        return url
+    folder = own_folder(sys.platform, os.environ, Path.home())
+    folder.mkdir(parents=True, exist_ok=True)
+    return f"sqlite:///{(folder / 'jobkit.db').as_posix()}"
+
+
+def without_secrets(url: str) -> str:
+    """Return the address of an open store or of a board, without user, password and options.
+
+    >>> without_secrets("https://ada:secret@example.org/jobs/?key=secret")
+    'https://example.org/jobs/'
+    """
+    if url.startswith(("sqlite:", "memory:")):
+        return masked(url)
+    if url.startswith("postgres"):
+        from jobqueue.stores.postgres.address import address_of  # noqa: PLC0415 - it needs an extra
+
+        return address_of(url)
+    parts = urlsplit(url)
+    if "@" in parts.path + parts.query + parts.fragment:  # a password with / ? or # in it ends the host early
+        return scheme_of(url)
+    return f"{parts.scheme}://{parts.netloc.rpartition('@')[2]}{parts.path}"
+
+
+def open_shared(url: str | None, rules: Rules = DEFAULT_RULES) -> JobQueue:
+    """Open the queue at `url` with these rules. None means `default_url()`."""
+    url = default_url() if url is None else url
+    # A request shouldn't wait for a busy database as long as a background program would.
+    database_options: dict[str, Any] = {} if url == "memory:" else {"busy_timeout_millis": BUSY_MILLIS}
+    return open_queue(
+        url,
+        SystemClock(),
+        rules.policy,
+        scheduler=FAIR_ORDER if rules.is_fair else StrictPriority(),
+        max_run_millis=rules.timeout_millis,
+        limits=Limits(max_queued=rules.most_queued),
+        **database_options,
+    )
+
+
+def close(queue: ServedQueue | LeasingQueue) -> None:
+    """Close the queue if it has a `close` method, which an HTTP client lacks."""
+    if hasattr(queue, "close"):
+        queue.close()

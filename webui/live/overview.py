@@ -1,0 +1,197 @@
+"""Turns a snapshot of the queue into the data for `templates/live/overview.html`.
+
+`overview_of` collects the page's parts, and each function below it builds one. Counts, ages and shares are
+already formatted, with "-" where there is no value. A job is *open* while it is pending or running.
+"""
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from jobqueue import JobStatus, Stats
+from jobqueue.model import BANDS
+from webui.live.feed import Line
+from webui.live.instants import span
+from webui.live.labels import SCHEDULED_CLASS, STATUS_CLASSES, STATUS_LABELS, format_count
+from webui.live.scheduled import MOST_SCHEDULED, Scheduled, summarize_scheduled
+from webui.live.sightings import Seen
+from webui.live.snapshots import Snapshot
+from webui.live.trend import Trend, trend_of
+from webui.live.worker_cards import WorkerCard, count_states, worker_cards
+
+MOST_ROWS = 20
+SHOWN_LINES = 9
+_BAND_NAMES = {"H": "high", "N": "normal", "L": "low"}
+
+
+class Tile(NamedTuple):
+    """One count at the top of the page. It links to the jobs with that `status`."""
+
+    status: str
+    label: str
+    number: str
+    css_class: str
+
+
+class BandRow(NamedTuple):
+    """A priority band: its open jobs, the age of its oldest ready job, and its share of the hand-outs."""
+
+    name: str
+    open_jobs: str
+    oldest: str
+    promised: str
+    actual: str
+
+
+class TenantRow(NamedTuple):
+    """A tenant: its open jobs, and the age of its oldest ready job."""
+
+    name: str
+    open_jobs: str
+    oldest: str
+
+
+class TypeRow(NamedTuple):
+    """A job type and its open jobs."""
+
+    name: str
+    open_jobs: str
+    is_paused: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Overview:
+    """All the data that the overview page shows."""
+
+    at: int
+    is_empty: bool  # the queue has no jobs
+    untaken: Mapping[str, str]  # the job types that no worker seems to take, each with a waiting job's id
+    tiles: list[Tile]
+    scheduled: Scheduled | None
+    next_up: tuple[str, ...]  # job ids
+    workers: list[WorkerCard]
+    worker_states: str  # such as "2 working, 1 idle"
+    trend: Trend | None
+    lines: tuple[Line, ...]  # the latest events, newest first
+    bands: list[BandRow]
+    has_shares: bool  # whether the bands' actual shares are known
+    sampled: int  # from how many leases those shares are estimated; 0 if they aren't an estimate
+    types: list[TypeRow]
+    more_types: int  # how many didn't fit
+    tenants: list[TenantRow]
+    more_tenants: int
+    totals: dict[str, str]  # by label
+
+
+def overview_of(snapshot: Snapshot, seen: Mapping[str, Seen]) -> Overview:
+    """Build the data for the overview page. `seen` says when each worker was last seen, by name."""
+    stats = snapshot.stats
+    workers = worker_cards(snapshot, seen)
+    shares = _actual_shares(snapshot)
+    types = _types(snapshot)
+    tenants = _tenants(stats)
+    return Overview(
+        at=stats.at,
+        is_empty=not any(stats.by_status.values()),
+        untaken=snapshot.untaken,
+        tiles=_tiles(snapshot),
+        scheduled=summarize_scheduled(snapshot.waiting_until, stats.at),
+        next_up=snapshot.next_up,
+        workers=workers,
+        worker_states=count_states(workers),
+        trend=trend_of(snapshot.samples, stats.at),
+        lines=snapshot.lines[:SHOWN_LINES],
+        bands=[_band(stats, band, shares.by_band.get(band)) for band in BANDS],
+        has_shares=bool(shares.by_band),
+        sampled=shares.sampled,
+        types=types[:MOST_ROWS],
+        more_types=len(types[MOST_ROWS:]),
+        tenants=tenants[:MOST_ROWS],
+        more_tenants=len(tenants[MOST_ROWS:]),
+        totals=_totals(stats),
+    )
+
+
+def _tiles(snapshot: Snapshot) -> list[Tile]:
+    """Return a tile for each status.
+
+    Pending jobs are split into scheduled and ready, unless too many are scheduled to count them all.
+    """
+    scheduled = len(snapshot.waiting_until)
+    tiles = []
+    for status in JobStatus:
+        count = snapshot.stats.by_status.get(status, 0)
+        if status is JobStatus.PENDING and scheduled < MOST_SCHEDULED:
+            tiles.append(Tile(status, "scheduled", format_count(scheduled), SCHEDULED_CLASS))
+            tiles.append(Tile(status, "ready", format_count(max(0, count - scheduled)), STATUS_CLASSES[status]))
+        else:
+            tiles.append(Tile(status, STATUS_LABELS[status], format_count(count), STATUS_CLASSES[status]))
+    return tiles
+
+
+class _Shares(NamedTuple):
+    by_band: Mapping[str, float]
+    sampled: int
+
+
+def _actual_shares(snapshot: Snapshot) -> _Shares:
+    """Return each band's share of the hand-outs: as this process has counted them, or else as an estimate.
+
+    Workers that open the store themselves count their own hand-outs. Then only the leases that snapshots have
+    seen are known here.
+    """
+    counted = snapshot.stats.actual_share
+    sampled = sum(snapshot.leases_by_band.values())
+    if counted or not sampled:
+        return _Shares(counted, sampled=0)
+    return _Shares({band: snapshot.leases_by_band.get(band, 0) / sampled for band in BANDS}, sampled)
+
+
+def _band(stats: Stats, band: str, share: float | None) -> BandRow:
+    return BandRow(
+        name=f"{band} {_BAND_NAMES[band]}",
+        open_jobs=format_count(stats.by_band.get(band, 0)),
+        oldest=_age(stats.oldest_ready_millis_by_band.get(band)),
+        promised=_percent(stats.promised_share.get(band)),
+        actual=_percent(share),
+    )
+
+
+def _types(snapshot: Snapshot) -> list[TypeRow]:
+    """Return a row for each job type: first the paused ones, even those without jobs, then by name."""
+    counts = snapshot.stats.by_type
+    names = sorted({*counts, *snapshot.paused}, key=lambda name: (name not in snapshot.paused, name))
+    return [
+        TypeRow(name, format_count(counts.get(name, 0)), is_paused=name in snapshot.paused) for name in names
+    ]
+
+
+def _tenants(stats: Stats) -> list[TenantRow]:
+    """Return a row for each tenant: the longest waiting first, and those without a ready job last."""
+    waits = stats.oldest_ready_millis_by_tenant
+    names = sorted(stats.by_tenant, key=lambda name: (name not in waits, -waits.get(name, 0), name))
+    return [TenantRow(name, format_count(stats.by_tenant[name]), _age(waits.get(name))) for name in names]
+
+
+def _totals(stats: Stats) -> dict[str, str]:
+    done = stats.by_status.get(JobStatus.SUCCEEDED, 0)
+    finished = done + stats.by_status.get(JobStatus.DEAD, 0)
+    amplification = stats.attempt_amplification
+    return {
+        "attempts that succeeded": f"{stats.attempts_succeeded:,} of {stats.attempts_started:,} attempts",
+        "jobs done": f"{done:,} of {finished:,} finished jobs",
+        "attempts that failed": f"{stats.attempts_failed:,}",
+        "leases that expired": f"{stats.attempts_expired:,}",
+        "attempts for each success": "-" if amplification is None else f"{amplification:.2f}",
+        "reports with a stale token": f"{stats.refused_tokens:,}",
+        "redrives": f"{stats.redrives:,}",
+        "oldest dead letter": _age(max(stats.dead_ages_millis, default=None)),
+    }
+
+
+def _age(millis: int | None) -> str:
+    return "-" if millis is None else span(millis)
+
+
+def _percent(share: float | None) -> str:
+    return "-" if share is None else f"{share:.0%}"

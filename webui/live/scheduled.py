@@ -1,0 +1,47 @@
+"""The overview's bar chart of scheduled jobs: how many become ready in each 5 s of the next minute."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from webui.live.instants import span
+
+MOST_SCHEDULED = 1000
+"""A snapshot fetches the due times of at most this many jobs."""
+
+# The chart in `templates/live/overview.html` is sized and labelled for these two.
+CHART_MILLIS = 60_000
+BARS = 12
+
+
+@dataclass(frozen=True, slots=True)
+class Scheduled:
+    """The number of jobs in each bar, the soonest first, and a summary in words."""
+
+    bars: list[int]
+    summary: str
+
+
+def summarize_scheduled(due_times: Sequence[int], now: int) -> Scheduled | None:
+    """Summarize the scheduled jobs, given their due times in ascending order; None if there are none.
+
+    >>> summarize_scheduled([5_000, 61_000, 99_000], 1_000).summary
+    'The next one is due in 4.0 s. 2 wait for more than a minute.'
+    >>> summarize_scheduled([5_000] * MOST_SCHEDULED, 1_000).summary
+    'The next one is due in 4.0 s. Only the next 1000 are counted.'
+    """
+    if not due_times:
+        return None
+    bars = [0] * BARS
+    for due in due_times:
+        wait = max(0, due - now)
+        if wait < CHART_MILLIS:
+            bars[wait * BARS // CHART_MILLIS] += 1
+    later = len(due_times) - sum(bars)
+
+    summary = f"The next one is due in {span(due_times[0] - now)}."
+    if len(due_times) >= MOST_SCHEDULED:
+        summary += f" Only the next {MOST_SCHEDULED} are counted."
+    elif later:
+        verb = "waits" if later == 1 else "wait"
+        summary += f" {later} {verb} for more than a minute."
+    return Scheduled(bars, summary)

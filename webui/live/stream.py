@@ -1,0 +1,64 @@
+"""The stream of server-sent events that tells an open live page when to load itself again.
+
+A message that begins with "data:" makes the page refresh; its content doesn't matter. One that begins with ":"
+is a comment, which `static/js/live.js` never sees.
+"""
+
+from collections.abc import Iterator
+
+from flask import Response
+
+from jobqueue import StoreError
+from webui.api.calls import service
+from webui.failures import problem
+from webui.live.access import live
+from webui.live.service import Service
+from webui.live.snapshots import Snapshot
+
+KEEP_ALIVE_TICKS = 5
+"""Ticks without a change before the stream sends a keep-alive. Only a write detects a closed tab."""
+
+
+@live.get("/stream")
+def stream() -> Response:
+    """Stream one event for each change.
+
+    Each stream takes a thread, so their number is limited; pages without a stream poll now and then instead.
+    """
+    shared = service()
+    if not shared.streams.enter():
+        response = problem(503, "Too many listen", "There is no room for one more; ask now and then instead.")
+        response.headers["Retry-After"] = "5"
+        return response
+    response = Response(_events(shared), mimetype="text/event-stream")
+    response.headers["X-Accel-Buffering"] = "no"  # or nginx holds the events back
+    # Not in the generator's `finally`: that never runs if the generator is never started.
+    response.call_on_close(shared.streams.leave)
+    return response
+
+
+def _events(shared: Service) -> Iterator[str]:
+    """Check the queue once a tick until the server stops, and yield a message for each change."""
+    yield ": welcome\n\n"
+    previous: Snapshot | None = None
+    quiet_ticks = 0
+    while not shared.health.wait(shared.tick_seconds):
+        snapshot = _snapshot_or(shared, fallback=previous)
+        quiet_ticks += 1
+        # The first snapshot counts as a change: something can have happened since the page was made.
+        if snapshot is not None and (previous is None or not snapshot.is_like(previous)):
+            quiet_ticks = 0
+            yield f"data: {snapshot.stats.at}\n\n"
+        elif quiet_ticks >= KEEP_ALIVE_TICKS:
+            quiet_ticks = 0
+            # A worker's "last seen" grows older even if nothing else changes.
+            shows_workers = snapshot is not None and shared.workers.seen()
+            yield "data: workers\n\n" if shows_workers else ": nothing new\n\n"
+        previous = snapshot
+
+
+def _snapshot_or(shared: Service, fallback: Snapshot | None) -> Snapshot | None:
+    try:
+        return shared.snapshots.now()
+    except StoreError:  # the next request for a page reports the error
+        return fallback

@@ -1,0 +1,221 @@
+"""Draws the overview's two charts of the last five minutes: attempts per second, and pending jobs.
+
+The input is one `Sample` of the queue's counters for each snapshot. Snapshots are only taken while a page is
+open, so the samples come in *stretches*, with gaps between them. Each stretch is drawn by itself.
+
+The output is SVG path data: M moves to a point, L draws a line to one, H and V draw horizontally and
+vertically, and z closes the area. y is 0 at the top. `templates/live/overview.html` has a viewBox of `WIDTH` by
+`HEIGHT`.
+"""
+
+from bisect import bisect_right
+from collections.abc import Sequence
+from dataclasses import dataclass
+from itertools import chain, pairwise
+from typing import NamedTuple
+
+from webui.live.instants import span
+
+SPAN_MILLIS = 5 * 60_000
+GAP_MILLIS = 10_000
+"""If two samples are further apart than this, no page was open, and nobody knows what happened when."""
+WIDTH = 600
+HEIGHT = 100
+
+# Rates are averaged over steps. The chart has about this many, unless they would be shorter than that.
+STEPS = 60
+SHORTEST_STEP_MILLIS = 3000
+
+
+@dataclass(frozen=True, slots=True)
+class Sample:
+    """The queue's running totals of successful and failed attempts at one time, and its pending jobs then."""
+
+    at: int
+    done: int
+    failed: int
+    pending: int
+
+
+@dataclass(frozen=True, slots=True)
+class Trend:
+    """Two charts over one time axis."""
+
+    # SVG paths; "" if there is nothing to draw.
+    done: str
+    failed: str
+    pending: str
+    gaps: str
+    # The value at the top of each chart.
+    top_rate: int
+    top_pending: int
+    ticks: tuple[str, str, str]  # the labels of the time axis
+    summary: str  # for screen readers
+
+
+class _Attempts(NamedTuple):
+    """Successful and failed attempts: as totals, or per second."""
+
+    done: float
+    failed: float
+
+
+@dataclass(frozen=True, slots=True)
+class _Stretch:
+    """Samples without a gap, and the attempts per second in equal steps from the first to the last."""
+
+    samples: list[Sample]
+    rates: list[_Attempts]
+
+    @property
+    def begin(self) -> int:
+        return self.samples[0].at
+
+    @property
+    def end(self) -> int:
+        return self.samples[-1].at
+
+
+@dataclass(frozen=True, slots=True)
+class _TimeAxis:
+    """The `length` milliseconds up to `now`, spread over the chart's width."""
+
+    now: int
+    length: int
+
+    def x(self, at: int) -> float:
+        return WIDTH - (self.now - at) * WIDTH / self.length
+
+
+def trend_of(samples: Sequence[Sample], now: int) -> Trend | None:
+    """Return the charts of the time that was recorded, up to five minutes; None if there is nothing to draw."""
+    parts = _split_at_gaps([sample for sample in samples if now - SPAN_MILLIS <= sample.at <= now])
+    if not parts:
+        return None
+    first_sample = parts[0][0]
+    axis = _TimeAxis(now, length=now - first_sample.at)
+    step_millis = max(SHORTEST_STEP_MILLIS, axis.length // STEPS)
+    stretches = [_Stretch(part, _rates(part, step_millis)) for part in parts]
+
+    all_rates = list(chain.from_iterable(stretch.rates for stretch in stretches))
+    most_done = max(rate.done for rate in all_rates)
+    most_failed = max(rate.failed for rate in all_rates)
+    most_pending = max(sample.pending for sample in chain.from_iterable(parts))
+    if not (most_done or most_failed or most_pending):
+        return None
+    top_rate = round_top(max(most_done, most_failed))
+    top_pending = round_top(most_pending)
+
+    done = failed = pending = ""
+    for stretch in stretches:
+        left = axis.x(stretch.begin)
+        right = axis.x(stretch.end)
+        done += _stairs_path([rate.done for rate in stretch.rates], top_rate, left, right)
+        failed += _stairs_path([rate.failed for rate in stretch.rates], top_rate, left, right)
+        pending += _pending_path(stretch, top_pending, axis)
+    gaps = _gaps_path(stretches, axis)
+
+    summary = (
+        f"At most {most_done:.1f} done and {most_failed:.1f} failed per second, and {most_pending:,} pending."
+    )
+    if gaps:
+        summary += " Part of the time is not recorded."
+    return Trend(
+        done=done,
+        failed=failed if most_failed else "",
+        pending=pending,
+        gaps=gaps,
+        top_rate=top_rate,
+        top_pending=top_pending,
+        ticks=(f"{span(axis.length)} ago", f"{span(axis.length // 2)} ago", "now"),
+        summary=summary,
+    )
+
+
+def _split_at_gaps(samples: Sequence[Sample]) -> list[list[Sample]]:
+    """Split samples at each gap, and return the parts that cover some time."""
+    parts: list[list[Sample]] = []
+    previous: Sample | None = None
+    for sample in samples:
+        if previous is None or sample.at < previous.at:  # if the clock went back, earlier samples have no place
+            parts = [[sample]]
+        elif sample.at - previous.at > GAP_MILLIS:
+            parts.append([sample])
+        else:
+            parts[-1].append(sample)
+        previous = sample
+    return [part for part in parts if part[-1].at > part[0].at]
+
+
+def _rates(samples: Sequence[Sample], shortest_step_millis: int) -> list[_Attempts]:
+    """Return the attempts per second, in equal steps from the first sample to the last.
+
+    >>> _rates([Sample(0, 0, 0, 9), Sample(6000, 12, 0, 3)], 3000)
+    [_Attempts(done=2.0, failed=0.0), _Attempts(done=2.0, failed=0.0)]
+    """
+    begin = samples[0].at
+    length = samples[-1].at - begin
+    steps = max(1, length // shortest_step_millis)
+    step_millis = length / steps
+    totals = [_totals_at(samples, begin + step_millis * step) for step in range(steps + 1)]
+    return [
+        _Attempts(
+            (end.done - start.done) * 1000 / step_millis, (end.failed - start.failed) * 1000 / step_millis
+        )
+        for start, end in pairwise(totals)
+    ]
+
+
+def _totals_at(samples: Sequence[Sample], at: float) -> _Attempts:
+    """Return the totals at a time from the first sample on, interpolated linearly between two samples."""
+    index = bisect_right(samples, at, key=lambda sample: sample.at)
+    earlier = samples[index - 1]
+    if index == len(samples):
+        return _Attempts(earlier.done, earlier.failed)
+    later = samples[index]
+    fraction = (at - earlier.at) / (later.at - earlier.at)
+    return _Attempts(
+        done=earlier.done + (later.done - earlier.done) * fraction,
+        failed=earlier.failed + (later.failed - earlier.failed) * fraction,
+    )
+
+
+def round_top(highest: float) -> int:
+    """Return the top of a scale that holds a value; it and its half are round numbers.
+
+    >>> round_top(0), round_top(3.8), round_top(191), round_top(601)
+    (2, 4, 200, 1000)
+    """
+    unit = 1
+    while 10 * unit < highest:
+        unit *= 10
+    return next(digit * unit for digit in (2, 4, 6, 10) if digit * unit >= highest)
+
+
+def _stairs_path(values: Sequence[float], top: int, left: float, right: float) -> str:
+    """Return the SVG path of the area below a step curve, whose values share the width from left to right."""
+    width = (right - left) / len(values)
+    stairs = (f"V{_y(value, top)}H{left + number * width:.0f}" for number, value in enumerate(values, 1))
+    return f"M{left:.0f} {HEIGHT}{''.join(stairs)}V{HEIGHT}z"
+
+
+def _pending_path(stretch: _Stretch, top: int, axis: _TimeAxis) -> str:
+    """Return the SVG path of the area below the line through a stretch's counts of pending jobs."""
+    points = "".join(f"L{axis.x(sample.at):.0f} {_y(sample.pending, top)}" for sample in stretch.samples)
+    return f"M{axis.x(stretch.begin):.0f} {HEIGHT}{points}V{HEIGHT}z"
+
+
+def _gaps_path(stretches: Sequence[_Stretch], axis: _TimeAxis) -> str:
+    """Return the SVG path of a rectangle after each stretch, up to the next one or to the chart's edge."""
+    gap_ends = [stretch.begin for stretch in stretches[1:]] + [axis.now]
+    path = ""
+    for stretch, gap_end in zip(stretches, gap_ends, strict=True):
+        left = axis.x(stretch.end)
+        right = axis.x(gap_end)
+        if left < right:
+            path += f"M{left:.0f} 0H{right:.0f}V{HEIGHT}H{left:.0f}z"
+    return path
+
+
+def _y(value: float, top: int) -> str:
+    return f"{HEIGHT - value * HEIGHT / top:.1f}"

@@ -1,0 +1,56 @@
+"""Finds the job types that no worker seems to take, for a warning on the live pages.
+
+A type is untaken if one of its jobs has been ready for some seconds, and for a minute there has been no sign of
+a worker for it: no claim, no running job and no success.
+"""
+
+from collections.abc import Sequence
+from contextlib import suppress
+
+from jobqueue import JobView, Stats, UnknownJobError
+from webui.live.served_queue import ServedQueue
+from webui.live.sightings import SERVED_MILLIS, Sightings
+
+UNTAKEN_MILLIS = 5000
+"""An idle worker polls at least this often, so it would have taken a job that has been ready for longer."""
+
+
+class UntakenFinder:
+    """Finds untaken types among the jobs that are up next. Only `Snapshots` calls it, under its lock."""
+
+    def __init__(self, queue: ServedQueue, workers: Sightings) -> None:
+        self._queue = queue
+        self._workers = workers
+        self._cached_views: dict[str, JobView] = {}  # the last result of `_views`, by id
+
+    def find(self, stats: Stats, next_up: Sequence[str]) -> dict[str, str]:
+        """Return each untaken type with the id of a job that keeps waiting. `next_up` has job ids."""
+        unserved = {job_type for job_type in stats.by_type if not self._workers.is_served(job_type)}
+        longest_wait = max(stats.oldest_ready_millis_by_band.values(), default=0)
+        if not unserved or longest_wait < UNTAKEN_MILLIS:
+            return {}
+
+        waiting: dict[str, str] = {}
+        for job in self._views(next_up):
+            ready_since = max(job.next_run_at, job.submitted_at)
+            if job.type in unserved and stats.at - ready_since >= UNTAKEN_MILLIS:
+                waiting.setdefault(job.type, job.id)
+        # A short job can begin and end between two snapshots, so a recent success also shows a worker.
+        return {
+            job_type: job_id
+            for job_type, job_id in waiting.items()
+            if not self._succeeded_lately(job_type, stats.at)
+        }
+
+    def _views(self, next_up: Sequence[str]) -> list[JobView]:
+        """Return the jobs that are up next. Those that the last call returned cost no query."""
+        views = {}
+        for job_id in next_up:
+            with suppress(UnknownJobError):  # it was deleted meanwhile
+                views[job_id] = self._cached_views.get(job_id) or self._queue.view(job_id)
+        self._cached_views = views
+        return list(views.values())
+
+    def _succeeded_lately(self, job_type: str, now: int) -> bool:
+        newest = self._queue.list_jobs(status="SUCCEEDED", type=job_type, limit=1)
+        return any(now - (job.finished_at or 0) < SERVED_MILLIS for job in newest)

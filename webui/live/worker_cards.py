@@ -1,0 +1,115 @@
+"""The workers' cards on the overview page, `templates/live/overview.html`.
+
+The queue keeps no list of workers. A worker with a lease is working. For any other, the state is a guess from
+when it was last seen (`sightings.py`).
+"""
+
+from collections import Counter
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from enum import StrEnum
+
+from webui.live.instants import span
+from webui.live.sightings import Seen
+from webui.live.snapshots import Snapshot
+from webui.live.untaken import UNTAKEN_MILLIS
+
+MOST_CARDS = 20
+SILENT_MILLIS = 30_000
+"""How long a worker can go unseen before it no longer counts as idle: six of its longest poll intervals."""
+
+
+class WorkerState(StrEnum):
+    """The label on a worker's card. The template chooses a face by it."""
+
+    WORKING = "working"
+    LOST = "lost"  # its lease expired without a report
+    IDLE = "idle"  # seen lately
+    SILENT = "silent"  # not seen, although it should have been
+    NO_JOB = "no job"  # not seen, but there was no job that would have shown it
+
+
+@dataclass(frozen=True, slots=True)
+class LeaseBar:
+    """One lease of a worker. `note` says how much of it is left."""
+
+    job_id: str
+    type: str
+    attempt: int
+    left_millis: int
+    length_millis: int
+    note: str
+
+
+@dataclass(frozen=True, slots=True)
+class WorkerCard:
+    """One worker: with its leases, or else with a `note` that explains its state."""
+
+    name: str
+    state: WorkerState
+    note: str = ""
+    leases: list[LeaseBar] = field(default_factory=list)
+    lost_job: str | None = None
+
+    @property
+    def css_class(self) -> str:
+        """The class that colours the card."""
+        return {WorkerState.WORKING: "run", WorkerState.LOST: "dead"}.get(self.state, "wait")
+
+    @property
+    def percent_left(self) -> int:
+        """How much is left of the lease that is most used up; 0 without a lease."""
+        return min((lease.left_millis * 100 // lease.length_millis for lease in self.leases), default=0)
+
+
+def worker_cards(snapshot: Snapshot, seen: Mapping[str, Seen]) -> list[WorkerCard]:
+    """Return up to `MOST_CARDS` cards, preferring workers with a lease. `seen` has the sightings by name."""
+    leases = _leases_by_worker(snapshot)
+    cards = [WorkerCard(name, WorkerState.WORKING, leases=leases[name]) for name in sorted(leases)]
+    cards += [_card_without_lease(name, seen[name], snapshot) for name in seen if name not in leases]
+    # By name, so that a card keeps its place, whatever its worker does.
+    return sorted(cards[:MOST_CARDS], key=lambda card: card.name)
+
+
+def _leases_by_worker(snapshot: Snapshot) -> dict[str, list[LeaseBar]]:
+    leases: dict[str, list[LeaseBar]] = {}
+    for job in snapshot.running:
+        left = (job.lease_until or 0) - snapshot.stats.at
+        bar = LeaseBar(
+            job_id=job.id,
+            type=job.type,
+            attempt=job.attempts,
+            left_millis=max(0, left),
+            length_millis=snapshot.lease_lengths[job.id],
+            note=f"{span(left)} of lease left",
+        )
+        leases.setdefault(job.worker_id or "", []).append(bar)
+    return leases
+
+
+def _card_without_lease(name: str, seen: Seen, snapshot: Snapshot) -> WorkerCard:
+    if seen.lost_job is not None:
+        successor = snapshot.successors.get((name, seen.lost_job))
+        note = f"{successor} took it over." if successor else "No takeover seen yet."
+        return WorkerCard(name, WorkerState.LOST, note, lost_job=seen.lost_job)
+
+    ago = f"{span(seen.millis_ago)} ago"
+    if seen.millis_ago < SILENT_MILLIS:
+        last_sign = "poll" if seen.polls else "job"
+        return WorkerCard(name, WorkerState.IDLE, f"Last {last_sign} {ago}.")
+    if seen.polls:
+        return WorkerCard(name, WorkerState.SILENT, f"Last seen {ago}. A worker that runs polls more often.")
+
+    # This worker's polls are invisible to us. Its silence only means something if a job has been kept waiting.
+    longest_wait = max(snapshot.stats.oldest_ready_millis_by_band.values(), default=0)
+    if longest_wait < UNTAKEN_MILLIS:
+        return WorkerCard(name, WorkerState.NO_JOB, f"Last job {ago}. It shows up again with its next job.")
+    note = f"Last job {ago}, although jobs are ready. It has stopped, or it takes other types."
+    return WorkerCard(name, WorkerState.SILENT, note)
+
+
+def count_states(cards: Iterable[WorkerCard]) -> str:
+    """Return how many workers are in each state, those at work first: "2 working, 1 idle"."""
+    in_order = sorted(cards, key=lambda card: (card.state is not WorkerState.WORKING, card.state))
+    counts = Counter(card.state for card in in_order)
+    return ", ".join(f"{count} {state}" for state, count in counts.items())
