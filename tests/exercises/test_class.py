@@ -12,12 +12,13 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner, Result
 
-from exercises.grader.classroom import class_run
-from exercises.grader.classroom.class_run import NOT_REACHED, Run, WorkerPool
+from exercises.grader.classroom import worker_pool
+from exercises.grader.classroom.class_run import NOT_REACHED, Run
 from exercises.grader.classroom.download import files_below
 from exercises.grader.classroom.results import Results, file_names
 from exercises.grader.classroom.similarity import Answer, Group, similar
 from exercises.grader.classroom.submissions import sort_out
+from exercises.grader.classroom.worker_pool import WorkerPool
 from exercises.grader.judging import catalogue
 from tests.exercises.classes import EX01, RIGHT, table_in
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
@@ -121,7 +122,7 @@ def test_a_grader_that_breaks_costs_only_its_own_submission(
     folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Crash, hang and nonsense each are a problem by name; all the others have their grades."""
-    monkeypatch.setattr(class_run, "COMMAND", FAKE_COMMAND)
+    monkeypatch.setattr(worker_pool, "COMMAND", FAKE_COMMAND)
     run = a_run(folder, "ada", "crash", "hang", "noise", "zoe")
     run.go(WorkerPool(EXERCISES, most_seconds=3.0), 5, lambda _: None)
     assert [record.learner for record in run.records] == ["ada", "crash", "hang", "noise", "zoe"]
@@ -139,7 +140,7 @@ def test_an_answer_that_stops_its_grader_keeps_nobody_waiting(
     folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """It is noticed at once, not after the minutes that a grader has."""
-    monkeypatch.setattr(class_run, "COMMAND", FAKE_COMMAND)
+    monkeypatch.setattr(worker_pool, "COMMAND", FAKE_COMMAND)
     run = a_run(folder, "still")
     run.go(WorkerPool(EXERCISES), 1, lambda _: None)
     problems = [grade.problem for _, grade in run.ungraded]
@@ -148,7 +149,7 @@ def test_an_answer_that_stops_its_grader_keeps_nobody_waiting(
 
 def test_what_stays_undecided_is_no_silent_zero(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """It is run once more at the end; what stays open has a column, a line, a place on the page, and exit 1."""
-    monkeypatch.setattr(class_run, "COMMAND", FAKE_COMMAND)
+    monkeypatch.setattr(worker_pool, "COMMAND", FAKE_COMMAND)
     for learner in ("open", "openfirst", "ada"):
         (folder / f"{learner}_ex03.py").touch()
     said = jobkit_grade(folder, "--jobs", 2)
@@ -165,7 +166,7 @@ def test_what_stays_undecided_is_no_silent_zero(folder: Path, monkeypatch: pytes
 
 def test_ctrl_c_leaves_what_is_done(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """The rest is named as not reached, in the records too, and no grader process stays."""
-    monkeypatch.setattr(class_run, "COMMAND", FAKE_COMMAND)
+    monkeypatch.setattr(worker_pool, "COMMAND", FAKE_COMMAND)
     run = a_run(folder, "ada", "hang")
 
     def ctrl_c(_: object) -> None:
@@ -187,8 +188,8 @@ def test_the_command_ends_at_ctrl_c_with_a_summary(folder: Path) -> None:
     code = (
         # Who runs the tests in the background has Ctrl-C ignored, and so would what they start.
         "import signal; signal.signal(signal.SIGINT, signal.default_int_handler)\n"
-        "from exercises.grader.classroom import class_run\n"
-        f"class_run.COMMAND = {FAKE_COMMAND!r}\n"
+        "from exercises.grader.classroom import worker_pool\n"
+        f"worker_pool.COMMAND = {FAKE_COMMAND!r}\n"
         "from webui.cli.classroom import grade\n"
         f"grade([{str(folder)!r}, '--jobs', '2'])\n"
     )
@@ -224,7 +225,7 @@ def test_a_mistake_is_answered_in_one_line(folder: Path, words: tuple[str, ...],
 
 def test_what_an_earlier_run_wrote_is_named(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """A learner who is gone keeps the old files; nobody should take them for new ones."""
-    monkeypatch.setattr(class_run, "COMMAND", FAKE_COMMAND)
+    monkeypatch.setattr(worker_pool, "COMMAND", FAKE_COMMAND)
     for learner in ("ada", "bob"):
         (folder / f"{learner}_ex03.py").touch()
     assert jobkit_grade(folder, "--format", "csv").exit_code == 0
@@ -290,7 +291,7 @@ def test_a_python_behind_links_is_isolated_too(tmp_path, monkeypatch):
     (tmp_path / "python3").symlink_to(sys.executable)
     (tmp_path / "python").symlink_to("python3")
     monkeypatch.setattr(sys, "executable", str(tmp_path / "python"))
-    monkeypatch.setattr(class_run, "COMMAND", (sys.executable, *class_run.COMMAND[1:]))
+    monkeypatch.setattr(worker_pool, "COMMAND", (sys.executable, *worker_pool.COMMAND[1:]))
     assert WorkerPool({}).obstacle == ""
 
 

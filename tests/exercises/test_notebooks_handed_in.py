@@ -7,8 +7,10 @@ from pathlib import PurePosixPath
 import pytest
 
 from exercises.grader.classroom.answer_cells import Notebook, answer_in, newest_answer
+from exercises.grader.classroom.cell_choice import choose_answer
 from exercises.grader.classroom.cells import BadNotebookError, as_python, cells_in
 from exercises.grader.classroom.notebook import notebook
+from exercises.grader.classroom.other_cells import continued, stray_work
 from exercises.grader.classroom.single import grade
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import catalogue, find
@@ -80,7 +82,7 @@ CHOICES = {
 @pytest.mark.parametrize(("cells", "counts"), CHOICES.values(), ids=CHOICES)
 def test_which_cell_counts(cells, counts):
     found = Notebook(EX01, saved(*cells))
-    choice = found.choose({one: 27 if "<= now" in one.source else 9 for one in found.answers})
+    choice = choose_answer(found, {one: 27 if "<= now" in one.source else 9 for one in found.answers})
     assert (None if choice.flag else choice.answer.cell.number) == counts
 
 
@@ -88,7 +90,7 @@ def test_which_cell_counts(cells, counts):
 def test_a_newer_answer_that_cannot_run_needs_a_look_unless_nothing_is_lost(points, count, is_flagged):
     found = Notebook(EX01, saved(code(MAGIC + WRONG, 3), code(f"{RIGHT}def (", count)))
     checked, broken = found.answers
-    choice = found.choose({checked: points, broken: 0}, ungraded=[broken])
+    choice = choose_answer(found, {checked: points, broken: 0}, ungraded=[broken])
     assert (choice.answer, bool(choice.flag)) == (checked, is_flagged)
 
 
@@ -157,7 +159,7 @@ def test_no_notebook_that_the_kit_hands_out_looks_like_work(tmp_path):
         for content in ((tmp_path / f"{exercise.id}.ipynb").read_bytes(), json.dumps(notebook(exercise))):
             found = Notebook(exercise, content)
             assert [shape_of(answer.source) for answer in found.answers] == [starter_shape]
-            assert (found.stray_work(), found.continued(found.answers[0])) == (None, None), exercise.id
+            assert (stray_work(found), continued(found, found.answers[0])) == (None, None), exercise.id
 
 
 @pytest.mark.parametrize(

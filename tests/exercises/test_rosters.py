@@ -13,11 +13,12 @@ import pytest
 from openpyxl import load_workbook
 
 from exercises.grader import ExerciseError
-from exercises.grader.classroom import class_run
+from exercises.grader.classroom import worker_pool
 from exercises.grader.classroom.answer_files import Recogniser
-from exercises.grader.classroom.exports import export_of, number_in
+from exercises.grader.classroom.export_shapes import export_of
 from exercises.grader.classroom.matching import match
 from exercises.grader.classroom.roster import read_roster
+from exercises.grader.classroom.table_cells import number_in
 from exercises.grader.classroom.teams import share_with_members
 from exercises.grader.judging.catalogue import find
 from tests.exercises.classes import FILES, RIGHT, STARTER, WRONG, downloaded, jobkit, sorted_out, table_in
@@ -201,7 +202,7 @@ BOOKS = {
 
 @pytest.fixture
 def asked_for(monkeypatch):
-    monkeypatch.setattr(class_run, "COMMAND", (sys.executable, "-S", "-c", ASKED_FOR))
+    monkeypatch.setattr(worker_pool, "COMMAND", (sys.executable, "-S", "-c", ASKED_FOR))
 
 
 def written(path, rows, **dialect):

@@ -17,11 +17,13 @@ from typing import NamedTuple
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.columns import Request
 from exercises.grader.classroom.download import files_below
+from exercises.grader.classroom.enrolment import enrol, flag_absent, flag_unmatched
 from exercises.grader.classroom.file_names import short_name
 from exercises.grader.classroom.gradebook import Gradebook
-from exercises.grader.classroom.matching import Matches, enrol, enrolled_in, flag_absent, flag_unmatched, match
+from exercises.grader.classroom.learners import SortedDownload
+from exercises.grader.classroom.matching import Matches, enrolled_in, match
 from exercises.grader.classroom.roster import Roster, read_roster
-from exercises.grader.classroom.submissions import Sorted, sort_out
+from exercises.grader.classroom.submissions import sort_out
 from exercises.grader.classroom.teams import share_with_members
 from exercises.grader.judging.catalogue import Exercise, find
 from webui.cli import class_report
@@ -71,7 +73,7 @@ class Plan(NamedTuple):
         gradebook: None without --gradebook.
     """
 
-    download: Sorted
+    download: SortedDownload
     class_list: Matches | None
     gradebook: PlannedGradebook | None
 
@@ -107,7 +109,7 @@ def plan_grading(options: GradeOptions, exercises: Mapping[str, Exercise]) -> Pl
 
 def _sort_download(
     options: GradeOptions, exercises: Mapping[str, Exercise], rosters: Sequence[Roster]
-) -> Sorted:
+) -> SortedDownload:
     """Sort the download's files into learners and submissions. Raise `ExerciseError` if there are none."""
     assigned = [find(name).id for name in options.only]
     download = sort_out(
@@ -127,7 +129,7 @@ def _sort_download(
     return download
 
 
-def _nothing_to_grade(folder: Path, download: Sorted) -> ExerciseError:
+def _nothing_to_grade(folder: Path, download: SortedDownload) -> ExerciseError:
     if advice := class_report.other_exercise(download):
         assigned = " or ".join(map(short_name, download.assigned))
         return ExerciseError(f"No submission in {folder} answers {assigned}. {advice}")
@@ -136,7 +138,7 @@ def _nothing_to_grade(folder: Path, download: Sorted) -> ExerciseError:
 
 
 def _match_learners(
-    download: Sorted, rosters: Sequence[Roster], export_path: Path | None
+    download: SortedDownload, rosters: Sequence[Roster], export_path: Path | None
 ) -> list[MatchedRoster]:
     """Match the learners with each list, in the lists' order, and flag those who don't fit."""
     share_with_members(download, rosters)
@@ -148,7 +150,7 @@ def _match_learners(
 
 
 def _choose_columns(
-    download: Sorted, export: Roster, options: GradeOptions, exercises: Mapping[str, Exercise]
+    download: SortedDownload, export: Roster, options: GradeOptions, exercises: Mapping[str, Exercise]
 ) -> Gradebook:
     """Choose the gradebook's columns, and print what will go into them."""
     request = Request(
@@ -168,7 +170,7 @@ def _choose_columns(
     return book
 
 
-def _refuse_rare_exercises(book: Gradebook, download: Sorted) -> None:
+def _refuse_rare_exercises(book: Gradebook, download: SortedDownload) -> None:
     """Refuse to count an exercise that few handed in: it would lower everybody else's scaled grade."""
     counts = download.counts
     for column in book.columns:

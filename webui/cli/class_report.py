@@ -10,14 +10,15 @@ from collections.abc import Iterator, Sequence
 from datetime import datetime
 from pathlib import Path
 
-from exercises.grader.classroom.class_run import Run, WorkerPool
+from exercises.grader.classroom.class_run import Run
 from exercises.grader.classroom.file_names import short_name
 from exercises.grader.classroom.gradebook import Filled
+from exercises.grader.classroom.learners import Learner, SortedDownload, in_order
 from exercises.grader.classroom.matching import Matches
 from exercises.grader.classroom.record import Grade, Record
 from exercises.grader.classroom.roster import Roster
 from exercises.grader.classroom.similarity import KIT
-from exercises.grader.classroom.submissions import Learner, Sorted, in_order
+from exercises.grader.classroom.worker_pool import WorkerPool
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.lines import Line
 from jobqueue.wording import plural
@@ -37,7 +38,7 @@ def listed(title: str, items: Sequence[str], tone: str = "bad", *, whole: bool =
 # -- before grading --------------------------------------------------------------------------------------
 
 
-def recognised(download: Sorted, *, whole: bool) -> Iterator[Line]:
+def recognised(download: SortedDownload, *, whole: bool) -> Iterator[Line]:
     """Say what the download holds, and which files aren't graded. `whole` is for a dry run."""
     submissions = plural(len(download.submissions), "submission")
     yield Line(f"Recognised: {submissions} of {plural(len(download.learners), 'learner')}.", "strong")
@@ -59,7 +60,7 @@ def skipped_titles(rosters: Sequence[Roster]) -> Iterator[Line]:
             yield Line(f"Skipped as a title in {roster.path.name}: {title}", "quiet")
 
 
-def assigned(download: Sorted, *, is_given: bool) -> Iterator[Line]:
+def assigned(download: SortedDownload, *, is_given: bool) -> Iterator[Line]:
     """Say which exercises count. `is_given` means that --only named them."""
     counts = download.counts
     exercises = ", ".join(f"{short_name(name)} ({counts[name]} handed in)" for name in download.assigned)
@@ -69,7 +70,7 @@ def assigned(download: Sorted, *, is_given: bool) -> Iterator[Line]:
         yield Line(suggestion)
 
 
-def other_exercise(download: Sorted) -> str:
+def other_exercise(download: SortedDownload) -> str:
     """Return a suggestion for --only, if more learners handed in an unassigned exercise; else ""."""
     if not download.unassigned:
         return ""
@@ -81,7 +82,7 @@ def other_exercise(download: Sorted) -> str:
     return f"{plural(learner_count, 'learner')} handed in {short}. Did you mean --only {short}?"
 
 
-def lateness(download: Sorted, due: datetime | None) -> Iterator[Line]:
+def lateness(download: SortedDownload, due: datetime | None) -> Iterator[Line]:
     """Say how --due was read, and how many submissions it can't judge."""
     if due is None:
         return
@@ -91,7 +92,7 @@ def lateness(download: Sorted, due: datetime | None) -> Iterator[Line]:
         yield Line(f"For {count} the download doesn't say when they came, so --due can't mark them.")
 
 
-def who_is_who(download: Sorted, matches: Matches | None) -> Iterator[Line]:
+def who_is_who(download: SortedDownload, matches: Matches | None) -> Iterator[Line]:
     """Yield a dry run's lines: each learner with their roster entry and files, then what needs a look."""
     answers: dict[str, list[Line]] = {}
     for submission in download.submissions:

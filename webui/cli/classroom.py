@@ -16,11 +16,12 @@ from typing import Any
 import click
 
 from exercises.grader.classroom import gradebook as gradebooks
-from exercises.grader.classroom.class_run import Run, WorkerPool
+from exercises.grader.classroom.class_run import Run
 from exercises.grader.classroom.gradebook import Gradebook
+from exercises.grader.classroom.learners import SortedDownload, in_order
 from exercises.grader.classroom.matching import Matches
 from exercises.grader.classroom.results import FORMATS, Results, file_names
-from exercises.grader.classroom.submissions import Sorted, in_order
+from exercises.grader.classroom.worker_pool import WorkerPool
 from exercises.grader.judging.catalogue import Exercise, catalogue
 from exercises.grader.judging.runner import LARGEST_SEED
 from exercises.grader.process.interpreter import usable_processors
@@ -135,7 +136,7 @@ def grade(context: click.Context, /, **parsed: Any) -> None:
     context.exit(_exit_code(run))
 
 
-def _run_answers(download: Sorted, options: GradeOptions, exercises: Mapping[str, Exercise]) -> Run:
+def _run_answers(download: SortedDownload, options: GradeOptions, exercises: Mapping[str, Exercise]) -> Run:
     """Grade every submission and write the result files, with a progress bar on standard error."""
     results = _prepare_results(download, options)
     run = Run(download, exercises, results, maximum=options.max_points)
@@ -148,7 +149,7 @@ def _run_answers(download: Sorted, options: GradeOptions, exercises: Mapping[str
     return run
 
 
-def _prepare_results(download: Sorted, options: GradeOptions) -> Results:
+def _prepare_results(download: SortedDownload, options: GradeOptions) -> Results:
     """Prepare the folder for the results: --out, or else FOLDER-grades beside the download."""
     folder = options.out
     if folder is None:

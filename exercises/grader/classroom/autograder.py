@@ -15,11 +15,13 @@ from importlib.metadata import distribution
 from pathlib import Path
 
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.class_run import Run, WorkerPool
+from exercises.grader.classroom.class_run import Run
 from exercises.grader.classroom.download import files_below
 from exercises.grader.classroom.formats.autograders import gradescope
+from exercises.grader.classroom.learners import Learner
 from exercises.grader.classroom.results import Results, file_names
-from exercises.grader.classroom.submissions import Learner, sort_out
+from exercises.grader.classroom.submissions import sort_out
+from exercises.grader.classroom.worker_pool import WorkerPool
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, catalogue
 from exercises.grader.process.interpreter import PACKAGE_ROOT
 from exercises.grader.process.workspace import working_folder
@@ -117,7 +119,7 @@ def results_for(root: Path) -> str:
     found.learners.setdefault(LEARNER, Learner(LEARNER))  # an empty submission needs a record too
     with working_folder() as scratch:
         run = Run(found, exercises, Results(scratch, file_names([LEARNER]), formats=()))
-        run.go(WorkerPool(exercises), at_once=1, tell=lambda _: None)
+        run.go(WorkerPool(exercises), at_once=1, on_graded=lambda _: None)
     return gradescope(run.records[0])
 
 

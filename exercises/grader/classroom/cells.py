@@ -20,7 +20,7 @@ MAGIC = re.compile(r"(?m)get_ipython\(\)\.(run_line_magic|run_cell_magic|getoutp
 """The call that IPython turns a magic or a shell command into."""
 MAGIC_LINE = re.compile(r"(?m)^[ \t]*(\w+ *= *)?[%!]\w")  # like `%pip install x` or `files = !ls`
 CELL_MAGICS = re.compile(r"\A(?:\s*%%.*)*(?:\s*\n)?")  # at the top of a cell, with the blank lines around them
-EXERCISE_LINE = re.compile(r"(?m)^[ \t]*%%exercise\b(.*)$")
+EXERCISE_LINE = re.compile(r"(?m)^[ \t]*%%exercise\b(?P<arguments>.*)$")
 # The `%time` in `result = %time run()`. Only the magic is removed, since Python follows it.
 TIMED = re.compile(r"^([ \t]*(?:[\w, ]+= *)?)%time +(?:--[\w-]+ +)?", re.MULTILINE)
 DEFINITION = re.compile(r"(?m)^[ \t]*(?:class|def) +(\w+)")

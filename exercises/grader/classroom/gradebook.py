@@ -1,6 +1,7 @@
 """Fills a class's points into the gradebook file that the course system exported, ready to upload.
 
-columns.py chooses the columns, and matching.py each learner's row. A place is a column's index in a row.
+`jobkit grade` creates a `Gradebook` before grading, so that a problem with the columns shows early; columns.py
+chooses them. After grading it calls `Gradebook.filled`, with each learner's row as matching.py found it.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
@@ -8,18 +9,12 @@ from dataclasses import dataclass, field, replace
 
 from exercises.grader.classroom import exports
 from exercises.grader.classroom.columns import Request, choose_columns
-from exercises.grader.classroom.exports import (
-    EXCUSED,
-    NO_GRADE,
-    Column,
-    cell,
-    is_grade,
-    number_in,
-    points_possible,
-)
+from exercises.grader.classroom.exports import EXCUSED, NO_GRADE, Column, is_grade, points_possible
 from exercises.grader.classroom.file_names import letters, short_name
 from exercises.grader.classroom.record import Record, scaled
-from exercises.grader.classroom.roster import Entry, Roster
+from exercises.grader.classroom.roster import Roster
+from exercises.grader.classroom.roster_entry import Entry
+from exercises.grader.classroom.table_cells import cell, number_in
 
 FILE = "gradebook.csv"
 NEEDED_HEADINGS = {"section", "integrationid", "rootaccount", "endoflineindicator"}
@@ -69,15 +64,15 @@ class Gradebook:
         """Add a gradebook column and return it. Canvas and Brightspace can import it as an assignment."""
         headings = [letters(heading) for heading in self._rows[0]]
         # Brightspace's last column has to stay the last.
-        place = headings.index("endoflineindicator") if "endoflineindicator" in headings else len(headings)
-        most = f"{maximum or sum(self._points.values()):.10g}"
+        index = headings.index("endoflineindicator") if "endoflineindicator" in headings else len(headings)
+        maximum_text = f"{maximum or sum(self._points.values()):.10g}"
 
         row_of_maximums = points_possible(self._rows)
         for row in filter(None, self._rows):  # a blank line stays blank; a short row is padded first
             row.extend([""] * (len(headings) - len(row)))
-            row.insert(place, most if row is row_of_maximums else "")
-        self._rows[0][place] = f"{title} Points Grade" if self.system == exports.BRIGHTSPACE else title
-        return Column(place, title, most, exercises=tuple(self._points))
+            row.insert(index, maximum_text if row is row_of_maximums else "")
+        self._rows[0][index] = f"{title} Points Grade" if self.system == exports.BRIGHTSPACE else title
+        return Column(index, title, maximum_text, exercises=tuple(self._points))
 
     def total(self, column: Column) -> int:
         """Return the possible points of the exercises that go into a column."""
@@ -88,7 +83,7 @@ class Gradebook:
         for column in self.columns:
             phrase = f'{" + ".join(map(short_name, column.exercises))} into "{column.title}"'
             total = self.total(column)
-            if not column.most:
+            if not column.maximum_text:
                 phrase += ", not scaled: the file gives no maximum (--max-points does)"
             elif column.maximum not in {0, total}:
                 phrase += f", scaled from {total} to {column.maximum:g} points"
@@ -100,7 +95,7 @@ class Gradebook:
 
     def awaits_grading(self, entry: Entry) -> bool:
         """Return whether Blackboard marks this learner's work as ungraded, by a word instead of points."""
-        texts = [cell(self._rows[entry.row], column.place) for column in self.columns]
+        texts = [cell(self._rows[entry.row], column.index) for column in self.columns]
         if self.system != exports.BLACKBOARD or any(map(EXCUSED.match, texts)):
             return False
         return any(text not in NO_GRADE and not is_grade(text, self.system) for text in texts)
@@ -134,7 +129,7 @@ class Gradebook:
             earned = [grade.points for grade in record.grades if grade.exercise in column.exercises]
             if not earned:
                 continue
-            old = cell(row, column.place)
+            old = cell(row, column.index)
             if EXCUSED.match(old):
                 filled.left[record.label] = "excused"
                 continue
@@ -142,37 +137,37 @@ class Gradebook:
             new = self._cell_text(sum(earned), column)
             if is_grade(old, self.system) and number_in(old) != number_in(new):
                 filled.replaced.append(f'{record.label}: from {old} to {new} in "{column.title}"')
-            row[column.place] = new
+            row[column.index] = new
             has_points = True
 
         if has_points:
             filled.rows += 1
 
     def _as_upload(self, rows: Sequence[list[str]]) -> bytes:
-        places = self._places_to_upload()
-        narrowed = [[row[place] for place in places] for row in rows]
+        indexes = self._columns_to_upload()
+        narrowed = [[row[index] for index in indexes] for row in rows]
         # An importer takes an empty row for a learner that it can't find.
         table = replace(self.roster.table, rows=[row for row in narrowed if any(row)])
         if self.system == exports.BLACKBOARD:  # it takes a .csv file only in this form
             table = replace(table, separator=",", encoding="utf-8-sig", quotes_all=True)
         return table.as_bytes()
 
-    def _places_to_upload(self) -> list[int]:
+    def _columns_to_upload(self) -> list[int]:
         """Return the indexes of the columns to upload. Other assignments are left out, to keep newer grades."""
         headings = self._rows[0]
-        places = range(len(headings))
+        indexes = range(len(headings))
         if self.system in {"", exports.WORKSHEET}:
-            return list(places)
+            return list(indexes)
 
-        kept = {*self.roster.people, *(column.place for column in self.columns)}
-        kept.update(place for place in places if letters(headings[place]) in NEEDED_HEADINGS)
+        kept = {*self.roster.people, *(column.index for column in self.columns)}
+        kept.update(index for index in indexes if letters(headings[index]) in NEEDED_HEADINGS)
         if self.system == exports.MOODLE_GRADEBOOK:  # by the last column, it notices grades that have changed
-            graded = [column.place for column in self.roster.export.assignments]
-            kept.update(place for place in places if not min(graded) <= place <= max(graded))
-        return [place for place in places if place in kept]
+            graded = [column.index for column in self.roster.export.assignments]
+            kept.update(index for index in indexes if not min(graded) <= index <= max(graded))
+        return [index for index in indexes if index in kept]
 
     def _cell_text(self, points: int, column: Column) -> str:
         """Scale points to a column's maximum, and write them with the same decimal mark."""
         total = self.total(column)
         text = scaled(points, total, column.maximum or total)
-        return text.replace(".", ",") if "," in column.most else text
+        return text.replace(".", ",") if "," in column.maximum_text else text

@@ -8,9 +8,10 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import PurePosixPath
 
-from exercises.grader.classroom.answer_files import Candidate, Findings, Recogniser
+from exercises.grader.classroom.answer_files import Findings, Recogniser
+from exercises.grader.classroom.candidates import Candidate
 from exercises.grader.classroom.file_names import KITS_ID, short_name
-from exercises.grader.classroom.layouts import Upload
+from exercises.grader.classroom.uploads import Upload
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,7 +42,7 @@ class HandIn:
         flags = []
         for upload in self.uploads:
             finding = self.findings[upload.path]
-            if upload.path in self.used or finding.is_placed:
+            if upload.path in self.used or finding.is_identified:
                 continue
             flag = f"Handed in, not graded: {upload.path}: {finding.why_not}."
             if has_no_answer:
@@ -97,7 +98,7 @@ class HandIn:
         # Without --only, the exercises that the learner handed in count; all of them if there is none.
         assigned = self.only or self.candidates or self.recogniser.exercises
         for upload in self.uploads:
-            for exercise_id in self.findings[upload.path].spare_for:
+            for exercise_id in self.findings[upload.path].holds_work_on:
                 answers = self.candidates.get(exercise_id, ())
                 if exercise_id in assigned and all(answer.is_starter for answer in answers):
                     short = short_name(exercise_id)

@@ -10,8 +10,8 @@ from itertools import combinations_with_replacement, product
 from typing import NamedTuple
 
 from exercises.grader.classroom.file_names import letters, words_of
-from exercises.grader.classroom.roster import Entry
-from exercises.grader.classroom.submissions import Learner
+from exercises.grader.classroom.learners import Learner
+from exercises.grader.classroom.roster_entry import Entry
 
 UMLAUTS = str.maketrans({"ä": "ae", "ö": "oe", "ü": "ue", "ø": "oe", "å": "aa"})  # codespell:ignore ue
 
@@ -36,30 +36,33 @@ class Rule(NamedTuple):
 
 def rules(*, has_same_ids: bool) -> list[Rule]:
     """Return the rules, the surest first. `has_same_ids` says that roster and download share their ids."""
-    by_own_id = Rule(
-        ID,
-        lambda learner: [id_key(learner.id)] if learner.id else [],
-        lambda entry: map(id_key, entry.ids[:1]),
-    )
+    by_shared_id = Rule(ID, _learners_id, lambda entry: map(id_key, entry.ids[:1]))
+    # Each comment has an example of a learner, and of the entry that fits.
     others = [
+        # 4712_Lark_Bo: Bo Lark, id 4712
         Rule(ID_AND_NAME, _learners_ids_with_name, lambda entry: _ids_with_name(entry.ids, entry.name)),
-        # A login that the course system gave is surer than a name. One that is only a folder's name isn't.
+        # A login that the course system gave is surer than a name. Only a learner with an id has such a login.
         Rule(LOGIN, lambda learner: _learners_exact_logins(learner) if learner.id else [], _exact_logins),
         Rule(LOGIN, lambda learner: _learners_logins(learner) if learner.id else [], logins),
+        # "Quill, Ada", and then quillada: Ada Quill
         _name_rule(NAME, _word_for_word, _word_for_word),
         _name_rule(NAME, as_written, as_written),
+        # a folder a.quill, and then a_quill: a.quill@example.edu
         Rule(LOGIN, _learners_exact_logins, _exact_logins),
         Rule(LOGIN, _learners_logins, logins),
-        Rule(
-            LOGIN_IN_THE_NAME, lambda learner: [] if learner.id else login_parts(learner.name), logins_and_ids
-        ),
+        # Lark(blark): the login blark
+        Rule(LOGIN_IN_THE_NAME, _logins_in_learners_name, logins_and_ids),
+        # a folder 4711: id 04711
         Rule(ID, lambda learner: [id_key(learner.name)], lambda entry: map(id_key, entry.ids)),
+        # Jo Mueller: Jo Müller
         _name_rule(WITHOUT_ACCENTS, without_accents, without_accents),
+        # Ada Quill: Ada May Quill, and then the other way round
         _name_rule(WITHOUT_MIDDLE_NAMES, without_accents, shortened),
         _name_rule(WITHOUT_MIDDLE_NAMES, shortened, without_accents),
+        # quill: Ada Quill
         _name_rule(PART_OF_THE_NAME, lambda name: {letters(name)}, single_words),
     ]
-    return [by_own_id, *others] if has_same_ids else others
+    return [by_shared_id, *others] if has_same_ids else others
 
 
 def _name_rule(name: str, in_download: Callable[[str], set[str]], on_roster: Callable[[str], set[str]]) -> Rule:
@@ -125,6 +128,10 @@ def id_key(id: str) -> str:
     return id.casefold().lstrip("0") or id
 
 
+def _learners_id(learner: Learner) -> set[str]:
+    return {id_key(learner.id)} if learner.id else set()
+
+
 def _ids_with_name(ids: Iterable[str], name: str) -> set[str]:
     # Another system's number can be the same by chance, so the name has to fit too.
     spellings = without_accents(name) | shortened(name)
@@ -155,6 +162,11 @@ def _learners_logins(learner: Learner) -> set[str]:
     return set(map(letters, _learners_exact_logins(learner)))
 
 
+def _logins_in_learners_name(learner: Learner) -> set[str]:
+    """Return the parts of a folder's name. A learner with an id was named by a course system, and has none."""
+    return set() if learner.id else login_parts(learner.name)
+
+
 def _exact_logins(entry: Entry) -> set[str]:
     usernames = [login.partition("@")[0] for login in entry.logins]
     return {login.casefold() for login in (*entry.logins, *usernames)}
@@ -179,6 +191,7 @@ def login_parts(name: str) -> set[str]:
     parts = set()
     for run in re.findall(r"[\w.@+-]+", name.casefold()):
         pieces = re.split(r"([._-])", run)  # words at the even indexes, and separators between them
-        for first, last in combinations_with_replacement(range(0, len(pieces), 2), 2):
+        word_indexes = range(0, len(pieces), 2)
+        for first, last in combinations_with_replacement(word_indexes, 2):  # every run of neighbouring words
             parts.add("".join(pieces[first : last + 1]))
     return parts - {""}

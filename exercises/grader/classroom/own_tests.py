@@ -1,4 +1,4 @@
-"""Tells a learner's own tests from their answers.
+"""Separates a learner's own tests from their answers. submissions.py calls `own_tests`.
 
 A `test_*.py` can look like an answer: it may define a model of the class, or take a fixture `make_queue`, as
 the tests of a test-writing exercise do. Only the files beside it, and those of the classmates, show what it is.
@@ -18,8 +18,10 @@ from exercises.grader.classroom.answer_files import (
     Recogniser,
     has_work,
 )
-from exercises.grader.classroom.layouts import Upload
+from exercises.grader.classroom.uploads import Upload
+from exercises.grader.judging.catalogue import Exercise
 
+# Like test_queue.py, queue_test.py or "queue_test (1).py.txt".
 PYTEST_NAME = re.compile(rf"(?i)(?:test_.*|.*_test{UPLOADED_AGAIN}?)\.py(?:\.txt)?")
 
 
@@ -39,35 +41,54 @@ def own_tests(
         recogniser: Knows the exercises.
         only: The ids of the assigned exercises; empty if the teacher didn't name them.
     """
-    assigned = set(only)
-    if not only:  # then an exercise counts as assigned if anybody answers it in a file that is no test
-        for upload in chain.from_iterable(people):
-            if not _is_test(upload):
-                assigned.update(findings[upload.path].exercises)
-
-    def is_answer(test: Upload, exercise_id: str, answers: Sequence[Upload]) -> bool:
-        """Return whether a test file is the learner's answer to an exercise, given their other `answers`."""
-        exercise = recogniser.exercises[exercise_id]
-        is_named = exercise_id in recogniser.named(test.own_path)
-        rivals = [answer for answer in answers if exercise_id in findings[answer.path].exercises]
-        if exercise.kind == "tests":
-            if is_named:
-                return True
-            # Where tests are the task, it's natural to leave the starter, and write them into test_queue.py.
-            rivals = [rival for rival in rivals if has_work(exercise, rival.own_path, files[rival.path])]
-        return not rivals and (is_named or exercise_id in assigned)
+    assigned = set(only) or _answered_without_tests(people, findings)
 
     corrected = {}
     for uploads in people:
-        placed = [upload for upload in uploads if findings[upload.path].exercises]
-        answers = [upload for upload in placed if not _is_test(upload)]
-        if not answers:
+        answer_like = [upload for upload in uploads if findings[upload.path].exercises]
+        answers = [upload for upload in answer_like if not _is_test(upload)]
+        if not answers:  # then the test file is all that the learner has, and stays their answer
             continue
-        for test in filter(_is_test, placed):
+        for test in filter(_is_test, answer_like):
             finding = findings[test.path]
-            kept = tuple(name for name in finding.exercises if is_answer(test, name, answers))
-            corrected[test.path] = replace(finding, exercises=kept) if kept else Finding(why_not=A_TEST_FILE)
+            named = recogniser.named(test.own_path)
+            kept = []
+            for exercise_id in finding.exercises:
+                other_answers = [answer for answer in answers if exercise_id in findings[answer.path].exercises]
+                exercise = recogniser.exercises[exercise_id]
+                if _test_is_answer(exercise, named, assigned, other_answers, files):
+                    kept.append(exercise_id)
+            corrected[test.path] = (
+                replace(finding, exercises=tuple(kept)) if kept else Finding(why_not=A_TEST_FILE)
+            )
     return corrected
+
+
+def _answered_without_tests(people: Sequence[Sequence[Upload]], findings: Findings) -> set[str]:
+    """Return the exercises that anybody answers in a file that is no test. They seem to be assigned."""
+    exercise_ids: set[str] = set()
+    for upload in chain.from_iterable(people):
+        if not _is_test(upload):
+            exercise_ids.update(findings[upload.path].exercises)
+    return exercise_ids
+
+
+def _test_is_answer(
+    exercise: Exercise,
+    named: Collection[str],
+    assigned: Collection[str],
+    other_answers: Sequence[Upload],
+    files: Mapping[PurePosixPath, bytes],
+) -> bool:
+    """Return whether a test file is the learner's answer to an exercise. `named` has the ids in its path."""
+    if exercise.kind == "tests":
+        if exercise.id in named:
+            return True
+        # Where tests are the task, it's natural to leave the starter, and write them into test_queue.py.
+        other_answers = [
+            answer for answer in other_answers if has_work(exercise, answer.own_path, files[answer.path])
+        ]
+    return not other_answers and (exercise.id in named or exercise.id in assigned)
 
 
 def _is_test(upload: Upload) -> bool:

@@ -4,7 +4,7 @@ A grader that runs out of memory or hangs then affects no other submission. The 
 process, so its prints can't mix with the grade. The request holds the submission's content,
 so an isolated grader needs no access to the class's files.
 
-class_run.py starts this module. A grade can carry three texts for the teacher: a `note` says what was done to
+worker_pool.py starts this module. A grade can carry three texts for the teacher: a `note` says what was done to
 grade it, a `flag` asks for a decision, and a `problem` says why it couldn't be graded.
 """
 
@@ -16,13 +16,17 @@ import sys
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path, PurePosixPath
-from typing import NamedTuple
+from typing import NamedTuple, TypedDict
 
-from exercises.grader.classroom.answer_cells import Answer, Notebook, defined
+from exercises.grader.classroom.answer_cells import Answer, Notebook, join_sources
+from exercises.grader.classroom.cell_choice import choose_answer
 from exercises.grader.classroom.cells import BadNotebookError, without_magics
 from exercises.grader.classroom.download import is_notebook
+from exercises.grader.classroom.failure_causes import load_failure, missing_import_or_file, why_it_never_ran
 from exercises.grader.classroom.file_names import letters
+from exercises.grader.classroom.other_cells import continued, is_patched, other_code, stray_work
 from exercises.grader.classroom.record import Grade, graded, ungraded
+from exercises.grader.classroom.required_code import required_names
 from exercises.grader.classroom.trimming import trimmed
 from exercises.grader.judging import provenance, runner
 from exercises.grader.judging.answers import source_of
@@ -31,7 +35,17 @@ from exercises.grader.judging.records import Result, Verdict
 
 READY = "ready"
 UNTOUCHED = "It's the untouched starter."
-NOT_THERE = re.compile(r"(ModuleNotFoundError|ImportError|FileNotFoundError): .*|AttributeError: module .*")
+
+
+class GradingRequest(TypedDict):
+    """The JSON that this process reads from its standard input."""
+
+    file: str  # the submission's path in the download
+    content: str  # its bytes, in base64
+    helpers: dict[str, str]  # the learner's modules that it imports, in base64, by their paths
+    exercise: str  # the exercise's folder
+    patience: int  # the factor for the exercise's time limits
+    seed: int
 
 
 def grade(
@@ -59,7 +73,7 @@ def grade(
     except ValueError as problem:
         return ungraded(exercise, str(file), f"Python can't read it as text: {problem}")
     grader = _Grader(exercise, file, seed, modules)
-    return grader.of_notebook(notebook) if notebook else grader.of_script(script)
+    return grader.grade_notebook(notebook) if notebook else grader.grade_script(script)
 
 
 class _Origin(NamedTuple):
@@ -86,36 +100,38 @@ class _Grader:
     modules: Mapping[str, str]
     _results: dict[str, Result] = field(default_factory=dict)
 
-    def of_script(self, source: str) -> Grade:
+    def grade_script(self, source: str) -> Grade:
         """Grade the text of a .py file."""
-        return self._of_text(source, None)
+        return self._grade_text(source, None)
 
-    def of_notebook(self, notebook: Notebook) -> Grade:
+    def grade_notebook(self, notebook: Notebook) -> Grade:
         """Grade each answer in a notebook, and return the grade of the one that counts."""
-        grades = {answer: self._with_later_cells(notebook, answer) for answer in notebook.answers}
+        grades = {answer: self._grade_with_other_cells(notebook, answer) for answer in notebook.answers}
         points = {answer: grade.points for answer, grade in grades.items()}
-        never_ran = [answer for answer, grade in grades.items() if _never_ran(grade)]
-        choice = notebook.choose(points, never_ran)
+        never_ran = [
+            answer for answer, grade in grades.items() if grade.problem or (grade.flag and not grade.points)
+        ]
+        choice = choose_answer(notebook, points, never_ran)
 
         chosen = grades[choice.answer]
-        if chosen.note == UNTOUCHED and (cell := notebook.stray_work()):
+        if chosen.note == UNTOUCHED and (cell := stray_work(notebook)):
             kind = ", which is a Markdown cell and not code" if cell.kind == "markdown" else ""
             return replace(chosen, flag=f"{UNTOUCHED} The answer may be in cell {cell.number}{kind}.")
         return replace(chosen, note=f"{choice.note} {chosen.note}".strip(), flag=choice.flag or chosen.flag)
 
-    def _with_later_cells(self, notebook: Notebook, answer: Answer) -> Grade:
+    def _grade_with_other_cells(self, notebook: Notebook, answer: Answer) -> Grade:
         """Grade an answer alone, and with the cells that continue it. Those count if they earn more points."""
         origin = _Origin(notebook, answer)
-        alone = self._of_text(answer.source, origin)
-        continued = notebook.continued(answer)
-        is_patched = notebook.is_patched(answer)
-        if continued is None or (alone.passed and not is_patched):
+        alone = self._grade_text(answer.source, origin)
+        extended = continued(notebook, answer)
+        has_patch = is_patched(notebook, answer)
+        if extended is None or (alone.passed and not has_patch):
             return alone
 
-        whole = self._of_text(continued, origin)
+        whole = self._grade_text(extended, origin)
         if whole.points > alone.points:
             return replace(whole, note=whole.note or "Graded with the other cells that continue the answer.")
-        if not is_patched:
+        if not has_patch:
             return alone
         # A patch is part of the answer. If it makes the answer worse, the teacher decides.
         if whole.problem or whole.points < alone.points:
@@ -124,7 +140,7 @@ class _Grader:
             return replace(alone, flag=flag)
         return whole
 
-    def _of_text(self, source: str, origin: _Origin | None) -> Grade:
+    def _grade_text(self, source: str, origin: _Origin | None) -> Grade:
         """Grade an answer's source. If it can't run, retry without stray code, or with the cells it needs.
 
         The retry counts only if it earns more points. `origin` is None for a .py file.
@@ -135,7 +151,7 @@ class _Grader:
                 # `runner.run` would give 0 points for this. As a problem, it reaches the teacher.
                 return ungraded(exercise, str(self.file), objection[0])
 
-        source, note = _with_wanted_names(exercise, source)
+        source, note = _with_aliases(exercise, source)
         result = self._run(source)
         if repair := self._repair(source, result, origin):
             second_result = self._run(repair.source)
@@ -147,15 +163,20 @@ class _Grader:
             problem = f"Its answer cell doesn't run by itself; try it in Jupyter. {error}"
             return ungraded(exercise, result.path, problem)
 
+        return self._as_grade(result, source, note)
+
+    def _as_grade(self, result: Result, source: str, note: str) -> Grade:
+        """Turn the result for a text into a grade, with a flag if its points may be unfair."""
+        exercise = self.exercise
         starter_shape = provenance.shape_of(exercise.text("starter.py"))
         is_untouched = not result.points and provenance.shape_of(source) == starter_shape
-        flag = _missing_import_or_file(result)
+        flag = missing_import_or_file(result)
         if not flag and not result.points and not is_untouched:
-            flag = _why_it_never_ran(result)
+            flag = why_it_never_ran(result)
         return replace(
             graded(result, exercise),
             likeness=likeness(exercise, source),
-            note=UNTOUCHED if is_untouched else note or _load_failure(result),
+            note=UNTOUCHED if is_untouched else note or load_failure(result),
             flag=flag,
         )
 
@@ -163,16 +184,21 @@ class _Grader:
         """Return a second text to try if an answer couldn't run to its end; otherwise None."""
         if origin and _needs_other_cells(result, origin):
             note = "Graded with what it needs from the notebook's other cells, and nothing else."
-            return _Repair(origin.notebook.with_what_it_needs(origin.answer, source), note)
+            whole = join_sources([other_code(origin.notebook, origin.answer), source])
+            return _Repair(trimmed(self.exercise, whole), note)
 
-        load_failure = _load_failure(result)
+        failure = load_failure(result)
         is_cut_short = any(check.verdict in {Verdict.STOPPED, Verdict.INCONCLUSIVE} for check in result.checks)
-        if not load_failure and not is_cut_short:
+        if not failure and not is_cut_short:
             return None
-        spaced = source.replace("\u00a0", " ")  # pasted from a page or a chat; Python accepts none
-        how = "without its prints and the code around the answer" if spaced == source else "with plain spaces"
-        note = f"Graded {how}. As handed in: {load_failure or 'It was stopped.'}"
-        return _Repair(trimmed(self.exercise, spaced), note)
+        with_plain_spaces = source.replace("\u00a0", " ")  # a pasted no-break space is a syntax error
+        how = (
+            "without its prints and the code around the answer"
+            if with_plain_spaces == source
+            else "with plain spaces"
+        )
+        note = f"Graded {how}. As handed in: {failure or 'It was stopped.'}"
+        return _Repair(trimmed(self.exercise, with_plain_spaces), note)
 
     def _run(self, source: str) -> Result:
         if source not in self._results:
@@ -183,13 +209,13 @@ class _Grader:
         return self._results[source]
 
 
-def _with_wanted_names(exercise: Exercise, source: str) -> tuple[str, str]:
+def _with_aliases(exercise: Exercise, source: str) -> tuple[str, str]:
     """Add an alias for a class spelled like `Waitingroom` or `waiting_room`. Return the text and a note."""
     own_names = re.findall(r"(?m)^(?:class|def) +(\w+)", source)
     by_letters = {letters(name): name for name in own_names}
 
     notes = []
-    for wanted in defined(exercise):
+    for wanted in required_names(exercise):
         is_there = wanted in own_names or re.search(rf"(?m)^{wanted} *=", source)
         if not is_there and (misspelled := by_letters.get(letters(wanted))):
             source += f"\n{wanted} = {misspelled}\n"
@@ -197,52 +223,21 @@ def _with_wanted_names(exercise: Exercise, source: str) -> tuple[str, str]:
     return source, " ".join(notes)
 
 
-def _never_ran(grade: Grade) -> bool:
-    return bool(grade.problem or (grade.flag and not grade.points))
-
-
-def _missing_import_or_file(result: Result) -> str:
-    """Return a flag if a check failed for lack of a module or a file; otherwise ""."""
-    for check in result.checks:
-        if error := NOT_THERE.search(f"{check.reason}{check.got}"):
-            return f"It needs something that isn't here: {error[0]}"
-    return ""
-
-
-def _why_it_never_ran(result: Result) -> str:
-    """Return a flag for a result of 0 points if no check could run the learner's code; otherwise ""."""
-    if why := _load_failure(result):
-        if why.startswith("Python cannot read"):
-            version = f"{sys.version_info.major}.{sys.version_info.minor}"
-            why += f" It was read by Python {version}; a newer one may accept it."
-        return f"It never ran, so 0 isn't its grade. {why}"
-    if not any(check.verdict in {Verdict.FAIL, Verdict.STOPPED} for check in result.checks):
-        return f"No check could run it, so 0 isn't its grade. {result.checks[0].reason}"
-    return ""
-
-
-def _load_failure(result: Result) -> str:
-    """Return why the file couldn't be loaded, or "". All checks then fail with that same reason."""
-    reasons = {check.reason for check in result.checks}
-    if len(reasons) != 1 or result.points or result.checks[0].trace:
-        return ""
-    return reasons.pop()
-
-
 def _needs_other_cells(result: Result, origin: _Origin) -> str:
     """Return the error if an answer fails to load or lacks a name that another cell defines; otherwise ""."""
     for check in result.checks:
         missing = re.search(r"NameError: name '(\w+)'", check.got)
-        if missing and _defines(origin.notebook.other_code(origin.answer), missing[1]):
+        if missing and _defines(other_code(origin.notebook, origin.answer), missing[1]):
             return check.got
-    return _load_failure(result) if result.checks[0].verdict is Verdict.FAIL else ""
+    return load_failure(result) if result.checks[0].verdict is Verdict.FAIL else ""
 
 
 def _defines(code: str, name: str) -> bool:
     """Return whether code imports, defines or assigns a name at its top level."""
-    return bool(
-        re.search(rf"(?m)^(?:(?:from .*)?import .*\b{name}\b|(?:def|class) {name}\b|{name}\b.*=)", code)
-    )
+    imports = rf"(?:from .*)?import .*\b{name}\b"
+    defines = rf"(?:def|class) {name}\b"
+    assigns = rf"{name}\b.*="
+    return bool(re.search(rf"(?m)^(?:{imports}|{defines}|{assigns})", code))
 
 
 def likeness(exercise: Exercise, source: str) -> str:
@@ -259,13 +254,13 @@ def main() -> None:
     if not received:
         sys.stdout.buffer.write(READY.encode())
         return
-    request = json.loads(received)
+    request: GradingRequest = json.loads(received)
     result = grade(
-        patient(load(Path(request["exercise"])), request["patience"]),
-        PurePosixPath(request["file"]),
-        base64.b64decode(request["content"]),
-        request["seed"],
-        {name: base64.b64decode(text) for name, text in request["helpers"].items()},
+        exercise=patient(load(Path(request["exercise"])), request["patience"]),
+        file=PurePosixPath(request["file"]),
+        content=base64.b64decode(request["content"]),
+        seed=request["seed"],
+        helpers={name: base64.b64decode(text) for name, text in request["helpers"].items()},
     )
     sys.stdout.buffer.write(json.dumps(asdict(result)).encode())
 

@@ -1,0 +1,40 @@
+"""Reads from a grader's result why an answer couldn't run, so that such an answer isn't simply given 0 points.
+
+single.py uses these texts to decide on a second try, and as flags for the teacher. Each function returns "" if
+its cause doesn't apply. They go by the words in the checks' results, which judging/ writes.
+"""
+
+import re
+import sys
+
+from exercises.grader.judging.records import Result, Verdict
+
+NOT_THERE = re.compile(r"(ModuleNotFoundError|ImportError|FileNotFoundError): .*|AttributeError: module .*")
+
+
+def load_failure(result: Result) -> str:
+    """Return why the file couldn't be loaded, or "". All checks then fail with that same reason."""
+    reasons = {check.reason for check in result.checks}
+    if len(reasons) != 1 or result.points or result.checks[0].trace:
+        return ""
+    return reasons.pop()
+
+
+def missing_import_or_file(result: Result) -> str:
+    """Return a flag if a check failed for lack of a module or a file; otherwise ""."""
+    for check in result.checks:
+        if error := NOT_THERE.search(f"{check.reason}{check.got}"):
+            return f"It needs something that isn't here: {error[0]}"
+    return ""
+
+
+def why_it_never_ran(result: Result) -> str:
+    """Return a flag for a result of 0 points if no check could run the learner's code; otherwise ""."""
+    if why := load_failure(result):
+        if why.startswith("Python cannot read"):  # how the grader words a syntax error
+            version = f"{sys.version_info.major}.{sys.version_info.minor}"
+            why += f" It was read by Python {version}; a newer one may accept it."
+        return f"It never ran, so 0 isn't its grade. {why}"
+    if not any(check.verdict in {Verdict.FAIL, Verdict.STOPPED} for check in result.checks):
+        return f"No check could run it, so 0 isn't its grade. {result.checks[0].reason}"
+    return ""

@@ -1,0 +1,51 @@
+"""Says which files and folders of a download are nobody's work, so that download.py doesn't read them.
+
+Those are hidden files, what tools leave behind, virtual environments, and copies of the kit itself.
+"""
+
+from collections.abc import Iterable, Sequence
+
+LEFT_BY_TOOLS = {"__pycache__", "__macosx", "node_modules", "site-packages", "venv", "thumbs.db", "desktop.ini"}
+# A learner who hands in a whole clone of the kit hands in its solutions too. These folders give it away.
+SIGNS_OF_THE_KIT = {"jobqueue", "exercises", "webui"}
+SKIPPED_IN_A_KIT = {*SIGNS_OF_THE_KIT, "notebooks", "tests", "docs"}
+# The folders of a virtual environment, skipped where they are beside a pyvenv.cfg.
+SKIPPED_IN_AN_ENVIRONMENT = {"bin", "Scripts", "lib", "lib64", "Lib", "include", "Include", "share"}
+
+Parts = tuple[str, ...]
+"""A path inside a zip file, as the names of its folders and of the file."""
+
+
+def is_skipped(name: str) -> bool:
+    """Return whether a file or folder of this name is hidden, or was left by a tool."""
+    return name.startswith(".") or name.lower() in LEFT_BY_TOOLS
+
+
+def folders_to_enter(folders: Sequence[str], file_names: Sequence[str]) -> list[str]:
+    """Return a folder's subfolders, without those of tools, of a copy of the kit, or of an environment."""
+    wanted = {folder for folder in folders if not is_skipped(folder)}
+    if SIGNS_OF_THE_KIT.issubset(folders):
+        wanted -= SKIPPED_IN_A_KIT
+    if "pyvenv.cfg" in file_names:
+        wanted -= SKIPPED_IN_AN_ENVIRONMENT
+    return sorted(wanted)
+
+
+def kit_folders_in(paths: Iterable[Parts]) -> set[Parts]:
+    """Return the folders in a zip file that belong to a copy of the kit."""
+    signs_by_parent: dict[Parts, set[str]] = {}
+    for parts in paths:
+        for depth, folder in enumerate(parts[:-1]):
+            if folder in SIGNS_OF_THE_KIT:
+                signs_by_parent.setdefault(parts[:depth], set()).add(folder)
+
+    kit_folders: set[Parts] = set()
+    for root, folders in signs_by_parent.items():
+        if folders == SIGNS_OF_THE_KIT:
+            kit_folders.update((*root, folder) for folder in SKIPPED_IN_A_KIT)
+    return kit_folders
+
+
+def is_inside(parts: Parts, folders: set[Parts]) -> bool:
+    """Return whether a path is one of the folders, or is below one."""
+    return any(parts[:end] in folders for end in range(len(parts) + 1))
