@@ -685,6 +685,11 @@ def test_an_ambiguous_separator_is_named_and_not_guessed(tmp_path, options):
     assert "Its separator is ambiguous: that can be 1000 or 1. Say which with --max-points." in said.output
 
 
+def test_an_export_from_blackboard_can_have_fewer_than_four_columns(tmp_path):
+    rows = [["Username", "ex01 [Total Pts: 27 Score] |7"], ["aquill", ""]]
+    assert [entry.name for entry in read_roster(written(tmp_path / "sheet.csv", rows)).entries] == ["aquill"]
+
+
 def one_column(title, *grades, most=27):
     """Return a Canvas export with one assignment, and the grades of Ada, Bo and Cy in it."""
     people = zip(("Ada Quill", "Bo Tern", "Cy Lark"), (*grades, "", "", ""), strict=False)

@@ -59,9 +59,8 @@ def export_of(rows: Sequence[list[str]]) -> Export:
     if "endoflineindicator" in heading_keys or "orgdefinedid" in heading_keys:
         return Export(BRIGHTSPACE, {}, tuple(_assignments(BRIGHTSPACE, headings)))
     if len(headings) > 1 and any(map(_ASSIGNMENT_HEADINGS[BLACKBOARD].fullmatch, headings)):
-        people = dict(
-            enumerate((PersonField.LAST_NAME, PersonField.FIRST_NAME, PersonField.LOGIN, PersonField.ID))
-        )
+        first_columns = (PersonField.LAST_NAME, PersonField.FIRST_NAME, PersonField.LOGIN, PersonField.ID)
+        people = dict(enumerate(first_columns[: len(headings)]))  # the teacher may have deleted columns
         return Export(BLACKBOARD, people, tuple(_assignments(BLACKBOARD, headings)))
     return _worksheet(headings, body) or _moodle_gradebook(headings, body) or Export()
 
