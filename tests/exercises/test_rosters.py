@@ -685,6 +685,14 @@ def test_an_ambiguous_separator_is_named_and_not_guessed(tmp_path, options):
     assert "Its separator is ambiguous: that can be 1000 or 1. Say which with --max-points." in said.output
 
 
+@pytest.mark.usefixtures("asked_for")
+@pytest.mark.parametrize(("delimiter", "line"), [(",", "Ada Quill,1,A,1.67"), (";", None)])
+def test_a_dot_is_the_decimal_mark_only_between_commas(tmp_path, delimiter, line):
+    said, lines = filled(tmp_path, one_column("ex01", most="5.000"), delimiter=delimiter)
+    assert (lines and lines[2]) == line
+    assert ("Its separator is ambiguous" in said.output) == (line is None)
+
+
 def test_an_export_from_blackboard_can_have_fewer_than_four_columns(tmp_path):
     rows = [["Username", "ex01 [Total Pts: 27 Score] |7"], ["aquill", ""]]
     assert [entry.name for entry in read_roster(written(tmp_path / "sheet.csv", rows)).entries] == ["aquill"]

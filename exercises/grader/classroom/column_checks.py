@@ -6,30 +6,31 @@ is milder: the class is graded, but no gradebook is written.
 
 import re
 from dataclasses import replace
-from pathlib import Path
 from typing import NamedTuple
 
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.column_evidence import Evidence
 from exercises.grader.classroom.exports import Column
+from exercises.grader.classroom.roster import Roster
 from exercises.grader.classroom.table_cells import AMBIGUOUS, NUMBER
 
 MOST_WITH_BONUS = 1.2  # a grade beyond this multiple of the possible points is on another scale
 IMPLAUSIBLE_MAXIMUM = 10_000  # no assignment has as many points, so 10.000 is ten with three decimals
 
 
-def with_maximum(column: Column, given: float | None, path: Path) -> Column:
-    """Return a column with the maximum to scale to. `given` is --max-points, and `path` the gradebook's.
+def with_maximum(column: Column, given: float | None, gradebook: Roster) -> Column:
+    """Return a column with the maximum to scale to. `given` is --max-points.
 
     Raises:
         ExerciseError: The column doesn't show points, or its maximum is unclear.
     """
-    where = f'"{column.title}" in {path}'
+    where = f'"{column.title}" in {gradebook.path}'
     if not column.is_points:
         raise ExerciseError(f"{where} is a total, or doesn't show points. Name another column with --column.")
     if column.maximum_text and not NUMBER.fullmatch(column.maximum_text):
         raise ExerciseError(f"The maximum of {where} is {column.maximum_text!r}, not a number.")
-    if AMBIGUOUS.fullmatch(column.maximum_text):
+    has_decimal_dot = "." in column.maximum_text and gradebook.table.has_decimal_dots
+    if AMBIGUOUS.fullmatch(column.maximum_text) and not has_decimal_dot:
         return _with_separator_settled(column, given, where)
 
     if column.maximum:

@@ -172,7 +172,7 @@ def _checked(
     columns = []
     for evidence in found:
         column = replace(evidence.column, exercises=_exercises_for(evidence, request))
-        columns.append(with_maximum(column, request.maximum, roster.path))
+        columns.append(with_maximum(column, request.maximum, roster))
 
     for evidence, column in zip(found, columns, strict=True):
         full_marks = sum(request.points[exercise] for exercise in column.exercises)

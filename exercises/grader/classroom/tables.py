@@ -33,6 +33,12 @@ class Table:
     encoding: str = "utf-8"
     newline: str = "\r\n"
     quotes_all: bool = False
+    is_from_workbook: bool = False
+
+    @property
+    def has_decimal_dots(self) -> bool:
+        """Whether to take a dot for the decimal mark, as in a file that is separated by commas."""
+        return self.separator == "," and not self.is_from_workbook
 
     def as_bytes(self) -> bytes:
         """Write the table as CSV."""
@@ -123,7 +129,7 @@ def _sheets(path: Path, content: bytes) -> Iterator[Table]:
             for sheet in book.worksheets:
                 sheet.reset_dimensions()  # some programs write a wrong size
                 rows = islice(sheet.iter_rows(values_only=True), MOST_ROWS)
-                yield Table([[_cell(value) for value in row] for row in rows])
+                yield Table([[_cell(value) for value in row] for row in rows], is_from_workbook=True)
     except (zipfile.BadZipFile, KeyError, ValueError, OSError, SyntaxError):
         raise ExerciseError(
             f"{path} isn't an .xlsx workbook, or it's damaged. Save it as CSV or .xlsx."
