@@ -315,3 +315,14 @@ def test_a_payload_of_the_greatest_length_is_submitted(app: Flask) -> None:
     client = BoardClient(app, "zombie", 2)
     assert "at most" in client.refused("submit", type="mail", payload="x" * (MOST_PAYLOAD + 1))
     assert "J2" in client.do("submit", type="mail", payload="x" * MOST_PAYLOAD).scene.jobs
+
+
+def test_refused_settings_come_back_as_typed_with_the_wrong_field_marked(app: Flask) -> None:
+    client = BoardClient(app, "zombie", 2)
+    answer = client.client.post(
+        f"{client.base}/fork_rules", data={"max_attempts": "many"}, headers={"Accept": "application/json"}
+    )
+    field = answer.get_json()["drawer"].partition('id="rule-max_attempts"')[2].partition("</p>")[0]
+    assert 'value="many"' in field
+    assert 'aria-invalid="true"' in field
+    assert "expected a whole number" in field

@@ -8,7 +8,7 @@ from werkzeug.wrappers import Response as BaseResponse
 
 from jobqueue.simulation.saved_runs.recipe import MOST_PAYLOAD, VERBS
 from webui.board.boards import Board, RefusedError
-from webui.board.drawers import render_drawer
+from webui.board.drawers import render_invalid_settings
 from webui.board.forms import millis, whole
 from webui.board.free_form import read_rules
 from webui.board.pages import address_of, render_board
@@ -97,7 +97,7 @@ def _arguments(verb: str, form: Mapping[str, str]) -> dict[str, Any]:
 
 def _refused(board: Board, why: str, errors: Mapping[str, str], form: Mapping[str, str]) -> Response:
     if _wants_json():
-        drawer = render_drawer(board, "settings", typed=form, errors=errors) if errors else None
+        drawer = render_invalid_settings(board, form, errors) if errors else None
         return make_response(jsonify({"said": why, "drawer": drawer}), 422 if errors else 409)
     return make_response(render_board(board, said=why), 409)
 

@@ -310,6 +310,11 @@ def _settings(board: Board) -> dict[str, Any]:
     }
 
 
+def render_invalid_settings(board: Board, form: Mapping[str, str], errors: Mapping[str, str]) -> str:
+    """Render the Settings panel with the values that were submitted, and the error of each invalid field."""
+    return render_drawer(board, "settings", fields=fields(OPTION_FIELDS, form, errors), errors=errors)
+
+
 def _share(board: Board) -> dict[str, Any]:
     host = urlsplit(request.host_url).hostname or ""
     return {
