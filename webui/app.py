@@ -16,6 +16,7 @@ from webui.background import Background
 from webui.board.actions import actions
 from webui.board.drawers import drawers
 from webui.board.files import bad_link, board_files
+from webui.board.free_lab import free_lab
 from webui.board.pages import pages
 from webui.course.pages import course
 from webui.failures import is_fragment_wanted, problem, words_of
@@ -77,6 +78,7 @@ def create_app(config: Mapping[str, Any] | None = None, service: Service | None 
     app.extensions["recordings"] = Recordings()
     app.register_blueprint(answers)
     app.register_blueprint(board_files)
+    app.register_blueprint(free_lab)
     app.register_blueprint(course)
     app.extensions["lesson_outputs"] = Background(run_lesson, cached_outputs)
     app.register_blueprint(texts)

@@ -125,6 +125,7 @@ _WITHOUT_SECRETS = frozenset(
         "actions",
         "drawers",
         "files",
+        "free_lab",
         "texts",
         "missions",
         "answers",

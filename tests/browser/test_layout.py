@@ -19,6 +19,7 @@ from jobqueue.simulation.scenario import Mishap, Task
 from jobqueue.simulation.scenarios import GUIDES
 from tests.browser.conftest import visit
 from webui.board.boards import Board
+from webui.board.changes import fork
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -33,7 +34,7 @@ LONG_NAMES = FreeLab(
     (Task(0, "thumbnails", tenant="a-long-customer", times=5),),
     (Habits("Grace-Hopper", mishap=Mishap(MishapKind.FREEZE, 1000, 20_000)), Habits("Ada"), Habits("worker-7")),
 )
-FORK = Board((Recipe(FREE, 1, RuleSettings(), LONG_NAMES),)).at_instant(3000).fork()
+FORK = fork(Board.start((Recipe(FREE, 1, RuleSettings(), LONG_NAMES),)).at_instant(3000))
 PROBLEMS = Path(__file__).with_name("visible.js").read_text(encoding="utf-8")
 # What can reach below the fold: on a phone a card or the lower of two queues. An answer is checked by ANSWER.
 SCROLLS = """() => {

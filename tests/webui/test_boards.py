@@ -164,7 +164,7 @@ def test_a_fork_is_the_same_up_to_now_and_stands_beside(app: Flask) -> None:
 @pytest.mark.parametrize("name", ["flawed_late_by_one", "flawed_tenants", "zombie"])
 def test_a_fork_stands_where_it_was_made(name: str) -> None:
     """A flawed queue has the right one beside it, with steps of its own; a fork has not."""
-    board = Board((Recipe(name),))
+    board = Board.start((Recipe(name),))
     for position in range(1, len(board.story.steps) + 1):
         at = Board.of(board.recipes, {"position": str(position)})
         fork = at.fork()
@@ -178,9 +178,9 @@ def test_a_branch_beside_another_counts_its_own_interventions() -> None:
     recipes = Recipe("zombie"), Recipe("zombie", interventions=tuple(did))
     for first, applied in ((recipes, 0), (recipes[::-1], 2)):
         end = Board.of(first, {"position": "999", "beside": "1"})
-        assert end.here.applied == applied
+        assert end.recipe_so_far.applied == applied
         for position in range(end.position):
-            assert Board.of(first, {"position": str(position), "beside": "1"}).here.replay()
+            assert Board.of(first, {"position": str(position), "beside": "1"}).recipe_so_far.replay()
 
 
 def test_other_rules_play_from_the_beginning(app: Flask) -> None:
@@ -276,6 +276,6 @@ def test_the_saved_test_passes(app: Flask, tmp_path: Any) -> None:
 def test_a_board_of_every_story_starts_and_ends() -> None:
     """At its end it says why nothing more happens."""
     for name in SCENARIOS:
-        board = Board((Recipe(name),))
+        board = Board.start((Recipe(name),))
         assert board.position == 0
         assert board.story.ending

@@ -133,7 +133,7 @@ def test_a_flawed_queue_can_be_asked_after_it_broke(app: Flask, name: str) -> No
 
 def test_a_worker_with_a_slash_in_its_name_has_a_card(app: Flask) -> None:
     """The free lab takes any name."""
-    board = Board((Recipe(FREE, free=FreeLab(workers=(Habits("eu/1"),))),))
+    board = Board.start((Recipe(FREE, free=FreeLab(workers=(Habits("eu/1"),))),))
     answer = app.test_client().get(f"/b/{board.code}/workers/eu%2F1")
     assert (answer.status_code, "eu/1" in words(answer.text)) == (200, True)
 
@@ -307,7 +307,7 @@ def test_no_bar_is_longer_than_its_rail() -> None:
 def test_a_long_history_shows_its_latest_attempts(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(drawers, "MOST_ATTEMPTS", 2)
     board = Board.of((Recipe("backoff"),), {"position": "999"})
-    shown = drawers.job_of(board, "J1")
+    shown = drawers.job_variables(board, "J1")
     assert (shown["older"], list(shown["attempts"])) == (4, list(board.queue.history("J1")[4:]))
 
 

@@ -13,7 +13,8 @@ from jobqueue.simulation.saved_runs.link import decode
 from jobqueue.simulation.saved_runs.recipe import Recipe
 from tests.simulation.worlds import FREE_LABS, SETTINGS
 from tests.webui.pages import Parsed, words
-from webui.board.free_form import OPENING, BadFormError, read_recipe, sections, typed_recipe
+from webui.board.free_form import OPENING, form_of_recipe, sections
+from webui.board.free_parser import BadFormError, parse_recipe
 from webui.board.free_stage import sliders_of
 
 if TYPE_CHECKING:
@@ -22,7 +23,7 @@ if TYPE_CHECKING:
 
     from jobqueue.simulation.saved_runs.rule_settings import RuleSettings
 
-USUAL = typed_recipe(None)
+USUAL = form_of_recipe(None)
 EVERYTHING = USUAL | {
     "task1_type": "film",
     "task1_times": "3",
@@ -85,7 +86,7 @@ def fields(html: str) -> dict[str, str]:
 def test_the_form_begins_with_something_that_works(client: FlaskClient) -> None:
     """Sent as it is, it opens a board that plays to its end."""
     form = fields(client.get("/free").text)
-    assert form == typed_recipe(OPENING)
+    assert form == form_of_recipe(OPENING)
     answer = client.post("/free/labs", data=form)
     assert answer.status_code == 303
     page = client.get(answer.headers["Location"])
@@ -103,7 +104,7 @@ def test_settings_that_few_need_are_folded_away_until_one_is_unusual() -> None:
 
 def test_everything_that_is_typed_is_in_the_story() -> None:
     """Jobs, workers, durations, outages, rules and seed, each where it belongs."""
-    recipe = read_recipe(EVERYTHING)
+    recipe = parse_recipe(EVERYTHING)
     scenario = recipe.scenario()
     film, mail = scenario.tasks
     assert (film.type, film.times, film.at, film.every_millis, film.priority) == ("film", 3, 500, 2000, -1)
@@ -138,7 +139,7 @@ def test_the_settings_are_in_the_link_and_come_back_into_the_form(client: FlaskC
     }
     typed = {name: value for name, value in EVERYTHING.items() if not name.startswith("worker")}
     assert kept == typed
-    assert decode(change.removeprefix("/free?s=")) == (read_recipe(EVERYTHING),)
+    assert decode(change.removeprefix("/free?s=")) == (parse_recipe(EVERYTHING),)
 
 
 @pytest.mark.parametrize("rules", [rule for rule in SETTINGS if rule])
@@ -146,7 +147,7 @@ def test_the_settings_are_in_the_link_and_come_back_into_the_form(client: FlaskC
 def test_what_is_shown_of_a_free_lab_reads_back_as_the_same(free: FreeLab, rules: RuleSettings) -> None:
     """Typing and reading are each other's inverse."""
     recipe = Recipe(FREE, 4, rules, free)
-    assert read_recipe(typed_recipe(recipe)) == recipe
+    assert parse_recipe(form_of_recipe(recipe)) == recipe
 
 
 @pytest.mark.parametrize(
@@ -199,7 +200,7 @@ def test_a_deadline_before_the_job_can_start_is_said_at_its_row(client: FlaskCli
     assert answer.status_code == 422
     assert "a job's deadline must be later than its delay" in words(answer.text)
     with pytest.raises(BadFormError) as refused:
-        read_recipe(form)
+        parse_recipe(form)
     assert list(refused.value.errors) == ["task1_deadline_millis"]
 
 
@@ -214,14 +215,14 @@ def test_too_many_jobs_in_all_are_said(client: FlaskClient) -> None:
 def test_several_mistakes_are_said_at_once() -> None:
     """Nobody has to send the form once for each."""
     with pytest.raises(BadFormError) as wrong:
-        read_recipe(USUAL | {"task1_times": "0", "worker1_lease_millis": "x", "cycle": "Q", "seed": ""})
+        parse_recipe(USUAL | {"task1_times": "0", "worker1_lease_millis": "x", "cycle": "Q", "seed": ""})
     assert set(wrong.value.errors) >= {"task1_times", "worker1_lease_millis", "seed"}
 
 
 def test_an_empty_form_is_an_empty_board(app: Flask) -> None:
     """No jobs and no workers: nothing happens, and that is said."""
     typed = USUAL | {"task1_type": "", "worker1_name": "", "worker2_name": ""}
-    assert animation_of(read_recipe(typed)).ending.startswith("The story is over")
+    assert animation_of(parse_recipe(typed)).ending.startswith("The story is over")
     client = app.test_client()
     answer = client.post("/free/labs", data=typed)
     assert client.get(answer.headers["Location"]).status_code == 200
@@ -267,11 +268,11 @@ def test_every_rule_that_is_asked_for_is_on_the_page(client: FlaskClient) -> Non
 
 def test_each_stop_of_a_slider_is_a_setting_that_it_reads_back() -> None:
     """The form accepts what a slider writes, and no other slider moves."""
-    typed = typed_recipe(OPENING)
+    typed = form_of_recipe(OPENING)
     before = sliders_of(typed)
     for number, slider in enumerate(before):
         for position, stop in enumerate(slider["stops"]):
-            after = sliders_of(typed_recipe(read_recipe(typed | stop["fields"])))
+            after = sliders_of(form_of_recipe(parse_recipe(typed | stop["fields"])))
             expected = [(each["position"], each["words"]) for each in before]
             expected[number] = (position, stop["words"])
             assert [(each["position"], each["words"]) for each in after] == expected

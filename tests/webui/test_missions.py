@@ -22,7 +22,7 @@ from tests.missions.test_playing import moves, play
 from tests.webui.pages import Parsed, words
 from tests.webui.test_pages import check_page
 from webui import create_app
-from webui.board.free_form import typed_recipe
+from webui.board.free_form import form_of_recipe
 from webui.missions import hints
 from webui.missions.hints import GAVE_UP, NOT_YET, Hint, Hints
 
@@ -229,7 +229,7 @@ def test_the_words_of_a_mission_are_explained(client: FlaskClient) -> None:
 
 def test_a_learner_makes_a_mission_in_the_free_lab_and_plays_it(client: FlaskClient) -> None:
     """The search says in how many moves it breaks. The address holds jobs, rules, flaw and promise."""
-    form = typed_recipe(None) | {
+    form = form_of_recipe(None) | {
         "cycle": "HN",
         "task1_tenant": "acme",
         "task2_type": "mail",
@@ -261,7 +261,7 @@ def test_a_learner_makes_a_mission_in_the_free_lab_and_plays_it(client: FlaskCli
 def test_what_cannot_be_searched_is_said_at_its_field(
     client: FlaskClient, chosen: dict[str, str], why: str
 ) -> None:
-    answer = client.post("/free/labs", data=typed_recipe(None) | chosen | {"search": "1"})
+    answer = client.post("/free/labs", data=form_of_recipe(None) | chosen | {"search": "1"})
     assert answer.status_code == 422
     assert why in words(check_page(answer.text).text)
 

@@ -32,7 +32,7 @@ from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.animation.animation import Animation
 from webui.answers.recording import story_of_recording
 from webui.board.drawers import TITLES, render_story_drawer
-from webui.board.pages import render_story
+from webui.board.story_page import render_story
 from webui.failures import problem
 
 answers = Blueprint("answers", __name__)

@@ -1,7 +1,12 @@
-"""The catalogue of stories: the main ones, each with a card, by chapter, and the variants under each."""
+"""The catalogue of stories, which `templates/gallery.html` shows.
+
+Each *main* story has a card there, and the cards are grouped by the course's chapters. Every other story is a
+*variant* that is listed under a main story: its twin, its second part, or the same story on a flawed queue. A
+story's `Guide` decides which it is: a main story has a `teaser`, and a variant names its main story in `under`.
+"""
 
 from functools import cache
-from itertools import pairwise
+from itertools import chain, pairwise
 
 from exercises.course import IDEAS
 from jobqueue.simulation import SCENARIOS, Scenario
@@ -9,24 +14,28 @@ from jobqueue.simulation.captions.model import Guide
 from jobqueue.simulation.missions import Mission
 from jobqueue.simulation.scenarios import GUIDES
 
-TWIN, PART_TWO, FLAWED = "Its twin", "Part two", "Break a rule"
+# The kinds of variant. Each is also the label of its links.
+TWIN = "Its twin"
+PART_TWO = "Part two"
+FLAWED = "Break a rule"
 
 
 @cache
 def chapters() -> dict[str, list[Scenario]]:
-    """Return the stories with a card, in the order of the course."""
-    found: dict[str, list[Scenario]] = {}
+    """Return the main stories by chapter, in the order of the course."""
+    stories_by_chapter: dict[str, list[Scenario]] = {}
     for idea in IDEAS.values():
-        own = (name for name, story in SCENARIOS.items() if story.lesson == idea.lesson)
-        cards = [SCENARIOS[name] for name in dict.fromkeys([*idea.stories, *own]) if GUIDES[name].teaser]
-        if cards:
-            found.setdefault(idea.chapter, []).extend(cards)
-    return found
+        # First those that the course lists for a lesson, then any others that name that lesson.
+        of_lesson = [name for name, story in SCENARIOS.items() if story.lesson == idea.lesson]
+        for name in dict.fromkeys([*idea.stories, *of_lesson]):
+            if GUIDES[name].teaser:
+                stories_by_chapter.setdefault(idea.chapter, []).append(SCENARIOS[name])
+    return stories_by_chapter
 
 
 def card_after(card: Scenario) -> str | None:
     """Return the name of the story whose card follows this one in the catalogue; None after the last."""
-    names = [story.name for stories in chapters().values() for story in stories]
+    names = [story.name for story in chain.from_iterable(chapters().values())]
     return dict(pairwise(names)).get(card.name)
 
 
@@ -45,11 +54,11 @@ def card_of_mission(mission: Mission) -> Scenario:
 
 def stories_under(card: Scenario) -> dict[str, list[Scenario]]:
     """Return the variants of a main story, grouped by kind: `TWIN`, `PART_TWO` or `FLAWED`."""
-    found: dict[str, list[Scenario]] = {}
+    variants: dict[str, list[Scenario]] = {}
     for name, guide in GUIDES.items():
         if guide.under == card.name:
-            found.setdefault(_kind_of(guide), []).append(SCENARIOS[name])
-    return found
+            variants.setdefault(_kind_of(guide), []).append(SCENARIOS[name])
+    return variants
 
 
 def _kind_of(variant: Guide) -> str:

@@ -1,82 +1,26 @@
-"""Builds forms from tables of parameters, and parses each field into a value or an error message.
+"""Builds form fields from tables of `Parameter`s, and parses what a user submitted.
 
-`typed` is always a form as its texts, by field name. `prefix` tells the rows of a table apart, as in
-"task2_type".
+Throughout, `form` maps each field's name to its text, and `errors` maps a field's name to its error message.
+`prefix` tells the rows of a table apart, as in "task2_type". A form shows times in seconds, while the
+parameters' values are milliseconds.
 """
 
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, NamedTuple
 
 from jobqueue.simulation.saved_runs.parameters import Parameter, Unit
 
-_NUMBER = re.compile(r"[+-]?[0-9]+(\.[0-9]+)?")
-_LONGEST_NUMBER = 20  # a number of a million digits takes its time to read
-
-
-def whole(typed: str) -> int:
-    """Parse a form field as an integer; a blank field is 0.
-
-    Raises:
-        ValueError: the text isn't an integer; the message says what was expected and what was found.
-
-    >>> whole(" -1 "), whole("")
-    (-1, 0)
-    """
-    if not typed.strip():
-        return 0
-    try:
-        return int(_checked_number(typed))
-    except ValueError:
-        raise ValueError(f"expected a whole number, such as 5 or -1, found {typed[:30]!r}") from None
-
-
-def millis(typed: str, low: int, high: int) -> int:
-    """Parse a form field of seconds into milliseconds from `low` to `high`; a blank field is 0.
-
-    Raises:
-        ValueError: the text isn't a time in range; the message says what was expected and what was found.
-
-    >>> millis("1.5", 0, 60_000)
-    1500
-    """
-    if not typed.strip():
-        return 0
-    try:
-        read = round(float(_checked_number(typed)) * 1000)
-    except (ValueError, OverflowError):
-        read = low - 1  # out of range, so that it gets the same message
-    if not low <= read <= high:
-        expected = f"expected seconds from {as_seconds(low)} to {as_seconds(high)}, such as 5 or 1.5"
-        raise ValueError(f"{expected}, found {typed[:30]!r}")
-    return read
-
-
-def as_seconds(value: int) -> str:
-    """Format milliseconds as seconds for a form field, without trailing zeros.
-
-    >>> as_seconds(1500), as_seconds(60_000), as_seconds(-20)
-    ('1.5', '60', '-0.02')
-    """
-    sign, value = ("-", -value) if value < 0 else ("", value)
-    return f"{sign}{value // 1000}.{value % 1000:03}".rstrip("0").rstrip(".")
-
-
-def _checked_number(typed: str) -> str:
-    """Return the text if it's a short, plain decimal, unlike "1e9" or "inf". Else raise `ValueError`."""
-    if len(typed) > _LONGEST_NUMBER or not _NUMBER.fullmatch(typed.strip()):
-        raise ValueError
-    return typed
-
-
-_MOST_CHARACTERS = 40
-"""How much fits into a field that isn't for text. A text parameter has a limit of its own."""
+_PLAIN_DECIMAL = re.compile(r"[+-]?[0-9]+(\.[0-9]+)?")
+_LONGEST_NUMBER = 20  # characters; a number of a million digits takes its time to read
+_LONGEST_QUERY_NUMBER = 9  # digits
+_DEFAULT_MAX_LENGTH = 40  # of a field; a text parameter has a limit of its own
 
 
 @dataclass(frozen=True, slots=True)
 class Field:
-    """One form field, ready to render: its label, help text, current value and error message."""
+    """One form field, as `templates/partials/_fields.html` renders it. A choice is a value and its label."""
 
     name: str
     label: str
@@ -84,66 +28,138 @@ class Field:
     value: str
     error: str
     unit: str
-    most: int
+    max_length: int
     choices: tuple[tuple[str, str], ...]
 
 
+class Parsed(NamedTuple):
+    """The result of `parse`: the valid values by parameter name, and the errors by field name."""
+
+    values: dict[str, Any]
+    errors: dict[str, str]
+
+
+# -- from values to a form ---------------------------------------------------------------------------------
+
+
 def fields(
-    parameters: Iterable[Parameter], typed: Mapping[str, str], errors: Mapping[str, str], prefix: str = ""
+    parameters: Iterable[Parameter], form: Mapping[str, str], errors: Mapping[str, str], prefix: str = ""
 ) -> list[Field]:
     """Return a form field for each parameter, with the submitted value and its error message."""
     return [
         Field(
-            prefix + parameter.name,
-            parameter.label,
-            parameter.help,
-            typed.get(prefix + parameter.name, ""),
-            errors.get(prefix + parameter.name, ""),
-            parameter.unit.value,
-            parameter.high if parameter.unit is Unit.TEXT else _MOST_CHARACTERS,
-            parameter.choices,
+            name=prefix + parameter.name,
+            label=parameter.label,
+            help=parameter.help,
+            value=form.get(prefix + parameter.name, ""),
+            error=errors.get(prefix + parameter.name, ""),
+            unit=parameter.unit.value,
+            max_length=parameter.high if parameter.unit is Unit.TEXT else _DEFAULT_MAX_LENGTH,
+            choices=parameter.choices,
         )
         for parameter in parameters
     ]
 
 
-def typed_of(record: Any, parameters: Iterable[Parameter], prefix: str = "") -> dict[str, str]:
-    """Return a record's values as form texts, by field name. `record` is a mapping or has attributes."""
-    found = {}
+def form_of(record: object, parameters: Iterable[Parameter], prefix: str = "") -> dict[str, str]:
+    """Return a record's values as a form. `record` has a key or an attribute for each parameter."""
+    form = {}
     for parameter in parameters:
         value = record[parameter.name] if isinstance(record, Mapping) else getattr(record, parameter.name)
-        found[prefix + parameter.name] = _shown(parameter, value)
-    return found
+        if value is None:
+            text = ""
+        elif parameter.unit is Unit.SECONDS:
+            text = format_seconds(value)
+        else:
+            text = str(value)
+        form[prefix + parameter.name] = text
+    return form
 
 
-def _shown(parameter: Parameter, value: Any) -> str:
-    if value is None:
-        return ""
-    return as_seconds(value) if parameter.unit is Unit.SECONDS else str(value)
+def format_seconds(millis: int) -> str:
+    """Format milliseconds as seconds for a form field, without trailing zeros.
+
+    >>> format_seconds(1500), format_seconds(60_000), format_seconds(-20)
+    ('1.5', '60', '-0.02')
+    """
+    sign = "-" if millis < 0 else ""
+    whole, fraction = divmod(abs(millis), 1000)
+    return f"{sign}{whole}.{fraction:03}".rstrip("0").rstrip(".")
 
 
-def read(
-    parameters: Iterable[Parameter], typed: Mapping[str, str], errors: dict[str, str], prefix: str = ""
-) -> dict[str, Any]:
-    """Parse the submitted form into a value per parameter. Error messages go into `errors`, by field name."""
+# -- from a form to values ---------------------------------------------------------------------------------
+
+
+def parse(parameters: Iterable[Parameter], form: Mapping[str, str], prefix: str = "") -> Parsed:
+    """Parse each parameter's field. It goes on after an error, so that a page can show all of them."""
     values = {}
+    errors = {}
     for parameter in parameters:
+        field = prefix + parameter.name
         try:
-            values[parameter.name] = _value(parameter, typed.get(prefix + parameter.name, ""))
-        except ValueError as wrong:
-            errors[prefix + parameter.name] = str(wrong).removeprefix(f"{parameter.name}: ")
-    return values
+            values[parameter.name] = _parse_field(parameter, form.get(field, ""))
+        except ValueError as error:
+            # `Parameter.check` starts its message with the name. The page has the field's label instead.
+            errors[field] = str(error).removeprefix(f"{parameter.name}: ")
+    return Parsed(values, errors)
 
 
-def _value(parameter: Parameter, typed: str) -> Any:
+def _parse_field(parameter: Parameter, text: str) -> object:
     if parameter.unit in {Unit.TEXT, Unit.CHOICE}:
-        return parameter.check(typed.strip())
-    if not typed.strip() and parameter.default is None:
-        return None
-    if parameter.unit is Unit.SECONDS:
-        if not typed.strip():
-            raise ValueError("expected seconds, such as 5 or 1.5, found nothing")
-        return parameter.check(millis(typed, parameter.low, parameter.high))
-    if not typed.strip():
-        raise ValueError("expected a whole number, such as 5, found nothing")
-    return parameter.check(whole(typed))
+        return parameter.check(text.strip())
+
+    is_seconds = parameter.unit is Unit.SECONDS
+    if not text.strip():
+        if parameter.default is None:  # the parameter is optional
+            return None
+        expected = "seconds, such as 5 or 1.5" if is_seconds else "a whole number, such as 5"
+        raise ValueError(f"expected {expected}, found nothing")
+    number = parse_millis(text, parameter.low, parameter.high) if is_seconds else parse_integer(text)
+    return parameter.check(number)
+
+
+def parse_integer(text: str) -> int:
+    """Parse a form field as an integer; a blank field is 0. Raise `ValueError` with a message for the user.
+
+    >>> parse_integer(" -1 "), parse_integer("")
+    (-1, 0)
+    """
+    if not text.strip():
+        return 0
+    if not _is_plain_decimal(text) or "." in text:
+        raise ValueError(f"expected a whole number, such as 5 or -1, found {text[:30]!r}")
+    return int(text.strip())
+
+
+def parse_millis(text: str, low: int, high: int) -> int:
+    """Parse a field of seconds into milliseconds from `low` to `high`; a blank field is 0.
+
+    Raises:
+        ValueError: the text isn't a time in that range. The message is for the user.
+
+    >>> parse_millis("1.5", 0, 60_000)
+    1500
+    """
+    if not text.strip():
+        return 0
+    if _is_plain_decimal(text):
+        millis = round(float(text.strip()) * 1000)
+        if low <= millis <= high:
+            return millis
+    expected = f"seconds from {format_seconds(low)} to {format_seconds(high)}, such as 5 or 1.5"
+    raise ValueError(f"expected {expected}, found {text[:30]!r}")
+
+
+def _is_plain_decimal(text: str) -> bool:
+    """Return whether a text is a short number like "-1.5". Python would also accept "1e9" and "inf"."""
+    return len(text) <= _LONGEST_NUMBER and _PLAIN_DECIMAL.fullmatch(text.strip()) is not None
+
+
+def query_number(text: str) -> int | None:
+    """Parse a URL's parameter as a non-negative integer. Return None if it isn't one.
+
+    >>> query_number("12"), query_number("-1"), query_number("")
+    (12, None, None)
+    """
+    is_number = text.isascii() and text.isdigit() and len(text) <= _LONGEST_QUERY_NUMBER
+    return int(text) if is_number else None

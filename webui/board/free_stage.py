@@ -1,11 +1,13 @@
 """The free lab's live preview: its sliders, and the animation of the current settings.
 
-A slider has no value of its own. It writes into fields of the full form, so the two can't disagree.
+`static/js/free.js` reads both as JSON. A slider has no value of its own: each of its stops lists the fields of
+the full form that it sets, so the two can't disagree. A form's times are in seconds, also in fields whose names
+end in `_millis`.
 """
 
 from collections import Counter
-from collections.abc import Callable, Mapping, Sequence
-from typing import Any
+from collections.abc import Mapping
+from typing import Any, TypedDict
 
 from flask import url_for
 
@@ -15,7 +17,7 @@ from jobqueue.simulation.saved_runs.recipe import Recipe
 from jobqueue.simulation.units import seconds
 from jobqueue.wording import plural
 from webui.board.boards import Board
-from webui.board.free_form import typed_recipe
+from webui.board.free_form import form_of_recipe
 from webui.board.payload import payload_of
 
 _ROWS = range(1, MOST_ROWS + 1)
@@ -23,14 +25,30 @@ _LAST_POSITION = 500
 """About this many steps are sent to the preview; a longer simulation continues on its own page."""
 
 
-def run_of(recipe: Recipe) -> dict[str, Any]:
+class Stop(TypedDict):
+    """One value of a slider: its label, and the texts that it writes into the form, by field name."""
+
+    words: str
+    fields: dict[str, str]
+
+
+class Slider(TypedDict):
+    """A slider. `words` is the form's current value, and `position` the index of the stop nearest to it."""
+
+    label: str
+    words: str
+    position: int
+    stops: list[Stop]
+
+
+def preview_of(recipe: Recipe) -> dict[str, Any]:
     """Simulate a recipe, and return its animation as JSON values for the free lab's preview."""
-    board = Board((recipe,))
+    board = Board.start((recipe,))
     return {
         "story": payload_of(board.story, _LAST_POSITION),
         "outcome": _outcome(board.story),
-        "sliders": sliders_of(typed_recipe(recipe)),
-        "address": url_for("files.free_form", s=board.code),
+        "sliders": sliders_of(form_of_recipe(recipe)),
+        "address": url_for("free_lab.page", s=board.code),
     }
 
 
@@ -46,51 +64,59 @@ def _outcome(story: Animation) -> str:
     return f"After {seconds(story.end)}: {', '.join(counts)}."
 
 
-def sliders_of(typed: Mapping[str, str]) -> list[dict[str, Any]]:
-    """Return the sliders for a form that `typed_recipe` filled in."""
-    # The form's texts are in seconds, also in fields whose names end in `_millis`.
-    names = [name for row in _ROWS if (name := typed[f"worker{row}_name"])]
-    all_names = names + [letter for letter in "ABCDEF" if letter not in names]
-    type_ = typed["task1_type"] or "mail"
-    begins = float(typed["outage1_begins_at"])
-
-    # Each of these takes a slider's value, and returns the fields that it sets.
-    def workers(count: int) -> dict[str, str]:
-        return {f"worker{row}_name": all_names[row - 1] if row <= count else "" for row in _ROWS}
-
-    def every_worker(field: str) -> Callable[[int], dict[str, str]]:
-        return lambda value: {f"worker{row}_{field}": str(value) for row in _ROWS}
-
-    def jobs(count: int) -> dict[str, str]:
-        return {"task1_type": type_, "task1_times": str(count)}
-
-    def outage(length: int) -> dict[str, str]:
-        if not length:
-            return {"outage1_type": ""}
-        return {
-            "outage1_type": typed["outage1_type"] or type_,
-            "outage1_ends_at": f"{begins + length:.3f}".removesuffix(".000"),
-        }
-
-    down = float(typed["outage1_ends_at"]) - begins if typed["outage1_type"] else 0
+def sliders_of(form: Mapping[str, str]) -> list[Slider]:
+    """Return the sliders for a form that `form_of_recipe` filled in."""
+    jobs = float(form["task1_times"]) if form["task1_type"] else 0
+    outage = float(form["outage1_ends_at"]) - float(form["outage1_begins_at"]) if form["outage1_type"] else 0
+    work = float(form["worker1_work_millis"])
+    lease = float(form["worker1_lease_millis"])
+    attempts = float(form["max_attempts"])
     return [
-        _slider("Jobs", "", range(1, 31), typed["task1_times"] if typed["task1_type"] else 0, jobs),
-        _slider("Workers", "", _ROWS, len(names), workers),
-        _slider("Time per job", " s", range(1, 16), typed["worker1_work_millis"], every_worker("work_millis")),
-        _slider("Lease", " s", range(1, 16), typed["worker1_lease_millis"], every_worker("lease_millis")),
-        _slider("Outage", " s", range(21), down, outage),
-        _slider("Attempts", "", range(1, 7), typed["max_attempts"], lambda most: {"max_attempts": str(most)}),
+        _slider("Jobs", "", jobs, {count: _job_fields(form, count) for count in range(1, 31)}),
+        _slider(
+            "Workers", "", len(_worker_names(form)), {count: _worker_fields(form, count) for count in _ROWS}
+        ),
+        _slider(
+            "Time per job", " s", work, {time: _in_every_worker("work_millis", time) for time in range(1, 16)}
+        ),
+        _slider("Lease", " s", lease, {time: _in_every_worker("lease_millis", time) for time in range(1, 16)}),
+        _slider("Outage", " s", outage, {length: _outage_fields(form, length) for length in range(21)}),
+        _slider("Attempts", "", attempts, {count: {"max_attempts": str(count)} for count in range(1, 7)}),
     ]
 
 
-def _slider(
-    label: str, unit: str, values: Sequence[int], current: str | float, fields: Callable[[int], dict[str, str]]
-) -> dict[str, Any]:
-    """Return a slider as JSON values: the fields that each stop sets, and the stop nearest to `current`."""
-    value = float(current)
+def _slider(label: str, unit: str, current: float, fields_by_value: Mapping[int, dict[str, str]]) -> Slider:
+    values = list(fields_by_value)
+    nearest = min(values, key=lambda value: abs(value - current))
+    stops = [Stop(words=f"{value}{unit}", fields=fields) for value, fields in fields_by_value.items()]
+    return Slider(label=label, words=f"{current:g}{unit}", position=values.index(nearest), stops=stops)
+
+
+def _job_fields(form: Mapping[str, str], count: int) -> dict[str, str]:
+    return {"task1_type": form["task1_type"] or "mail", "task1_times": str(count)}
+
+
+def _worker_names(form: Mapping[str, str]) -> list[str]:
+    return [name for row in _ROWS if (name := form[f"worker{row}_name"])]
+
+
+def _worker_fields(form: Mapping[str, str], count: int) -> dict[str, str]:
+    """Name the first `count` workers, with the form's own names first. A row without a name is ignored."""
+    names = _worker_names(form)
+    names += [letter for letter in "ABCDEF" if letter not in names]
+    return {f"worker{row}_name": names[row - 1] if row <= count else "" for row in _ROWS}
+
+
+def _in_every_worker(field: str, value: int) -> dict[str, str]:
+    return {f"worker{row}_{field}": str(value) for row in _ROWS}
+
+
+def _outage_fields(form: Mapping[str, str], length: int) -> dict[str, str]:
+    """Make the first outage last `length` seconds; 0 removes it."""
+    if not length:
+        return {"outage1_type": ""}
+    ends_at = float(form["outage1_begins_at"]) + length
     return {
-        "label": label,
-        "words": f"{value:g}{unit}",
-        "position": min(range(len(values)), key=lambda index: abs(values[index] - value)),
-        "stops": [{"words": f"{stop}{unit}", "fields": fields(stop)} for stop in values],
+        "outage1_type": form["outage1_type"] or form["task1_type"] or "mail",
+        "outage1_ends_at": f"{ends_at:.3f}".removesuffix(".000"),
     }

@@ -1,8 +1,14 @@
-"""Draws a story's answer on a time axis: one run alone, or a row for each value (stop) of the story's knob."""
+"""Draws the picture on a story's answer card: the whole run on a time axis, as HTML.
+
+A story's *knob* is a setting for which the reader can try other values, and each value is a *stop* with a
+scenario of its own. `cards.py` asks for the shown scenario alone, and for all stops below each other. A stop
+has one row for each queue that its story shows.
+"""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cache
+from itertools import chain
 
 from jobqueue.simulation.animation.whole_run import MarkedRun, runs_of
 from jobqueue.simulation.drawing.time_axis import TimeAxis
@@ -10,18 +16,18 @@ from jobqueue.simulation.drawing.time_axis import TimeAxis
 
 @dataclass(frozen=True, slots=True)
 class DrawnRun:
-    """One queue's run: its label, the `total` beside it unless a flag says the answer, and the row's HTML."""
+    """One queue's row."""
 
     label: str
-    total: str
+    total: str  # the run's result in a few words; empty if a flag in the row already says it
     html: str
 
 
 @dataclass(frozen=True, slots=True)
 class DrawnStop:
-    """The rows for one value of the knob. `axis` is HTML; empty if they share the previous axis."""
+    """The rows of one stop."""
 
-    axis: str
+    axis: str  # the HTML of the axis above them; empty if they share the previous stop's
     runs: tuple[DrawnRun, ...]
 
 
@@ -30,24 +36,24 @@ def drawn_alone(name: str) -> DrawnStop:
     """Draw one scenario large, on an axis of its own."""
     runs = runs_of(name)
     axis = TimeAxis([run.row for run in runs])
-    return DrawnStop(axis.axis_html(), _drawn(axis, runs))
+    return DrawnStop(axis.axis_html(), _draw_rows(axis, runs))
 
 
 @cache
 def drawn_stops(names: tuple[str, ...], *, is_shared: bool) -> tuple[DrawnStop, ...]:
     """Draw several scenarios to be compared; all on the same axis if `is_shared`."""
     stops = [runs_of(name, len(names)) for name in names]
-    shared = TimeAxis([run.row for runs in stops for run in runs])
+    shared = TimeAxis([run.row for run in chain.from_iterable(stops)])
 
     drawn: list[DrawnStop] = []
-    for runs in stops:
+    for index, runs in enumerate(stops):
         axis = shared if is_shared else TimeAxis([run.row for run in runs])
-        ticks = "" if is_shared and drawn else axis.axis_html()
-        drawn.append(DrawnStop(ticks, _drawn(axis, runs)))
+        shows_axis = index == 0 or not is_shared
+        drawn.append(DrawnStop(axis.axis_html() if shows_axis else "", _draw_rows(axis, runs)))
     return tuple(drawn)
 
 
-def _drawn(axis: TimeAxis, runs: Sequence[MarkedRun]) -> tuple[DrawnRun, ...]:
+def _draw_rows(axis: TimeAxis, runs: Sequence[MarkedRun]) -> tuple[DrawnRun, ...]:
     return tuple(
         DrawnRun(run.label, "" if run.row.flags else run.words, axis.row_html(run.row, run.description))
         for run in runs

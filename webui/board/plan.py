@@ -1,11 +1,14 @@
-"""Plans a story's layout of rows, labels and regions once, so that nothing shifts during playback.
+"""Decides what a story's stage shows: which rows, labels and scales. So nothing shifts during playback.
 
-`payload.py` sends the plan to the page, where `static/js/stage/` reads it. A *run* is the moves of one queue,
-and a story with a second queue has two. A *guide* is a story's question and captions; the free lab has none, so
-there the plan is guessed from the moves.
+`plan_of` looks at the whole story in advance, and returns one flat dict. `payload.py` sends it to the page, and
+`static/js/stage/` reads its keys by name. One function below fills in each region of the stage.
+
+A *move* is one thing that happens, as a dict such as `{"kind": "lease", "job": "J1", ...}`. A *guide* is a
+story's question and captions. It says what the story is about; without one, that is guessed from the moves.
 """
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 from itertools import chain
 from typing import Any
 
@@ -17,137 +20,81 @@ from jobqueue.simulation.animation.moves import Move
 from jobqueue.simulation.captions.model import Subject
 from jobqueue.simulation.drawing.icons import kind_of
 from jobqueue.simulation.saved_runs.free_lab import FREE
-from jobqueue.simulation.scenario import Promises, Scenario
+from jobqueue.simulation.scenario import Promises, Scenario, Task
+from webui.board.plan_times import Run, delay_scale, longest_wait, outage_periods, runs_of
 
-Timed = Sequence[tuple[int, Move]]
-"""The moves of one queue, each with its instant."""
+_MOST_TENANT_ROWS = 4  # more tenants than this share one row
+_BAND_NAMES = {"H": "High", "N": "Normal", "L": "Low"}
 
-SHELVES = (1000, 2000, 3000, 4000, 6000, 8000, 10_000, 12_000, 16_000, 20_000, 30_000, 60_000, 120_000, 300_000)
-"""The possible lengths, in milliseconds, of the time scale on which delayed jobs are drawn."""
 
-MOST_ROWS = 4
-"""With more tenants than this, they share one row."""
-BAND_NAMES = {"H": "High", "N": "Normal", "L": "Low"}
-_SHORTEST_WAIT_MILLIS = 500  # shorter waits are the gaps between polls, and no story's point
+@dataclass(frozen=True, slots=True)
+class Survey:
+    """What occurs in a story and its twin. `scenario` is that of the story itself, the first of `stories`."""
+
+    stories: Sequence[Animation]
+    scenario: Scenario
+    runs: list[Run]  # of every queue that is shown
+    moves: list[Move]  # of all runs
+    jobs: list[Move]  # a submit move for each job, also for those that are only planned
+    tenants: list[str]  # "" is the default tenant
+    bands: list[str]
+    has_costs: bool
+    subject: Subject
+    followed: list[str]  # the ids of the jobs that stand out
+
+    def has_move(self, *kinds: str) -> bool:
+        """Return whether any move is of one of these kinds."""
+        return any(move["kind"] in kinds for move in self.moves)
 
 
 def plan_of(stories: Sequence[Animation]) -> dict[str, Any]:
-    """Return the layout for a story and its contrasting twin, if any; both get the same regions and scales."""
-    scenario = stories[0].scenario
-    guide = scenario.guide
-    runs = [_timed_moves(story, run) for story in stories for run in range(len(story.names))]
-    moves = [move for _, move in chain.from_iterable(runs)]
-    kinds = {move["kind"] for move in moves}
-
-    submits = {move["job"]: move for move in moves if move["kind"] == "submit"}
-    jobs = [*submits.values(), *_planned_submits(scenario)]
-    tenants = sorted({job.get("tenant", "") for job in jobs})
-    bands = [band for band in BANDS if any(move.get("band") == band for move in [*moves, *jobs])]
-    costs_differ = len({job.get("cost", 1) for job in jobs}) > 1
-    has_costs = costs_differ or any(has_credit(story.scenario) for story in stories)
-
-    subject = guide.subject if guide else _subject_of(scenario, tenants, bands)
-    # Tenants get rows of their own only in a story about costs. Otherwise a tag on each job names its tenant.
-    rows = _ready_rows(subject, scenario, tenants if has_costs else (), bands)
-    # If a story follows all of its jobs, none stands out.
-    follow = list(guide.follow) if guide and len(guide.follow) < len(submits) else []
-
-    outages = _outage_periods(scenario, runs[0])
-    outside = guide.outside if guide else _outside_of(moves, has_outages=bool(outages))
-    # The outside world is drawn as a service that can be down, or else as a receiver of the jobs' effects.
-    is_service = bool(outages) and subject is not Subject.EFFECTS
-    served = {outage.type for outage in scenario.outages}
-    served |= {move["type"] for move in moves if move["kind"] == "down"}
-
-    has_leases = bool(kinds & {"expire", "renew"}) or any(habits.mishap for habits in scenario.workers)
-    is_refused = any(move["kind"] == "refuse" and "token" in move for move in moves)
-    shows_tokens = has_leases or is_refused or (guide is not None and subject is Subject.LEASES)
+    """Return the layout for a story and its contrasting twin, if any. Both get the same regions and scales."""
+    survey = _survey(stories)
     return {
-        "subject": subject.value,
-        # -- jobs
-        "types": {job["type"]: kind_of(job["type"]) for job in jobs},  # each type's icon, noun and deed
-        "poison": _poison_jobs(stories[0]),  # the ids that get the broken icon
-        "tag": _tag_of(tenants, bands),  # what the word on a job says
-        "costs": has_costs,  # whether a job shows its cost
-        "follow": follow,  # the ids of the jobs that the story is about
-        "followAs": guide.follow_as if guide else "",  # their word, such as "low"; with one, they're pink
-        "pink": tenants[-1] if len(tenants) > 1 else None,  # without that word, this tenant's jobs are pink
-        # -- the queue
-        "rows": rows,  # the lines of ready jobs
-        "cycle": cycle_of(scenario) if "band" in rows[0] and stories[0].is_of_recipe else "",  # "HHHNNL"
-        # Whether a pause or a limit can hold ready jobs back.
-        "holds": "pause" in kinds or any(Promises.of(story.scenario).has_limits for story in stories),
-        "shelf": _shelf_millis(runs),  # the length of the scale of jobs that aren't due yet
-        "wait": _longest_wait(runs, follow) if guide and guide.follow_as else 0,  # the full scale of waits
-        # -- workers
-        "leases": has_leases or scenario.name == FREE,  # whether a lease's time is drawn
-        "tokens": shows_tokens,
-        "check": "always" if any(map(_has_old_token, runs)) else "",  # when a report's token check is drawn
-        "starts": {habits.name: habits.first_poll_at for habits in scenario.workers},
-        # The time between choosing a job and leasing it. Only the flawed queue `ChecksThenActs` has any.
-        "gap": getattr(scenario.flaw and scenario.flaw.queue, "gap_millis", 0),
-        # -- the outside world
-        "outages": outages,
-        "served": sorted(served),  # the job types that need the service
-        "service": outside if is_service else "",  # its name, such as "the bank"
-        "receiver": "" if is_service else outside,
+        "subject": survey.subject.value,
+        **_plan_jobs(survey),
+        **_plan_queue(survey),
+        **_plan_workers(survey),
+        **_plan_outside_world(survey),
     }
 
 
-def _timed_moves(story: Animation, run: int) -> Timed:
-    """Return the moves of a story's first queue (`run` 0) or second queue, each with its instant."""
-    timed = []
-    for beat in story.beats(number=run):
-        timed += [(beat.at, move) for move in beat.moves]
-    return timed
+def _survey(stories: Sequence[Animation]) -> Survey:
+    scenario = stories[0].scenario
+    guide = scenario.guide
+    runs = list(chain.from_iterable(map(runs_of, stories)))
+    moves = [timed.move for timed in chain.from_iterable(runs)]
+
+    submitted = {move["job"]: move for move in moves if move["kind"] == "submit"}
+    jobs = [*submitted.values(), *map(_as_submit_move, scenario.tasks)]
+    tenants = sorted({job.get("tenant", "") for job in jobs})
+    used_bands = {move.get("band") for move in [*moves, *jobs]}
+    bands = [band for band in BANDS if band in used_bands]
+    costs = {job.get("cost", 1) for job in jobs}
+    return Survey(
+        stories,
+        scenario,
+        runs,
+        moves,
+        jobs,
+        tenants,
+        bands,
+        has_costs=len(costs) > 1 or any(has_credit(story.scenario) for story in stories),
+        subject=guide.subject if guide else _guess_subject(scenario, tenants, bands),
+        # If a story follows all of its jobs, none stands out.
+        followed=list(guide.follow) if guide and len(guide.follow) < len(submitted) else [],
+    )
 
 
-def _tag_of(tenants: Sequence[str], bands: Sequence[str]) -> str:
-    """Return what the tag on a job tells: its "tenant", its "band", or nothing if all jobs are alike."""
-    if len(tenants) > 1:
-        return "tenant"
-    return "band" if len(bands) > 1 else ""
+def _as_submit_move(task: Task) -> Move:
+    """Return a planned job in the form of a submit move, so that its row exists before it arrives."""
+    move: Move = {"type": task.type, "band": band_of(task.priority), "cost": task.cost}
+    if task.tenant != "default":
+        move["tenant"] = task.tenant
+    return move
 
 
-def _outside_of(moves: Sequence[Move], *, has_outages: bool) -> str:
-    """Return a name for the outside world of a story that has no guide; "" if it plays no part."""
-    if has_outages:
-        return "the service"
-    is_done_twice = any(move.get("times") for move in moves)
-    return "the outside" if is_done_twice else ""
-
-
-def _has_old_token(run: Timed) -> bool:
-    """Return whether any worker reports with a token that isn't the job's newest."""
-    newest = dict[str, str]()
-    for _, move in run:
-        if move["kind"] == "lease":
-            newest[move["job"]] = move["token"]
-        elif move["kind"] in {"refuse", "done"}:
-            token = newest.get(move.get("job", ""))
-            if token is not None and token != move.get("token"):
-                return True
-    return False
-
-
-def _planned_submits(scenario: Scenario) -> list[Move]:
-    """Return a scenario's planned jobs in the form of submit moves, so that rows exist before they arrive."""
-    return [
-        {"type": task.type, "band": band_of(task.priority), "cost": task.cost}
-        | ({} if task.tenant == "default" else {"tenant": task.tenant})
-        for task in scenario.tasks
-    ]
-
-
-def _poison_jobs(story: Animation) -> list[str]:
-    """Return the jobs whose payload crashes a worker."""
-    payloads = {habits.mishap.payload for habits in story.scenario.workers if habits.mishap}
-    submits = (event for event in story.log.events if event.kind is EventKind.SUBMITTED)
-    return [str(event.job_id) for event in submits if event.detail["payload"] in payloads - {None}]
-
-
-def _subject_of(scenario: Scenario, tenants: Sequence[str], bands: Sequence[str]) -> Subject:
-    """Guess the subject of a story that has no guide: bands, tenants, retries or leases."""
+def _guess_subject(scenario: Scenario, tenants: Sequence[str], bands: Sequence[str]) -> Subject:
     if len(bands) > 1 and not isinstance(scenario.options.scheduler, StrictPriority):
         return Subject.BANDS
     if len(tenants) > 1:
@@ -155,67 +102,110 @@ def _subject_of(scenario: Scenario, tenants: Sequence[str], bands: Sequence[str]
     return Subject.RETRIES if scenario.outages else Subject.LEASES
 
 
-def _ready_rows(
-    subject: Subject, scenario: Scenario, tenants: Sequence[str], bands: Sequence[str]
-) -> list[dict[str, str]]:
+def _plan_jobs(survey: Survey) -> dict[str, object]:
+    """Return how each job is drawn."""
+    guide = survey.scenario.guide
+    has_tenants = len(survey.tenants) > 1
+    tag = ""
+    if has_tenants:
+        tag = "tenant"
+    elif len(survey.bands) > 1:
+        tag = "band"
+    return {
+        "types": {job["type"]: kind_of(job["type"]) for job in survey.jobs},  # each type's icon and wording
+        "poison": _poison_jobs(survey.stories[0]),  # these get the broken icon
+        "tag": tag,  # what the label on a job names
+        "costs": survey.has_costs,  # whether a job shows its cost
+        "follow": survey.followed,
+        "followAs": guide.follow_as if guide else "",  # the followed jobs' label, such as "low"; it's pink
+        "pink": survey.tenants[-1] if has_tenants else None,  # without that label, this tenant's jobs are pink
+    }
+
+
+def _poison_jobs(story: Animation) -> list[str]:
+    """Return the ids of the jobs whose payload crashes a worker."""
+    payloads = {habits.mishap.payload for habits in story.scenario.workers if habits.mishap} - {None}
+    submits = (event for event in story.log.events if event.kind is EventKind.SUBMITTED)
+    return [str(event.job_id) for event in submits if event.detail["payload"] in payloads]
+
+
+def _plan_queue(survey: Survey) -> dict[str, object]:
+    """Return the queue's half of the stage: its rows of ready jobs, and its time scales."""
+    guide = survey.scenario.guide
+    rows = _ready_rows(survey)
+    shows_cycle = "band" in rows[0] and survey.stories[0].is_of_recipe
+    has_limits = any(Promises.of(story.scenario).has_limits for story in survey.stories)
+    return {
+        "rows": rows,
+        "cycle": cycle_of(survey.scenario) if shows_cycle else "",  # the bands' turns, such as "HHHNNL"
+        "holds": survey.has_move("pause") or has_limits,  # whether ready jobs can be held back
+        "shelf": delay_scale(survey.runs),  # the scale of the jobs that aren't due yet
+        "wait": longest_wait(survey.runs, survey.followed) if guide and guide.follow_as else 0,
+    }
+
+
+def _ready_rows(survey: Survey) -> list[dict[str, str]]:
     """Return the rows in which ready jobs are drawn: one per band, one per tenant, or one for all."""
-    cycle = cycle_of(scenario)
-    if len(bands) > 1 and (subject is Subject.BANDS or (subject is Subject.TENANTS and cycle)):
-        return [{"name": BAND_NAMES[band], "band": band} for band in BANDS if band in bands]
-    if 1 < len(tenants) <= MOST_ROWS:
-        return [{"name": tenant or "default", "tenant": tenant} for tenant in tenants]
+    is_about_bands = survey.subject is Subject.BANDS
+    has_tenants_in_bands = survey.subject is Subject.TENANTS and cycle_of(survey.scenario)
+    if len(survey.bands) > 1 and (is_about_bands or has_tenants_in_bands):
+        return [{"name": _BAND_NAMES[band], "band": band} for band in survey.bands]
+    # Tenants get rows only in a story about costs. Otherwise the label on each job names its tenant.
+    if survey.has_costs and 1 < len(survey.tenants) <= _MOST_TENANT_ROWS:
+        return [{"name": tenant or "default", "tenant": tenant} for tenant in survey.tenants]
     return [{"name": ""}]
 
 
-def _longest_wait(runs: Sequence[Timed], follow: Sequence[str]) -> int:
-    """Return the longest wait, in ms, of a job in `follow` for its first hand-out; 0 if it's under 500."""
-    longest = 0
-    for run in runs:
-        ready = dict[str, int]()
-        for at, move in run:
-            if move["kind"] == "submit" and move["job"] in follow:
-                ready[move["job"]] = move.get("until", at)
-            elif move["kind"] == "lease" and move["job"] in ready:
-                longest = max(longest, at - ready.pop(move["job"]))
-    return longest if longest >= _SHORTEST_WAIT_MILLIS else 0
+def _plan_workers(survey: Survey) -> dict[str, object]:
+    """Return what is drawn of the workers' leases and tokens."""
+    scenario = survey.scenario
+    leases_matter = survey.has_move("expire", "renew") or any(habits.mishap for habits in scenario.workers)
+    is_token_refused = any(move["kind"] == "refuse" and "token" in move for move in survey.moves)
+    is_about_leases = scenario.guide is not None and survey.subject is Subject.LEASES
+    return {
+        "leases": leases_matter or scenario.name == FREE,  # whether a lease's remaining time is drawn
+        "tokens": leases_matter or is_token_refused or is_about_leases,
+        "check": "always" if any(map(_has_stale_report, survey.runs)) else "",  # when a token check is drawn
+        "starts": {habits.name: habits.first_poll_at for habits in scenario.workers},
+        # The time between choosing a job and leasing it. Only the flawed queue `ChecksThenActs` has any.
+        "gap": getattr(scenario.flaw.queue, "gap_millis", 0) if scenario.flaw else 0,
+    }
 
 
-def _shelf_millis(runs: Sequence[Timed]) -> int:
-    """Return the time span, in milliseconds, of the scale of delayed jobs; 0 if no job is ever delayed."""
-    waits = [
-        move["until"] - at
-        for at, move in chain.from_iterable(runs)
-        if move["kind"] in {"submit", "rest", "redrive"} and "until" in move
-    ]
-    if not waits:
-        return 0
-    return next((length for length in SHELVES if length >= max(waits)), SHELVES[-1])
+def _has_stale_report(run: Run) -> bool:
+    """Return whether any worker reports with a token that isn't the job's newest."""
+    newest_tokens: dict[str, str] = {}
+    for _at, move in run:
+        job = move.get("job", "")
+        if move["kind"] == "lease":
+            newest_tokens[job] = move["token"]
+        elif (
+            move["kind"] in {"refuse", "done"}
+            and job in newest_tokens
+            and move.get("token") != newest_tokens[job]
+        ):
+            return True
+    return False
 
 
-def _outage_periods(scenario: Scenario, run: Timed) -> list[tuple[int, int | None]]:
-    """Return (start, end) of each period in which any type is down; an end of None means forever.
+def _plan_outside_world(survey: Survey) -> dict[str, object]:
+    """Return what the jobs act on: a service that can be down, or else a receiver of their effects."""
+    scenario = survey.scenario
+    outages = outage_periods(scenario.outages, survey.runs[0])
+    if scenario.guide:
+        name = scenario.guide.outside  # such as "the bank"
+    elif outages:
+        name = "the service"
+    else:
+        is_work_repeated = any(move.get("times") for move in survey.moves)
+        name = "the outside" if is_work_repeated else ""
 
-    An outage that the reader starts or ends overrides the scenario's.
-    """
-    switches = [
-        (at, move["type"], move["kind"] == "down") for at, move in run if move["kind"] in {"down", "up"}
-    ]
-    instants = {at for at, _, _ in switches}
-    for outage in scenario.outages:
-        instants |= {outage.begins_at, outage.ends_at}
-
-    periods: list[tuple[int, int | None]] = []
-    down_since = None
-    for now in sorted(instants):
-        planned = {outage.type: True for outage in scenario.outages if outage.is_on(now)}
-        switched = {name: is_down for at, name, is_down in switches if at <= now}
-        is_any_down = any((planned | switched).values())
-        if is_any_down and down_since is None:
-            down_since = now
-        elif not is_any_down and down_since is not None:
-            periods.append((down_since, now))
-            down_since = None
-
-    if down_since is not None:
-        periods.append((down_since, None))
-    return periods
+    types_with_outages = {outage.type for outage in scenario.outages}
+    types_with_outages |= {move["type"] for move in survey.moves if move["kind"] == "down"}
+    is_service = bool(outages) and survey.subject is not Subject.EFFECTS
+    return {
+        "outages": outages,
+        "served": sorted(types_with_outages),  # the job types that need the service
+        "service": name if is_service else "",
+        "receiver": "" if is_service else name,
+    }

@@ -1,4 +1,4 @@
-"""Describes all settings that affect a story's outcome, for the Settings panel."""
+"""Describes all settings that affect a story's outcome, for the list in the Settings panel (`drawers.py`)."""
 
 from jobqueue import DeficitRoundRobin, Limits, StrictPriority
 from jobqueue.simulation import Habits, Mishap, MishapKind, Scenario, ScenarioOptions, Task
@@ -6,35 +6,38 @@ from jobqueue.simulation.saved_runs.free_lab import FREE
 from jobqueue.simulation.saved_runs.recipe import Recipe
 from jobqueue.simulation.units import seconds
 
+Row = tuple[str, str]
+"""A label and its formatted value, such as ("attempts", "at most 3")."""
 
-def settings_of(recipe: Recipe) -> list[tuple[str, str]]:
-    """Return all settings of a story or a free lab, as pairs of a label and a formatted value."""
+
+def settings_of(recipe: Recipe) -> list[Row]:
+    """Return all settings of a story or a free lab."""
     scenario = recipe.scenario()
     if recipe.name != FREE:
-        return parameters_of(scenario)
-    rows = [(f"{task.times} x {task.type}", _task_words(task)) for task in scenario.tasks]
-    return [*rows, ("seed", str(recipe.seed)), *parameters_of(scenario)]
+        return _scenario_rows(scenario)
+    rows = [(f"{task.times} x {task.type}", _describe_task(task)) for task in scenario.tasks]
+    return [*rows, ("seed", str(recipe.seed)), *_scenario_rows(scenario)]
 
 
-def _task_words(task: Task) -> str:
-    words = [f"at {seconds(task.at)}"]
+def _describe_task(task: Task) -> str:
+    parts = [f"at {seconds(task.at)}"]
     if task.every_millis:
-        words.append(f"one each {seconds(task.every_millis)}")
+        parts.append(f"one each {seconds(task.every_millis)}")
     if task.priority:
-        words.append(f"priority {task.priority}")
+        parts.append(f"priority {task.priority}")
     if task.tenant != "default":
-        words.append(f"for {task.tenant}")
+        parts.append(f"for {task.tenant}")
     if task.cost != 1:
-        words.append(f"cost {task.cost}")
+        parts.append(f"cost {task.cost}")
     if task.delay_millis:
-        words.append(f"due {seconds(task.delay_millis)} later")
+        parts.append(f"due {seconds(task.delay_millis)} later")
     if task.deadline_millis is not None:
-        words.append(f"given up after {seconds(task.deadline_millis)}")
-    return ", ".join(words)
+        parts.append(f"given up after {seconds(task.deadline_millis)}")
+    return ", ".join(parts)
 
 
-def parameters_of(scenario: Scenario) -> list[tuple[str, str]]:
-    """Return a scenario's retry policy, options and workers, as pairs of a label and a formatted value."""
+def _scenario_rows(scenario: Scenario) -> list[Row]:
+    """Return a scenario's retry policy, options and workers."""
     policy = scenario.policy
     rows = [
         ("attempts", f"at most {policy.max_attempts}"),
@@ -49,9 +52,9 @@ def parameters_of(scenario: Scenario) -> list[tuple[str, str]]:
         rows.append(("seed", str(scenario.seed)))
 
     for habits in scenario.workers:
-        rows.append((f"worker {habits.name}", _habits_words(habits)))
+        rows.append((f"worker {habits.name}", _describe_worker(habits)))
         if habits.mishap is not None:
-            rows.append((f"{habits.name}'s planned failure", _mishap_words(habits.mishap)))
+            rows.append((f"{habits.name}'s planned failure", _describe_failure(habits.mishap)))
     rows += [
         (f"{outage.type} is down", f"{seconds(outage.begins_at)} to {seconds(outage.ends_at)}")
         for outage in scenario.outages
@@ -59,21 +62,21 @@ def parameters_of(scenario: Scenario) -> list[tuple[str, str]]:
     return rows
 
 
-def _habits_words(habits: Habits) -> str:
+def _describe_worker(habits: Habits) -> str:
     work = seconds(habits.work_millis)
     if habits.spread_millis:
         work += f" to {seconds(habits.work_millis + habits.spread_millis)}"
 
-    words = [f"takes {work} per job", f"lease {seconds(habits.lease_millis)}"]
+    parts = [f"takes {work} per job", f"lease {seconds(habits.lease_millis)}"]
     if habits.renew_millis:
-        words.append(f"renews every {seconds(habits.renew_millis)}")
-    words.append(f"polls every {seconds(habits.poll_millis)}")
+        parts.append(f"renews every {seconds(habits.renew_millis)}")
+    parts.append(f"polls every {seconds(habits.poll_millis)}")
     if habits.first_poll_at:
-        words.append(f"starts at {seconds(habits.first_poll_at)}")
-    return ", ".join(words)
+        parts.append(f"starts at {seconds(habits.first_poll_at)}")
+    return ", ".join(parts)
 
 
-def _mishap_words(mishap: Mishap) -> str:
+def _describe_failure(mishap: Mishap) -> str:
     """Describe a worker's planned failure: what happens, on which jobs, and for how long."""
     what = {
         MishapKind.CRASH: f"crashes {seconds(mishap.after_millis)} into",
@@ -88,8 +91,8 @@ def _mishap_words(mishap: Mishap) -> str:
     return f"{what} {which}{lasts}"
 
 
-def _option_rows(options: ScenarioOptions) -> list[tuple[str, str]]:
-    """Return the queue's options beyond its retry policy, as pairs of a label and a formatted value."""
+def _option_rows(options: ScenarioOptions) -> list[Row]:
+    """Return the queue's options beyond its retry policy."""
     rows = _scheduler_rows(options)
     if options.limits is not None:
         rows += _limit_rows(options.limits)
@@ -106,7 +109,7 @@ def _option_rows(options: ScenarioOptions) -> list[tuple[str, str]]:
     return rows
 
 
-def _scheduler_rows(options: ScenarioOptions) -> list[tuple[str, str]]:
+def _scheduler_rows(options: ScenarioOptions) -> list[Row]:
     scheduler = options.scheduler
     if isinstance(scheduler, StrictPriority):
         return [("who is next", "highest priority, then earliest due, then first submitted")]
@@ -121,7 +124,7 @@ def _scheduler_rows(options: ScenarioOptions) -> list[tuple[str, str]]:
     return rows
 
 
-def _limit_rows(limits: Limits) -> list[tuple[str, str]]:
+def _limit_rows(limits: Limits) -> list[Row]:
     bands = limits.max_running_per_band or {}
     rows = [(f"band {band}", f"at most {most} running") for band, most in bands.items()]
     if limits.max_running_per_tenant is not None:

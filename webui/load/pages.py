@@ -6,7 +6,7 @@ from flask import Blueprint, Response, abort, current_app, make_response, render
 
 from jobqueue.simulation.drawing import plot_style
 from jobqueue.simulation.load import PRESETS, LoadRun, LoadSettings, settings, verdict_of
-from webui.board.boards import number_of
+from webui.board.forms import query_number
 from webui.load import drawing
 from webui.load.controls import SLIDERS, SWITCHES, differing, query_of, settings_of
 
@@ -33,7 +33,7 @@ def lab() -> Response | str:
         response = make_response(render_template("waiting.html", what="This run is being computed"), 202)
         response.headers["Refresh"] = "1"
         return response
-    second = min(number_of(request.args.get("at", str(_FIRST_SECOND))), settings.SECONDS)
+    second = min(query_number(request.args.get("at", str(_FIRST_SECOND))) or 0, settings.SECONDS)
     run, earlier_run = runs
     return _page(preset, run, None if earlier == chosen else earlier_run, second)
 

@@ -30,8 +30,8 @@ from jobqueue.simulation.missions.words import (
     worker_words,
 )
 from jobqueue.simulation.units import seconds
-from webui.board.boards import number_of
 from webui.board.catalogue import card_of_mission
+from webui.board.forms import query_number
 from webui.board.payload import payload_of
 from webui.course import learner
 from webui.course.onward import next_mission
@@ -67,7 +67,7 @@ def all_missions() -> str:
 def mission(name: str) -> str:
     """Show a mission after the moves that the URL lists."""
     shown = _play_of(name, request.args.get("made", ""), request.args.get("queue", ""))
-    level = min(number_of(request.args.get("hint", "")), 2)
+    level = min(query_number(request.args.get("hint", "")) or 0, 2)
     return render_template("missions/play.html", **_shown(shown, level), **_outlook(shown.play, level))
 
 

@@ -15,7 +15,7 @@ from webui.app import create_app
 from webui.background import Background
 from webui.board.boards import Board
 from webui.board.drawers import TITLES, render_drawer
-from webui.board.pages import render_story
+from webui.board.story_page import render_story
 from webui.course.pages import render_map
 from webui.jupyter.lite import NEEDS
 from webui.reading.outputs import Outputs
@@ -31,7 +31,7 @@ _NEED_PYTHON = {
         "Missions",
         "One rule of the queue is wrong. Choose the moves that break a promise.",
     ),
-    "files.free_form": ("The free lab", "Set up your own workers, jobs and failures, and play them."),
+    "free_lab.page": ("The free lab", "Set up your own workers, jobs and failures, and play them."),
     "files.open_form": ("Open a saved simulation", "Play a simulation that somebody saved as a file."),
 }
 """The endpoints that only say "get the kit" on a site without `--lite`, each with a title and a description."""
@@ -40,7 +40,7 @@ _INTERACTIVE = {
     "front.page",
     "front.bare_page",
     "missions.mission",
-    "files.free_form",
+    "free_lab.page",
     "files.open_form",
     "site.no_file",
 }
@@ -171,7 +171,7 @@ def _mission(name: str) -> str:
 
 def _story(name: str) -> str:
     """Render a story's page with all its steps and side panels, since no server can send them later."""
-    board = Board((Recipe(name),))
+    board = Board.start((Recipe(name),))
     base = url_for("pages.scenario", name=name)
     written = {drawer: render_drawer(board, drawer, base=base) for drawer in _DRAWERS}
     return render_story(

@@ -1,0 +1,135 @@
+"""What a user can do to a simulation: intervene in it, and fork, switch, compare or delete its branches.
+
+`actions.py` calls these functions. Each takes a `Board` and returns a new one, or raises `RefusedError`. The
+played branch always has index 0, so a new fork goes to the front and the others move back by one. `boards.py`
+explains the terms.
+"""
+
+from collections.abc import Mapping
+from dataclasses import replace
+
+from jobqueue.simulation import World
+from jobqueue.simulation.saved_runs.free_lab import MOST_JOBS
+from jobqueue.simulation.saved_runs.link import LONGEST_CODE, MOST_RECIPES, encode
+from jobqueue.simulation.saved_runs.playback import REFUSALS, Playback
+from jobqueue.simulation.saved_runs.recipe import MOST_INTERVENTIONS, Recipe
+from jobqueue.simulation.saved_runs.rule_settings import RuleSettings
+from jobqueue.simulation.units import in_seconds, seconds
+from webui.board.boards import Board
+
+
+class RefusedError(Exception):
+    """A change isn't possible, or would exceed a limit. The page shows the message."""
+
+
+def intervene(board: Board, verb: str, arguments: Mapping[str, object]) -> Board:
+    """Apply an action at the displayed step. `verb` names a method of `World`, such as "crash".
+
+    If the played branch has later interventions, it is kept as a fork, so that they aren't lost.
+    """
+    so_far = board.recipe_so_far
+    if so_far.applied >= MOST_INTERVENTIONS:
+        raise RefusedError(f"You have interfered {MOST_INTERVENTIONS} times, which is the limit.")
+    if verb == "submit" and len(board.scene.jobs) >= MOST_JOBS:
+        raise RefusedError(f"This simulation has {MOST_JOBS} jobs, which is the limit. Start again.")
+    changed = _with_intervention(so_far, verb, arguments)
+
+    has_later_interventions = len(so_far.interventions) > so_far.applied
+    if has_later_interventions:
+        return _with_branches(board, (changed, *board.recipes), beside=board.beside + 1 if board.beside else 0)
+    return _with_branches(board, (changed, *board.recipes[1:]), beside=board.beside)
+
+
+def _with_intervention(so_far: Recipe, verb: str, arguments: Mapping[str, object]) -> Recipe:
+    """Replay a recipe, try the action, and return the rewound recipe that includes it."""
+    playback = Playback(so_far.without_ahead())
+    try:
+        result = playback.do(verb, **arguments)
+    except (TypeError, *REFUSALS) as refusal:
+        # If the queue itself refused, that is a recorded event, and the story shows it.
+        has_reached_queue = playback.recipe.applied != so_far.applied
+        if not has_reached_queue:
+            raise RefusedError(f"Refused: {in_seconds(str(refusal))}.") from refusal
+    else:
+        if result is False:  # only False says that nothing changed; None doesn't
+            target = str(next(iter(arguments.values())))
+            raise RefusedError(_why_unchanged(playback.world, verb, target))
+    return playback.recipe.at_the_start()
+
+
+def _why_unchanged(world: World, verb: str, target: str) -> str:
+    """Return the message for an action that had no effect on its target: a worker, a job or a job type."""
+    if target in world.workers:
+        return f"{target} is {world.workers[target].state}, so nothing changes."
+    if verb == "fail":
+        return f"No worker is working on {target}, so nobody can report a failure."
+    state = "is on already" if world.is_down(target) else "isn't on"
+    return f"An outage of {target} {state}, at {seconds(world.now())}."
+
+
+def fork(board: Board) -> Board:
+    """Fork the played branch at the displayed step, and show the old branch beside the new one."""
+    branch = board.recipe_so_far.without_ahead().at_the_start()
+    forked = _with_branches(board, (branch, *board.recipes), beside=1)
+
+    # A position also counts the steps of the branch beside the played one, and that's another branch now.
+    # So find the position at which the played branch has shown as many beats as before.
+    beats_shown = len(board.story.beats(board.position))
+    positions = [position for position, (played_beat, *_) in enumerate(forked.story.steps, 1) if played_beat]
+    return replace(forked, position=max(positions[:beats_shown], default=0))
+
+
+def fork_with_rules(board: Board, rules: RuleSettings) -> Board:
+    """Restart the played branch in a fork with other rules, and show the old branch beside it."""
+    played = board.recipes[0]
+    if rules == RuleSettings.of(played.scenario()):
+        raise RefusedError("These are the rules that this fork has already.")
+    recipes = (replace(played, rules=rules), *board.recipes)
+    _check_size(recipes)
+    return Board.start(recipes, beside=1)
+
+
+def switch(board: Board, index: int) -> Board:
+    """Play another branch from the same instant, and show the branch that was played beside it."""
+    _check_is_other_branch(board, index)
+    recipes = (board.recipes[index], *_without(board.recipes, index))
+    return Board.start(recipes, beside=1).at_instant(board.at)
+
+
+def compare(board: Board, index: int) -> Board:
+    """Show another branch beside the played one. Index 0 ends the comparison."""
+    if index:
+        _check_is_other_branch(board, index)
+    return Board.start(board.recipes, beside=index).at_instant(board.at)
+
+
+def drop(board: Board, index: int) -> Board:
+    """Delete a branch other than the played one."""
+    _check_is_other_branch(board, index)
+    return Board.start(_without(board.recipes, index)).at_instant(board.at)
+
+
+def _with_branches(board: Board, recipes: tuple[Recipe, ...], beside: int) -> Board:
+    """Return a board with these branches, at the instant of `board` and just before its first new step."""
+    _check_size(recipes)
+    changed = Board.start(recipes, beside)
+    position = changed.steps_until(board.at, board.recipe_so_far.applied)
+    if position == 0:  # the new story has no step up to here, so keep the position if it's that long
+        position = min(board.position, len(changed.story.steps))
+    return replace(changed, position=position, at=board.at)
+
+
+def _without(recipes: tuple[Recipe, ...], index: int) -> tuple[Recipe, ...]:
+    return (*recipes[:index], *recipes[index + 1 :])
+
+
+def _check_size(recipes: tuple[Recipe, ...]) -> None:
+    if len(recipes) > MOST_RECIPES:
+        raise RefusedError(f"A simulation has at most {MOST_RECIPES} forks. Delete one first.")
+    if len(encode(recipes)) > LONGEST_CODE:
+        raise RefusedError("This simulation's address can't hold more. Delete a fork or start again.")
+
+
+def _check_is_other_branch(board: Board, index: int) -> None:
+    if not 1 <= index < len(board.recipes):
+        raise RefusedError("There is no such fork.")

@@ -1,0 +1,57 @@
+"""The bar charts of a simulation: each band's share of the hand-outs, and the age of the oldest ready job.
+
+The panel "Shares and ages" shows them (`drawers.py`), and `files.py` offers each as a file.
+"""
+
+from collections.abc import Iterable, Mapping
+from typing import NamedTuple
+
+from jobqueue import EventKind, Stats
+from jobqueue.model import BANDS
+from jobqueue.simulation.drawing.bar_chart import BarChart, Row
+from jobqueue.simulation.units import seconds
+from webui.board.boards import Board
+
+
+class Chart(NamedTuple):
+    """A drawn chart."""
+
+    title: str
+    svg: str
+
+
+def charts_of(board: Board, *, standalone: bool = False) -> list[Chart]:
+    """Return the charts that apply to a simulation at its displayed step.
+
+    With `standalone`, each SVG brings its own style sheet, so that it works as a file.
+    """
+    stats = board.queue.stats()
+    events = board.story.events(board.position)
+    submitted = [event.detail for event in events if event.kind is EventKind.SUBMITTED]
+    priorities = {job["priority"] for job in submitted}
+    tenants = sorted({job["tenant"] for job in submitted})
+
+    charts = []
+    if stats.promised_share:
+        charts.append(_share_chart(stats, standalone=standalone))
+    if stats.promised_share or len(priorities) > 1:
+        charts.append(_age_chart("band", BANDS, stats.oldest_ready_millis_by_band, standalone=standalone))
+    if len(tenants) > 1:
+        charts.append(_age_chart("tenant", tenants, stats.oldest_ready_millis_by_tenant, standalone=standalone))
+    return charts
+
+
+def _share_chart(stats: Stats, *, standalone: bool) -> Chart:
+    rows = []
+    for band, target in stats.promised_share.items():
+        actual = stats.actual_share.get(band, 0)
+        rows.append(Row(band, actual, f"{actual:.0%}, target {target:.0%}", target))
+    svg = BarChart("Share of hand-outs", rows, 1, standalone=standalone).svg()
+    return Chart("Share of hand-outs vs. target", svg)
+
+
+def _age_chart(grouping: str, names: Iterable[str], ages: Mapping[str, int], *, standalone: bool) -> Chart:
+    """Draw a row for each band or tenant in `names`. `ages` are milliseconds, for those with a ready job."""
+    title = f"Oldest ready job, by {grouping}"
+    rows = [Row(name, ages.get(name, 0), seconds(ages.get(name, 0))) for name in names]
+    return Chart(title, BarChart(title, rows, standalone=standalone).svg())

@@ -1,0 +1,171 @@
+"""The rows that the side panels list: the log, the guarantees, job types, a flaw's code, and the forks.
+
+`drawers.py` passes them to `templates/drawers.html`, which reads their attributes. `boards.py` explains the
+terms step, beat and branch.
+"""
+
+import inspect
+from collections.abc import Callable
+from textwrap import dedent
+from typing import Any, NamedTuple
+
+from jobqueue.simulation.animation.animation import Animation, animation_of
+from jobqueue.simulation.animation.beats import Beat
+from jobqueue.simulation.guarantees.invariants import INVARIANTS, Invariant
+from jobqueue.simulation.units import seconds
+from webui.board.boards import Board
+from webui.board.payload import promised_invariants
+
+_LOG_CLASSES = {
+    "submit": "ready",
+    "due": "ready",
+    "lease": "run",
+    "renew": "run",
+    "done": "ok",
+    "dead": "dead",
+    "refuse": "ghost",
+    "wake": "ghost",
+}
+"""The CSS class of a row in the log, by the kind of its first move. Other kinds get "wait"."""
+
+
+class LogRow(NamedTuple):
+    """One step in the log."""
+
+    step: int  # its index
+    at: str
+    text: str
+    heading: str  # such as "J1, attempt 2"; empty if the row goes on under the heading above
+    css_class: str
+    broken: str  # the title of the guarantee that it breaks, if any
+
+
+class GuaranteeRow(NamedTuple):
+    """A guarantee, with the index of the first step that breaks it and a sentence on how."""
+
+    invariant: Invariant
+    broken_in: int | None = None
+    sentence: str = ""
+
+
+class TypeRow(NamedTuple):
+    """A job type in the panel "Outages"."""
+
+    name: str
+    is_paused: bool
+    is_down: bool
+
+
+class Listing(NamedTuple):
+    """A method's source code, with its place."""
+
+    title: str
+    source: str
+    file: str
+    line: int
+
+
+class BranchRow(NamedTuple):
+    """A fork, and a phrase on when it begins to differ from the played one."""
+
+    label: str
+    divergence: str
+
+
+def log_rows(story: Animation) -> list[LogRow]:
+    """Return a row for each step, with a heading wherever another job or attempt begins."""
+    rows = []
+    latest_attempts: dict[str, int] = {}  # by job id
+    current_heading = ""
+    for index, step in enumerate(story.steps):
+        beat = next(beat for beat in step if beat is not None)
+        move: dict[str, Any] = beat.moves[0] if beat.moves else {"kind": ""}
+        job = move.get("job", "")
+        if move["kind"] == "lease":
+            latest_attempts[job] = move["attempt"]
+
+        if job in latest_attempts:
+            heading = f"{job}, attempt {latest_attempts[job]}"
+        elif job:
+            heading = f"{job}, new"
+        else:
+            heading = current_heading
+        row = LogRow(
+            step=index,
+            at=seconds(beat.at),
+            text=beat.text,
+            heading="" if heading == current_heading else heading,
+            css_class=_LOG_CLASSES.get(move["kind"], "wait"),
+            broken=_first_broken_title(beat),
+        )
+        rows.append(row)
+        current_heading = heading
+    return rows
+
+
+def _first_broken_title(beat: Beat) -> str:
+    if not beat.broken:
+        return ""
+    name, _sentence = beat.broken[0]
+    return next((invariant.title for invariant in INVARIANTS if invariant.name == name), "")
+
+
+def guarantee_rows(story: Animation) -> list[GuaranteeRow]:
+    """Return a row for each guarantee that applies to the story's first queue."""
+    return [_guarantee_row(story, invariant) for invariant in promised_invariants(story)]
+
+
+def _guarantee_row(story: Animation, invariant: Invariant) -> GuaranteeRow:
+    for index, (beat, *_) in enumerate(story.steps):
+        for name, sentence in beat.broken if beat else ():
+            if name == invariant.name:
+                return GuaranteeRow(invariant, index, sentence)
+    return GuaranteeRow(invariant)
+
+
+def type_rows(board: Board) -> list[TypeRow]:
+    """Return each job type in the state in which the user's next action will find it."""
+    paused = board.queue.paused()
+    down = board.story.outages(board.after_instant.position, board.at)
+    names = sorted({*paused, *(job.type for job in board.scene.jobs.values())})
+    return [TypeRow(name, is_paused=name in paused, is_down=name in down) for name in names]
+
+
+def flaw_listings(story: Animation) -> list[Listing]:
+    """Return a flawed queue's wrong method and the right one; nothing for a correct queue."""
+    flaw = story.scenario.flaw
+    return [] if flaw is None else [_listing("Wrong", flaw.wrong), _listing("Right", flaw.right)]
+
+
+def _listing(title: str, method: Callable[..., object]) -> Listing:
+    lines, first_line = inspect.getsourcelines(method)
+    return Listing(title, dedent("".join(lines)), f"{method.__module__.replace('.', '/')}.py", first_line)
+
+
+def branch_rows(board: Board) -> list[BranchRow]:
+    """Return a row for each branch, the played one first."""
+    return [
+        BranchRow(_branch_label(board, index), _divergence(board, index)) for index in range(len(board.recipes))
+    ]
+
+
+def _branch_label(board: Board, index: int) -> str:
+    """Describe a branch by its last intervention, as in "crash A at 5.0 s"."""
+    recipe = board.recipes[index]
+    if not recipe.interventions:
+        return "The story as it was" if recipe.rules == board.recipes[-1].rules else "With other rules"
+    last = recipe.interventions[-1]
+    arguments = dict(last.arguments)
+    target = arguments.get("worker") or arguments.get("job_id") or arguments.get("type", "")
+    return f"{last.verb.replace('_', ' ').replace('thaw', 'wake')} {target} at {seconds(last.at)}"
+
+
+def _divergence(board: Board, index: int) -> str:
+    """Return a phrase that says when a branch diverges from the played one; empty for the played branch."""
+    if index == 0:
+        return ""
+    story = board.story if index == board.beside else animation_of(board.recipes[0], board.recipes[index])
+    if story.parts is None:
+        return "the same so far"
+    # `parts` is the index of the first step that differs, so that step is shown at position `parts + 1`.
+    return f"differs from {seconds(story.at(story.parts + 1))} on"

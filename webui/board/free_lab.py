@@ -1,0 +1,110 @@
+"""The free lab's routes: its form, its live preview, and its search for moves that break a guarantee.
+
+`free_form.py` lays the form out, `free_parser.py` reads it, and `free_stage.py` makes the preview.
+"""
+
+from collections.abc import Mapping
+from typing import Any
+
+from flask import Blueprint, Response, make_response, redirect, render_template, request, url_for
+from werkzeug.wrappers import Response as BaseResponse
+
+from jobqueue.simulation.animation.animation import Animation
+from jobqueue.simulation.missions import Play
+from jobqueue.simulation.missions.own import PARTS, example_of, own_mission, parts_of
+from jobqueue.simulation.saved_runs.link import BadLinkError, decode
+from webui.board.boards import Board
+from webui.board.forms import fields
+from webui.board.free_form import OPENING, first_error, form_of_recipe, sections
+from webui.board.free_parser import BadFormError, parse_recipe, parse_search
+from webui.board.free_stage import preview_of
+from webui.board.story_page import address_of
+from webui.missions.hints import SEARCH_SECONDS, hint_of
+
+free_lab = Blueprint("free_lab", __name__)
+
+_MOST_FIELDS = 400
+
+
+@free_lab.get("/free")
+def page() -> Response | str:
+    """Show the form. The query can name a simulation to start from (`s`), or a search (`search`)."""
+    if search := request.args.get("search", ""):
+        return _search_page(search)
+
+    code = request.args.get("s", "")
+    form = form_of_recipe(decode(code)[0] if code else OPENING)
+    try:
+        return _render(form, errors={}, run=preview_of(parse_recipe(form)))
+    except BadFormError as invalid:
+        return _render(form, invalid.errors)
+
+
+@free_lab.post("/free/labs")
+def submit() -> Response | BaseResponse:
+    """Redirect to the simulation or the search that the form describes, or show the form's errors."""
+    form = _submitted_form()
+    try:
+        if "search" in form:
+            return redirect(url_for("free_lab.page", search=parse_search(form)), 303)
+        recipe = parse_recipe(form)
+    except BadFormError as invalid:
+        return make_response(_render(form, invalid.errors), 422)
+    # It opens on the first lease, and plays on from there, so the stage isn't empty.
+    board = Board.start((recipe,))
+    return redirect(f"{address_of(board, position=_first_lease(board.story))}&play=1", 303)
+
+
+@free_lab.post("/free/runs")
+def preview() -> tuple[dict[str, Any], int]:
+    """Simulate the form, and return the animation as JSON; or the first error, with status 422."""
+    form = _submitted_form()
+    try:
+        return preview_of(parse_recipe(form)), 200
+    except BadFormError as invalid:
+        return {"error": first_error(form, invalid.errors)}, 422
+
+
+def _search_page(name: str) -> Response:
+    """Show the form with a search's result or progress. `name` encodes a custom mission: see `parse_search`."""
+    try:
+        recipe, search_form = parts_of(name)
+    except LookupError:
+        raise BadLinkError("It names no search: perhaps a part was lost when it was copied.") from None
+    mission = own_mission(name)
+    hint = hint_of(Play(mission))
+    html = _render(
+        form_of_recipe(recipe) | search_form,
+        errors={},
+        mission=mission,
+        hint=hint,
+        example=example_of(search_form["flaw"]),
+        seconds=SEARCH_SECONDS,
+    )
+    response = make_response(html)
+    if hint and hint.is_running:
+        response.headers["Refresh"] = "1"  # the page looks again by itself, also without a script
+    return response
+
+
+def _submitted_form() -> dict[str, str]:
+    request.max_form_parts = _MOST_FIELDS  # it takes effect only before the form is read
+    return request.form.to_dict()
+
+
+def _first_lease(story: Animation) -> int:
+    """Return the position of a story's first lease; 0 if it has none."""
+    for position, (beat, *_) in enumerate(story.steps, 1):
+        if beat and "lease" in beat.kinds:
+            return position
+    return 0
+
+
+def _render(form: Mapping[str, str], errors: Mapping[str, str], **variables: object) -> str:
+    return render_template(
+        "free.html",
+        sections=sections(form, errors),
+        search=fields(PARTS, form, errors),
+        errors=len(errors),
+        **variables,
+    )

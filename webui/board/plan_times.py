@@ -1,0 +1,101 @@
+"""Measures the times that a story's layout needs: its outages, its longest delay and its longest wait.
+
+`plan.py` calls these functions. A move is a dict such as `{"kind": "lease", "job": "J1", ...}`;
+`jobqueue/simulation/animation/moves.py` lists the kinds. All times are milliseconds.
+"""
+
+from collections.abc import Collection, Iterable, Sequence
+from itertools import chain
+from typing import NamedTuple
+
+from jobqueue.simulation.animation.animation import Animation
+from jobqueue.simulation.animation.moves import Move
+from jobqueue.simulation.scenario import Outage
+
+_SCALES = (1000, 2000, 3000, 4000, 6000, 8000, 10_000, 12_000, 16_000, 20_000, 30_000, 60_000, 120_000, 300_000)
+"""The possible lengths, in milliseconds, of the time scale on which delayed jobs are drawn."""
+
+_SHORTEST_WAIT = 500  # shorter waits are the gaps between polls, and no story's point
+
+
+class TimedMove(NamedTuple):
+    """A move with its instant."""
+
+    at: int
+    move: Move
+
+
+Run = Sequence[TimedMove]
+"""All moves of one queue, in order."""
+
+
+class Period(NamedTuple):
+    """A span of time. An `end` of None means forever. In JSON it's a pair."""
+
+    start: int
+    end: int | None
+
+
+def runs_of(story: Animation) -> list[Run]:
+    """Return the run of each queue that a story shows."""
+    runs: list[Run] = []
+    for queue_index in range(len(story.names)):
+        run: list[TimedMove] = []
+        for beat in story.beats(number=queue_index):
+            run += [TimedMove(beat.at, move) for move in beat.moves]
+        runs.append(run)
+    return runs
+
+
+def delay_scale(runs: Iterable[Run]) -> int:
+    """Return the shortest of `_SCALES` that fits every delay and backoff; 0 if no job is ever delayed."""
+    delays = [
+        move["until"] - at
+        for at, move in chain.from_iterable(runs)
+        if move["kind"] in {"submit", "rest", "redrive"} and "until" in move  # "rest" is a backoff
+    ]
+    if not delays:
+        return 0
+    return next((scale for scale in _SCALES if scale >= max(delays)), _SCALES[-1])
+
+
+def longest_wait(runs: Iterable[Run], job_ids: Collection[str]) -> int:
+    """Return the longest that one of these jobs was ready before its first lease; 0 if that is negligible."""
+    longest = 0
+    for run in runs:
+        ready_since: dict[str, int] = {}
+        for at, move in run:
+            if move["kind"] == "submit" and move["job"] in job_ids:
+                ready_since[move["job"]] = move.get("until", at)
+            elif move["kind"] == "lease" and move["job"] in ready_since:
+                longest = max(longest, at - ready_since.pop(move["job"]))
+    return longest if longest >= _SHORTEST_WAIT else 0
+
+
+def outage_periods(planned: Sequence[Outage], run: Run) -> list[Period]:
+    """Return the periods in which any job type is down, by the scenario's plan or by the user's switches."""
+    switches = [timed for timed in run if timed.move["kind"] in {"down", "up"}]
+    instants = {switch.at for switch in switches}
+    for outage in planned:
+        instants |= {outage.begins_at, outage.ends_at}
+
+    periods = []
+    down_since = None
+    for now in sorted(instants):
+        is_down = _is_any_type_down(planned, switches, now)
+        if is_down and down_since is None:
+            down_since = now
+        elif not is_down and down_since is not None:
+            periods.append(Period(down_since, now))
+            down_since = None
+    if down_since is not None:
+        periods.append(Period(down_since, None))
+    return periods
+
+
+def _is_any_type_down(planned: Iterable[Outage], switches: Run, now: int) -> bool:
+    is_down = {outage.type: True for outage in planned if outage.is_on(now)}
+    for at, move in switches:  # the user's latest switch overrides the plan
+        if at <= now:
+            is_down[move["type"]] = move["kind"] == "down"
+    return any(is_down.values())

@@ -1,0 +1,176 @@
+"""Renders the page that plays an animation: `templates/board.html`, or a template that extends it.
+
+The page works in two ways. With JavaScript, it plays the JSON from `payload.py`. Without, it shows one *moment*
+as plain lists, with links to other moments. A moment is a pair: how many steps are shown (the position), and
+the instant in milliseconds. Pairs compare in the order in which they are played.
+
+A *guide* is a story's question, captions and answer. Only an unchanged story from the catalogue has one.
+"""
+
+from dataclasses import dataclass
+from functools import partial
+from typing import NamedTuple
+from urllib.parse import urlencode
+
+from flask import render_template, request, url_for
+
+from jobqueue.simulation.animation.animation import Animation
+from jobqueue.simulation.animation.beats import Beat
+from jobqueue.simulation.animation.placed_captions import Moment, PlacedGuide, place_guide
+from jobqueue.simulation.animation.scene import Scene
+from jobqueue.simulation.units import seconds
+from webui.board.boards import Board
+from webui.board.cards import cards_of
+from webui.board.drawers import TITLES, render_drawer
+from webui.board.forms import query_number
+from webui.board.payload import payload_of
+
+
+@dataclass(frozen=True, slots=True)
+class View:
+    """The moment of an animation that a page shows. `base` is the page's URL without a query."""
+
+    story: Animation
+    base: str
+    position: int
+    at: int
+    scene: Scene
+    beside: int = 0  # as in `Board`
+
+
+class Mark(NamedTuple):
+    """A moment that is worth finding again, such as a lease's expiry."""
+
+    moment: Moment
+    label: str
+
+
+@dataclass(frozen=True, slots=True)
+class Navigation:
+    """Where the links of the page without JavaScript lead.
+
+    Attributes:
+        marks: the list "Moments".
+        previous: the moment behind "Back"; None at the start.
+        following: the moment behind "Next"; None at the end.
+        step_back: the position behind "Step back".
+        step: the position behind "Step".
+    """
+
+    marks: list[Mark]
+    previous: Moment | None
+    following: Moment | None
+    step_back: int
+    step: int
+
+
+def base_address_of(board: Board) -> str:
+    """Return a simulation's URL without a query."""
+    return url_for("pages.board", code=board.code)
+
+
+def address_of(board: Board, *, position: int | None = None) -> str:
+    """Return a simulation's URL, at the displayed step or at `position`."""
+    query = board.query if position is None else board.query | {"position": str(position)}
+    return f"{base_address_of(board)}?{urlencode(query)}"
+
+
+def render_board(board: Board, said: str = "") -> str:
+    """Render a simulation that the user can change. `said` is the message about a refused action."""
+    drawer_name = request.args.get("drawer", "")
+    drawer = render_drawer(board, drawer_name) if drawer_name else ""
+    view = View(board.story, base_address_of(board), board.position, board.at, board.scene, board.beside)
+    stage = _stage_variables(view, is_whole=False)
+    return render_template("board.html", **stage, drawers=TITLES, drawer=drawer, said=said, can_act=True)
+
+
+def render_story(
+    template: str, story: Animation, base: str, *, is_whole: bool = False, **variables: object
+) -> str:
+    """Render an animation that the user can only watch, at the position that the request names.
+
+    Args:
+        template: a template that extends `board.html`.
+        story: the animation.
+        base: the page's URL without a query.
+        is_whole: put all steps into the page, because no server will send further ones.
+        variables: for the template. It needs `drawers`: the titles of the side panels to offer, by name.
+    """
+    position = min(query_number(request.args.get("position", "")) or 0, len(story.steps))
+    view = View(story, base, position, story.at(position), story.scene(position))
+    return render_template(template, **_stage_variables(view, is_whole=is_whole), **variables)
+
+
+def _stage_variables(view: View, *, is_whole: bool) -> dict[str, object]:
+    """Return the variables that `templates/partials/stage.html` needs."""
+    story = view.story
+    at = max(view.at, story.at(view.position))
+    moment = (view.position, at)
+    guide = place_guide(story)
+    cards = guide and cards_of(story.scenario, guide, guess=query_number(request.args.get("guess", "")))
+    pins = guide.pins if guide else ()
+    return {
+        "story": story,
+        "payload": payload_of(story, len(story.steps) if guide or is_whole else view.position),
+        "base": view.base,
+        "position": view.position,
+        "at": at,
+        "scene": view.scene,
+        "beat": _main_beats(story)[view.position - 1] if view.position else None,
+        "pin": next((pin for pin in pins if pin.moment == moment), None),  # the caption at this moment
+        "cards": cards,
+        "is_answered": guide is not None and moment >= guide.end,
+        "is_bare": "bare" in request.args,
+        "navigation": _navigation(story, guide, moment),
+        "to": partial(_link, view, cards.guess if cards else None),
+        "seconds": seconds,
+    }
+
+
+def _link(view: View, kept_guess: int | None, position: int, at: int = 0, **parameters: object) -> str:
+    """Return the page's URL at another moment. A template calls it as `to(position, at, drawer="log")`."""
+    query: dict[str, object] = {"position": position}
+    if at > view.story.at(position):
+        query["at"] = at
+    if view.beside:
+        query["beside"] = view.beside
+    if kept_guess is not None:
+        query["guess"] = kept_guess
+    if "bare" in request.args:
+        query["bare"] = 1
+    return f"{view.base}?{urlencode(query | parameters)}"
+
+
+def _navigation(story: Animation, guide: PlacedGuide | None, now: Moment) -> Navigation:
+    """Return the links' targets. Back and Next go from caption to caption, or without a guide step by step."""
+    step_count = len(story.steps)
+    marks = _marks(story, guide)
+    marked_positions = {position for (position, _at), _label in marks}
+    # Stepping passes over the steps that have only empty polls, unless they're marked.
+    stops = [stop for stop in range(1, step_count) if stop in marked_positions or not story.is_quiet(stop - 1)]
+    if guide:
+        moments = [(0, 0), *(pin.moment for pin in guide.pins), guide.end]
+    else:
+        moments = [(0, 0), *((stop, story.at(stop)) for stop in stops), (step_count, story.end)]
+
+    position, _at = now
+    return Navigation(
+        marks,
+        previous=max((moment for moment in moments if moment < now), default=None),
+        following=min((moment for moment in moments if moment > now), default=None),
+        step_back=max((stop for stop in stops if stop < position), default=0),
+        step=min((stop for stop in stops if stop > position), default=step_count),
+    )
+
+
+def _marks(story: Animation, guide: PlacedGuide | None) -> list[Mark]:
+    """Return a mark for each of the guide's captions, or without a guide for each beat that has a label."""
+    if guide:
+        return [Mark(pin.moment, pin.caption.claim.removesuffix(".")) for pin in guide.pins]
+    beats = enumerate(_main_beats(story), 1)
+    return [Mark((position, beat.at), beat.mark) for position, beat in beats if beat and beat.mark]
+
+
+def _main_beats(story: Animation) -> list[Beat | None]:
+    """Return a beat for each step: the first queue's, or the second queue's where the first does nothing."""
+    return [step[0] or step[-1] for step in story.steps]
