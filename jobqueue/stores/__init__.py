@@ -11,7 +11,8 @@ The general path reads, asks a rule, and writes:
 
 The fast path, for most submits, polls and completions, asks the rule first and writes in one step:
 
-    durable_queue     checks that the call is a usual one, and else takes the general path
+    durable_queue     tries the fast path, and else takes the general one
+    fast_calls        checks that the call is a usual one, and runs its transaction
     fast_path         asks the rules in advance
     Dialect           `submit`, `claim` or `complete`: the engine's own SQL
 

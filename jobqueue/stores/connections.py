@@ -5,16 +5,23 @@ exclusively: several threads can choose the same one, and then queue for its ses
 """
 
 import threading
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Iterator
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
 
-from jobqueue.clock import MonotonicClock
+from jobqueue.clock import MonotonicClock, TimeSource
 from jobqueue.errors import StoreError
+from jobqueue.events import EventLog
+from jobqueue.lifecycle import Lifecycle
 from jobqueue.locks import FORKED
+from jobqueue.options import QueueOptions
+from jobqueue.scheduling.schedule import LaneSchedule
 from jobqueue.scheduling.strict import PlainSchedule
-from jobqueue.store import Access
+from jobqueue.store import Access, Store
+from jobqueue.stores.database import Database
 from jobqueue.stores.durable_store import DurableStore
+from jobqueue.stores.notifications import WaitingDispatcher
+from jobqueue.stores.picker import LanePicker, Picker, PlainPicker
 from jobqueue.stores.transaction import Session
 
 RETRY_MILLIS = 2000
@@ -31,7 +38,7 @@ class Connection:
     """
 
     session: Session
-    store: DurableStore
+    store: Store
     now: int = 0
     users: int = 0
 
@@ -51,27 +58,71 @@ class Connections:
     If the server refuses another connection, threads wait for one that is open.
 
     Args:
-        first: the first connection.
-        connect: makes another one, which is opened on use.
+        database: the first connection; others are made from it, and opened on use.
+        options: the queue's options.
+        lifecycle: the queue's rules.
+        log: the queue's event log, if it has one.
+        clock: the queue's clock; None if it's the server's.
         most: the largest number of connections to open.
     """
 
-    def __init__(self, first: Connection, connect: Callable[[], Connection], most: int) -> None:
-        self._new_connection = connect
+    def __init__(
+        self,
+        database: Database,
+        options: QueueOptions,
+        lifecycle: Lifecycle,
+        *,
+        log: EventLog | None,
+        clock: TimeSource | None,
+        most: int,
+    ) -> None:
+        self._options = options
+        self._lifecycle = lifecycle
+        self._queue_clock = clock
         self._most = most
+        self.is_single = most == 1
         self._local = threading.local()
         self._clock = MonotonicClock()
         self._no_new_connection_until = 0  # set when the server refuses one
         self._polls_in_fair_order = False  # known from the first poll on
-        self.first = first
-        self.all = [first]
-        schedule = first.session.schedule
+        schedule = options.schedule()
+        self.first = self._build(database, WaitingDispatcher(log), schedule)
+        self.all = [self.first]
         self._is_strict = isinstance(schedule, PlainSchedule)
         # Tenants' credits and adaptive dispatch limits also change with reports, so every call has to reach the
         # first connection's schedule, in order.
-        self._uses_only_first = most == 1 or schedule.depends_on_order
+        self._uses_only_first = self.is_single or schedule.depends_on_order
         self.begin_in_child()
         FORKED.add(self)
+
+    def _build(
+        self, database: Database, dispatcher: WaitingDispatcher, schedule: PlainSchedule | LaneSchedule
+    ) -> Connection:
+        """Build a connection's session, picker and store, and request the indexes that the options need."""
+        options = self._options
+        session = Session(database, dispatcher, schedule, options, self._queue_clock)
+        picker: Picker
+        if isinstance(schedule, LaneSchedule):
+            picker = LanePicker(session, schedule)
+            session.indexes.ask_for("lanes")
+        else:
+            picker = PlainPicker(session, schedule)
+        if options.limits.limits_submits:
+            session.indexes.ask_for("figures")
+        if options.keep_finished is not None:
+            session.indexes.ask_for("finished")
+        store = DurableStore(session, picker, self._lifecycle, options.key_life_millis, self.transaction)
+        return Connection(session, store)
+
+    def _new_connection(self) -> Connection:
+        """Return one more connection. Fair scheduling and events stay on the first one."""
+        first = self.first.session
+        schedule = first.schedule if self._is_strict else self._options.schedule()
+        connection = self._build(first.database.again(), WaitingDispatcher(None), schedule)
+        connection.session.record_refusal = first.record_refusal
+        connection.session.aging_millis = first.aging_millis
+        connection.now = self.first.now
+        return connection
 
     def begin_in_child(self) -> None:
         """Reset the user counts and the lock: at creation, and in a forked child, which has no users."""
@@ -83,11 +134,14 @@ class Connections:
     @property
     def current(self) -> Connection:
         """The connection of this thread's transaction; outside of one, the first."""
-        return self.first if self._most == 1 else getattr(self._local, "connection", self.first)
+        return self.first if self.is_single else getattr(self._local, "connection", self.first)
+
+    def transaction(self, access: Access) -> AbstractContextManager[object]:
+        """Return a context manager for one transaction, on the connection chosen for this kind of access."""
+        return self.first.session(access) if self.is_single else self._pooled_transaction(access)
 
     @contextmanager
-    def transaction(self, access: Access) -> Iterator[None]:
-        """Run the block in a transaction, on the connection chosen for this kind of access."""
+    def _pooled_transaction(self, access: Access) -> Iterator[None]:
         with self.chosen(access) as connection, connection.session(access):
             yield
 
@@ -180,7 +234,6 @@ class Connections:
         has_room = len(self.all) < self._most
         if has_room and (chosen.users or would_hold_up_polls):
             chosen = self._new_connection()
-            chosen.now = self.first.now
             self.all.append(chosen)
         return chosen
 

@@ -11,8 +11,9 @@ The implementations are in the subfolders, one an engine. The package's docstrin
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager
-from typing import Any, NamedTuple, Protocol
+from typing import Any, Generic, NamedTuple, Protocol, TypeVar
 
+from jobqueue.batches import Refusal
 from jobqueue.errors import StoreError
 from jobqueue.scheduling.lanes import Ticket
 
@@ -22,10 +23,7 @@ Values = dict[str, Any]
 Read = Callable[[str, Values], list[Row]]
 """Runs a statement and returns its rows."""
 
-Poll = tuple[int, str | None, int]
-"""A poll's parameters: the job limit, the types as a JSON array (None for all), and `max_attempts`."""
-Held = tuple[int, int, str | None]
-"""A completion: the job's number, the generation in the token, and the result."""
+T = TypeVar("T")
 
 CHANGED_MEANWHILE = "the job was changed by somebody else meanwhile"
 
@@ -42,6 +40,29 @@ class Write(NamedTuple):
     one: str
     many: str = ""
     also: str = ""
+
+
+class Poll(NamedTuple):
+    """What a poll on the fast path asks for. `types_json` is a JSON array of names, or None for all types."""
+
+    limit: int
+    types_json: str | None
+    max_attempts: int
+
+
+class Completion(NamedTuple):
+    """A success that the fast path reports: the job's number, the generation in the token, and the result."""
+
+    number: int
+    generation: int
+    result: str | None
+
+
+class Written(NamedTuple, Generic[T]):
+    """What a write on the fast path returns: the instant at which it took effect, and its result."""
+
+    at: int
+    result: T
 
 
 class OnlyIf(NamedTuple):
@@ -134,33 +155,36 @@ class Dialect(ABC):
             keeps_past: also add its previous attempt to `past_attempts`.
         """
 
-    # The fast path. Each method writes the `columns` and `values` of a decision. Its rows begin with the
-    # instant; it returns none if an assumption was wrong.
+    # The fast path. Each method writes the `columns` and `values` of a decision. It returns None if an
+    # assumption was wrong, and the caller then rolls back.
 
     @abstractmethod
-    def submit(self, database: "Database", columns: Columns, values: Values, payloads: list[str]) -> list[Row]:
-        """Add a job for each payload; return the instant and the number of each."""
+    def submit(
+        self, database: "Database", columns: Columns, values: Values, payloads: list[str]
+    ) -> Written[list[int]] | None:
+        """Add a job for each payload; the result has their numbers, in order."""
 
     @abstractmethod
-    def claim(self, database: "Database", columns: Columns, values: Values, poll: Poll) -> list[Row]:
-        """Lease the next jobs; return a row for each, with the instant and the `fast_path.LEASED` columns.
-
-        If no job is ready, a single row has NULL in place of the job.
-        """
+    def claim(
+        self, database: "Database", columns: Columns, values: Values, poll: Poll
+    ) -> Written[list[Row]] | None:
+        """Lease the next jobs; the result has a row for each, with the instant and `fast_path.LEASED`."""
 
     @abstractmethod
     def claim_picked(
         self, database: "Database", columns: Columns, values: Values, tickets: list[Ticket]
-    ) -> list[Row]:
-        """Lease the jobs that a fair poll has picked; return rows as `claim` does, in the tickets' order.
+    ) -> Written[list[Row]] | None:
+        """Lease the jobs that a fair poll has picked; the result is that of `claim`, in the tickets' order.
 
         If another poll has taken one meanwhile, the next free job of the same lane replaces it. It assumes
         that no job has had `:most_attempts`.
         """
 
     @abstractmethod
-    def complete(self, database: "Database", columns: Columns, values: Values, held: list[Held]) -> list[Row]:
-        """Complete jobs; return one row with the instant and a list: for each job None, or its refusal."""
+    def complete(
+        self, database: "Database", columns: Columns, values: Values, completions: list[Completion]
+    ) -> Written[list[Refusal | None]] | None:
+        """Complete jobs; the result has for each job None, or the error that refused it."""
 
 
 class _Listed(str):

@@ -11,7 +11,7 @@ It assumes that nothing is due, nobody listens to events, and no rule would refu
 also assumes that none is paused. If that's wrong, it changes nothing and the general path does the call. A
 dialect can also answer a refused completion itself, which saves two round trips to a server.
 
-`DurableQueue` chooses the path, and each `Dialect` has the statements. Skip this file on a first reading.
+`FastCalls` chooses the path, and each `Dialect` has the statements. Skip this file on a first reading.
 """
 
 import json
@@ -24,7 +24,7 @@ from jobqueue.batches import Report
 from jobqueue.ids import generation_in, id_of, number_of, token_of
 from jobqueue.lifecycle import Lifecycle
 from jobqueue.model import RUNNING, Job, Lease
-from jobqueue.stores.database import Columns, Held, Row, Values
+from jobqueue.stores.database import Columns, Completion, Row, Values, Written
 from jobqueue.stores.rows import ATTEMPT_COLUMNS, LEASE_COLUMNS, position_of, values_of
 from jobqueue.submission import JobRequest
 
@@ -97,28 +97,48 @@ def payload_values(payloads: list[str]) -> Values:
     return {"payloads": json.dumps(payloads, ensure_ascii=False)}
 
 
+def submitted_jobs(rows: list[Row]) -> Written[list[int]] | None:
+    """Parse the (instant, number) rows of a submit's statement; there are none if something was due."""
+    if not rows:
+        return None
+    now = rows[0][0]
+    return Written(now, [number for _, number in sorted(rows)])
+
+
+def claimed_jobs(rows: list[Row]) -> Written[list[Row]] | None:
+    """Parse the rows of a claim's statement; there are none if an assumption was wrong.
+
+    If no job was ready, a single row has the instant, and NULL for the job's number.
+    """
+    if not rows:
+        return None
+    now, first_number, *_ = rows[0]
+    return Written(now, [] if first_number is None else rows)
+
+
 def lease_from(row: Row, decided: Values) -> Lease:
     """Return the lease in a claim's row, given the values that the claim has written."""
     now, number, type_, attempts, generation, payload, *others, _priority = row
     job_id = id_of(number)
     until = now + decided["lease_until"]
-    attempts, generation = attempts + decided["attempts"], generation + decided["generation"]
+    attempts += decided["attempts"]
+    generation += decided["generation"]
     token = token_of(job_id, generation)
     return Lease(job_id, token, type_, payload, attempts, until, generation, decided["worker_id"], *others)
 
 
-def completions_of(reports: Iterable[Report | ValueError]) -> list[Held]:
-    """Return (number, generation, result) for each report; [] if one is malformed or a job repeats."""
-    held: dict[int, Held] = {}
+def completions_of(reports: Iterable[Report | ValueError]) -> list[Completion] | None:
+    """Parse the ids and tokens of reports; return None if one is malformed or a job repeats."""
+    by_number: dict[int, Completion] = {}
     for report in reports:
         if isinstance(report, ValueError):
-            return []
+            return None
         number = number_of(report.job_id)
         generation = generation_in(report.token, report.job_id)
-        if number is None or generation is None or number in held:
-            return []
-        held[number] = number, generation, report.text
-    return [*held.values()]
+        if number is None or generation is None or number in by_number:
+            return None
+        by_number[number] = Completion(number, generation, report.text)
+    return [*by_number.values()]
 
 
 # -- parts of every engine's statements --------------------------------------------------------------------

@@ -85,14 +85,14 @@ def test_both_paths_give_the_same_answers_and_rows(
     rules = {"policy": RetryPolicy(2, 0 if seed % 2 else 100, 100), "max_run_millis": 700 if seed % 2 else None}
     fast: Any = places[0].open(clock, **rules, scheduler=scheduler)
     general = places[1].open(clock, **rules, scheduler=scheduler, log=EventLog())
-    apply, tried = fast._apply, Counter[Any]()
+    apply, tried = fast._fast._apply, Counter[Any]()
 
     def counting(*args: Any) -> Any:
-        rows = apply(*args)
-        tried[getattr(args[2], "func", args[2]), bool(rows)] += 1
-        return rows
+        written = apply(*args)
+        tried[getattr(args[2], "func", args[2]), written is not None] += 1
+        return written
 
-    fast._apply = counting
+    fast._fast._apply = counting
     for step in range(300):
         clock.advance(random.choice([0, 0, 100]))
         call = drawn_call(random, clock.now(), held)
@@ -112,7 +112,7 @@ def test_both_paths_give_the_same_answers_and_rows(
 def test_the_general_path_reads_only_fields_that_it_uses(sqlite: Any, clock: Any, monkeypatch: Any) -> None:
     """Without any one of an operation's fields, some call of a job's story fails."""
     queue = sqlite.open(clock, RetryPolicy(2, 0, 0))
-    queue._apply = lambda *_: []
+    queue._fast._apply = lambda *_: None
 
     def look(job_id: str, stale_token: str) -> None:
         queue.view(job_id), queue.history(job_id), queue.payload(job_id), queue.why_not(job_id)

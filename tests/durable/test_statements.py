@@ -21,8 +21,8 @@ from jobqueue import (
 )
 from jobqueue.arguments import LARGEST_INTEGER
 from jobqueue.stores import job_counts, lane_queries, picker, prefetch, secondary_indexes, statements
+from jobqueue.stores.postgres.dialect import POSTGRES
 from jobqueue.stores.postgres.messages import calling, preparing
-from jobqueue.stores.postgres.sql import POSTGRES
 from jobqueue.stores.sqlite.sql import SQLITE
 from tests.durable.conftest import POLICY
 

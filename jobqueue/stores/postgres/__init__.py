@@ -1,8 +1,14 @@
 """PostgreSQL: a server that many machines share. A transaction locks the rows that it changes, and no others.
 
-connection.py   connecting, transactions, errors
+connection.py   connecting, and transactions
+time_limit.py   gives up on a server that doesn't answer
+failures.py     the driver's errors as `StoreError`s
+borrowed.py     a submit over the caller's own connection
 address.py      what messages can show of a URL
-sql.py          the dialect, and the fast path's statements: start at `claim`
+sql.py          the fast path's statements: start at `claim`
+writes.py       the general path's inserts and updates
+dialect.py      runs the fast path's statements, and has the SQL fragments for shared ones
+sequences.py    repairs the job numbers after a copy of the rows
 migrations.py   the version of a schema, and what each version adds for PostgreSQL alone
 counts.py       the triggers that count jobs
 messages.py     several prepared statements in one round trip

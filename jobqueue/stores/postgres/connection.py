@@ -24,6 +24,7 @@ import secrets
 import threading
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import closing, contextmanager, suppress
+from dataclasses import dataclass, field
 from itertools import count
 from typing import Any
 
@@ -33,11 +34,13 @@ from psycopg.pq import TransactionStatus
 
 from jobqueue.arguments import check_name
 from jobqueue.clock import MonotonicClock
-from jobqueue.errors import NOT_DONE, PERHAPS_DONE, StoreError
+from jobqueue.errors import StoreError
 from jobqueue.locks import FORKED
-from jobqueue.stores.database import CHANGED_MEANWHILE, DeadlockError, Dialect, Read, Row, Write
+from jobqueue.stores.database import Dialect, Read, Row, Write
 from jobqueue.stores.postgres.address import UrlError, hiding_password
 from jobqueue.stores.postgres.borrowed import IDENTITY, borrowed
+from jobqueue.stores.postgres.dialect import POSTGRES
+from jobqueue.stores.postgres.failures import is_taken_number, store_error
 from jobqueue.stores.postgres.messages import (
     BEGIN,
     STILL_WRITABLE,
@@ -50,7 +53,6 @@ from jobqueue.stores.postgres.messages import (
 )
 from jobqueue.stores.postgres.migrations import open_schema
 from jobqueue.stores.postgres.sequences import after_collision
-from jobqueue.stores.postgres.sql import POSTGRES
 from jobqueue.stores.postgres.time_limit import LimitedConnection
 
 FRESH_MILLIS = 1000
@@ -65,6 +67,42 @@ PING_MILLIS = 30_000
 
 _INHERITED: list[psycopg.Connection[Row]] = []
 """Connections of a parent process. To close one here would end the parent's session."""
+
+
+@dataclass(slots=True)
+class _Transaction:
+    """What a transaction holds back until it has to send a message anyway.
+
+    Attributes:
+        owes_begin: it has begun, but the server has no transaction open: the next message starts with BEGIN.
+        only_reads: it can commit after any statement.
+        notifies: its COMMIT also wakes idle workers.
+        locks: the statements that take its named locks, right after BEGIN.
+        writes: the writes that go at the front of the next message, with their parameters.
+    """
+
+    owes_begin: bool = False
+    only_reads: bool = False
+    notifies: bool = False
+    locks: list[str] = field(default_factory=list)
+    writes: list[tuple[Write, Mapping[str, Any]]] = field(default_factory=list)
+
+
+class _Prepared:
+    """The names of the statements that one connection has prepared on the server."""
+
+    def __init__(self) -> None:
+        # The statement that applies our settings. It's random, so that another session never has this name.
+        self.settings_name = f"jobkit_{secrets.token_hex(8)}"
+        self.names: dict[str, str] = {}  # of the other statements, by their SQL
+        self._numbers = count()
+
+    def add(self, connection: psycopg.Connection[Row], sql: str) -> None:
+        """Prepare a statement."""
+        # Always a new name: after Ctrl-C, the server can have a statement that `names` doesn't list.
+        name = f"{self.settings_name}_{next(self._numbers)}"
+        connection.execute(preparing(name, sql), prepare=False)
+        self.names[sql] = name
 
 
 class PostgresDatabase:
@@ -98,25 +136,20 @@ class PostgresDatabase:
         self._url = url
         self._schema = check_name("schema", schema)
         self._busy_timeout_millis = busy_timeout_millis
-        self._envelope = Envelope(self._schema, busy_timeout_millis, busy_timeout_millis + ANSWER_MILLIS)
-        self._limit_millis = busy_timeout_millis + ANSWER_MILLIS
-        # The start of our prepared statements' names, and itself the name of the one that applies the settings.
-        # It's empty behind a pooler, so `if self._prefix` means "the server's session is ours alone".
-        self._prefix = ""
-        self._names: dict[str, str] = {}  # the name of each prepared statement, by its SQL
-        self._statement_numbers = count()
-        self._deferred_writes: list[tuple[Write, Mapping[str, Any]]] = []
-        self._locks: list[str] = []  # what the transaction begins with
-        self._owes_begin = False  # a transaction was asked for, but the server has none open
-        self._notifies = False  # this transaction's commit wakes idle workers
-        self._only_reads = False  # this transaction can commit after any statement
-        self._listens = False  # LISTEN has been sent on this connection
-        self._clock = MonotonicClock()
-        self._answered_at = 0
         self._connect_timeout_seconds = connect_timeout_seconds
-        self._connection: LimitedConnection | None = None
+        self._limit_millis = busy_timeout_millis + ANSWER_MILLIS  # for each answer of the server
+        self._envelope = Envelope(self._schema, busy_timeout_millis, silence_millis=self._limit_millis)
+        self._clock = MonotonicClock()
         self._tracer: Callable[[str], object] | None = None
         self._identity: Row = ()  # of the database, when a caller's connection was last compared with it
+        self._transaction = _Transaction()
+
+        # The present connection, and what is known about it. `_connect` sets these again for each new one.
+        self._connection: LimitedConnection | None = None
+        self._is_direct = False  # no pooler is in between, so the server's session is ours alone
+        self._prepared = _Prepared()  # it stays empty unless `_is_direct`
+        self._listens = False  # LISTEN has been sent
+        self._answered_at = 0
         FORKED.add(self)
 
     def begin_in_child(self) -> None:
@@ -130,50 +163,90 @@ class PostgresDatabase:
     def begin(self) -> None:
         """Begin a transaction; the server learns of it with the first statement."""
         self.rollback()  # should an interrupt have come between an earlier begin and its end
-        self._owes_begin = True
-        self._notifies = False
-        self._only_reads = False
-        self._locks = []
+        self._transaction = _Transaction(owes_begin=True)
 
     begin_briefly = begin  # no transaction waits for a lock to begin here
 
     def begin_reading(self) -> None:
         """Begin a read-only transaction. Each statement has its own snapshot, and can commit at once."""
         self.begin()
-        self._only_reads = True
+        self._transaction.only_reads = True
 
     def lock(self, name: str) -> None:
         """Make the transaction start by taking this advisory lock, which it holds until it ends."""
-        self._locks.append(self._envelope.locking(name))
+        self._transaction.locks.append(self._envelope.locking(name))
 
-    def _begin_now(self) -> None:
-        """Send the BEGIN that `begin` deferred, reconnecting if the connection was lost."""
-        if not self._owes_begin:
+    def commit(self) -> None:
+        """Commit; writes that are still waiting go in the same message."""
+        is_open_on_server = not self._transaction.owes_begin
+        self._transaction.owes_begin = False
+        if is_open_on_server:
+            with self._failing("commit"):
+                self._trace("COMMIT")
+                self._send(*self._ending())
+
+    def rollback(self) -> None:
+        """Roll back; if that fails, close the connection, and the server rolls back."""
+        self._transaction.owes_begin = False
+        self._transaction.writes.clear()
+        connection = self._connection
+        if connection is None:
             return
-        self._owes_begin = False
-        with self._failing("begin"):
-            self._connected()  # not in the `try`: a second attempt to connect would double the timeout
-            try:
-                self._begin()
-            except psycopg.OperationalError:
-                if not self._is_lost():
-                    raise
-                self._connection = None
-                self._begin()
+        try:
+            if connection.info.transaction_status is not TransactionStatus.IDLE:
+                connection.execute("ROLLBACK", prepare=False)
+        except psycopg.Error:
+            self._connection = None
+            with suppress(psycopg.Error):
+                connection.close()
 
-    def _begin(self) -> None:
-        """Send BEGIN by itself, and check that the session still has our prepared statements."""
-        self._trace(BEGIN, *self._locks)
-        # Connect first: a new connection sets `_prefix`.
-        if self._connected() and self._prefix:
-            with suppress(psycopg.errors.InvalidSqlStatementName):
-                self._send(BEGIN, f"EXECUTE {self._prefix}", *self._locks)
-                return
-            # Our statements are gone: the session was swapped or reset. Go on as if behind a pooler.
+    # -- statements --------------------------------------------------------------------------------------
+
+    def read(self, sql: str, values: Mapping[str, Any]) -> list[Row]:
+        """Return all rows; a transaction's first statement goes in one message with its BEGIN."""
+        transaction = self._transaction
+        with self._failing("read"):
+            if transaction.owes_begin and self._connection is not None and sql in self._prepared.names:
+                try:
+                    return self._read_at_once(sql, values, ["COMMIT"] if transaction.only_reads else [])
+                except psycopg.errors.InvalidSqlStatementName:
+                    pass  # the session was swapped or reset
+                except psycopg.OperationalError:
+                    if not self._is_lost():
+                        raise
+                # Nothing has been done yet, so start again, with a message for each statement.
+                self.rollback()
+                transaction.owes_begin = True
+            return self._run(sql, values).fetchall()
+
+    def read_last(self, sql: str, values: Mapping[str, Any]) -> list[Row]:
+        """Return all rows of a transaction's last statement, which goes in one message with its COMMIT."""
+        is_first = self._transaction.owes_begin
+        if sql in self._prepared.names and (not is_first or self._is_alive()):
+            with self._failing("commit"):
+                try:
+                    return self._read_at_once(sql, values, self._ending())
+                except psycopg.errors.InvalidSqlStatementName:
+                    # The session was swapped or reset. Only a transaction's first statement can start again.
+                    if not is_first:
+                        raise
             self.rollback()
-            self._prefix = ""
-            self._names = {}
-        self._send(BEGIN, self._envelope.settings, *self._locks)
+            self._transaction.owes_begin = True
+        return self.read(sql, values)
+
+    def write(self, sql: str, values: Mapping[str, Any]) -> int:
+        """Run a statement and return how many rows it changed."""
+        with self._failing("write"):
+            return self._run(sql, values).rowcount
+
+    def write_last(self, write: Write, values: Mapping[str, Any]) -> None:
+        """Defer a write to the next message or the commit, where similar writes are sent as one."""
+        self._begin_now()
+        if self._is_direct:
+            self._trace(write.one)
+            self._transaction.writes.append((write, values))
+        else:
+            self.write(write.one, values)
 
     @contextmanager
     def patiently(self) -> Iterator[None]:
@@ -190,69 +263,83 @@ class PostgresDatabase:
     def check_files(self) -> None:
         """Nothing to do: the server has the files."""
 
-    def commit(self) -> None:
-        """Commit; writes that are still waiting go in the same message."""
-        is_open_on_server = not self._owes_begin
-        self._owes_begin = False
-        if is_open_on_server:
-            with self._failing("commit"):
-                self._trace("COMMIT")
-                self._send(*self._ending())
+    # -- sending messages --------------------------------------------------------------------------------
 
-    def _ending(self) -> list[str]:
-        """Return the statements that end a transaction."""
-        texts = []
-        if self._notifies:
-            notice = self._envelope.notice
-            texts.append(self._call(notice, {}) if self._prefix else notice)
-        return [*texts, *self._envelope.upkeep(), "COMMIT"]
-
-    def rollback(self) -> None:
-        """Roll back; if that fails, close the connection, and the server rolls back."""
-        self._owes_begin = False
-        self._deferred_writes.clear()
-        connection = self._connection
-        if connection is None:
+    def _begin_now(self) -> None:
+        """Send the BEGIN that `begin` deferred, reconnecting if the connection was lost."""
+        if not self._transaction.owes_begin:
             return
-        try:
-            if connection.info.transaction_status is not TransactionStatus.IDLE:
-                connection.execute("ROLLBACK", prepare=False)
-        except psycopg.Error:
-            self._connection = None
-            with suppress(psycopg.Error):
-                connection.close()
+        self._transaction.owes_begin = False
+        with self._failing("begin"):
+            self._connected()  # not in the `try`: a second attempt to connect would double the timeout
+            try:
+                self._begin()
+            except psycopg.OperationalError:
+                if not self._is_lost():
+                    raise
+                self._connection = None
+                self._begin()
 
-    def read(self, sql: str, values: Mapping[str, Any]) -> list[Row]:
-        """Return all rows; a transaction's first statement goes in one message with its BEGIN."""
-        with self._failing("read"):
-            if self._owes_begin and self._connection is not None and sql in self._names:
-                try:
-                    return self._read_at_once(sql, values, ["COMMIT"] if self._only_reads else [])
-                except (psycopg.OperationalError, psycopg.errors.InvalidSqlStatementName) as error:
-                    if isinstance(error, psycopg.OperationalError) and not self._is_lost():
-                        raise
-                    self.rollback()
-                    self._owes_begin = True  # nothing has been done yet: it starts again, step by step
-            return self._run(sql, values).fetchall()
+    def _begin(self) -> None:
+        """Send BEGIN by itself, and check that the session still has our prepared statements."""
+        locks = self._transaction.locks
+        self._trace(BEGIN, *locks)
+        self._connected()  # first: a new connection sets `_is_direct`
+        if self._is_direct:
+            with suppress(psycopg.errors.InvalidSqlStatementName):
+                self._send(BEGIN, f"EXECUTE {self._prepared.settings_name}", *locks)
+                return
+            # Our statements are gone: the session was swapped or reset. Go on as if behind a pooler.
+            self.rollback()
+            self._is_direct = False
+            self._prepared.names.clear()
+        self._send(BEGIN, self._envelope.settings, *locks)
 
-    def read_last(self, sql: str, values: Mapping[str, Any]) -> list[Row]:
-        """Return all rows of a transaction's last statement, which goes in one message with its COMMIT."""
-        if sql in self._names and (not self._owes_begin or self._is_alive()):
-            # If the prepared statement is gone, starting again is safe only if it's the transaction's first.
-            lost_statements = [psycopg.errors.InvalidSqlStatementName] if self._owes_begin else []
-            with self._failing("commit"), suppress(*lost_statements):
-                return self._read_at_once(sql, values, self._ending())
-            self.rollback()  # it's another session, and nothing was done
-            self._owes_begin = True
-        return self.read(sql, values)
+    def _run(self, sql: str, values: Mapping[str, Any]) -> psycopg.Cursor[Row]:
+        """Run one statement by itself."""
+        self._begin_now()
+        self._trace(sql)
+        if self._is_direct and can_be_prepared(sql):
+            return self._send(self._call(sql, values))
+        if self._transaction.writes:
+            self._send()
+        return self._connected().execute(with_named(sql), values or None)
+
+    def _send(self, *texts: str, answer: int | None = None) -> psycopg.Cursor[Row]:
+        """Send the deferred writes and `texts` in one message.
+
+        Return the cursor, positioned at the result of `texts[answer]`, by default the last statement.
+        """
+        deferred = self._transaction.writes
+        self._envelope.sent += len(deferred) + 1
+        writes = [self._call(sql, values) for sql, values in together(deferred)] if deferred else []
+        deferred.clear()
+        self._connected()  # a new connection replaces `_cursor`
+        cursor = self._cursor.execute("; ".join((*writes, *texts)), prepare=False)
+        self._answered_at = self._clock.now()
+
+        if answer is None:
+            answer = len(texts) - 1
+        for _ in range(len(writes) + answer):
+            cursor.nextset()
+        return cursor
+
+    def _call(self, sql: str, values: Mapping[str, Any]) -> str:
+        """Return the EXECUTE statement for `sql` with these values; prepare `sql` at its first use."""
+        connection = self._connected()  # first: a new one has nothing prepared
+        if sql not in self._prepared.names:
+            self._prepared.add(connection, sql)
+        return calling(self._prepared.names[sql], sql, values)
 
     def _read_at_once(self, sql: str, values: Mapping[str, Any], ending: list[str]) -> list[Row]:
         """Send any deferred BEGIN, a prepared statement and `ending` in one message; return the rows."""
-        opening = [BEGIN, *self._locks] if self._owes_begin else []
+        opening = [BEGIN, *self._transaction.locks] if self._transaction.owes_begin else []
         rows = self._send(*opening, self._call(sql, values), *ending, answer=len(opening)).fetchall()
         self._envelope.sent += len(rows)
         self._trace(*opening, sql, *ending[-1:])
-        self._owes_begin = bool(ending)  # after a COMMIT, a further statement would need a new BEGIN
+        self._transaction.owes_begin = bool(
+            ending
+        )  # after a COMMIT, a further statement would need a new BEGIN
         return rows
 
     def _is_alive(self) -> bool:
@@ -268,19 +355,24 @@ class PostgresDatabase:
                 return True
         return False
 
-    def write(self, sql: str, values: Mapping[str, Any]) -> int:
-        """Run a statement and return how many rows it changed."""
-        with self._failing("write"):
-            return self._run(sql, values).rowcount
+    def _ending(self) -> list[str]:
+        """Return the statements that end a transaction."""
+        texts = []
+        if self._transaction.notifies:
+            notice = self._envelope.notice
+            texts.append(self._call(notice, {}) if self._is_direct else notice)
+        return [*texts, *self._envelope.upkeep(), "COMMIT"]
 
-    def write_last(self, write: Write, values: Mapping[str, Any]) -> None:
-        """Defer a write to the next message or the commit, where similar writes are sent as one."""
-        self._begin_now()
-        if self._prefix:
-            self._trace(write.one)
-            self._deferred_writes.append((write, values))
-        else:
-            self.write(write.one, values)
+    def trace(self, tracer: Callable[[str], object] | None) -> None:
+        """Call `tracer` with each statement before it runs."""
+        self._tracer = tracer
+
+    def _trace(self, *texts: str) -> None:
+        if self._tracer is not None:
+            for text in texts:
+                self._tracer(text)
+
+    # -- a submit in the caller's own transaction --------------------------------------------------------
 
     @contextmanager
     def borrowed(self, connection: object, locks: Iterable[str]) -> Iterator[Read]:
@@ -304,19 +396,6 @@ class PostgresDatabase:
                 own.commit()
         return identity == self._identity
 
-    def trace(self, tracer: Callable[[str], object] | None) -> None:
-        """Call `tracer` with each statement before it runs."""
-        self._tracer = tracer
-
-    def before_fork(self) -> None:
-        """Do nothing: a forked child never uses the parent's connection, and holds none of its locks."""
-
-    def close(self) -> None:
-        """Close the connection."""
-        connection, self._connection = self._connection, None
-        if connection is not None:
-            connection.close()
-
     # -- changes by others -------------------------------------------------------------------------------
 
     def again(self) -> "PostgresDatabase":
@@ -330,13 +409,13 @@ class PostgresDatabase:
 
     def notify_at_commit(self) -> None:
         """Make the next commit send a NOTIFY, if any connection is listening."""
-        self._notifies = True
+        self._transaction.notifies = True
 
     def wait_for_change(self, millis: int) -> bool:
         """Wait up to `millis` for a NOTIFY about this schema; return whether one came."""
         with self._failing("read"):
             connection = self._connected()
-            if not self._prefix:  # a shared session would keep listening for its next client
+            if not self._is_direct:  # a shared session would keep listening for its next client
                 threading.Event().wait(millis / 1000)
                 return False
             if not self._listens or self._clock.now() - self._answered_at >= PING_MILLIS:
@@ -359,51 +438,17 @@ class PostgresDatabase:
             with self._failing("begin"):
                 self._connected()
 
-    def _run(self, sql: str, values: Mapping[str, Any]) -> psycopg.Cursor[Row]:
-        """Run one statement by itself."""
-        self._begin_now()
-        self._trace(sql)
-        if self._prefix and can_be_prepared(sql):
-            return self._send(self._call(sql, values))
-        if self._deferred_writes:
-            self._send()
-        return self._connected().execute(with_named(sql), values or None)
+    def before_fork(self) -> None:
+        """Do nothing: a forked child never uses the parent's connection, and holds none of its locks."""
 
-    def _send(self, *texts: str, answer: int | None = None) -> psycopg.Cursor[Row]:
-        """Send the deferred writes and `texts` in one message.
-
-        Return the cursor, positioned at the result of `texts[answer]`, by default the last statement.
-        """
-        self._envelope.sent += len(self._deferred_writes) + 1
-        later = [self._call(*call) for call in together(self._deferred_writes)] if self._deferred_writes else []
-        self._deferred_writes.clear()
-        self._connected()
-        cursor = self._cursor.execute("; ".join((*later, *texts)), prepare=False)
-        self._answered_at = self._clock.now()
-        if answer is None:
-            answer = len(texts) - 1
-        for _ in range(len(later) + answer):
-            cursor.nextset()
-        return cursor
-
-    def _call(self, sql: str, values: Mapping[str, Any]) -> str:
-        """Return the EXECUTE statement for `sql` with these values; prepare `sql` at its first use."""
-        connection = self._connected()  # first: a new one has no names yet
-        name = self._names.get(sql)
-        if name is None:
-            # Always a new name: after Ctrl-C, the server can have a statement that `_names` doesn't list.
-            name = f"{self._prefix}_{next(self._statement_numbers)}"
-            connection.execute(preparing(name, sql), prepare=False)
-            self._names[sql] = name
-        return calling(name, sql, values)
+    def close(self) -> None:
+        """Close the connection."""
+        connection, self._connection = self._connection, None
+        if connection is not None:
+            connection.close()
 
     def _is_lost(self) -> bool:
         return self._connection is None or self._connection.closed
-
-    def _trace(self, *texts: str) -> None:
-        if self._tracer is not None:
-            for text in texts:
-                self._tracer(text)
 
     def _connected(self) -> psycopg.Connection[Row]:
         """Return this process's connection."""
@@ -414,9 +459,11 @@ class PostgresDatabase:
         return self._connection
 
     def _connect(self) -> LimitedConnection:
+        """Open a connection, and find out whether a pooler is in between."""
         given: dict[str, Any] = conninfo_to_dict(self._url)
         # With several hosts, ask for one that takes writes: the first to answer can be a standby.
-        wanted = given.get("target_session_attrs", "read-write" if "," in given.get("host", "") else None)
+        has_several_hosts = "," in given.get("host", "")
+        wanted = given.get("target_session_attrs", "read-write" if has_several_hosts else None)
         connection = LimitedConnection.connect(
             self._url,
             autocommit=True,  # no hidden BEGIN: ours are written out
@@ -428,12 +475,12 @@ class PostgresDatabase:
             prepare_threshold=None,
         )
         # A pooler makes up the process id that it gives its client. Without one, the session is ours alone.
-        is_direct = connection.execute(self._envelope.settings_if(connection.info.backend_pid)).fetchall()
-        self._prefix = f"jobkit_{secrets.token_hex(8)}" if is_direct else ""
-        self._names = {}
+        settings_if_direct = self._envelope.settings_if(connection.info.backend_pid)
+        self._is_direct = bool(connection.execute(settings_if_direct).fetchall())
+        self._prepared = _Prepared()
         self._listens = False
-        if is_direct:
-            connection.execute(f"PREPARE {self._prefix} AS {self._envelope.settings}")
+        if self._is_direct:
+            connection.execute(f"PREPARE {self._prepared.settings_name} AS {self._envelope.settings}")
         self._cursor = connection.cursor()  # one for all messages: a new one looks up its converters again
         return connection
 
@@ -446,29 +493,26 @@ class PostgresDatabase:
         (self._identity,) = self.read(IDENTITY, {})
         self.commit()
 
+    # -- errors ------------------------------------------------------------------------------------------
+
     def _refuse_taken_number(self, error: BaseException | None) -> None:
         """If a new job got a number that is taken, move the sequence forward, and raise to say so."""
-        if isinstance(error, psycopg.errors.UniqueViolation) and error.diag.constraint_name == "jobs_pkey":
+        if is_taken_number(error):
             with closing(self.again()) as own:
                 raise StoreError(f"cannot submit in PostgreSQL: {after_collision(own)}") from error
 
     @contextmanager
-    def _failing(self, doing: str) -> Iterator[None]:
-        """Turn the block's psycopg errors into a `StoreError` that names the failed action, `doing`."""
+    def _failing(self, action: str) -> Iterator[None]:
+        """Turn the block's psycopg errors into a `StoreError` that names the failed action."""
         try:
             yield
         except UrlError as error:
             raise StoreError(f"cannot connect to PostgreSQL: {error}") from None
         except psycopg.Error as error:
             self._refuse_taken_number(error)
-            kind = DeadlockError if isinstance(error, psycopg.errors.DeadlockDetected) else StoreError
-            found = " ".join(str(error).split())
-            if isinstance(error, psycopg.errors.DivisionByZero):  # see `PostgresDialect.update`
-                found = CHANGED_MEANWHILE
-            if isinstance(error, psycopg.errors.LockNotAvailable):
-                found += f"; others kept it locked for {self._busy_timeout_millis} ms"
-            # A server that refuses a commit says so. If it says no more, it may have committed.
-            known = PERHAPS_DONE if doing == "commit" and self._is_lost() else NOT_DONE
+            failure = store_error(
+                error, action, is_lost=self._is_lost(), busy_timeout_millis=self._busy_timeout_millis
+            )
             if isinstance(error, psycopg.errors.ReadOnlySqlTransaction):
                 self.close()  # after a failover, a new connection can reach the new primary
-            raise kind(f"cannot {doing} in PostgreSQL: {found}; {known}") from error
+            raise failure from error

@@ -1,19 +1,29 @@
-"""Advances PostgreSQL sequences that are behind the highest number in their table.
+"""Moves PostgreSQL's sequences forward if they are behind the rows of `jobs`.
 
-Logical replication, and a copy of the rows alone, leave a sequence where it was. New jobs would then get
-numbers that are taken. It's checked when a store is opened, and after such a collision.
+Two sequences number the jobs: `jobs_number_seq` gives a new job its `number`, and `endings` gives a finished
+job its `finish_order`. Logical replication, or a copy of the rows alone, brings the jobs but leaves the
+sequences where they were. With jobs 1 to 500 and a sequence at 0, the next submit would get number 1, and fail.
+
+`open_schema` calls `is_behind` and `catch_up` when a store is opened. If rows are copied in while it's open, a
+submit collides, and the connection calls `after_collision`.
 """
 
 from jobqueue.stores.database import Database
 
-# The end of a query that has one row, with `highest`, if the sequence is behind the column; else none.
-_BEHIND = """
+
+def _highest_if_behind(column: str, sequence: str) -> str:
+    """Return a FROM clause with one row, the column's `highest` value, if the sequence is lower; else none."""
+    return f"""
     FROM (SELECT max({column}) AS highest FROM jobs) AS stored
     WHERE highest > coalesce(pg_sequence_last_value('{sequence}'), 0)"""
-_NUMBERS_BEHIND = _BEHIND.format(column="number", sequence="jobs_number_seq")
-_ENDINGS_BEHIND = _BEHIND.format(column="finish_order", sequence="endings")
 
-# Such a copy also brings the floors, but not whether their guard is on, so they start again at the bottom.
+
+_NUMBERS_BEHIND = _highest_if_behind("number", "jobs_number_seq")
+_ENDINGS_BEHIND = _highest_if_behind("finish_order", "endings")
+
+# PERFORM runs a query and drops its rows; FOUND then says whether there was one.
+# If the numbers were behind, the rows were copied. Such a copy includes the table `floors` (see `floors.py`),
+# but not whether the trigger that keeps it true is on. So it's reset to its default, which hides no job.
 _CATCH_UP = f"""DO $$ BEGIN
     PERFORM setval('jobs_number_seq', highest) {_NUMBERS_BEHIND};
     IF FOUND THEN
@@ -25,7 +35,7 @@ EXCEPTION WHEN insufficient_privilege THEN
     RETURN;
 END $$"""
 
-# CASE: a role that can't use the sequences can't look at them either, and `catch_up` would do nothing for it.
+# NULL for a role without rights to the sequences: reading them would fail, and it couldn't move them anyway.
 _IS_BEHIND = f"""
     SELECT CASE WHEN has_sequence_privilege('jobs_number_seq', 'SELECT, USAGE')
         AND has_sequence_privilege('endings', 'SELECT, USAGE')
@@ -35,7 +45,8 @@ _IS_BEHIND = f"""
 
 def is_behind(database: Database) -> bool:
     """Return whether `catch_up` has something to do."""
-    return bool(database.read(_IS_BEHIND, {})[0][0])
+    ((answer,),) = database.read(_IS_BEHIND, {})
+    return bool(answer)
 
 
 def catch_up(database: Database) -> None:
@@ -53,7 +64,8 @@ def after_collision(database: Database) -> str:
     catch_up(database)
     is_still_behind = database.read(f"SELECT 1 {_NUMBERS_BEHIND}", {})
     database.commit()
-    found = "the sequence jobs_number_seq was behind the table jobs, as after a copy of the rows"
+
+    cause = "the sequence jobs_number_seq was behind the table jobs, as after a copy of the rows"
     if is_still_behind:
-        return f"{found}; open the queue once as the tables' owner, which moves it forward"
-    return f"{found}; it has been moved forward, so you can try again"
+        return f"{cause}; open the queue once as the tables' owner, which moves it forward"
+    return f"{cause}; it has been moved forward, so you can try again"

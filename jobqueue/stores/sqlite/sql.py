@@ -3,24 +3,27 @@
 `BEGIN IMMEDIATE` has locked the whole file, so no statement locks rows. There are no round trips either, and
 two plain statements are faster than one clever one.
 
-"Calm" means that no job is due, which the fast path assumes. A method that returns no rows has its transaction
+"Calm" means that no job is due, which the fast path assumes. A method that returns None has its transaction
 rolled back, and the call takes the general path.
 """
 
 import json
 from functools import cache
 
+from jobqueue.batches import Refusal
 from jobqueue.scheduling.lanes import Ticket
 from jobqueue.stores import statements
-from jobqueue.stores.database import Columns, Database, Dialect, Held, Poll, Row, Values, Write
+from jobqueue.stores.database import Columns, Completion, Database, Dialect, Poll, Row, Values, Write, Written
 from jobqueue.stores.fast_path import (
     KEEP_ATTEMPT,
     LEASED,
     NOTHING_PAUSED,
     assignments,
+    claimed_jobs,
     insert_from,
     nothing_due,
     payload_values,
+    submitted_jobs,
 )
 from jobqueue.stores.prefetch import AT_NOTHING, NEXT_DUE, prefetch_of
 from jobqueue.stores.sqlite.counts import START_COUNTING
@@ -39,36 +42,49 @@ _HEAD = f"""
 class SqliteDialect(Dialect):
     """The SQL in which SQLite differs; `Dialect` says what each member is for."""
 
-    def claim(self, database: Database, columns: Columns, values: Values, poll: Poll) -> list[Row]:
+    def claim(
+        self, database: Database, columns: Columns, values: Values, poll: Poll
+    ) -> Written[list[Row]] | None:
         """Read the next jobs, then lease them. No other writer can come in between."""
-        values["most"], values["types"], values["most_attempts"] = poll
-        next_jobs, is_calm = _next_jobs(has_types=values["types"] is not None)
+        values["most"] = poll.limit
+        values["types"] = poll.types_json
+        values["most_attempts"] = poll.max_attempts
+        next_jobs, is_calm = _next_jobs(has_types=poll.types_json is not None)
         rows = database.read(next_jobs, values)
-        return _lease_rows(database, columns, values, rows) if rows else database.read(is_calm, values)
+        if not rows:  # either no job is ready, or an assumption is wrong
+            return claimed_jobs(database.read(is_calm, values))
+        return _lease_rows(database, columns, values, rows)
 
     def claim_picked(
         self, database: Database, columns: Columns, values: Values, tickets: list[Ticket]
-    ) -> list[Row]:
+    ) -> Written[list[Row]] | None:
         """Read the picked jobs, then lease them. No other writer can have come in since the pick."""
         if not tickets:
-            return database.read(_IS_CALM, values)
-        values["numbers"] = str([ticket.number for ticket in tickets])
+            return claimed_jobs(database.read(_IS_CALM, values))
+        values["numbers"] = str([ticket.number for ticket in tickets])  # a list of ints prints as valid JSON
         rows = database.read(_PICKED, values)
-        return rows and _lease_rows(database, columns, values, rows)
+        return _lease_rows(database, columns, values, rows) if rows else None
 
-    def complete(self, database: Database, columns: Columns, values: Values, held: list[Held]) -> list[Row]:
+    def complete(
+        self, database: Database, columns: Columns, values: Values, completions: list[Completion]
+    ) -> Written[list[Refusal | None]] | None:
         """Complete all jobs, or leave the whole call to the general path, which says what is refused."""
-        if is_batch := len(held) > 1:
-            values["reports"] = json.dumps(held, ensure_ascii=False)
+        is_batch = len(completions) > 1
+        if is_batch:
+            values["reports"] = json.dumps(completions, ensure_ascii=False)
         else:
-            values["number"], values["generation"], values["result"] = held[0]
+            values["number"], values["generation"], values["result"] = completions[0]
         completed = database.write(_complete(columns, is_batch=is_batch), values)
-        return [(values["now"], [None] * completed)] if completed == len(held) else []
+        if completed != len(completions):
+            return None
+        return Written(values["now"], [None] * completed)
 
-    def submit(self, database: Database, columns: Columns, values: Values, payloads: list[str]) -> list[Row]:
+    def submit(
+        self, database: Database, columns: Columns, values: Values, payloads: list[str]
+    ) -> Written[list[int]] | None:
         """Add the jobs in one statement."""
         values |= payload_values(payloads)
-        return database.read_last(_submit(columns, is_batch=len(payloads) > 1), values)
+        return submitted_jobs(database.read_last(_submit(columns, is_batch=len(payloads) > 1), values))
 
     def insert(self, columns: Columns) -> Write:
         """Return the statement that adds one job."""
@@ -141,23 +157,25 @@ _PICKED = f"""
 """
 
 
-def _lease_rows(database: Database, columns: Columns, values: Values, rows: list[Row]) -> list[Row]:
-    """Lease the jobs that a claim has read, and return their rows; none if a job has no attempts left."""
+def _lease_rows(
+    database: Database, columns: Columns, values: Values, rows: list[Row]
+) -> Written[list[Row]] | None:
+    """Lease the jobs that a claim has read, and return their rows; None if a job has no attempts left."""
     numbers = []
     has_past = False
     for _now, number, _type, attempts, generation, *_ in rows:
         if attempts >= values["most_attempts"]:
-            return []
+            return None
         numbers.append(number)
         has_past = has_past or generation > 0
 
-    # The statement for one job uses `:number`, and the others `:numbers`. A list of ints prints as valid JSON.
+    # The statement for one job uses `:number`, and the others `:numbers`.
     values["number"] = numbers[0]
     values["numbers"] = str(numbers)
     if has_past:
         database.write(_KEEP_ATTEMPTS, values)
     database.write(_lease(columns, is_batch=len(rows) > 1), values)
-    return rows
+    return Written(values["now"], rows)
 
 
 @cache
@@ -183,13 +201,17 @@ def _lease(columns: Columns, *, is_batch: bool) -> str:
 @cache
 def _complete(columns: Columns, *, is_batch: bool) -> str:
     """Return the statement that completes a job, or each of `:reports`, if it runs under its generation."""
-    # The SQL for each value: a parameter, or in a batch an item of the report `[number, generation, result]`.
-    number, generation, result = (
-        f"json_extract(value, '$[{place}]')" if is_batch else f":{name}"
-        for place, name in enumerate(("number", "generation", "result"))
-    )
-    # In a batch, each job finishes after the one before it: `key` is its place in `:reports`.
-    of_batch = "+ key FROM json_each(:reports)" if is_batch else ""
+    if is_batch:  # each report is the JSON array [number, generation, result]
+        number = "json_extract(value, '$[0]')"
+        generation = "json_extract(value, '$[1]')"
+        result = "json_extract(value, '$[2]')"
+        # Each job finishes after the one before it: `key` is its place in `:reports`.
+        of_batch = "+ key FROM json_each(:reports)"
+    else:
+        number = ":number"
+        generation = ":generation"
+        result = ":result"
+        of_batch = ""
     # +status: it looks each job up by its number, and never walks along all running jobs.
     return SQLITE.sql(f"""
         UPDATE jobs SET {assignments(columns, ":now")}, result = {result},

@@ -1,0 +1,262 @@
+"""Runs a submit, a poll or a completion on the fast path, if the call is a usual one.
+
+`DurableQueue` tries these calls first. Each of them goes through the same three steps:
+
+1. Check that neither the queue's options nor the call's arguments need the general path.
+2. Get the rule's `Decision` from `fast_path`: the columns to write, which are the same for any job.
+3. `_apply` it: in a transaction of its own, the engine's `Dialect` writes it if its assumptions hold.
+
+None always means "nothing was changed, so take the general path".
+"""
+
+import json
+from collections import Counter
+from collections.abc import Callable, Sequence
+from functools import partial
+from typing import NamedTuple, TypeVar
+
+from jobqueue.arguments import LARGEST_INTEGER, check_integer
+from jobqueue.batches import Refusal, Report
+from jobqueue.clock import LONGEST_STANDSTILL_MILLIS, TimeSource
+from jobqueue.errors import StaleTokenError
+from jobqueue.ids import id_of
+from jobqueue.lifecycle import Lifecycle
+from jobqueue.locks import release_all
+from jobqueue.model import Lease, band_of
+from jobqueue.options import QueueOptions
+from jobqueue.scheduling.lanes import Asked
+from jobqueue.scheduling.schedule import LaneSchedule
+from jobqueue.scheduling.strict import PlainSchedule
+from jobqueue.store import SUBMITTING, Access
+from jobqueue.stores import fast_path
+from jobqueue.stores.connections import Connection, Connections
+from jobqueue.stores.database import Columns, Completion, Database, DeadlockError, Poll, Row, Values, Written
+from jobqueue.stores.fast_path import Decision
+from jobqueue.stores.picker import LanePicker
+from jobqueue.stores.statements import ROWS_AT_ONCE
+from jobqueue.submission import JobRequest
+
+Input = TypeVar("Input")
+Result = TypeVar("Result")
+Writer = Callable[[Database, Columns, Values, Input], Written[Result] | None]
+"""Writes a decision's columns and values, as a `Dialect`'s `submit`, `claim` and `complete` do."""
+
+_COMPLETING = Access(job_id="", operation="complete")  # like any call about a job, it can use any connection
+_POLLING_LANES = Access(polls=True, needs="lanes")
+_LARGEST_MILLIS = LARGEST_INTEGER // 2
+"""The fast path's limit for instants and durations: below it, their sum can't exceed `LARGEST_INTEGER`."""
+
+
+class _Wanted(NamedTuple):
+    """What a poll asks for."""
+
+    limit: int
+    types: Asked
+
+
+class FastCalls:
+    """The fast path of one queue object.
+
+    Args:
+        connections: the queue's pool.
+        options: the queue's options.
+        lifecycle: the queue's rules.
+        clock: the queue's clock; None if each statement reads the server's.
+        counts: the queue's counts for its statistics.
+        on_clock_back: called with a clock reading that lies far before the queue's latest instant.
+    """
+
+    def __init__(
+        self,
+        connections: Connections,
+        options: QueueOptions,
+        lifecycle: Lifecycle,
+        *,
+        clock: TimeSource | None,
+        counts: Counter[str],
+        on_clock_back: Callable[[int], None],
+    ) -> None:
+        self._connections = connections
+        self._lifecycle = lifecycle
+        self._clock = clock
+        self._counts = counts
+        self._on_clock_back = on_clock_back
+        self._session = connections.first.session  # it has the queue's schedule and its subscribers
+        self._dialect = self._session.database.dialect
+        schedule = self._session.schedule
+        self._fair_picker = LanePicker(self._session, schedule) if isinstance(schedule, LaneSchedule) else None
+
+        # The fast path is off where an option needs to see each job.
+        has_usual_rules = options.lifecycle is Lifecycle
+        counts_running = isinstance(schedule, LaneSchedule) and schedule.active.counts_running
+        self._can_complete = has_usual_rules and options.keep_finished is None and not schedule.depends_on_order
+        self._can_submit = self._can_complete and not options.limits.limits_submits
+        self._can_poll = self._can_complete and not counts_running
+
+    def submit(self, requests: Sequence[JobRequest | ValueError]) -> list[str] | None:
+        """Add jobs that differ only in their payloads, and return their ids."""
+        if not self._can_submit or len(requests) > ROWS_AT_ONCE:
+            return None
+        kinds = set()
+        payloads = []
+        for request in requests:
+            if isinstance(request, ValueError) or _has_conditions(request):
+                return None
+            kinds.add(fast_path.kind_of(request))
+            payloads.append(request.payload)
+        if len(kinds) != 1:
+            return None
+
+        decision = fast_path.submitted(self._lifecycle, kinds.pop(), self._session.aging_millis)
+        written = self._apply(SUBMITTING, decision, self._dialect.submit, payloads)
+        return None if written is None else list(map(id_of, written.result))
+
+    def complete(self, reports: Sequence[Report | ValueError]) -> list[Refusal | None] | None:
+        """Complete jobs; return for each report None, or the error that refused it."""
+        completions = fast_path.completions_of(reports)
+        if not self._can_complete or not completions or len(completions) > ROWS_AT_ONCE:
+            return None
+
+        decision = fast_path.completed(self._lifecycle)
+        written = self._apply(_COMPLETING, decision, self._dialect.complete, completions)
+        if written is None:
+            return None
+        for refusal in written.result:
+            if isinstance(refusal, StaleTokenError):
+                self._counts["refused_tokens"] += 1
+        return written.result
+
+    def poll(
+        self, worker_id: str, lease_millis: int, limit: int, access: Access, done: Report | None = None
+    ) -> list[Lease] | None:
+        """Lease up to `limit` jobs; the list is empty if none is ready. First complete `done`, if given."""
+        if not self._can_poll or limit > ROWS_AT_ONCE or lease_millis >= _LARGEST_MILLIS:
+            return None
+        must_skip_paused = access.types is None and self._session.is_paused
+        if access.tenants is not None or must_skip_paused:
+            return None
+        claim: Writer[_Wanted, list[Row]] = self._claim
+        if done is not None:
+            completions = fast_path.completions_of([done])
+            if completions is None:
+                return None
+            claim = partial(self._complete_and_claim, completions)
+
+        decision = fast_path.leased(self._lifecycle, worker_id, lease_millis)
+        wanted = _Wanted(limit, access.types)
+        if self._fair_picker is not None:
+            access = _POLLING_LANES
+        written = self._apply(access, decision, claim, wanted)
+        if written is None:
+            return None
+        schedule = self._session.schedule
+        if isinstance(schedule, PlainSchedule):  # a fair schedule has counted them as it picked
+            for *_, priority in written.result:  # see `fast_path.LEASED`
+                schedule.handed_out[band_of(priority)] += 1
+        return [fast_path.lease_from(row, decision.values) for row in written.result]
+
+    def _claim(
+        self, database: Database, columns: Columns, values: Values, wanted: _Wanted
+    ) -> Written[list[Row]] | None:
+        """Lease the next jobs: the first in line, or in fair order the first of the lanes whose turn it is."""
+        max_attempts = self._lifecycle.retry.policy.max_attempts
+        if self._fair_picker is None:
+            types_json = None if wanted.types is None else json.dumps([*wanted.types])
+            return self._dialect.claim(database, columns, values, Poll(wanted.limit, types_json, max_attempts))
+        tickets = self._fair_picker.take_turns(wanted.types, wanted.limit)
+        if tickets is None:
+            return None
+        values["most_attempts"] = max_attempts
+        return self._dialect.claim_picked(database, columns, values, tickets)
+
+    def _complete_and_claim(
+        self,
+        completions: list[Completion],
+        database: Database,
+        columns: Columns,
+        values: Values,
+        wanted: _Wanted,
+    ) -> Written[list[Row]] | None:
+        """Complete jobs, then lease the next ones. If either step can't be done, both are rolled back."""
+        decision = fast_path.completed(self._lifecycle)
+        if self._dialect.complete(database, decision.columns, values | decision.values, completions) is None:
+            return None
+        return self._claim(database, columns, values, wanted)
+
+    # -- the transaction -----------------------------------------------------------------------------------
+
+    def _apply(
+        self, access: Access, decision: Decision, write: Writer[Input, Result], asked: Input
+    ) -> Written[Result] | None:
+        """Choose a connection, and run `write` on it."""
+        if self._session.dispatcher.listening:  # the fast path builds no events
+            return None
+        if self._connections.is_single:
+            return self._apply_over(self._connections.first, access, decision, write, asked)
+        with self._connections.chosen(access) as connection:
+            return self._apply_over(connection, access, decision, write, asked)
+
+    def _apply_over(
+        self,
+        connection: Connection,
+        access: Access,
+        decision: Decision,
+        write: Writer[Input, Result],
+        asked: Input,
+    ) -> Written[Result] | None:
+        """Run `write` in a transaction on this connection; commit it unless it returns None."""
+        session = connection.session
+        database = session.database
+        turns_to_restore = None
+        session.lock.acquire()
+        try:
+            # Ctrl-C can leave a transaction open, which the general path cleans up. And somebody can have
+            # subscribed while this thread waited for the lock.
+            if session.is_open or self._session.dispatcher.listening:
+                return None
+            if access.needs:
+                session.indexes.provide(access.needs)
+            if access.polls:  # a fair pick advances the schedule, which a rollback must undo
+                turns_to_restore = session.schedule.save()
+
+            database.begin()
+            now = self._read_clock(connection)
+            values = {**decision.values, "now": now, "asks_server": int(self._clock is None)}
+            written = write(database, decision.columns, values, asked) if now < _LARGEST_MILLIS else None
+            if written is None:
+                return None
+            database.commit()
+            turns_to_restore = None
+
+            if written.at < now:  # the server's clock was set back
+                self._on_clock_back(written.at)
+            connection.now = written.at
+        except DeadlockError:
+            return None
+        else:
+            return written
+        finally:
+            try:
+                database.rollback()  # whatever isn't committed
+                if turns_to_restore is not None:
+                    session.schedule.load(turns_to_restore)
+            finally:
+                release_all(session.lock)
+
+    def _read_clock(self, connection: Connection) -> int:
+        """Return the connection's latest instant, after reading the queue's clock unless it's the server's."""
+        if self._clock is not None:
+            reading = check_integer("time.now()", self._clock.now())
+            if reading < connection.now - LONGEST_STANDSTILL_MILLIS:
+                self._on_clock_back(reading)
+            connection.now = max(connection.now, reading)
+        return connection.now
+
+
+def _has_conditions(request: JobRequest) -> bool:
+    """Return whether a request has a run_at, a deadline or a request key, which rule out the fast path."""
+    return (
+        request.run_at_millis is not None
+        or request.deadline_millis is not None
+        or request.request_key is not None
+    )

@@ -1,0 +1,73 @@
+"""PostgreSQL's statements that write jobs on the general path, each for one job and for many.
+
+The connection defers these writes until its next message. There, `messages.together` merges writes of one
+kind: it puts their parameters into the JSON array `:rows`, which the statement turns into the table `given`.
+
+An update must fail if its job has changed since it was read. But it usually shares its message with the COMMIT,
+so Python would see the row count too late. Instead the statement divides by zero, which aborts the transaction.
+`store_error` in `failures.py` turns that error into a message.
+"""
+
+from collections.abc import Iterable
+
+from jobqueue.stores.database import Columns, Write
+from jobqueue.stores.rows import ATTEMPT_COLUMNS, COLUMN_TYPES
+from jobqueue.stores.statements import INSERT_ATTEMPT, WAS, insert_job, update_job
+
+
+def insert(columns: Columns) -> Write:
+    """Return the statements that add jobs, given the columns that aren't NULL."""
+    many = f"{_given(columns)} INSERT INTO jobs ({', '.join(columns)}) SELECT * FROM given"
+    return Write(one=insert_job(columns), many=many)
+
+
+def update(changed: Columns, ending: str, *, keeps_past: bool) -> Write:
+    """Return the statements that change jobs.
+
+    Args:
+        changed: the columns to write.
+        ending: the SQL for the job's `finish_order`; empty unless the job finishes.
+        keeps_past: also add the job's previous attempt to `past_attempts`.
+    """
+    return Write(
+        one=_update_one(changed, ending, keeps_past=keeps_past),
+        many=_update_many(changed, ending, keeps_past=keeps_past),
+    )
+
+
+def _update_one(changed: Columns, ending: str, *, keeps_past: bool) -> str:
+    """Return the statement that changes one job."""
+    past = f"past AS ({INSERT_ATTEMPT}), " if keeps_past else ""
+    change = update_job(changed, ":", ending)
+    return f"WITH {past} changed AS ({change} RETURNING 1) SELECT 1 / count(*) FROM changed"
+
+
+def _update_many(changed: Columns, ending: str, *, keeps_past: bool) -> str:
+    """Return the statement that does the same for each job of `:rows`."""
+    names = [*changed, *WAS]
+    past = ""
+    if keeps_past:
+        past_names = [f"past_{name}" for name in ATTEMPT_COLUMNS]
+        names += past_names
+        into = f"INSERT INTO past_attempts ({', '.join(ATTEMPT_COLUMNS)})"
+        past = f"past AS ({into} SELECT {', '.join(past_names)} FROM given),"
+    given = _given(names, f"{ending} AS ending") if ending else _given(names)
+    change = update_job(changed, "given.", "given.ending" if ending else "", "FROM given")
+    # The join alone lets a planner that takes the table for small read all of it.
+    change += " AND jobs.number = ANY (ARRAY(SELECT was_number FROM given))"
+    return f"""{given}, {past}
+            changed AS ({change} RETURNING 1)
+            SELECT 1 / CAST(count(*) = (SELECT count(*) FROM given) AS integer) FROM changed"""
+
+
+def _given(names: Iterable[str], *more: str) -> str:
+    """Return a WITH clause that turns the JSON array `:rows` into the table `given`.
+
+    A name is a column's, perhaps with the prefix `was_` (its old value) or `past_` (of the previous attempt).
+    `more` has SQL for further columns of the table.
+    """
+    kinds = {name: COLUMN_TYPES[name.removeprefix("was_").removeprefix("past_")] for name in names}
+    columns = ", ".join(f"{name} {kind}" for name, kind in kinds.items())
+    # MATERIALIZED: in their order, and each once.
+    return f"""WITH given AS MATERIALIZED (
+        SELECT {", ".join(["*", *more])} FROM json_to_recordset(CAST(:rows AS json)) AS row({columns}))"""
