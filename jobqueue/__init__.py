@@ -17,6 +17,7 @@ The rest of the queue:
     submission.py       a submit's arguments, and request keys
     redrive.py          which dead letters can be redriven
     batches.py          the arguments of the `_many` calls
+    retention.py        which finished jobs are deleted first
     statistics.py       `Stats`
     events.py           events and their log; recorder.py writes them, and replay.py rebuilds a queue from them
     scheduling/         who is next: priorities, bands, tenants, limits
@@ -26,13 +27,17 @@ The rest of the queue:
 A real worker:
 
     handlers.py         `Context` and `@handler`: what you write a job with
-    worker.py           `Worker`: poll, run, report, stop
+    worker.py           `Worker`: starts its threads, watches them, and stops
+    worker_polling.py   gets jobs from the queue
+    worker_reports.py   completes, fails, releases or abandons them
+    worker_timers.py    the grace period, and stalls of the process
     worker_queue.py     what a worker asks of its queue
-    handler_threads.py  runs a handler in a thread
+    handler_threads.py  the threads that run handlers
+    handler_calls.py    calls a handler, and says how it ended
     django_connections.py  closes Django's old connections around each job
     heartbeat.py        renews the worker's leases
     poison.py           keeps apart the jobs that may have killed a worker
-    client.py           a queue over HTTP; wire.py has its JSON
+    client.py           a queue over HTTP, with client_transport.py and client_messages.py; wire.py has its JSON
 
 Around the queue:
 

@@ -3,21 +3,19 @@
 Every request has a timeout, and any network failure is a `StoreError`. Repeating the call is then safe for a
 completion, a renewal, and a submit with a request key.
 
-The server is `jobkit board`; `wire.py` converts its JSON. Some methods parse an answer and then discard it.
-That's a check: a proxy can answer 200 with JSON of its own, which must not pass for success.
+The server is `jobkit board`. A method builds its JSON, `_request` sends it through `client_transport.py`, and
+`client_messages.py` and `wire.py` turn the answer into a record or an error. Some methods parse an answer and
+then discard it. That's a check: a proxy can answer 200 with JSON of its own, which must not pass for success.
 """
 
 import json
-import re
 from collections.abc import Callable, Iterable, Mapping
 from http import HTTPStatus
-from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from typing import Any
-from urllib.parse import quote, urlencode, urlsplit
+from urllib.parse import urlencode
 
 from jobqueue import errors
 from jobqueue.arguments import (
-    LARGEST_INTEGER,
     Document,
     check_asked,
     check_document,
@@ -27,24 +25,26 @@ from jobqueue.arguments import (
     no_connection,
 )
 from jobqueue.batches import Refusal, Report, checked, failure_of, failures_of, request_of, success_of
-from jobqueue.ids import generation_in, token_of
+from jobqueue.client_messages import (
+    about_token,
+    failure_fields,
+    generation_of,
+    lease_of,
+    path_of,
+    payload_of,
+    refusal_of,
+    row_of,
+)
+from jobqueue.client_transport import Connecting, Transport
 from jobqueue.model import Attempt, JobView, Lease, Redrive, RedriveRow
 from jobqueue.statistics import Stats
 from jobqueue.submission import Submission
-from jobqueue.wire import LARGEST_ANSWER, LARGEST_BODY, Answered, from_wire, reference, snake
-from jobqueue.wording import scheme_of
+from jobqueue.wire import LARGEST_BODY, Answered, from_wire
 
 _PREFIX = "/api/v1"
 _SENT_AS = {"run_at_millis": "runAt", "deadline_millis": "deadline", "request_key": "requestKey"}
-_NO_GENERATION = LARGEST_INTEGER  # sent for a token that isn't the job's: no lease has this generation
-_LARGEST_ERROR = 240_000  # bytes of a request body that errors can take
-_LONGEST_ESCAPE = 6  # bytes of one \uXXXX in JSON
 
 TIMEOUT_SECONDS = 10.0
-
-Answer = tuple[int, bytes]
-Transport = Callable[[str, str, bytes | None, Mapping[str, str]], Answer]
-"""Takes the method, path, body and headers of a request; returns the answer's status and body."""
 
 
 class QueueClient:
@@ -92,9 +92,17 @@ class QueueClient:
         """Add a job and return its id; the tenant is the token's."""
         if connection is not None:
             raise no_connection("over HTTP")
-        asked = {"type": type, "payload": _text_of(payload), "priority": priority, "runAt": run_at_millis}
-        more = {"tenant": tenant, "deadline": deadline_millis, "cost": cost}
-        return from_wire(Submission, self._post("/jobs", **asked, **more)).job_id
+        answered = self._post(
+            "/jobs",
+            type=type,
+            payload=_text_of(payload),
+            priority=priority,
+            runAt=run_at_millis,
+            tenant=tenant,
+            deadline=deadline_millis,
+            cost=cost,
+        )
+        return from_wire(Submission, answered).job_id
 
     def submit_once(
         self,
@@ -112,9 +120,18 @@ class QueueClient:
         """Submit a job, or find the one that the same request already made."""
         if connection is not None:
             raise no_connection("over HTTP")
-        asked = {"type": type, "payload": _text_of(payload), "priority": priority, "runAt": run_at_millis}
-        more = {"tenant": tenant, "deadline": deadline_millis, "cost": cost, "requestKey": request_key}
-        return from_wire(Submission, self._post("/jobs", **asked, **more))
+        answered = self._post(
+            "/jobs",
+            type=type,
+            payload=_text_of(payload),
+            priority=priority,
+            runAt=run_at_millis,
+            tenant=tenant,
+            deadline=deadline_millis,
+            cost=cost,
+            requestKey=request_key,
+        )
+        return from_wire(Submission, answered)
 
     def submit_many(self, jobs: Iterable[str | Mapping[str, Any]]) -> list[str | Submission | Refusal]:
         """Submit jobs in one transaction, as `JobQueue.submit_many` does; return one result per job."""
@@ -185,7 +202,7 @@ class QueueClient:
         """Report failure."""
         check_flag("permanent", permanent)
         report = failure_of((job_id, token, error, permanent, retry_after_millis, traceback))
-        from_wire(JobView, self._report(job_id, token, "fail", **_failure_fields(report, 1))["job"])
+        from_wire(JobView, self._report(job_id, token, "fail", **failure_fields(report, 1))["job"])
 
     def complete_many(self, items: Iterable[tuple[Any, ...]]) -> list[Refusal | None]:
         """Report successes in one transaction; return for each item None, or the error that refused it."""
@@ -197,7 +214,7 @@ class QueueClient:
     ) -> list[Refusal | None]:
         """Report failures in one transaction; return for each item None, or the error that refused it."""
         reports = failures_of(items, retry_after_millis)
-        return self._report_many("/leases/fail", reports, lambda report: _failure_fields(report, len(reports)))
+        return self._report_many("/leases/fail", reports, lambda report: failure_fields(report, len(reports)))
 
     def renew(self, job_id: str, token: str, lease_millis: int, checkpoint: str | None = None) -> Lease:
         """Extend the lease."""
@@ -242,24 +259,24 @@ class QueueClient:
 
     def view(self, job_id: str) -> JobView:
         """Return the job as it is now."""
-        return from_wire(JobView, self._look(job_id)["job"])
+        return from_wire(JobView, self._get_job(job_id)["job"])
 
     def payload(self, job_id: str) -> str:
         """Return the job's payload."""
-        return payload_of(self._look(job_id))
+        return payload_of(self._get_job(job_id))
 
     def traceback(self, job_id: str) -> str | None:
         """Return the traceback of the job's last reported failure; None if that report had none."""
-        found = self._look(job_id).get("traceback")
+        found = self._get_job(job_id).get("traceback")
         return None if found is None else str(found)
 
     def history(self, job_id: str) -> list[Attempt]:
         """Return one record for each time the job was handed out."""
-        return [from_wire(Attempt, row) for row in self._look(job_id).rows("history")]
+        return [from_wire(Attempt, row) for row in self._get_job(job_id).rows("history")]
 
     def redrives(self, job_id: str) -> list[Redrive]:
         """Return the job's redrives, oldest first."""
-        return [from_wire(Redrive, row) for row in self._look(job_id).rows("redrives")]
+        return [from_wire(Redrive, row) for row in self._get_job(job_id).rows("redrives")]
 
     def list_jobs(
         self,
@@ -275,7 +292,7 @@ class QueueClient:
         asked = {"status": status, "type": type, "tenant": tenant, "q": q, "after": after, "limit": limit}
         return [from_wire(JobView, row) for row in self._get("/jobs", **asked).rows("jobs")]
 
-    def _look(self, job_id: str) -> Any:
+    def _get_job(self, job_id: str) -> Any:
         """GET everything about a job, and remember the board's `max_attempts` from the answer."""
         found = self._get(path_of(job_id, "jobs"))
         max_attempts = found.get("maxAttempts")
@@ -334,14 +351,16 @@ class QueueClient:
         """Return statistics that are at most a second old."""
         return from_wire(Stats, self._get("/stats")["stats"])
 
-    # -- asking ------------------------------------------------------------------------------------------
+    # -- requests ----------------------------------------------------------------------------------------
 
-    def _get(self, path: str, **asked: Any) -> Any:
-        query = urlencode({name: value for name, value in asked.items() if value is not None})
-        return self._ask("GET", f"{path}?{query}" if query else path, None)
+    def _get(self, path: str, **parameters: Any) -> Any:
+        """GET a path, with the parameters that aren't None as its query."""
+        query = urlencode({name: value for name, value in parameters.items() if value is not None})
+        return self._request("GET", f"{path}?{query}" if query else path, None)
 
-    def _post(self, path: str, **asked: Any) -> Any:
-        given = {name: value for name, value in asked.items() if value is not None}
+    def _post(self, path: str, **fields: Any) -> Any:
+        """POST the fields that aren't None as a JSON object."""
+        given = {name: value for name, value in fields.items() if value is not None}
         try:
             body = json.dumps(given, allow_nan=False, ensure_ascii=False).encode()
         except UnicodeEncodeError:
@@ -352,7 +371,7 @@ class QueueClient:
             raise ValueError(
                 f"POST {path}: the body has {len(body)} bytes, at most {LARGEST_BODY} are accepted"
             )
-        return self._ask("POST", path, body)
+        return self._request("POST", path, body)
 
     def _post_many(
         self, path: str, name: str, items: list[dict[str, Any] | ValueError]
@@ -362,7 +381,7 @@ class QueueClient:
         answered = iter(self._post(path, **{name: sent}).rows("rows") if sent else ())
         return [item if isinstance(item, ValueError) else row_of(next(answered)) for item in items]
 
-    def _ask(self, method: str, path: str, body: bytes | None) -> Any:
+    def _request(self, method: str, path: str, body: bytes | None) -> Any:
         """Send a request and return its JSON object; raise the queue's own error if the server refuses it."""
         headers = {"Authorization": f"Bearer {self._token}", "Content-Type": "application/json"}
         status, answer = self._send(method, _PREFIX + path, body, headers)
@@ -374,162 +393,10 @@ class QueueClient:
             raise ValueError(f"{method} {path}: a proxy refuses the body as too large")
         if not isinstance(answered, dict):
             raise errors.StoreError(f"{method} {path}: answered {status}, but not with a JSON object")
-        if status >= 400:  # noqa: PLR2004 - where refusals begin
+        if status >= HTTPStatus.BAD_REQUEST:
             raise refusal_of(status, answered)
         return answered
 
 
-class Connecting:
-    """Sends each request over a connection of its own, so that threads share nothing.
-
-    It connects straight to the server: no proxy from the environment gets the token.
-    """
-
-    def __init__(self, url: str, timeout: float) -> None:
-        wrong = f"url: expected an address such as http://127.0.0.1:8000/, found {scheme_of(url)!a}"
-        try:
-            parts = urlsplit(url)
-            port = parts.port
-        except ValueError:  # its message quotes what can be a password
-            raise ValueError(f"{wrong} with a host or port that can't be read") from None
-        if parts.scheme not in {"http", "https"} or not parts.hostname:
-            raise ValueError(wrong)
-        self._connect = HTTPSConnection if parts.scheme == "https" else HTTPConnection
-        self._host = parts.hostname
-        self._port = port
-        self._timeout = timeout
-        self._base_path = parts.path.rstrip("/")
-
-    def __call__(self, method: str, path: str, body: bytes | None, headers: Mapping[str, str]) -> Answer:
-        """Send a request; return the status and the body of its answer."""
-        connection = self._connect(self._host, self._port, timeout=self._timeout)
-        known = ""
-        try:
-            connection.connect()
-            known = "" if method == "GET" else f"; {errors.PERHAPS_DONE}"  # the request may arrive from now on
-            connection.request(method, self._base_path + path, body, dict(headers))
-            answer = connection.getresponse()
-            read = answer.read(LARGEST_ANSWER + 1)
-        except (OSError, HTTPException) as error:
-            reason = str(error) or type(error).__name__
-            raise errors.StoreError(f"{method} {path}: no answer from {self._host}: {reason}{known}") from error
-        finally:
-            connection.close()
-        if len(read) > LARGEST_ANSWER:
-            raise errors.StoreError(f"{method} {path}: the answer is larger than {LARGEST_ANSWER} bytes")
-        return answer.status, read
-
-
-# -- writing requests and reading answers ------------------------------------------------------------------
-
-
 def _text_of(payload: Document | None) -> str | None:
     return None if payload is None else check_document("payload", payload)
-
-
-def _failure_fields(report: Report, reports: int) -> dict[str, Any]:
-    """Return the JSON fields for one failure, cut to fit a request that carries `reports` failures.
-
-    An older server knows only `error` and `permanent`.
-    """
-    error = fitting(str(report.text), reports)
-    fields: dict[str, Any] = {"error": error, "permanent": report.permanent}
-    if report.retry_after_millis is not None:
-        fields["retryAfterMillis"] = report.retry_after_millis
-    # The traceback gets the room that the error leaves, and keeps its end, which says most. One character can
-    # take two escapes, if it's outside the Basic Multilingual Plane.
-    room = (_LARGEST_ERROR // reports - len(json.dumps(error))) // (2 * _LONGEST_ESCAPE)
-    if report.traceback is not None and room > 0:
-        fields["traceback"] = report.traceback[-room:]
-    return fields
-
-
-def fitting(error: str, parts: int = 1) -> str:
-    """Return an error's text, cut if its JSON would overflow its share of a request with `parts` errors.
-
-    Reporting a failure must not fail because its text is long.
-    """
-    room = _LARGEST_ERROR // parts
-    if len(json.dumps(error)) <= room:
-        return error
-    note = f" [cut: {len(error)} characters in total]"
-    return error[: max(0, room - len(note)) // _LONGEST_ESCAPE] + note
-
-
-def about_token(refusal: errors.StaleTokenError, job_id: str, token: str) -> None:
-    """Put the caller's token into a `StaleTokenError`; the server saw only a generation."""
-    refusal.token = token
-    refusal.args = (str(refusal).replace(token_of(job_id, _NO_GENERATION), ascii(token[:40])),)
-
-
-def row_of(row: Mapping[str, Any]) -> Submission | errors.JobQueueError | ValueError:
-    """Parse one row of a batch response into a `Submission`, or into the error that refused the item."""
-    problem = row["problem"]
-    if problem is None:
-        return from_wire(Submission, row)
-    refusal = refusal_of(int(problem["status"]), problem)
-    if isinstance(refusal, errors.StoreError) or not isinstance(refusal, errors.JobQueueError | ValueError):
-        raise refusal
-    return refusal
-
-
-def refusal_of(status: int, problem: Mapping[str, Any]) -> Exception:
-    """Turn an HTTP error response into the exception that the server's queue raised."""
-    words = str(problem.get("detail", ""))
-    job_id = str(problem.get("jobId", ""))
-    state = {
-        "job_id": job_id,
-        "operation": str(problem.get("operation", "")),
-        "status": str(problem.get("jobStatus", "")),
-    }
-    match problem.get("error"):
-        case "StaleTokenError":
-            lost = {"token": str(problem.get("token", "")), "reason": str(problem.get("reason", ""))}
-            return errors.StaleTokenError(words, **state, **lost)
-        case "RequestKeyConflictError":
-            return errors.RequestKeyConflictError(words, **state)
-        case "IllegalStateError":
-            return errors.IllegalStateError(words, **state)
-        case "UnknownJobError":
-            return errors.UnknownJobError(words, job_id=job_id)
-        case "AdmissionError":
-            return errors.AdmissionError(words, retry_after_millis=int(problem.get("retryAfterMillis", 0)))
-    field = str(problem.get("field", ""))
-    # The message begins with the API's name for the field. Use Python's: `leaseMillis` becomes `lease_millis`.
-    words = re.sub(f"^{re.escape(field)}", snake(field), words) if field else words
-    kinds = {400: TypeError, 401: PermissionError, 403: PermissionError, 413: ValueError, 422: ValueError}
-    return kinds.get(status, errors.StoreError)(words)
-
-
-def lease_of(row: Mapping[str, Any]) -> Lease:
-    """Build a `Lease` from its JSON object in a response."""
-    return from_wire(Lease, Answered(row, payload=payload_of(row)))
-
-
-def payload_of(row: Mapping[str, Any]) -> str:
-    """Return the payload as the queue stores it; an external payload is stored as a reference."""
-    where = row["payloadRef"]
-    return str(row["payload"]) if where is None else reference(where)
-
-
-def generation_of(job_id: str, token: str) -> int:
-    """Return the generation in a token; if it isn't this job's token, a number too large to match any.
-
-    >>> generation_of("J1", "J1:4"), generation_of("J1", "J1:04") == generation_of("J1", "J2:4") > 10**15
-    (4, True)
-    """
-    return min(generation_in(token, job_id) or _NO_GENERATION, _NO_GENERATION)
-
-
-def path_of(job_id: str, place: str, *verb: str) -> str:
-    """Return the URL path of a job.
-
-    Raises:
-        UnknownJobError: no URL can hold the id, because proxies and servers decode and normalise paths.
-
-    >>> path_of("J1", "jobs", "cancel")
-    '/jobs/J1/cancel'
-    """
-    if "/" in check_string("job_id", job_id) or job_id in {"", ".", ".."}:
-        raise errors.UnknownJobError(f"no job has the id {job_id[:40]!a}", job_id=job_id)
-    return "/".join(["", place, quote(job_id, safe=""), *verb])

@@ -128,7 +128,7 @@ class DeadLetterCalls(CoreQueue):
         with self._store.transaction(Access(operation="redrivable", reads=True)):
             self._expire_due()
             plan = planned(asked, self._store.find(asked), self._now, spread_millis)
-            return [Redrivable(job_id, reason) for job_id, _, _, reason in plan]
+            return [Redrivable(step.job_id, step.skip_reason) for step in plan]
 
     def redrives(self, job_id: str) -> list[Redrive]:
         """Return the job's redrives, oldest first."""
@@ -171,12 +171,12 @@ class DeadLetterCalls(CoreQueue):
                 first_run_at = now
 
             rows = []
-            for job_id, job, run_at, reason in planned(free_ids, jobs, first_run_at, spread_millis):
-                if job is None or reason is not None:
-                    rows.append(RedriveRow(job_id, "skipped", reason, None))
+            for step in planned(free_ids, jobs, first_run_at, spread_millis):
+                if step.job is None or step.skip_reason is not None:
+                    rows.append(RedriveRow(step.job_id, "skipped", step.skip_reason, None))
                 else:
-                    record = self._redrive(job, now, actor, note, run_at=run_at, batch=batch)
-                    rows.append(RedriveRow(job_id, "done", None, record))
+                    record = self._redrive(step.job, now, actor, note, run_at=step.run_at, batch=batch)
+                    rows.append(RedriveRow(step.job_id, "done", None, record))
         return rows, locked_ids
 
     def _redrive(

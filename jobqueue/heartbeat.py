@@ -26,6 +26,9 @@ RENEW_PARTS = 3
 LOOK_MILLIS = 200
 """The longest that a worker's thread sleeps before it checks its clock and whether to stop."""
 
+Tell = Callable[[str, Lease | None, str], None]
+"""A worker's listener. It gets an event name such as "leased", the lease (or None), and a message."""
+
 
 @dataclass(slots=True, eq=False)
 class HeldLease:
@@ -71,14 +74,14 @@ class Heartbeat:
         lease_millis: int,
         margin_millis: int,
         time: TimeSource,
-        tell: Callable[[str, Lease | None, str], None],
+        tell: Tell,
     ) -> None:
         self._queue = queue
         self._lease_millis = lease_millis
         self._interval_millis = max(1, lease_millis // RENEW_PARTS)
         self._margin_millis = margin_millis
         self._time = time
-        self._tell = tell
+        self._emit = tell
         self._lock = threading.Lock()  # guards `_held`, and is never held during a request
         self._beating = threading.Lock()  # one `beat` at a time
         self._held: dict[str, HeldLease] = {}
@@ -146,21 +149,21 @@ class Heartbeat:
                 self.renew(held)
             return
         # Skip a lease that a handler is renewing with a checkpoint: waiting for its request could hang.
-        mine = [held for held in due if held.lock.acquire(blocking=False)]
+        locked = [held for held in due if held.lock.acquire(blocking=False)]
         try:
-            items = [(held.lease.job_id, held.lease.token) for held in mine]
+            items = [(held.lease.job_id, held.lease.token) for held in locked]
             asked_at = self._time.now()
-            for held in mine:
+            for held in locked:
                 held.asked_at = asked_at
             answers: Sequence[Lease | Exception]
             try:
                 answers = queue.renew_many(items, self._lease_millis) if items else []
             except (StoreError, PermissionError) as error:
-                answers = [error] * len(mine)
-            for held, answer in zip(mine, answers, strict=True):
+                answers = [error] * len(locked)
+            for held, answer in zip(locked, answers, strict=True):
                 self._record_answer(held, asked_at, answer)
         finally:
-            for held in mine:
+            for held in locked:
                 held.lock.release()
 
     def renew(self, held: HeldLease, checkpoint: str | None = None) -> bool:
@@ -196,7 +199,7 @@ class Heartbeat:
         if isinstance(answer, Exception):
             held.is_refused = True
             if self._held.get(before.job_id) is held:  # else the worker has just released or reported it
-                self._tell("refused", before, str(answer))
+                self._emit("refused", before, str(answer))
             return False
         self.denied = None
         held.lease = answer
@@ -204,7 +207,7 @@ class Heartbeat:
         grown = held.confirmed_until + answer.lease_until - before.lease_until
         held.confirmed_until = max(held.confirmed_until, min(asked_at + self._lease_millis, grown))
         held.renew_at = asked_at + self._interval_millis
-        self._tell("renewed", answer, "")
+        self._emit("renewed", answer, "")
         return True
 
     # -- handlers and reports ----------------------------------------------------------------------------
@@ -214,11 +217,11 @@ class Heartbeat:
         try:
             return self.renew(held, check_text("checkpoint", checkpoint))
         except Exception as error:  # it is called inside a handler, whose work must not end because of it
-            self._tell("checkpoint not kept", held.lease, error_text(error))
+            self._emit("checkpoint not kept", held.lease, error_text(error))
             return False
 
     def unanswered(self, lease: Lease | None, error: StoreError | PermissionError) -> None:
         """Record that a request got no answer, or was refused because of our credentials."""
         self.denied = error if isinstance(error, PermissionError) else None
         self.is_unanswered = self.denied is None
-        self._tell("unanswered", lease, str(error))
+        self._emit("unanswered", lease, str(error))

@@ -24,7 +24,8 @@ from jobqueue.lifecycle import PERMANENT, Lifecycle
 from jobqueue.locks import FORKED, is_available, is_cut_short, make_way, release_all
 from jobqueue.model import DEAD, PENDING, RUNNING, Attempt, Job, JobStatus, Redrive, latest_attempt
 from jobqueue.notifier import Notifier
-from jobqueue.options import QueueOptions, Retention
+from jobqueue.options import QueueOptions
+from jobqueue.retention import Retention
 from jobqueue.scheduling.indexed_heap import IndexedHeap
 from jobqueue.scheduling.lanes import Asked
 from jobqueue.scheduling.strict import PlainSchedule
@@ -313,11 +314,11 @@ class MemoryStore:
         # A job with no attempts left dies instead of being handed out, so it must not use up a turn.
         retries = self._waiting_retries
         can_be_spent = bool(retries) and most_attempts is not None and max(retries) >= most_attempts
-        position = self.schedule.save() if can_be_spent else None
+        turns = self.schedule.save() if can_be_spent else None
         number = self.schedule.pick(types, tenants)
         job = None if number is None else self._jobs[id_of(number)]
-        if can_be_spent and job is not None and job.attempts >= (most_attempts or 0):
-            self.schedule.load(position)
+        if turns is not None and job is not None and job.attempts >= (most_attempts or 0):
+            self.schedule.load(turns)
         return job
 
     def next_up(self, most: int, most_attempts: int) -> list[int]:

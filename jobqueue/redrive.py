@@ -24,6 +24,22 @@ class Obstacle(NamedTuple):
     sentence: str
 
 
+class PlannedRedrive(NamedTuple):
+    """What a batch of redrives will do with one id.
+
+    Attributes:
+        job_id: the id.
+        job: its job; None if there is none.
+        run_at: when the job starts again, unless it's skipped.
+        skip_reason: why it's skipped; None if it's redriven.
+    """
+
+    job_id: str
+    job: Job | None
+    run_at: int
+    skip_reason: str | None
+
+
 def each_once(ids: Iterable[str]) -> dict[str, None]:
     """Return the given ids, checked, in order and without duplicates."""
     return dict.fromkeys(check_string("ids", job_id) for job_id in check_several("ids", ids))
@@ -31,8 +47,8 @@ def each_once(ids: Iterable[str]) -> dict[str, None]:
 
 def planned(
     asked: Iterable[str], known: Iterable[Job], first_run_at: int, spread_millis: int
-) -> Iterator[tuple[str, Job | None, int, str | None]]:
-    """Plan a batch of redrives: yield (id, job, new run_at, reason to skip it or None) for each id.
+) -> Iterator[PlannedRedrive]:
+    """Yield the plan for each id of a batch of redrives.
 
     Args:
         asked: the ids, each once.
@@ -46,12 +62,12 @@ def planned(
         del unknown_ids[job.id]
         obstacle = redrive_obstacle(job, run_at, is_corrected=False, deadline=None)
         if obstacle is None:
-            yield job.id, job, run_at, None
+            yield PlannedRedrive(job.id, job, run_at, skip_reason=None)
             run_at = min(run_at + spread_millis, LARGEST_INTEGER)
         else:
-            yield job.id, job, run_at, obstacle.reason
+            yield PlannedRedrive(job.id, job, run_at, skip_reason=obstacle.reason)
     for job_id in unknown_ids:
-        yield job_id, None, run_at, "unknown"
+        yield PlannedRedrive(job_id, None, run_at, skip_reason="unknown")
 
 
 def by_place(row: RedriveRow) -> tuple[bool, int]:

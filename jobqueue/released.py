@@ -12,6 +12,7 @@ from functools import partial
 from importlib import import_module
 from importlib.machinery import ModuleSpec
 from inspect import signature
+from itertools import chain
 from operator import attrgetter
 from types import ModuleType
 from typing import Any, TypeVar
@@ -90,18 +91,20 @@ MOVED = {
     "exercises.staging.whole_queue": "exercises.harness.queues.whole_queue",
     "jobqueue.arguments": "jobqueue.ids",
     "jobqueue.batches": "jobqueue.batch_calls:BatchCalls",
-    "jobqueue.handlers": "jobqueue.handler_threads",
+    "jobqueue.client": "jobqueue.client_messages jobqueue.client_transport",
+    "jobqueue.handler_threads": "jobqueue.handler_calls",
+    "jobqueue.handlers": "jobqueue.handler_threads jobqueue.handler_calls",
     "jobqueue.indexes": "jobqueue.memory",
     "jobqueue.lifecycle": "jobqueue.released jobqueue.model jobqueue.transitions jobqueue.tokens jobqueue.redrive",
     "jobqueue.model": "jobqueue.submission jobqueue.ids",
     "jobqueue.operations": "jobqueue.arguments",
     "jobqueue.operator": "jobqueue.key_calls:KeyCalls jobqueue.operator_calls:OperatorCalls jobqueue.dead_letter_calls:DeadLetterCalls jobqueue.arguments",
+    "jobqueue.options": "jobqueue.retention",
     "jobqueue.orders": "jobqueue.submission",
     "jobqueue.protocol": "jobqueue.client",
     "jobqueue.redrive": "jobqueue.dead_letter_calls:DeadLetterCalls",
     "jobqueue.replay": "jobqueue.queue",
     "jobqueue.requests": "jobqueue.submission",
-    "jobqueue.retention": "jobqueue.options",
     "jobqueue.scheduling.aging": "jobqueue.scheduling.bands",
     "jobqueue.scheduling.bands": "jobqueue.model",
     "jobqueue.scheduling.line": "jobqueue.scheduling.indexed_heap",
@@ -171,6 +174,7 @@ MOVED = {
     "jobqueue.turn": "jobqueue.scheduling.limits",
     "jobqueue.views": "jobqueue.model",
     "jobqueue.wakeups": "jobqueue.notifier jobqueue.queue:JobQueue",
+    "jobqueue.worker": "jobqueue.worker_polling",
     "lesson_architecture": "lesson.props.l13_architecture",
     "lesson_charts": "lesson.charts",
     "lesson_course": "lesson.progress",
@@ -377,7 +381,8 @@ def _old_name(module: str, name: str) -> Any:
         if name in (names := vars(_resolved(place))):
             return names[name]
     if name == "__all__" and module in MOVED and "__file__" not in vars(sys.modules[module]):  # `import *`
-        return [one for place in MOVED[module].split() for one in vars(_resolved(place)) if one[0] != "_"]
+        places = map(_resolved, MOVED[module].split())
+        return [name for name in chain.from_iterable(map(vars, places)) if not name.startswith("_")]
     raise AttributeError(f"module {module!r} has no attribute {name!r}")
 
 

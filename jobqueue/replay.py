@@ -1,7 +1,14 @@
-"""Events turned back into changes: the inverse of `recorder`.
+"""Rebuilds a queue's jobs from its events: the inverse of `recorder.py`. `EventLog.replay` leads here.
 
-An event says enough about a change to repeat it, with the same rules of `lifecycle`. So the log alone can
-rebuild the whole queue.
+An event's detail says enough to ask the same rule of `lifecycle.py` again, so a replay makes the same changes
+as the queue did. A LEASED event, for example, becomes a call of `Lifecycle.leased`.
+
+A failed attempt has two events, and is one change. The first says how the attempt ended, and the second what
+became of the job. The change is made at the second, which looks back at the first:
+
+    FAILED or LEASE_EXPIRED, then RETRY_SCHEDULED       `Lifecycle.to_retry`
+    FAILED or LEASE_EXPIRED, then DEAD_LETTERED         `Lifecycle.to_bury`
+    RELEASED past the deadline, then DEAD_LETTERED      `Lifecycle.released`
 """
 
 from collections import Counter
@@ -17,127 +24,121 @@ from jobqueue.submission import JobRequest
 from jobqueue.transitions import Changes
 
 
-def changes_of(event: Event, job: Job, ending: Event | None, lifecycle: Lifecycle) -> Changes | None:  # noqa: PLR0911 - one return per arrow
-    """Return the changes to a job that an event records; None if the event alone changed nothing.
+def redo_all(events: Iterable[Event], store: Store, lifecycle: Lifecycle, counts: Counter[str]) -> int | None:
+    """Repeat the events in an empty store, and count them for the statistics as the queue did.
 
-    `ending` is the event before: for a scheduled retry or a dead letter it says how the attempt ended.
+    Returns:
+        The instant of the last event; None if there is none.
     """
+    previous = None
+    for event in events:
+        _advance_time(store, event.at)
+        job = None if event.job_id is None else store.get(event.job_id)
+        _redo_in_store(event, job, store, counts)
+        changes = None if job is None else changes_of(event, job, previous, lifecycle)
+        if job is not None and changes is not None:
+            if previous is not None and previous.kind is EventKind.FAILED:
+                # No rule sets the traceback: `CoreQueue._fail` adds it to the rule's changes too.
+                changes["traceback"] = previous.detail.get("traceback")
+            status_before = job.status
+            store.put(job, changes, event.at)
+            counts.update(kinds_of(status_before, job))
+        previous = event
+
+    if previous is None:
+        return None
+    _advance_time(store, previous.at)
+    return previous.at
+
+
+def _advance_time(store: Store, now: int) -> None:
+    """Let jobs become ready or move up a band until `now`; those changes have no events."""
+    # `due` makes them on its way to the first expired job. Stop there: an expiry has an event of its own.
+    for _expired in store.due(now):
+        break
+
+
+def _redo_in_store(event: Event, job: Job | None, store: Store, counts: Counter[str]) -> None:
+    """Repeat what an event did apart from changing its job's fields."""
+    detail = event.detail
+    match event.kind:
+        case EventKind.SUBMITTED:
+            request = JobRequest(**detail)
+            store.add(request.job(job_number(str(event.job_id)), event.at), event.at)
+            counts[event.kind] += 1
+        case EventKind.LEASED:
+            # The event names the job. Pick anyway, so that the scheduler's turns and credits move as they did.
+            types = detail.get("types")
+            tenants = detail.get("tenants")
+            store.pick(frozenset(types) if types else None, frozenset(tenants) if tenants else None)
+        case EventKind.PAUSED | EventKind.RESUMED:
+            store.set_paused(detail["type"], paused=event.kind is EventKind.PAUSED)
+        case EventKind.DROPPED if job is not None:
+            store.drop(job)
+        case EventKind.REDRIVEN:
+            store.record(redrive_of(event))
+        case EventKind.REFUSED if detail["token"] is not None:
+            counts["refused_tokens"] += 1
+
+
+def changes_of(event: Event, job: Job, previous: Event | None, lifecycle: Lifecycle) -> Changes | None:  # noqa: PLR0911 - one return per kind
+    """Return the changes to a job's fields that an event records; None if it records none by itself."""
     at = event.at
-    details = event.detail
+    detail = event.detail
+    is_past_deadline = job.deadline is not None and at >= job.deadline
     match event.kind:
         case EventKind.LEASED:
-            return lifecycle.leased(job, at, str(event.worker_id), details["lease_until"] - at)
+            return lifecycle.leased(job, at, str(event.worker_id), detail["lease_until"] - at)
         case EventKind.RENEWED:
-            return lifecycle.renewed(job, at, details["lease_until"] - at, details["checkpoint"])
+            return lifecycle.renewed(job, at, detail["lease_until"] - at, detail["checkpoint"])
         case EventKind.COMPLETED:
-            return lifecycle.completed(job, at, details["result"])
-        case EventKind.RELEASED if job.deadline is None or at < job.deadline:  # else `_changes_of_death`
+            return lifecycle.completed(job, at, detail["result"])
+        case EventKind.RELEASED if not is_past_deadline:
             return lifecycle.released(job, at)
-        case EventKind.RETRY_SCHEDULED if ending:
-            error, outcome = _ending(ending)
-            return lifecycle.to_retry(job, at, error, outcome, run_at=details["run_at"])
+        case EventKind.RETRY_SCHEDULED if previous is not None:
+            error = previous.detail["error"]
+            return lifecycle.to_retry(job, at, error, _outcome_of(previous), run_at=detail["run_at"])
         case EventKind.DEAD_LETTERED:
-            return _changes_of_death(event, job, ending, lifecycle)
+            return _changes_of_dead_letter(event, job, previous, lifecycle)
         case EventKind.REDRIVEN:
             return lifecycle.redriven(
-                job, at, payload=details["payload"], deadline=details["deadline"], run_at=details["run_at"]
+                job, at, payload=detail["payload"], deadline=detail["deadline"], run_at=detail["run_at"]
             )
         case EventKind.CANCELLED:
             return lifecycle.cancelled(job, at)
     return None
 
 
-def _changes_of_death(event: Event, job: Job, ending: Event | None, lifecycle: Lifecycle) -> Changes | None:
+def _changes_of_dead_letter(
+    event: Event, job: Job, previous: Event | None, lifecycle: Lifecycle
+) -> Changes | None:
     """Return the changes that made a job a dead letter, while it waited or when its attempt ended."""
     reason = event.detail["reason"]
     if job.status is PENDING:
         return lifecycle.missed(job) if reason == DEADLINE else lifecycle.exhausted(job, event.at)
-    if ending is None:
+    if previous is None:
         return None
-    if ending.kind is EventKind.RELEASED:  # at or after its deadline
+    if previous.kind is EventKind.RELEASED:
         return lifecycle.released(job, event.at)
-    error, outcome = _ending(ending)
-    return lifecycle.to_bury(job, event.at, error, outcome, reason=reason)
+    return lifecycle.to_bury(job, event.at, previous.detail["error"], _outcome_of(previous), reason=reason)
+
+
+def _outcome_of(failure: Event) -> Outcome:
+    """Return how an attempt ended, from its FAILED or LEASE_EXPIRED event."""
+    return Outcome.EXPIRED if failure.kind is EventKind.LEASE_EXPIRED else Outcome.FAILED
 
 
 def redrive_of(event: Event) -> Redrive:
     """Rebuild a `Redrive` record (who redrove the job, when and why) from the redrive's event."""
-    details = event.detail
+    detail = event.detail
     return Redrive(
         job_id=str(event.job_id),
-        redrive_generation=details["era"],
+        redrive_generation=detail["era"],  # the event's name for it
         at=event.at,
-        run_at=details["run_at"],
-        actor=details["actor"],
-        note=details["note"],
-        has_new_payload=details["payload"] is not None,
-        deadline=details["deadline"],
-        batch=details["batch"],
+        run_at=detail["run_at"],
+        actor=detail["actor"],
+        note=detail["note"],
+        has_new_payload=detail["payload"] is not None,
+        deadline=detail["deadline"],
+        batch=detail["batch"],
     )
-
-
-def submitted(event: Event) -> Job:
-    """Rebuild a newly submitted `Job` from its submit event."""
-    return JobRequest(**event.detail).job(job_number(str(event.job_id)), event.at)
-
-
-def _ending(event: Event) -> tuple[str, Outcome]:
-    """Return the error and the outcome of a failed attempt from its event."""
-    expired = event.kind is EventKind.LEASE_EXPIRED
-    return event.detail["error"], Outcome.EXPIRED if expired else Outcome.FAILED
-
-
-def redo_all(events: Iterable[Event], store: Store, lifecycle: Lifecycle, counts: Counter[str]) -> int | None:
-    """Repeat the changes that the events record, each at its instant; return the last instant."""
-    previous = None
-    for event in events:
-        _advance(store, event.at)
-        job = None if event.job_id is None else store.get(event.job_id)
-        _redo_in_store(event, job, store, counts)
-        if job is not None:
-            _redo_in_job(event, previous, job, store, lifecycle, counts)
-        previous = event
-    if previous is None:
-        return None
-    _advance(store, previous.at)
-    return previous.at
-
-
-def _advance(store: Store, now: int) -> None:
-    """Let jobs become ready or move up a band until `now`. Expire nothing: expiries have their own events."""
-    next(iter(store.due(now)), None)  # `due` does that work on its way to the first expiry
-
-
-def _redo_in_store(event: Event, job: Job | None, store: Store, counts: Counter[str]) -> None:
-    """Repeat what an event did apart from changing its job's fields."""
-    details = event.detail
-    match event.kind:
-        case EventKind.SUBMITTED:
-            store.add(submitted(event), event.at)
-            counts[event.kind] += 1
-        case EventKind.LEASED:  # picked again, so that slots, turns and credits move as they did
-            types = details.get("types")
-            tenants = details.get("tenants")
-            store.pick(frozenset(types) if types else None, frozenset(tenants) if tenants else None)
-        case EventKind.PAUSED | EventKind.RESUMED:
-            store.set_paused(details["type"], paused=event.kind is EventKind.PAUSED)
-        case EventKind.DROPPED if job is not None:
-            store.drop(job)
-        case EventKind.REDRIVEN:
-            store.record(redrive_of(event))
-        case EventKind.REFUSED if details["token"] is not None:
-            counts["refused_tokens"] += 1
-
-
-def _redo_in_job(  # noqa: PLR0917 - the event, and all that it changes
-    event: Event, previous: Event | None, job: Job, store: Store, lifecycle: Lifecycle, counts: Counter[str]
-) -> None:
-    """Repeat an event's changes to its job, if it made any."""
-    changes = changes_of(event, job, previous, lifecycle)
-    if changes is None:
-        return
-    if previous is not None and previous.kind is EventKind.FAILED:
-        changes["traceback"] = previous.detail.get("traceback")
-    before = job.status
-    store.put(job, changes, event.at)
-    counts.update(kinds_of(before, job))

@@ -6,9 +6,19 @@ The checks use `hasattr` and not `isinstance`, which from Python 3.12 on misses 
 
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import AbstractContextManager
-from typing import Protocol, TypeGuard
+from typing import NamedTuple, Protocol, TypeGuard
 
 from jobqueue.model import Attempt, Lease
+
+
+class PollSettings(NamedTuple):
+    """The arguments of a `Worker` that say what it polls for."""
+
+    worker_id: str
+    lease_millis: int
+    types: list[str]
+    threads: int
+    batch: int
 
 
 class LeasingQueue(Protocol):

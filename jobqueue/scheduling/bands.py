@@ -8,6 +8,7 @@ normal and one to low. `WeightedBands` is the setting, and `BandTurns` is one qu
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from math import gcd
+from typing import Any, NamedTuple
 
 from jobqueue.arguments import check_integer
 from jobqueue.model import BANDS
@@ -82,13 +83,20 @@ class WeightedBands:
         return {band: self.cycle.count(band) / len(self.cycle) for band in BANDS}
 
 
+class BandSnapshot(NamedTuple):
+    """The next slot of the cycle, and for each band what its `TenantTurns.save` returned."""
+
+    slot: int
+    tenants: dict[str, object]
+
+
 class BandTurns:
     """One queue's state under `WeightedBands`: its slot in the cycle, and the next tenant in each band."""
 
     def __init__(self, config: WeightedBands) -> None:
         self._cycle = config.cycle
         self._slot = 0
-        self._tenants: dict[str, TenantTurns] = {band: config.tenants.begin() for band in BANDS}
+        self._tenants: dict[str, TenantTurns[Any]] = {band: config.tenants.begin() for band in BANDS}
 
     def pick(self, lanes: Lanes, open_groups: Mapping[str, Sequence[Group]]) -> Ticket | None:
         """Return the next job and advance the cycle; None, without advancing, if no band has a job.
@@ -132,15 +140,15 @@ class BandTurns:
         }
         return served if len(served) == len(self._tenants) else None
 
-    def save(self) -> object:
-        """Return a snapshot of the cycle's slot and each band's tenant turns, for `load`."""
-        return self._slot, {band: turns.save() for band, turns in self._tenants.items()}
+    def save(self) -> BandSnapshot:
+        """Return a snapshot for `load`."""
+        return BandSnapshot(self._slot, {band: turns.save() for band, turns in self._tenants.items()})
 
-    def load(self, position: object) -> None:
+    def load(self, snapshot: BandSnapshot) -> None:
         """Restore a snapshot from `save`."""
-        self._slot, tenants = position  # type: ignore[misc]
+        self._slot = snapshot.slot
         for band, turns in self._tenants.items():
-            turns.load(tenants[band])  # type: ignore[has-type]
+            turns.load(snapshot.tenants[band])
 
     def _take_slot(self, open_groups: Mapping[str, Sequence[Group]]) -> str | None:
         """Return the band of the next slot that has work, and move past that slot; None if no band has work."""

@@ -8,6 +8,7 @@ that costs 25 is handed out in its tenant's third turn, and leaves a credit of 5
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from jobqueue.arguments import check_integer
 from jobqueue.scheduling.indexed_heap import IndexedHeap
@@ -40,6 +41,13 @@ class DeficitRoundRobin:
     def begin(self) -> "DeficitTurns":
         """Return new credit and turn state for the tenants of one band."""
         return DeficitTurns(self.quantum)
+
+
+class DeficitSnapshot(NamedTuple):
+    """The tenant whose turn it is, and each tenant's credit."""
+
+    turn: str | None
+    credit: dict[str, int]
 
 
 class DeficitTurns:
@@ -78,16 +86,15 @@ class DeficitTurns:
         if self._race is not None:
             self._race.stale.add(tenant)
 
-    def save(self) -> object:
-        """Return a snapshot of whose turn it is and of all credits, for `load`."""
-        self._end_race()
-        return self._turn, dict(self._credit)
+    def save(self) -> DeficitSnapshot:
+        """Return a snapshot for `load`."""
+        self._end_race()  # which brings the credits up to date
+        return DeficitSnapshot(self._turn, dict(self._credit))
 
-    def load(self, position: object) -> None:
+    def load(self, snapshot: DeficitSnapshot) -> None:
         """Restore a snapshot from `save`."""
-        turn, credit = position  # type: ignore[misc]
-        self._turn = turn  # type: ignore[has-type]
-        self._credit = dict(credit)  # type: ignore[has-type]
+        self._turn = snapshot.turn
+        self._credit = dict(snapshot.credit)
         self._race = None
 
     def _paid_job(self, lanes: Lanes, groups: Sequence[Group]) -> Ticket | None:

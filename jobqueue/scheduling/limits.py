@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from types import MappingProxyType
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from jobqueue.arguments import check_instance, check_integer
 from jobqueue.errors import AdmissionError
@@ -61,15 +61,17 @@ class Limits:
             tenant: whose job it is.
             queued: returns how many jobs of a tenant are waiting; for None, how many in total.
         """
-        for most, whose, of in (
-            (self.max_queued, "the queue", None),
-            (self.max_queued_per_tenant, f"tenant {tenant}", tenant),
-        ):
-            if most is not None and (found := queued(of)) >= most:
-                raise AdmissionError(
-                    f"cannot submit: {whose} has {found} of {most} allowed jobs waiting; try again later",
-                    retry_after_millis=RETRY_AFTER_MILLIS,
-                )
+        if self.max_queued is not None and (waiting := queued(None)) >= self.max_queued:
+            raise _too_many("the queue", waiting, self.max_queued)
+        if self.max_queued_per_tenant is not None and (waiting := queued(tenant)) >= self.max_queued_per_tenant:
+            raise _too_many(f"tenant {tenant}", waiting, self.max_queued_per_tenant)
+
+
+def _too_many(owner: str, waiting: int, most: int) -> AdmissionError:
+    return AdmissionError(
+        f"cannot submit: {owner} has {waiting} of {most} allowed jobs waiting; try again later",
+        retry_after_millis=RETRY_AFTER_MILLIS,
+    )
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,6 +110,13 @@ class _Dispatch:
     limit: int
     successes: int = 0
     halved_at: int = 0  # the `order` of the latest hand-out when the limit was last halved
+
+
+class DispatchSnapshot(NamedTuple):
+    """What the adaptive dispatch limits have learnt: the number of hand-outs, and each type's limit."""
+
+    order: int
+    by_type: dict[str, _Dispatch]
 
 
 class Closed(NamedTuple):
@@ -237,13 +246,16 @@ class ActiveLimits:
         for job in running.values():
             self._count(job.group, job.tenant, 1)
 
-    def save(self) -> object:
-        """Return a snapshot of the adaptive dispatch limits, for `load`; running jobs aren't included."""
-        return self._order, {type_: replace(state) for type_, state in self._dispatched.items()}
+    def save(self) -> DispatchSnapshot:
+        """Return a snapshot for `load`; running jobs aren't included."""
+        return DispatchSnapshot(
+            self._order, {type_: replace(state) for type_, state in self._dispatched.items()}
+        )
 
-    def load(self, learnt: object) -> None:
+    def load(self, snapshot: DispatchSnapshot) -> None:
         """Restore a snapshot from `save`."""
-        self._order, self._dispatched = learnt  # type: ignore[misc]
+        self._order = snapshot.order
+        self._dispatched = snapshot.by_type
 
     def blocked_by_budget(self, type_: str) -> bool:
         """Return whether the retries of a type wait for its budget."""
@@ -264,12 +276,13 @@ class ActiveLimits:
         return self._dispatched[type_].limit if type_ in self._dispatched else self.dispatch.ceiling
 
     def _count(self, group: GroupKey, tenant: str, step: int) -> None:
-        kinds: tuple[tuple[Counter[object], object], ...] = (
-            (self.by_tenant, tenant),  # type: ignore[assignment]
+        """Count a job that starts to run (`step` 1), or stops (-1)."""
+        counters: tuple[tuple[Counter[Any], object], ...] = (
+            (self.by_tenant, tenant),
             (self.by_band, group.band),
             (self.by_type, (group.type, group.is_retry)),
         )
-        for counter, key in kinds:
+        for counter, key in counters:
             counter[key] += step
             if not counter[key]:
                 del counter[key]  # tenants and types come and go

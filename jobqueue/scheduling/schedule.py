@@ -9,13 +9,13 @@ database instead calls `reload` with the first jobs of the lanes before each pic
 """
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping
-from typing import Protocol
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any, NamedTuple, Protocol
 
 from jobqueue.model import BANDS, Job, Outcome, band_of
-from jobqueue.scheduling.bands import BandTurns, WeightedBands, band_at, next_age_at
+from jobqueue.scheduling.bands import BandSnapshot, BandTurns, WeightedBands, band_at, next_age_at
 from jobqueue.scheduling.lanes import Asked, Group, GroupKey, Lanes, Ticket
-from jobqueue.scheduling.limits import ActiveLimits
+from jobqueue.scheduling.limits import ActiveLimits, DispatchSnapshot
 from jobqueue.scheduling.strict import (
     PlainSchedule,
     Spent,
@@ -26,6 +26,9 @@ from jobqueue.scheduling.strict import (
     shares,
 )
 from jobqueue.scheduling.tenants import RoundRobin
+
+Snapshot = Any
+"""What a `save` returns. Each implementation has its own type, and only its `load` looks inside."""
 
 Scheduler = StrictPriority | WeightedBands
 
@@ -40,11 +43,11 @@ class Schedule(Protocol):
         """How long a job must be ready to move up one band; None if there is no aging."""
         ...
 
-    def save(self) -> object:
+    def save(self) -> Snapshot:
         """Return a snapshot of turns, credits and dispatch limits, for `load` after a rollback."""
         ...
 
-    def load(self, position: object) -> None:
+    def load(self, snapshot: Snapshot) -> None:
         """Restore a snapshot from `save`."""
         ...
 
@@ -101,6 +104,24 @@ class Schedule(Protocol):
         ...
 
 
+class Turns(Protocol):
+    """Chooses among the jobs that nothing holds back. `BandTurns` says what each method does."""
+
+    def pick(self, lanes: Lanes, open_groups: Mapping[str, Sequence[Group]]) -> Ticket | None: ...  # noqa: D102
+    def emptied(self, band: str, tenant: str) -> None: ...  # noqa: D102
+    def changed(self, band: str, tenant: str) -> None: ...  # noqa: D102
+    def save(self) -> Snapshot: ...  # noqa: D102
+    def load(self, snapshot: Snapshot) -> None: ...  # noqa: D102
+
+
+class LaneSnapshot(NamedTuple):
+    """What a rollback must restore in a `LaneSchedule`. The ready jobs aren't part of it."""
+
+    turns: BandSnapshot | None  # None under strict priority
+    handed_out: Counter[str]
+    dispatch: DispatchSnapshot
+
+
 class LaneSchedule:
     """Ready jobs in lanes, the limits in force, and a scheduler that takes turns among the open lanes."""
 
@@ -116,7 +137,7 @@ class LaneSchedule:
         # events.
         self.depends_on_order = self.keeps_credit or active.dispatch is not None or active.budget is not None
         self._lanes = Lanes()
-        self._turns = scheduler.begin()
+        self._turns: Turns = scheduler.begin()
         self._picked: dict[int, Ticket] = {}  # between `pick` and `started`, by job number
         # Between `begin_instant` and `end_instant`: the instant, and each (band, tenant) that ran out of jobs.
         self._instant: int | None = None
@@ -293,16 +314,15 @@ class LaneSchedule:
         """Called when a tenant has no ready jobs left in a band."""
         self._turns.emptied(band, tenant)
 
-    def save(self) -> object:
-        """Return a snapshot of turns, credits and dispatch limits, for `load` after a rollback."""
-        return self._turns.save(), self._handed_out.copy(), self.active.save()
+    def save(self) -> LaneSnapshot:
+        """Return a snapshot for `load` after a rollback."""
+        return LaneSnapshot(self._turns.save(), self._handed_out.copy(), self.active.save())
 
-    def load(self, position: object) -> None:
+    def load(self, snapshot: LaneSnapshot) -> None:
         """Restore a snapshot from `save`."""
-        turns, handed_out, learnt = position  # type: ignore[misc]
-        self._turns.load(turns)  # type: ignore[has-type]
-        self._handed_out = handed_out  # type: ignore[has-type]
-        self.active.load(learnt)  # type: ignore[has-type]
+        self._turns.load(snapshot.turns)
+        self._handed_out = snapshot.handed_out
+        self.active.load(snapshot.dispatch)
 
     def _notify_tenant_changed(self, tenant: str) -> None:
         """Tell the turns that a tenant's lanes were closed or opened, in each band where it has ready jobs."""
@@ -364,6 +384,7 @@ def ticket_for(job: Job, now: int, aging_millis: int | None) -> Ticket:
     # Aged jobs come first in their tenant's lane, the longest ready first: else an old one would still wait
     # behind its own tenant's flood of new ones.
     is_aged = band != label
+    # Both kinds of key have four integers, which a database keeps as rank0, rank1, rank2 and number.
     key = (0, job.ready_since, 0, job.number) if is_aged else (1, *rank(job.priority, job.run_at, job.number))
     return Ticket(job.number, GroupKey(band, job.type, job.attempts > 0), job.tenant, job.cost, key)
 

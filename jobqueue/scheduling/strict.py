@@ -8,14 +8,14 @@ import heapq
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import chain, islice
-from typing import Any, Generic, TypeVar
+from typing import Generic, TypeVar
 
 from jobqueue.model import BANDS, Job, Outcome, band_of
 from jobqueue.scheduling.indexed_heap import IndexedHeap
 from jobqueue.scheduling.lanes import Asked, Group, Lanes, Ticket
 
 Rank = tuple[int, int, int]
-Key = tuple[Any, ...]
+Key = tuple[int, int, int, Job]
 """A job's key in a heap: its `Rank`, then the job itself, so that `key[-1]` gives its type and tenant."""
 
 
@@ -137,7 +137,7 @@ class PlainSchedule:
         The counts for the statistics aren't restored, so they include a hand-out that was rolled back.
         """
 
-    def load(self, position: object) -> None:
+    def load(self, snapshot: object) -> None:
         """Do nothing: `save` keeps no state."""
 
     def blocked_by_budget(self, job: Job) -> bool:  # noqa: ARG002
@@ -205,11 +205,10 @@ class StrictTurns:
     def changed(self, band: str, tenant: str) -> None:
         """Do nothing: strict priority keeps no state per tenant."""
 
-    def save(self) -> object:
+    def save(self) -> None:
         """Return None: there is no state to save."""
-        return None
 
-    def load(self, position: object) -> None:
+    def load(self, snapshot: object) -> None:
         """Do nothing: there is no state to restore."""
 
 
@@ -217,41 +216,38 @@ Name = TypeVar("Name", bound=Hashable)
 
 
 class StrictLines(Generic[Name]):
-    """Ready jobs in one heap ("line") per name, plus a heap of the names ordered by their best job.
+    """Ready jobs in one heap ("line") per name, so that a poll for some types reads only their lines.
 
-    So a poll for some types reads only their lines, and a poll for all types reads one line. The caller chooses
-    what a name is: a type, or a (tenant, type) pair.
+    The caller chooses what a name is: a type, or a (tenant, type) pair. No line is empty.
     """
 
     def __init__(self) -> None:
         self._lines: dict[Name, IndexedHeap[int]] = {}
-        self._heads: IndexedHeap[Name] = IndexedHeap()
 
     def add(self, number: int, name: Name, key: Key) -> None:
         """Add a job that became ready."""
-        line = self._lines.setdefault(name, IndexedHeap())
-        line.put(number, key)
-        self._refresh(name)
+        self._lines.setdefault(name, IndexedHeap()).put(number, key)
 
     def remove(self, number: int, name: Name) -> None:
         """Remove a job that was handed out, cancelled, or is no longer ready for another reason."""
         line = self._lines.get(name)
         if line is not None:
             line.drop(number)
-            self._refresh(name)
+            if line.first() is None:
+                del self._lines[name]
 
     def names(self) -> Iterable[Name]:
         """Return the names of the lines in which a job is ready."""
         return self._lines.keys()
 
-    def pick(self, names: Iterable[Name] | None = None) -> int | None:
+    def pick(self, names: Iterable[Name]) -> int | None:
         """Return the number of the best ready job, left in place; None if no job of these lines is ready."""
-        if names is None:
-            best = self._heads.first()
-            names = [] if best is None else [best[1]]
         heads = [self._lines[name].first() for name in names if name in self._lines]
-        first = min((head for head in heads if head is not None), default=None)
-        return None if first is None else first[1]
+        best = min((head for head in heads if head is not None), default=None)
+        if best is None:
+            return None
+        _key, number = best
+        return number
 
     def best(self, paused: Iterable[Name]) -> Iterator[int]:
         """Yield the ready jobs of types that are not paused, best first."""
@@ -264,12 +260,3 @@ class StrictLines(Generic[Name]):
         return chain.from_iterable(
             line.before(own) for other, line in self._lines.items() if other not in paused
         )
-
-    def _refresh(self, name: Name) -> None:
-        """Update a line's entry in the heap of names; delete the line if it is empty."""
-        head: tuple[Any, int] | None = self._lines[name].first()
-        if head is None:
-            del self._lines[name]
-            self._heads.drop(name)
-        elif self._heads.key_of(name) != head[0]:
-            self._heads.put(name, head[0])

@@ -1,13 +1,19 @@
-"""Decides which tenant of a band is next: the interface, and round robin."""
+"""Decides which tenant of a band is next: the interface, and round robin.
+
+A `TenantOrder` is the setting that a user passes to `WeightedBands`. Its `begin` returns the `TenantTurns`, the
+changing state of one band in one queue. `deficit.py` has the second implementation.
+"""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Protocol
+from typing import Any, Protocol, TypeVar
 
 from jobqueue.scheduling.lanes import Group, Lanes, Ticket
 
+Snapshot = TypeVar("Snapshot")
 
-class TenantTurns(Protocol):
+
+class TenantTurns(Protocol[Snapshot]):
     """The state that decides which tenant is served next, in one band of one queue."""
 
     def pick(self, band: str, lanes: Lanes, groups: Sequence[Group]) -> Ticket:
@@ -22,11 +28,11 @@ class TenantTurns(Protocol):
         """Called when a tenant's next job changes, or the tenant reaches or leaves its limit."""
         ...
 
-    def save(self) -> object:
+    def save(self) -> Snapshot:
         """Return a snapshot of the turn state, for `load`."""
         ...
 
-    def load(self, position: object) -> None:
+    def load(self, snapshot: Snapshot, /) -> None:
         """Restore a snapshot from `save`."""
         ...
 
@@ -34,7 +40,7 @@ class TenantTurns(Protocol):
 class TenantOrder(Protocol):
     """A policy for sharing a band among tenants, such as `RoundRobin` or `DeficitRoundRobin`."""
 
-    def begin(self) -> TenantTurns:
+    def begin(self) -> TenantTurns[Any]:
         """Return new turn state for the tenants of one band in one queue."""
         ...
 
@@ -67,10 +73,10 @@ class RoundRobinTurns:
     def changed(self, tenant: str) -> None:
         """Do nothing: each pick reads the tenants from the groups again."""
 
-    def save(self) -> object:
+    def save(self) -> str | None:
         """Return the tenant that was served last, for `load`."""
         return self.last
 
-    def load(self, position: object) -> None:
+    def load(self, last: str | None) -> None:
         """Restore the last served tenant from `save`."""
-        self.last = position  # type: ignore[assignment]
+        self.last = last

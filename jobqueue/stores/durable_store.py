@@ -20,7 +20,7 @@ from jobqueue.ids import number_of
 from jobqueue.lifecycle import PERMANENT, Lifecycle
 from jobqueue.model import DEAD, FINISHED, RUNNING, Attempt, Job, Redrive, latest_attempt
 from jobqueue.notifier import Notifier
-from jobqueue.options import Retention
+from jobqueue.retention import Retention
 from jobqueue.scheduling.lanes import Asked
 from jobqueue.statistics import Stats
 from jobqueue.store import Access, Search, Transactions, lowered

@@ -41,7 +41,7 @@ from jobqueue.lifecycle import Lifecycle
 from jobqueue.locks import FORKED, is_held, release_all
 from jobqueue.model import PENDING, Job
 from jobqueue.options import QueueOptions
-from jobqueue.scheduling.schedule import LaneSchedule
+from jobqueue.scheduling.schedule import LaneSchedule, Snapshot
 from jobqueue.scheduling.strict import PlainSchedule
 from jobqueue.store import READING, Access
 from jobqueue.stores import prefetch, statements
@@ -127,14 +127,14 @@ class Session:
         self.indexes = SecondaryIndexes(database, {"types"} if isinstance(schedule, LaneSchedule) else ())
         self._clock = clock  # None for the database's own
         self.asks_database = clock is None
-        # For placing jobs: see `DurableQueue._begin_where_the_store_is`.
+        # For placing jobs: see `DurableQueue._load_time_and_aging`.
         self.aging_millis = schedule.aging_millis
         self._reads_clock = True  # False while a sweep holds time still, so that it can end
         self._access = READING
         self._locks_jobs = False  # in the prefetch; a call that only reads doesn't, even while it sweeps
         self._stored: dict[int, StoredJob] = {}
         self._writes_at_commit: list[tuple[str, dict[str, Any]]] = []
-        self._schedule_at_begin: object = None
+        self._schedule_at_begin: Snapshot = None
         self._writes = False  # the transaction can write
         self._took_named_lock = False  # if so, it can have waited, and the clock must be read again
         self.begin_in_child()

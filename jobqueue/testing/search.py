@@ -16,7 +16,7 @@ from dataclasses import replace
 from typing import Any
 
 from jobqueue.arguments import check_flag, check_integer, error_text
-from jobqueue.handler_threads import finished
+from jobqueue.handler_calls import finished
 from jobqueue.testing import midnight
 from jobqueue.testing.libraries import LIBRARIES
 from jobqueue.testing.outside import chance

@@ -36,8 +36,8 @@ def test_neighbours_survive_a_poison_job(clock, make_worker, over_http, attempts
 
         runs = []
         worker = make_worker({"poison": work, "mail": work}, queue, threads=threads, batch=batch, tell=tell)
-        care_for = worker._guard.care_for
-        worker._guard.care_for = lambda lease: runs.append(care_for(lease)) or runs[-1]
+        care_for = worker._poller._guard.care_for
+        worker._poller._guard.care_for = lambda lease: runs.append(care_for(lease)) or runs[-1]
         return worker.run_once()
 
     while live_once():

@@ -7,7 +7,7 @@ import threading
 import pytest
 
 from jobqueue import EventLog, JobQueue, PermanentError, RetryAfter, RetryPolicy, WeightedBands, handler
-from jobqueue.handler_threads import LONGEST_TRACEBACK
+from jobqueue.handler_calls import LONGEST_TRACEBACK
 from jobqueue.handlers import handlers_in
 from jobqueue.testing import crash_test
 from tests.databases import sqlite_place

@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Any
 
 from jobqueue.arguments import error_text
-from jobqueue.handler_threads import traceback_of
+from jobqueue.handler_calls import traceback_of
 from jobqueue.handlers import (
     Context,
     Handler,

@@ -10,7 +10,7 @@ from threading import Event
 from typing import Any
 
 from jobqueue import JobQueueError, StoreError
-from jobqueue.handler_threads import run_handler
+from jobqueue.handler_calls import run_handler
 from jobqueue.handlers import Context, Handler
 
 BEHAVIOURS = ("crash", "freeze", "slow", "flaky")

@@ -15,7 +15,7 @@ import redis
 import rq
 from rq.job import Job as RqJob
 
-from jobqueue.handler_threads import finished
+from jobqueue.handler_calls import finished
 from jobqueue.testing.libraries import sub_tasks
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.world import World, is_plumbing

@@ -21,7 +21,7 @@ from types import FrameType
 from typing import TYPE_CHECKING, Any, NoReturn
 
 from jobqueue import Lease
-from jobqueue.handler_threads import finished
+from jobqueue.handler_calls import finished
 from jobqueue.testing.workers import garbage
 from jobqueue.testing.workers.call_sites import file_name, place, users_line
 from jobqueue.testing.workers.context import inherit

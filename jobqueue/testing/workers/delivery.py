@@ -17,7 +17,7 @@ from typing import NoReturn
 
 from jobqueue import JobQueue, ManualClock, PermanentError, RetryAfter, RetryPolicy, StaleTokenError
 from jobqueue.arguments import error_text
-from jobqueue.handler_threads import deciding_error
+from jobqueue.handler_calls import deciding_error
 from jobqueue.heartbeat import Heartbeat, HeldLease
 from jobqueue.testing.story import (
     COMPLETES,
