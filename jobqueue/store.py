@@ -9,7 +9,7 @@ from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from itertools import islice
 from string import ascii_lowercase, ascii_uppercase
-from typing import Any, NamedTuple, Protocol
+from typing import Any, Literal, NamedTuple, Protocol
 
 from jobqueue.arguments import check_asked
 from jobqueue.events import EventDispatcher
@@ -20,6 +20,9 @@ from jobqueue.scheduling.lanes import Asked
 from jobqueue.statistics import Stats
 from jobqueue.submission import JobRequest
 from jobqueue.transitions import Changes
+
+Need = Literal["types", "lanes", "lists", "figures", "finished"]
+"""A group of indexes that a database creates at its first use: see `stores/secondary_indexes.py`."""
 
 
 class Access(NamedTuple):
@@ -38,7 +41,7 @@ class Access(NamedTuple):
         requests: the submits, instead of `adds`, if any has a request key or a deadline.
         job_ids: the jobs that a batch is about.
         redrives: it begins a batch of redrives of `job_ids`, and skips those that others have locked.
-        needs: the secondary indexes that it needs: `types`, `lanes`, `lists`, `figures` or `finished`.
+        needs: the secondary indexes that it needs, if any.
     """
 
     job_id: str | None = None
@@ -53,7 +56,7 @@ class Access(NamedTuple):
     requests: Collection[JobRequest] = ()
     job_ids: Collection[str] = ()
     redrives: bool = False
-    needs: str = ""
+    needs: Need | None = None
 
     @property
     def is_by_ids(self) -> bool:
@@ -92,8 +95,9 @@ def access_of_poll(types: Iterable[str] | None, tenants: Iterable[str] | None) -
     """
     if types is None and tenants is None:
         return POLLING  # as nearly always
-    needs = "types" if tenants is None else "lanes"
-    types, tenants = check_asked("types", types), check_asked("tenants", tenants)
+    needs: Need = "types" if tenants is None else "lanes"
+    types = check_asked("types", types)
+    tenants = check_asked("tenants", tenants)
     return Access(operation="poll", polls=True, types=types, tenants=tenants, needs=needs)
 
 

@@ -5,7 +5,8 @@ A call takes one of two paths. Both write the same rows, and a test checks that.
 The general path reads, asks a rule, and writes:
 
     JobQueue          the operation, as in memory
-    durable_store     finds and changes jobs; for a poll, `picker` chooses which job is next
+    durable_store     finds and changes jobs, after `sweep` has updated those that are due
+    picker            for a poll, `plain_picker` or `lane_picker` chooses which job is next
     transaction       begins, prefetches, keeps the rows that it has read, commits
     Database          one connection of one engine
 
@@ -17,19 +18,22 @@ The fast path, for most submits, polls and completions, asks the rule first and 
     Dialect           `submit`, `claim` or `complete`: the engine's own SQL
 
 **How does a database claim a job?** `claim` in `postgres/sql.py` or `sqlite/sql.py`; on the general path,
-`AT_NEXT` in `prefetch.py`. **In which order does a call take its locks?** `transaction.py` begins with that.
+`AT_NEXT` in `prefetch.py`. **In which order does a call take its locks?** See `lock_order.py`.
 
 Shared code never names an engine: it asks the `Database` or its `Dialect`.
 
     urls.py               `open_queue`; the only shared file that names the engines
     database.py           the two interfaces, `Database` and `Dialect`
     rows.py               the columns and their types, taken from the records in `jobqueue/model.py`
+    used_columns.py       which of them each operation reads
     schema.py             the tables, and the migrations that both engines share
     statements.py         the shared SQL over jobs, with what each clause prevents
-    lane_queries.py       the SQL that finds the first job of each lane
+    lane_queries.py       the SQL that finds the first job of each lane; lane_walk.py has its parts
+    search.py             the SQL for a page of jobs
     prefetch.py           a transaction's first statement
     joined_submit.py      a submit inside the caller's own transaction
-    job_counts.py         counts for statistics and limits
+    job_counts.py         counts for statistics and limits; stats_query.py reads them
+    session_clock.py      the latest instant that a connection has seen
     secondary_indexes.py  indexes that are made at their first use
     connections.py        the pool of one queue object
     notifications.py      events after the commit, and waking idle workers

@@ -20,8 +20,9 @@ from jobqueue.scheduling.strict import PlainSchedule
 from jobqueue.store import Access, Store
 from jobqueue.stores.database import Database
 from jobqueue.stores.durable_store import DurableStore
+from jobqueue.stores.lane_picker import LanePicker
 from jobqueue.stores.notifications import WaitingDispatcher
-from jobqueue.stores.picker import LanePicker, Picker, PlainPicker
+from jobqueue.stores.plain_picker import PlainPicker
 from jobqueue.stores.transaction import Session
 
 RETRY_MILLIS = 2000
@@ -101,7 +102,7 @@ class Connections:
         """Build a connection's session, picker and store, and request the indexes that the options need."""
         options = self._options
         session = Session(database, dispatcher, schedule, options, self._queue_clock)
-        picker: Picker
+        picker: LanePicker | PlainPicker
         if isinstance(schedule, LaneSchedule):
             picker = LanePicker(session, schedule)
             session.indexes.ask_for("lanes")

@@ -269,7 +269,7 @@ class DurableQueue(JobQueue):
         if self._session.aging_millis != aging_millis:
             with self._session(CHANGING), self._database.patiently():
                 self._session.write(statements.PLACE_ANEW)
-                # `totals` is locked after the jobs: see the order of locks in `transaction`.
+                # `totals` is locked after the jobs: see the order of locks in `lock_order.py`.
                 self._session.write(statements.REMEMBER_AGING, aging_millis=aging_millis)
             for connection in self._connections.all:
                 connection.session.aging_millis = aging_millis
@@ -288,7 +288,7 @@ class DurableQueue(JobQueue):
         """Follow a corrected wall clock as the queue in memory does, and let the session follow it too."""
         super()._clock_went_back(now)
         if self._now == now:
-            self._connections.current.session.newest = now
+            self._connections.current.session.clock.newest = now
 
     def _fresh(self, clock: ManualClock) -> JobQueue:
         """Return an empty queue for a replay, unless the store has jobs of which the log knows nothing."""
@@ -332,6 +332,6 @@ class StoreClock(SystemClock):
                 session.prefetch()
         elif not session.has_prefetched:
             session.prefetch(connection.now)
-        if session.newest is None:
+        if session.clock.newest is None:
             raise StoreError("the database gave no time")
-        return session.newest
+        return session.clock.newest

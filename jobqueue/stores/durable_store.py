@@ -3,15 +3,13 @@
 It decides nothing: the same rules as in memory say what can happen to a job, and where it waits.
 
 `JobQueue` calls these methods inside a transaction, whose state is in the `Session`. The sweep (`due`) comes
-first: it brings every job that time alone has changed up to date, in the order in which that happened.
+first: `sweep.py` brings every job that time alone has changed up to date.
 """
 
 import json
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import AbstractContextManager
 from functools import lru_cache
-from heapq import heappop, heappush
-from typing import Any
 
 from jobqueue import store
 from jobqueue.arguments import LARGEST_INTEGER
@@ -23,7 +21,7 @@ from jobqueue.notifier import Notifier
 from jobqueue.retention import Retention
 from jobqueue.scheduling.lanes import Asked
 from jobqueue.statistics import Stats
-from jobqueue.store import Access, Search, Transactions, lowered
+from jobqueue.store import Access, Search, Transactions
 from jobqueue.stores import job_counts, statements
 from jobqueue.stores.database import Columns, Dialect, Values, Write
 from jobqueue.stores.picker import Picker
@@ -38,6 +36,9 @@ from jobqueue.stores.rows import (
     redrive_from,
     values_of,
 )
+from jobqueue.stores.search import search_query, search_values
+from jobqueue.stores.stats_query import STATS, stats_from
+from jobqueue.stores.sweep import Sweep
 from jobqueue.stores.transaction import Session
 from jobqueue.transitions import Changes
 
@@ -69,11 +70,7 @@ class DurableStore:
         self._lifecycle = lifecycle
         self._retention = Retention(key_life_millis)
         self._key_life_millis = key_life_millis
-        # During a sweep: the instant being processed, and the tenant and old position of each job that has left
-        # its band at that instant. The picker learns of those only after the instant, because another job can
-        # arrive at the same one, and then the tenant was never idle. Outside a sweep: None and empty.
-        self._sweeping_at: int | None = None
-        self._departures: list[tuple[str, Position]] = []
+        self._sweep = Sweep(session, picker, self._reposition)
 
     def transaction(self, access: Access) -> AbstractContextManager[object]:
         """Begin a transaction over one of the queue's connections."""
@@ -100,7 +97,7 @@ class DurableStore:
     @property
     def newest(self) -> int | None:
         """The latest instant that the store read from the clock after taking its locks; None if none yet."""
-        return self._session.newest
+        return self._session.clock.newest
 
     @property
     def next_due(self) -> int | None:
@@ -196,7 +193,7 @@ class DurableStore:
         values = values_of(job, position)
         write = _insert(self._session.database.dialect, tuple(values))
         if job.number:  # it came from `next_number`, and is now used up
-            self._session.numbers.pop()
+            self._session.call.numbers.pop()
             self._session.database.write_last(write, values)
         else:
             ((job.number,),) = self._session.read(write.one + " RETURNING number", **values)
@@ -211,7 +208,7 @@ class DurableStore:
         stored = session.stored(job.number)
         assert stored is not None, "it was read in this transaction"  # noqa: S101 - for the type checker
         before = job.status
-        was = identity_of(job)
+        identity = identity_of(job)
         # The row has the latest attempt. The one before it gets a record of its own when the next begins.
         has_past = ("started_at" in changes or before is DEAD) and job.worker_id is not None
         past = latest_attempt(job) if has_past else None
@@ -222,16 +219,29 @@ class DurableStore:
                 setattr(job, name, value)
                 changed[name] = value
         position = position_of(self._lifecycle, job, now, session.aging_millis, stored.position)
-        self._write(stored, position, changed, was, past)
+        self._write(stored, position, changed, identity, past)
         if job.status is RUNNING and before is not RUNNING:
             self._picker.started(job)
         elif before is RUNNING and job.status is not RUNNING and job.outcome is not None:
             self._picker.ended(job, job.outcome, permanent=changes.get("dead_reason") == PERMANENT)
 
     def _write(
-        self, stored: StoredJob, position: Position, values: Values, was: Values, past: Attempt | None = None
+        self,
+        stored: StoredJob,
+        position: Position,
+        values: Values,
+        identity: Values,
+        past: Attempt | None = None,
     ) -> None:
-        """Write a job's changed columns, and move its previous attempt, if given, to `past_attempts`."""
+        """Write a job's row.
+
+        Args:
+            stored: the job, already changed, and its old position.
+            position: its new position.
+            values: the job's changed fields. The other parameters of the statement are added to it.
+            identity: what the row must still have, from `identity_of`.
+            past: its previous attempt, if that now moves to `past_attempts`.
+        """
         session = self._session
         dialect = self._session.database.dialect
         job = stored.job
@@ -243,23 +253,14 @@ class DurableStore:
             return
         finishes = "status" in values and job.status in FINISHED
         write = _update(dialect, tuple(values), finishes=finishes, keeps_past=past is not None)
-        values |= was
+        values |= identity
         if past is not None:
             values |= attempt_values(job.number, past)
         session.database.write_last(write, values)
         stored.position = position
         has_left_band = before.is_ready and (not position.is_ready or position.band != before.band)
         if has_left_band:
-            if self._sweeping_at is None:
-                self._picker.left(job.tenant, before)
-            else:
-                self._departures.append((job.tenant, before))
-
-    def _report_departures(self) -> None:
-        """Notify the picker of each job that has stopped being ready in its lane since the last call."""
-        for tenant, position in self._departures:
-            self._picker.left(tenant, position)
-        self._departures.clear()
+            self._sweep.job_left(job.tenant, before)
 
     def due(self, now: int) -> Iterable[tuple[Job, int]]:
         """Yield each job whose lease or deadline has expired, with that instant, earliest first.
@@ -267,94 +268,24 @@ class DurableStore:
         It works in transactions of at most 500 jobs, and lets others in between. The call then continues in a
         transaction in which nothing is due, or only jobs that are locked, or can't change its answer.
         """
-        return self._sweep(now) if self._is_anything_due(now) else ()  # nearly always, nothing is
+        return self._sweep.run(now) if self._sweep.is_anything_due(now) else ()  # nearly always, nothing is
 
-    def _is_anything_due(self, now: int) -> bool:
-        """Prefetch if necessary, advance `swept_until` to now, and return whether a job is due by then."""
-        session = self._session
-        if not session.has_prefetched:
-            session.prefetch(now)
-        session.swept_until = now if session.newest is None else max(now, session.newest)
-        return session.found.next_due is not None and session.found.next_due <= session.swept_until
-
-    def _sweep(self, now: int) -> Iterator[tuple[Job, int]]:
-        """Process the due jobs in batches, and commit after each; see `due`.
-
-        A `continue` follows a step that has discarded the prefetch: the loop's condition reads it again.
-        """
-        session = self._session
-        has_swept = False
-        times_caught_up = 0
-        while self._is_anything_due(now):
-            now = session.swept_until
-            if has_swept and session.can_answer(now):
-                return
-            if session.begin_to_write():
-                continue
-            due = session.lock_due(now)
-            if not due:  # others have locked them all
-                if session.wait_for_own_job():
-                    continue
-                return
-
-            yield from self._sweep_batch(due, now)
-            has_swept = True
-            is_full = len(due) == statements.SWEPT_AT_ONCE
-            if not is_full:
-                times_caught_up += 1
-            # After it has caught up twice, its time stands still: else a steady stream would never let it end.
-            session.renew(pauses=is_full, reads_clock=times_caught_up <= 1)
-
-    def _sweep_batch(self, due: list[tuple[int, int]], now: int) -> Iterator[tuple[Job, int]]:
-        """Process a batch of (instant, number) in time order; yield the jobs that the caller must expire.
-
-        A job can fall due again before `now`: its lease expires, and later its backoff ends. So it goes back
-        on the heap.
-        """
-        # A full batch has left out some due jobs. Anything after its last entry waits for the next batch, since
-        # those jobs can come first.
-        is_full = len(due) == statements.SWEPT_AT_ONCE
-        line = due.copy()  # it's sorted, so it's a heap
-        try:
-            while line and (not is_full or line[0] <= due[-1]):
-                instant, number = heappop(line)
-                if instant != self._sweeping_at:
-                    self._report_departures()
-                    self._sweeping_at = instant
-                yield from self._move(number, instant)
-                self._push_if_due(line, number, now)
-            self._report_departures()
-        finally:
-            self._sweeping_at = None
-            self._departures.clear()
-
-    def _move(self, number: int, instant: int) -> Iterator[tuple[Job, int]]:
-        """Make a due job ready or age it; if its lease or deadline expired, yield it to the caller."""
-        stored = self._session.stored(number)
-        assert stored is not None, "it was read above"  # noqa: S101 - for the type checker
-        job = stored.job
-        position = stored.position
-        if job.status is RUNNING or job.deadline == instant:
-            yield job, instant
-        else:
-            # It becomes ready, or gains a band, at its own instant: see `MemoryStore.due`.
-            after = position_of(self._lifecycle, job, instant, self._session.aging_millis, position)
-            self._write(stored, after, {}, identity_of(job))
-
-    def _push_if_due(self, line: list[tuple[int, int]], number: int, now: int) -> None:
-        """Push a job onto the heap of due jobs, if it is due."""
-        stored = self._session.stored(number)
-        if stored is not None and stored.position.due_at is not None and stored.position.due_at <= now:
-            heappush(line, (stored.position.due_at, number))
+    def _reposition(self, stored: StoredJob, instant: int) -> None:
+        """Write the position of a waiting job that becomes ready, or moves up a band, at this instant."""
+        position = position_of(
+            self._lifecycle, stored.job, instant, self._session.aging_millis, stored.position
+        )
+        self._write(stored, position, values={}, identity=identity_of(stored.job))
 
     # -- deleting --------------------------------------------------------------------------------------------
 
     def surplus(self, keep: int, now: int) -> Iterator[Job]:
         """Yield the oldest finished jobs beyond the newest `keep`, 500 at most; the caller drops each."""
         old_enough = now - self._key_life_millis
-        # `newer` is the OFFSET of the oldest job to keep, counting from the newest.
-        values = {"keep": keep, "newer": max(0, keep - 1), "old_enough": old_enough}
-        jobs = self._session.jobs(statements.SURPLUS, **values, most=statements.SWEPT_AT_ONCE)
+        newer = max(0, keep - 1)  # how many jobs are newer than the oldest one to keep
+        jobs = self._session.jobs(
+            statements.SURPLUS, keep=keep, newer=newer, old_enough=old_enough, most=statements.SWEPT_AT_ONCE
+        )
         self._add_to_totals(jobs)
         return iter(jobs)
 
@@ -365,12 +296,10 @@ class DurableStore:
             self._session.renew()
         older = self._dead_surplus(keep, now) if dead else []
         for first in range(0, len(older), statements.SWEPT_AT_ONCE):
-            redrives = {
-                job.number: job.redrive_count for job in older[first : first + statements.SWEPT_AT_ONCE]
-            }
-            locked = self._session.jobs(statements.LOCK_FREE, numbers=json.dumps(sorted(redrives)))
+            batch = {job.number: job for job in older[first : first + statements.SWEPT_AT_ONCE]}
+            locked = self._session.jobs(statements.LOCK_FREE, numbers=json.dumps(sorted(batch)))
             # They were read without a lock. A job that has been redriven since then must stay.
-            unchanged = [job for job in locked if job.redrive_count == redrives[job.number]]
+            unchanged = [job for job in locked if job.redrive_count == batch[job.number].redrive_count]
             self._add_to_totals(unchanged)
             yield from sorted(unchanged, key=_order_of_death)
             self._session.renew()
@@ -403,8 +332,22 @@ class DurableStore:
         """Lock and return the next job to hand out, and advance the scheduler."""
         job = self._picker.pick(types, tenants, most_attempts)
         if job is not None:
-            self._session.catch_up_with(job)
+            self._catch_up_with(job)
         return job
+
+    def _catch_up_with(self, job: Job) -> None:
+        """Advance the session's time to a job's last change, so its next attempt can't start earlier.
+
+        A poll reads the clock once. With row locks, others can submit, release or fail jobs after that.
+        """
+        session = self._session
+        clock = session.clock
+        changed_at = max(job.run_at, job.pending_since, job.run_at if job.ended_at is None else job.ended_at)
+        if session.database.dialect.lock and (clock.newest is None or changed_at > clock.newest):
+            if clock.is_servers:  # never beyond that clock, which can have been set back
+                ((reading,),) = session.read("SELECT {clock}")
+                changed_at = min(changed_at, reading)
+            clock.advance_to(changed_at)
 
     def why_not(self, job: Job, now: int, most_attempts: int) -> str | None:
         """Return what holds a ready job back; None if it's next."""
@@ -435,8 +378,8 @@ class DurableStore:
 
     def stats(self, counts: Mapping[str, int], now: int) -> Stats:
         """Return the statistics of this instant."""
-        rows = self._session.read_counts(job_counts.STATS)
-        return job_counts.stats_from(rows, self._session.schedule, counts.get("refused_tokens", 0), now)
+        rows = self._session.read_counts(STATS)
+        return stats_from(rows, self._session.schedule, counts.get("refused_tokens", 0), now)
 
     def search(self, search: Search) -> list[Job]:
         """Return the jobs that match a search, newest first, without their payloads."""
@@ -444,7 +387,7 @@ class DurableStore:
         # No index finds a text, so that search looks through a fixed number of jobs.
         most = store.SEARCHED_JOBS if "text" in values else search.limit
         before = LARGEST_INTEGER if search.before is None else search.before
-        text = statements.search(self._session.database.dialect, values)
+        text = search_query(self._session.database.dialect, values)
         return self._session.jobs(text, **values, before=before, most=search.limit, looked_at=most)
 
 
@@ -456,19 +399,6 @@ def _insert(dialect: Dialect, columns: Columns) -> Write:
 @lru_cache(maxsize=512)
 def _update(dialect: Dialect, changed: Columns, *, finishes: bool, keeps_past: bool) -> Write:
     return dialect.update(changed, finishes=finishes, keeps_past=keeps_past)
-
-
-def search_values(search: Search) -> dict[str, Any]:
-    """Return a search's filters as SQL parameters, keyed by column name, or by `text` for free text."""
-    number = None if search.text is None else number_of(search.text)
-    values = {
-        "status": None if search.status is None else search.status.value,
-        "type": search.type,
-        "tenant": search.tenant,
-        "number": number,
-        "text": None if search.text is None or number is not None else lowered(search.text),
-    }
-    return {name: value for name, value in values.items() if value is not None}
 
 
 def _order_of_death(job: Job) -> tuple[int, int]:

@@ -32,7 +32,7 @@ from jobqueue.stores import fast_path
 from jobqueue.stores.connections import Connection, Connections
 from jobqueue.stores.database import Columns, Completion, Database, DeadlockError, Poll, Row, Values, Written
 from jobqueue.stores.fast_path import Decision
-from jobqueue.stores.picker import LanePicker
+from jobqueue.stores.lane_picker import LanePicker
 from jobqueue.stores.statements import ROWS_AT_ONCE
 from jobqueue.submission import JobRequest
 

@@ -25,7 +25,8 @@ from jobqueue.ids import generation_in, id_of, number_of, token_of
 from jobqueue.lifecycle import Lifecycle
 from jobqueue.model import RUNNING, Job, Lease
 from jobqueue.stores.database import Columns, Completion, Row, Values, Written
-from jobqueue.stores.rows import ATTEMPT_COLUMNS, LEASE_COLUMNS, position_of, values_of
+from jobqueue.stores.rows import ATTEMPT_COLUMNS, position_of, values_of
+from jobqueue.stores.used_columns import LEASE_COLUMNS
 from jobqueue.submission import JobRequest
 
 # -- asking the rules in advance ---------------------------------------------------------------------------

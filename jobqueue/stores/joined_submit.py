@@ -12,8 +12,9 @@ from jobqueue.scheduling import Limits
 from jobqueue.store import access_of_submits
 from jobqueue.stores import job_counts, statements
 from jobqueue.stores.database import Row
+from jobqueue.stores.lock_order import locks_of
 from jobqueue.stores.rows import position_of, stored_job_from, values_of
-from jobqueue.stores.transaction import Session, locks_of
+from jobqueue.stores.transaction import Session
 from jobqueue.submission import JobRequest, Submission, check_same
 
 _KEY_COLUMNS = ("number", "status", "request_key", "content_hash")
@@ -41,16 +42,19 @@ def submit_joined(  # noqa: PLR0917 - the submit, then the queue's parts that it
             return read_borrowed(statements.in_words_of(database.dialect, text), values)
 
         def queued(tenant: str | None) -> int:
+            """Return how many jobs wait, in all or of one tenant, as `Limits.admit` asks."""
             counting = "" if "figures" in session.indexes.has else job_counts.COUNTING
             ((pending,),) = read(counting + job_counts.QUEUED, tenant=tenant or "")
-            return int(pending - read(_PAST_DEADLINE, tenant=tenant or "", now=now)[0][0])
+            ((past_deadline,),) = read(_PAST_DEADLINE, tenant=tenant or "", now=now)
+            return int(pending - past_deadline)
 
         # Read the server's clock only now: the wait for the locks can have been long.
-        ((now,),) = read(_NOW, now=now, asks_server=int(session.asks_database))
+        ((now,),) = read(_NOW, now=now, asks_server=int(session.clock.is_servers))
         if request.request_key and (rows := read(_OF_KEY, tenant=request.tenant, key=request.request_key)):
             known = stored_job_from(rows[0], _KEY_COLUMNS).job
             check_same(known, request.content_hash())
             return Submission(known.id, replayed=True)
+
         job = request.job(0, now)  # number 0: the database assigns one
         limits.admit(request.tenant, queued)
         values = values_of(job, position_of(lifecycle, job, now, session.aging_millis))

@@ -1,30 +1,46 @@
 """The queries that find the first ready jobs of lanes, for fair scheduling and limits.
 
-A query is a walk along the index `jobs_in_lanes`, from the first entry of one lane (its head) to the first of
-the next; the entries in between are not read. The walk is recursive, and `CROSS JOIN` keeps its order.
+A lane is the ready jobs with the same band, tenant, type and `is_retry`, and its head is its first job. It's
+open unless a pause or a limit holds it back. Every query walks from head to head (see `lane_walk.py`), and has
+the shape of `LANE_HEADS`, so start there:
 
-A lane is the ready jobs with the same band, tenant, type and `is_retry`; it's open unless a pause or a limit
-holds it back. `LanePicker` in `picker.py` runs the queries and supplies their parameters. Start at
-`LANE_HEADS`, which has the shape that the others build on:
-
-    WITH RECURSIVE head(number) AS (the first job of the first lane UNION ALL the first job of the next lane)
+    WITH RECURSIVE head(number) AS (the first head UNION ALL the next head)
     SELECT the tickets of those heads whose lanes are open
 
-The SQL is built in two passes. Python fills in the f-strings, which turns `{{skip}}` into `{skip}`. Then
-`Dialect.sql` replaces that with the engine's own SQL.
+`LanePicker` runs the queries, and supplies these parameters:
+
+    NOTHING_CLOSED's keys       what the limits hold back
+    :any_type, :types           1 for a poll for all types; else the JSON array of its types
+    :tenants                    the JSON array of its tenants
+    :after_h, :after_n, ...     the tenant that each band served last
+
+A name in braces is SQL that `Dialect.sql` fills in; an f-string writes it `{{skip}}`.
 """
 
-from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from jobqueue.arguments import LONGEST_NAME
 from jobqueue.model import BANDS
 from jobqueue.scheduling.lanes import Ticket
+from jobqueue.stores.lane_walk import first_head, next_head, next_in_lane
 from jobqueue.stores.statements import IS_SETTLED, LANE, ORDER, columns, columns_of
 
-BEYOND_EVERY_NAME = "\U0010ffff" * (LONGEST_NAME + 1)
-
 TICKET = "number, band, type, is_retry, tenant, cost, rank0, rank1, rank2"
+"""The columns that `picker.ticket_from` turns into a `Ticket`."""
+
+NOTHING_CLOSED: dict[str, object] = {
+    # JSON arrays of what `ActiveLimits.closed` names.
+    "full_bands": "[]",
+    "full_tenants": "[]",
+    "closed_types": "[]",
+    "held_types": "[]",  # only their retries are held back
+    # 1 if all four are empty. An engine can build a table for each use of an array, even of an empty one.
+    "all_open": 1,
+    "beyond": "\U0010ffff" * (LONGEST_NAME + 1),  # it sorts after every name
+}
+"""The parameters for a queue in which no limit holds anything back."""
+
+# -- one lane ------------------------------------------------------------------------------------------------
 
 RUNNING = "SELECT number, generation, tenant, band, type, is_retry FROM jobs WHERE status = 'RUNNING'"
 HAS_READY = "SELECT 1 FROM jobs WHERE is_ready = 1 AND band = :band AND tenant = :tenant LIMIT 1"
@@ -55,9 +71,9 @@ def in_lane(lane: str) -> str:
 # {skip}: of two polls that pick the same lane, the second takes its second job.
 LOCK_FIRST_FREE = f"SELECT {columns()} FROM jobs WHERE {IS_SETTLED} AND {in_lane(':')} LIMIT 1 {{skip}}"
 
-# What `ActiveLimits.closed` names: full bands, tenants and types, and types at their retry budget.
-# An engine can build a table for each list at each place where it stands, even for an empty one: `all_open`
-# saves that.
+# -- the heads of all open lanes -----------------------------------------------------------------------------
+
+# Whether the lane of a row of `jobs` is open, and of a type that the poll asks for.
 _IS_OPEN = """
     (:all_open = 1 OR (
         jobs.band NOT IN ({names:full_bands})
@@ -69,91 +85,57 @@ _IS_OPEN = """
 """
 
 
-def _first_head(where: str) -> str:
-    """Return the query for the first job of the first lane among the ready jobs that match `where`."""
-    return f"SELECT number FROM jobs WHERE is_ready = 1 AND {where} ORDER BY {LANE}, {ORDER} LIMIT 1"
-
-
-def _of_tenant(row: str) -> str:
-    """Return the SQL condition that a job has the same band and tenant as `row`.
-
-    Without the casts, the query planner can ignore the index's order and sort the tenant's whole backlog.
-    """
-    return f"jobs.band = CAST({row}.band AS TEXT) AND jobs.tenant = CAST({row}.tenant AS TEXT)"
-
-
-_WITHIN_BAND = 1
-_WITHIN_TENANT = 2
-
-
-def _next_head(same: int = 0, unless: str = "false") -> str:
-    """Return the query that leads from the first job of a lane to that of the next lane.
-
-    The walk skips all lanes of a tenant at its limit in one step, because `:beyond` sorts after every type.
-
-    Args:
-        same: how many leading columns of `LANE` must keep their values during the walk: none,
-            `_WITHIN_BAND` or `_WITHIN_TENANT`.
-        unless: an SQL condition that ends the walk at a lane.
-    """
-    fixed = LANE.split(", ")[:same]
-    here = {name: f"jobs.{name}" for name in LANE.split(", ")[same:]}
-    if "tenant" in here:
-        here["type"] = (
-            "CASE WHEN :all_open = 0 AND jobs.tenant IN ({names:full_tenants}) THEN :beyond ELSE jobs.type END"
-        )
-    return f"""
-        SELECT CASE WHEN {unless} THEN NULL ELSE {_next_along(fixed, here)} END
-        FROM head CROSS JOIN {{job_of_head}} WHERE jobs.number = head.number
-    """
-
-
-def _next_along(fixed: Sequence[str], here: Mapping[str, str]) -> str:
-    """Return the query for the next ready job in index order after `here`, with `fixed` columns equal.
-
-    It does one index lookup per column, the last column first. A single comparison of whole rows would be
-    shorter, but not every engine can use an index for more than its first column.
-
-    With band and tenant fixed, for example, it looks for the same type with a greater `is_retry`, and failing
-    that for a greater type. `here` maps each column to the SQL for its present value.
-    """
-    same = "".join(f"AND later.{name} = jobs.{name} " for name in fixed)
-    names = list(here)
-    searches = []
-    for place in reversed(range(len(names))):
-        within = "".join(f"AND later.{name} = {here[name]} " for name in names[:place])
-        searches.append(f"""(
-            SELECT later.number FROM jobs AS later
-            WHERE later.is_ready = 1 {same} {within} AND later.{names[place]} > {here[names[place]]}
-            ORDER BY {columns_of("later", LANE)}, {columns_of("later", ORDER)} LIMIT 1)""")
-    return f"coalesce({', '.join(searches)})"
-
-
 _OPEN_HEADS = f"FROM {{jobs_of_heads}} AND {_IS_OPEN}"
+_TICKETS = f"SELECT {columns_of('jobs', TICKET)}"
+_WALK_ALL_LANES = f"SELECT ({first_head()}) UNION ALL {next_head()}"
+
+LANE_HEADS = f"WITH RECURSIVE head(number) AS ({_WALK_ALL_LANES}) {_TICKETS} {_OPEN_HEADS}"
+
+# -- the heads of some tenants -------------------------------------------------------------------------------
+
+
+def _walk_lanes_of(table: str) -> str:
+    """Return a walk along the lanes of each row of a table that has a `band` and a `tenant`."""
+    # Without the casts, the query planner can ignore the index's order and sort the tenant's whole backlog.
+    of_tenant = f"jobs.band = CAST({table}.band AS TEXT) AND jobs.tenant = CAST({table}.tenant AS TEXT)"
+    return f"SELECT ({first_head(of_tenant)}) FROM {table} UNION ALL {next_head(within=['band', 'tenant'])}"
+
+
+# For a poll that asks for `:tenants`. `place` has a row for each of them in each band.
+_OPEN_TENANTS = "asked WHERE tenant NOT IN ({names:full_tenants})"
+_BANDS_OF_TENANTS = " UNION ALL ".join(f"SELECT '{band}', tenant FROM {_OPEN_TENANTS}" for band in BANDS)
+HEADS_OF_TENANTS = f"""
+    WITH RECURSIVE asked(tenant) AS ({{names:tenants}}),
+    place(band, tenant) AS ({_BANDS_OF_TENANTS}),
+    head(number) AS ({_walk_lanes_of("place")})
+    {_TICKETS} {_OPEN_HEADS}
+"""
+
+# -- round robin: only the tenants whose turn it is ----------------------------------------------------------
+
+
+def _next_turn(table: str) -> str:
+    """Return the SQL for the tenant whose turn follows a table's `tenant` in its `band`, wrapping around."""
+    band = f"CAST({table}.band AS TEXT)"  # the casts: see `_walk_lanes_of`
+    following = _next_open_tenant(band, after=f"CAST({table}.tenant AS TEXT)")
+    first = _next_open_tenant(band, after="''")
+    return f"coalesce(({following}), ({first}))"
 
 
 def _next_open_tenant(band: str, after: str) -> str:
-    """Return the query for a band's next tenant by name that has a ready job which nothing holds back.
+    """Return the query for a band's next tenant by name that has an open lane.
 
-    The recursive search is costly, so it only begins if the next tenant's first lane is closed.
+    A walk is costly, so it only begins if the next tenant's first lane is closed. It ends at an open one.
     """
     later = f"band = {band} AND tenant > {after}"
     return f"""
         SELECT CASE WHEN {_IS_OPEN} THEN jobs.tenant ELSE (
             WITH RECURSIVE head(number) AS (
-                SELECT ({_first_head(later)}) UNION ALL {_next_head(_WITHIN_BAND, unless=_IS_OPEN)})
+                SELECT ({first_head(later)}) UNION ALL {next_head(within=["band"], stop_at=_IS_OPEN)})
             SELECT jobs.tenant {_OPEN_HEADS}) END
         FROM jobs WHERE is_ready = 1 AND {later}
         ORDER BY {columns_of("jobs", LANE)}, {ORDER} LIMIT 1
     """
-
-
-def _next_turn(table: str) -> str:
-    """Return the SQL for the tenant whose turn follows a table's `tenant` in its `band`, wrapping around."""
-    band = f"CAST({table}.band AS TEXT)"  # the casts: see `_of_tenant`
-    following = _next_open_tenant(band, f"CAST({table}.tenant AS TEXT)")
-    first = _next_open_tenant(band, "''")
-    return f"coalesce(({following}), ({first}))"
 
 
 # The tenant that each band served last. It's a table so that the search for the next one is in a statement only
@@ -162,28 +144,18 @@ _SERVED = " UNION ALL ".join(
     f"SELECT '{band}', CAST(:after_{band.lower()} AS TEXT){{by_bytes}}" for band in BANDS
 )
 
-_DEEPER = _next_along(LANE.split(", "), {name: f"jobs.{name}" for name in ORDER.split(", ")})
-"""The SQL for the job behind this one in its lane."""
-
-# The first job of each lane that is open.
-LANE_HEADS = f"""
-    WITH RECURSIVE head(number) AS (SELECT ({_first_head("true")}) UNION ALL {_next_head()})
-    SELECT {columns_of("jobs", TICKET)} {_OPEN_HEADS}
-"""
-
-# The same, but only of the tenants whose turn it is, one in each band.
+# For one job. `turn` has the next tenant of each band.
 NEXT_HEADS = f"""
     WITH RECURSIVE served(band, tenant) AS ({_SERVED}),
     turn(band, tenant) AS {{materialized}} (SELECT band, {_next_turn("served")} FROM served),
-    head(number) AS (
-        SELECT ({_first_head(_of_tenant("turn"))}) FROM turn
-        UNION ALL {_next_head(_WITHIN_TENANT)})
-    SELECT {columns_of("jobs", TICKET)} {_OPEN_HEADS}
+    head(number) AS ({_walk_lanes_of("turn")})
+    {_TICKETS} {_OPEN_HEADS}
 """
 
-# For a batch: the tenants of each band's next `:most` turns, and the first jobs of their lanes.
-# Those tenants share the picks, so each lane is read a little deeper than an even share. The last column says
-# that a job is the last one read of a lane that may have more.
+# For a batch of `:most` jobs.
+#   turns   the tenants of each band's next `:most` turns; `turn` has each of them once
+#   deep    the first jobs of their lanes. The tenants share the picks, so it's a little over an even share.
+# The last column says that a job is the last one read of a lane that may have more.
 NEXT_TICKETS = f"""
     WITH RECURSIVE served(band, tenant) AS ({_SERVED}),
     turns(band, tenant, place) AS (
@@ -191,54 +163,42 @@ NEXT_TICKETS = f"""
         UNION ALL
         SELECT band, {_next_turn("turns")}, place + 1 FROM turns WHERE tenant IS NOT NULL AND place < :most),
     turn(band, tenant) AS (SELECT DISTINCT band, tenant FROM turns WHERE tenant IS NOT NULL AND place > 0),
-    head(number) AS (
-        SELECT ({_first_head(_of_tenant("turn"))}) FROM turn
-        UNION ALL {_next_head(_WITHIN_TENANT)}),
+    head(number) AS ({_walk_lanes_of("turn")}),
     deep(number, steps_left) AS (
         SELECT jobs.number, 1 + :most / (SELECT count(*) FROM turn WHERE turn.band = jobs.band) {_OPEN_HEADS}
         UNION ALL
-        SELECT {_DEEPER}, steps_left - 1 FROM deep AS head CROSS JOIN {{job_of_head}}
+        SELECT {next_in_lane()}, steps_left - 1 FROM deep AS head CROSS JOIN {{job_of_head}}
         WHERE jobs.number = head.number AND steps_left > 0)
-    SELECT {columns_of("jobs", TICKET)}, steps_left = 0 FROM deep AS head CROSS JOIN {{job_of_head}}
+    {_TICKETS}, steps_left = 0 FROM deep AS head CROSS JOIN {{job_of_head}}
     WHERE jobs.number = head.number
 """
 
-# The first job of each open lane of the `:tenants`.
-_OPEN_TENANTS = "asked WHERE tenant NOT IN ({names:full_tenants})"
-_BANDS_OF_TENANTS = " UNION ALL ".join(f"SELECT '{band}', tenant FROM {_OPEN_TENANTS}" for band in BANDS)
-HEADS_OF_TENANTS = f"""
-    WITH RECURSIVE asked(tenant) AS ({{names:tenants}}),
-    place(band, tenant) AS ({_BANDS_OF_TENANTS}),
-    head(number) AS (
-        SELECT ({_first_head(_of_tenant("place"))}) FROM place
-        UNION ALL {_next_head(_WITHIN_TENANT)})
-    SELECT {columns_of("jobs", TICKET)} {_OPEN_HEADS}
-"""
+# -- several jobs of each lane, for `next_up` and `why_not` --------------------------------------------------
 
 
-def _first_of_each(lanes: str, within: str = "true") -> str:
-    """Return the query for the first `:most` jobs of each open lane that the query `lanes` finds.
+def _first_of_each(walk: str, only: str = "true") -> str:
+    """Return the query for the first `:most` jobs of each open lane of a walk.
 
-    A lane is read only as far as its jobs meet the SQL condition `within`.
+    A lane is read only as far as its jobs meet the condition `only`.
     """
     return f"""
-        WITH RECURSIVE head(number) AS ({lanes}),
+        WITH RECURSIVE head(number) AS ({walk}),
         deep(number, place) AS (
             SELECT jobs.number, 1 {_OPEN_HEADS}
             UNION ALL
-            SELECT CASE WHEN {within} THEN {_DEEPER} END, deep.place + 1 FROM deep CROSS JOIN jobs
+            SELECT CASE WHEN {only} THEN {next_in_lane()} END, deep.place + 1 FROM deep CROSS JOIN jobs
             WHERE jobs.number = deep.number AND deep.place < CAST(:most AS bigint))
-        SELECT {columns_of("jobs", TICKET)} FROM jobs WHERE number IN (SELECT number FROM deep) AND {within}
+        {_TICKETS} FROM jobs WHERE number IN (SELECT number FROM deep) AND {only}
     """
 
 
-# The first `:most` jobs of each open lane: that many polls can't take more from one lane.
-FIRST_TICKETS = _first_of_each(f"SELECT ({_first_head('true')}) UNION ALL {_next_head()}")
+# All that `:most` polls could get: they can't take more than that from one lane.
+FIRST_TICKETS = _first_of_each(_WALK_ALL_LANES)
 
-# For `why_not`: the jobs that rank ahead of a given one, in its own tenant and band, or in all lanes.
-_BEFORE = f"({columns_of('jobs', ORDER)}) < (:rank0, :rank1, :rank2, :number)"
-OWN_BEFORE = _first_of_each(
-    f"SELECT ({_first_head('band = :band AND tenant = :tenant')}) UNION ALL {_next_head(_WITHIN_TENANT)}",
-    _BEFORE,
-)
-ALL_BEFORE = _first_of_each(f"SELECT ({_first_head('true')}) UNION ALL {_next_head()}", _BEFORE)
+# The jobs that rank ahead of a given one: in all lanes, or in those of its own band and tenant.
+_IS_AHEAD = f"({columns_of('jobs', ORDER)}) < (:rank0, :rank1, :rank2, :number)"
+_WALK_OWN_LANES = f"""
+    SELECT ({first_head("band = :band AND tenant = :tenant")}) UNION ALL {next_head(within=["band", "tenant"])}
+"""
+ALL_BEFORE = _first_of_each(_WALK_ALL_LANES, only=_IS_AHEAD)
+OWN_BEFORE = _first_of_each(_WALK_OWN_LANES, only=_IS_AHEAD)

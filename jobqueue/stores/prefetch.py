@@ -1,7 +1,13 @@
 """The prefetch, a transaction's first statement: it reads the clock, what is due, and the jobs it's about.
 
-Each row is: what is due next, the clock, an extra value that depends on the statement, and a job or NULLs.
-The clock is read after the job's lock was obtained. With nothing due, most changes need no other read.
+With nothing due, most changes need no other read. Each row has the instant at which something is due next, the
+clock (read after the job's lock was obtained), an extra value, and then a job's columns or NULLs:
+
+    the transaction     its jobs                        the extra value
+    is about ids        the jobs with these ids         if one is missing, the newest job's number
+    redrives a batch    those that aren't locked        if that's all of them, the number of the last batch
+    polls               the next jobs in line           whether a type is paused, so that others can be next
+    submits             those with its request keys     a number reserved for a new job
 
 `Session.prefetch` runs the statement that `statement_for` chooses, and `found_in` parses its rows. A job is due
 when time alone changes it, as when its lease expires. `AT_JOB` means "the prefetch that looks at one job".
@@ -22,17 +28,18 @@ from jobqueue.submission import JobRequest
 
 # When is something due next? That's the first entry of the index `jobs_due`.
 NEXT_DUE = "(SELECT due_at FROM jobs WHERE due_at IS NOT NULL {due_floor} ORDER BY due_at, number LIMIT 1)"
+_BEFORE_THE_JOB = 3  # how many columns of a row come before the job's
 _IS_PAUSED = "EXISTS (SELECT 1 FROM paused)"
 
 
-def prefetch_of(wanted: str, also: str) -> str:
+def prefetch_of(wanted: str, extra: str) -> str:
     """Return a prefetch statement for the jobs that the query `wanted` selects.
 
-    `also` is the SQL for each row's extra value.
+    `extra` is the SQL for each row's extra value.
     """
     return f"""
         WITH wanted AS {{materialized}} ({wanted})
-        SELECT {NEXT_DUE}, {{clock}}, {also}, wanted.* FROM {{wanted_or_null}}
+        SELECT {NEXT_DUE}, {{clock}}, {extra}, wanted.* FROM {{wanted_or_null}}
     """
 
 
@@ -121,28 +128,33 @@ class Found:
 
 
 NOTHING = Found()
+"""What a transaction has found before its prefetch."""
 
 
 def found_in(rows: list[Row], used: tuple[str, ...], access: Access) -> Found:
     """Parse a prefetch's rows into a `Found`; `used` names the job columns in each row."""
-    job_rows = [row[3:] for row in rows]  # empty without a job, or all NULL
+    job_rows = [row[_BEFORE_THE_JOB:] for row in rows]  # without a job, one is empty or all NULL
     jobs = [stored_job_from(row, used) for row in job_rows if row and row[0] is not None]
-    next_due, _clock, also, *job_columns = rows[0]
+    next_due, _clock, extra, *job_columns = rows[0]
     # `next_due` is from the statement's snapshot. A job whose lock it waited for can be newer, and due sooner.
     instants = [next_due, *(stored.position.due_at for stored in jobs)]
-    found = Found(min((instant for instant in instants if instant is not None), default=None), jobs)
+    earliest = min((instant for instant in instants if instant is not None), default=None)
+
+    found = Found(next_due=earliest, jobs=jobs)
     if access.polls:
         ranks = sorted(tuple(stored.position.rank(stored.job.number).values()) for stored in jobs)
         found.candidates = [number for *_, number in reversed(ranks)]
         found.may_be_more = len(jobs) == access.most
-        found.must_search = bool(also)
+        found.must_search = bool(extra)
     elif access.submits:
-        found.numbers = sorted((number for _, _, number, *_ in rows if number is not None), reverse=True)
+        found.numbers = sorted(
+            (number for _due, _clock, number, *_ in rows if number is not None), reverse=True
+        )
         found.keys = {(stored.job.tenant, stored.job.request_key): stored.job.id for stored in jobs}
     elif not access.redrives:
-        found.last_number = also
+        found.last_number = extra
     elif job_columns:  # else it's `AFTER_NO_JOB`
-        found.last_batch = also
+        found.last_batch = extra
     return found
 
 
@@ -160,6 +172,7 @@ def _once_each(requests: Iterable[JobRequest]) -> str:
             until = LARGEST_INTEGER + 1  # after every instant
         elif request.run_at_millis is not None and until <= request.run_at_millis:
             until = -LARGEST_INTEGER  # the submit will be refused
-        job = jobs.setdefault(place if key is None else (request.tenant, key), {"until": until})
+        identity = place if key is None else (request.tenant, key)
+        job = jobs.setdefault(identity, {"until": until})
         job |= {"tenant": request.tenant, "key": key, "until": max(job["until"], until)}
     return json.dumps([*jobs.values()])

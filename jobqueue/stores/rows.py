@@ -1,4 +1,4 @@
-"""A job as a row: the columns, their types, and which of them each operation reads.
+"""A job as a row: the columns, their types, and the conversions between rows and records.
 
 A row has the fields of a `Job` and of its `Position`. The position is what an index can find: whether the job
 is ready, in which lane and where in it, and the next instant at which time alone moves it. It follows from the
@@ -12,7 +12,7 @@ from typing import Any, NamedTuple, get_args, get_type_hints
 
 from jobqueue.ids import number_of
 from jobqueue.lifecycle import Lifecycle
-from jobqueue.model import Attempt, Job, JobStatus, JobView, Lease, Outcome, Redrive, band_of
+from jobqueue.model import Attempt, Job, JobStatus, Outcome, Redrive, band_of
 from jobqueue.scheduling.bands import next_age_at
 from jobqueue.scheduling.schedule import ticket_for
 from jobqueue.stores.database import Row
@@ -21,6 +21,7 @@ from jobqueue.stores.database import Row
 class Position(NamedTuple):
     """A job's scheduling columns: whether it is ready, its lane and rank, and when it is next due.
 
+    `is_ready` and `is_retry` are 0 or 1. The ranks order the ready jobs, smallest first: see `ticket_for`.
     A job that isn't ready keeps its last lane, because limits count running jobs by lane.
     """
 
@@ -58,61 +59,6 @@ COLUMN_TYPES = {
 }
 """The type of each column, taken from the field that it stores."""
 
-_COLUMN_OF = {"attempt": "attempts", "next_run_at": "run_at", "redrive_generation": "redrive_count"}
-"""Maps a public record's field to its database column, where their names differ."""
-
-
-def _columns_behind(record: type[Lease | JobView]) -> list[str]:
-    """Return the columns that a record's fields are copied from."""
-    columns = (_COLUMN_OF.get(name, name) for name in record.__dataclass_fields__)
-    return [name for name in columns if name in FIELDS]
-
-
-LEASE_COLUMNS = [
-    name for name in _columns_behind(Lease) if name not in {"lease_until", "generation", "worker_id"}
-]
-"""The columns that a `Lease` copies from its job, apart from the worker, generation and expiry."""
-
-# The columns that each operation reads, by `Access.operation`. If a rule starts to use another field, add it
-# here: a field that wasn't read raises `AttributeError`.
-_HOLDER = "generation worker_id lease_until outcome ended_at"  # to check a token, and to say why it's stale
-_ATTEMPT = "attempts generation worker_id started_at ended_at outcome last_error redrive_count"
-_LEASE = " ".join(LEASE_COLUMNS)
-_RANK = "is_ready rank0 rank1 rank2"
-_BACK_IN_LINE = f"type priority tenant cost attempts deadline band is_retry {_RANK}"
-_USED = {
-    "submit": "tenant request_key content_hash",
-    "poll": f"{_ATTEMPT} {_LEASE} {_RANK} priority run_at pending_since",
-    "complete": _HOLDER,
-    "renew": f"{_HOLDER} {_LEASE} started_at",
-    "fail": f"{_HOLDER} {_BACK_IN_LINE} rest_millis",
-    "release": f"{_HOLDER} {_BACK_IN_LINE} run_at pending_since",
-    "cancel": "generation tenant is_ready",
-    "redrive": f"{_ATTEMPT} {_BACK_IN_LINE} dead_reason",
-    "view": " ".join(_columns_behind(JobView)),
-    "why_not": f"type run_at attempts worker_id lease_until finished_at failed_at dead_reason {_RANK}",
-    "redrivable": "dead_reason deadline",
-    "prune": "request_key submitted_at failed_at redrive_count",
-    "history": _ATTEMPT,
-    "payload": "payload",
-    "traceback": "traceback",
-    "redrives": "",
-}
-COLUMNS_OF = {
-    name: tuple(dict.fromkeys(f"number status due_at {used}".split())) for name, used in _USED.items()
-}
-"""The columns that each operation reads, with default options and no event listeners."""
-
-_LONG_TEXTS = {"payload", "checkpoint", "traceback"}
-
-
-def _widened(used: tuple[str, ...]) -> tuple[str, ...]:
-    return tuple(name for name in COLUMNS if name in used or name not in _LONG_TEXTS)
-
-
-WIDE_COLUMNS_OF = {operation: _widened(used) for operation, used in COLUMNS_OF.items()}
-"""The columns that each operation reads with listeners or other options: all but unneeded long texts."""
-
 _FIELDS_OF = attrgetter(*FIELDS)
 _STATUSES = {status.value: status for status in JobStatus}
 _OUTCOMES = {None: None} | {outcome.value: outcome for outcome in Outcome}
@@ -123,8 +69,8 @@ def position_of(
 ) -> Position:
     """Return a job's `Position` at the instant `now`, given its previous position."""
     if not lifecycle.is_ready(job, now):
-        # The slice keeps the lane and the rank: all fields between `is_ready` and `due_at`.
-        return Position(0, *before[1:-1], lifecycle.due_at(job, None, is_ready=False))
+        due_at = lifecycle.due_at(job, None, is_ready=False)
+        return Position(0, before.band, before.is_retry, before.rank0, before.rank1, before.rank2, due_at)
     age_at = next_age_at(band_of(job.priority), job.ready_since, now, aging_millis)
     return ready_position(job, now, aging_millis, lifecycle.due_at(job, age_at, is_ready=True))
 

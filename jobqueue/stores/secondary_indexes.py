@@ -8,29 +8,36 @@ of the board. For a million jobs this takes some seconds, in which nobody writes
 
 import logging
 from collections.abc import Iterable, Mapping, Sequence
+from typing import NamedTuple
 
 from jobqueue.clock import MonotonicClock
 from jobqueue.errors import StoreError
+from jobqueue.store import Need
 from jobqueue.stores.database import Database
 
 _logger = logging.getLogger(__name__)
-
-Statements = Sequence[str]
 
 _MILLIS_BETWEEN_TRIES = 10_000
 """The wait before retrying a failed index creation; each try can block other writers for a second."""
 
 _BY_STATUS = "CREATE INDEX IF NOT EXISTS jobs_by_status ON jobs (status, number)"
 
-# For each need: the index that is created last, whose presence shows that all exist, and the statements.
-NEEDS: Mapping[str, tuple[str, Statements]] = {
+
+class IndexGroup(NamedTuple):
+    """The indexes of one need. `last_index` is created last, so its presence shows that all of them exist."""
+
+    last_index: str
+    statements: Sequence[str]
+
+
+NEEDS: Mapping[Need, IndexGroup] = {
     # A poll for some types reads their first entries.
-    "types": (
+    "types": IndexGroup(
         "jobs_by_type",
         ["CREATE INDEX jobs_by_type ON jobs (type, rank0, rank1, rank2, number) WHERE is_ready = 1"],
     ),
     # Fair scheduling: the first entry of each lane, from lane to lane, without the jobs in between; what runs.
-    "lanes": (
+    "lanes": IndexGroup(
         "jobs_in_lanes",
         [
             _BY_STATUS,
@@ -42,7 +49,7 @@ NEEDS: Mapping[str, tuple[str, Statements]] = {
     ),
     # A page of the jobs in one state, of one tenant or type. Those that run are few and found by their state:
     # without them a poll and a report write one page of each index, not two.
-    "lists": (
+    "lists": IndexGroup(
         "jobs_by_kind",
         [
             _BY_STATUS,
@@ -51,7 +58,7 @@ NEEDS: Mapping[str, tuple[str, Statements]] = {
         ],
     ),
     # Finished jobs to forget: those that no request key keeps, and those that one keeps while it is young.
-    "finished": (
+    "finished": IndexGroup(
         "jobs_bound",
         [
             _BY_STATUS,
@@ -66,7 +73,7 @@ NEEDS: Mapping[str, tuple[str, Statements]] = {
         ],
     ),
     # The dialect's `start_counting` follows.
-    "figures": ("jobs_by_age", [_BY_STATUS]),
+    "figures": IndexGroup("jobs_by_age", [_BY_STATUS]),
 }
 
 
@@ -81,19 +88,19 @@ class SecondaryIndexes:
         has: the needs whose indexes are known to exist.
     """
 
-    def __init__(self, database: Database, has: Iterable[str] = ()) -> None:
+    def __init__(self, database: Database, has: Iterable[Need] = ()) -> None:
         self._database = database
         self.has = set(has)
-        self.missing: set[str] = set()
+        self.missing: set[Need] = set()
         self._clock = MonotonicClock()
         self._next_try = 0  # stays 0 until the first failure
 
-    def ask_for(self, need: str) -> None:
+    def ask_for(self, need: Need) -> None:
         """Note that the indexes named by `need` must be created before the next transaction, if missing."""
         if need not in self.has:
             self.missing.add(need)
 
-    def provide(self, need: str) -> None:
+    def provide(self, need: Need) -> None:
         """Create the indexes named by `need` now, if they're missing. Call it outside a transaction."""
         self.ask_for(need)
         if self.missing:
@@ -116,25 +123,28 @@ class SecondaryIndexes:
             self.missing.remove(need)
             self.has.add(need)
 
-    def _make(self, need: str) -> None:
+    def _make(self, need: Need) -> None:
         """Create one need's indexes in a transaction of their own, unless they exist."""
         database = self._database
-        last_index, texts = NEEDS[need]
         dialect = database.dialect
-        is_there = dialect.sql("SELECT {has_index}"), {"name": last_index}
+        group = NEEDS[need]
         try:
             database.begin_reading()  # usually it's there, and a reader must not wait for a writer to see that
-            if not database.read(*is_there)[0][0]:
+            if not self._exists(group.last_index):
                 database.commit()
                 database.begin_briefly()
                 database.lock("schema")
             # Check again: another process can have created them while this one waited for the lock.
-            if not database.read(*is_there)[0][0]:
+            if not self._exists(group.last_index):
                 counting = dialect.start_counting if need == "figures" else ()
                 with database.patiently():
-                    for text in (*dialect.lock_all, *texts, *counting):
+                    for text in (*dialect.lock_all, *group.statements, *counting):
                         database.write(dialect.sql(text), {})
             database.commit()
         except BaseException:
             database.rollback()
             raise
+
+    def _exists(self, index: str) -> bool:
+        ((exists,),) = self._database.read(self._database.dialect.sql("SELECT {has_index}"), {"name": index})
+        return bool(exists)

@@ -1,12 +1,19 @@
-"""The shared statements over jobs, with what each clause prevents; a transaction's first is in `prefetch`.
+"""The SQL over jobs that all engines share, with what each clause prevents. Nothing is decided here.
 
-The SQL is the same for all engines, except for placeholders that a `Dialect` fills in. Nothing is decided here.
+A statement has two kinds of gaps. `:number` is a parameter, which the caller passes to `Session.read`. `{lock}`
+stands for SQL in which engines differ, and `in_words_of` fills it in from the engine's `Dialect`. An f-string
+writes it `{{lock}}`. For example:
+
+    as written      ORDER BY number {lock}
+    on a server     ORDER BY number FOR UPDATE
+    in a file       ORDER BY number
+
+Other statements are in `prefetch.py`, `lane_queries.py`, `search.py` and `job_counts.py`.
 """
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from functools import lru_cache
 
-from jobqueue.model import JobStatus
 from jobqueue.stores.database import Columns, Dialect
 from jobqueue.stores.rows import ATTEMPT_COLUMNS, COLUMNS
 
@@ -21,9 +28,9 @@ ROWS_AT_ONCE = 100
 """How many jobs one statement writes at most: the database can compare each of them with each other one."""
 
 
-def columns(prefix: str = "") -> str:
-    """Return all columns of a job as a comma-separated list, each with this prefix."""
-    return ", ".join(prefix + name for name in COLUMNS)
+def columns() -> str:
+    """Return all columns of a job as a comma-separated list."""
+    return ", ".join(COLUMNS)
 
 
 def columns_of(table: str, names: str) -> str:
@@ -31,11 +38,19 @@ def columns_of(table: str, names: str) -> str:
     return ", ".join(f"{table}.{name}" for name in names.split(", "))
 
 
+@lru_cache(maxsize=512)
+def in_words_of(dialect: Dialect, text: str, used: tuple[str, ...] = ()) -> str:
+    """Return a statement in a dialect's SQL; if `used` is given, it selects only those job columns."""
+    if used:
+        text = text.replace(columns(), ", ".join(used))  # so a statement must list them with `columns()`
+    return dialect.sql(text)
+
+
 # -- reading jobs ------------------------------------------------------------------------------------------
 
 JOB = f"SELECT {columns()} FROM jobs WHERE number = :number"
 
-# ORDER BY number: see the order of locks in `transaction`.
+# ORDER BY number: see the order of locks in `lock_order.py`.
 _JOBS = f"SELECT {columns()} FROM jobs WHERE {{is_listed}}"
 LOCK_JOBS = f"{_JOBS} ORDER BY number {{lock}}"
 
@@ -59,6 +74,7 @@ DEAD = f"SELECT {columns()} FROM jobs WHERE status = 'DEAD' ORDER BY number"
 
 # Finished jobs older than the newest `keep`, unless their request key is still valid. Two index scans: a single
 # one would reread all jobs with valid keys each time. {skip}: leave a job that another transaction is deleting.
+# `:newer` is `:keep` - 1. If no job is to be kept, the bound is the largest bigint.
 _OLDER = """finish_order < CASE WHEN CAST(:keep AS bigint) = 0 THEN 9223372036854775807 ELSE (
     SELECT finish_order FROM jobs WHERE finish_order IS NOT NULL
     ORDER BY finish_order DESC LIMIT 1 OFFSET :newer) END"""
@@ -90,13 +106,8 @@ INSERT_ATTEMPT = (
 )
 
 
-@lru_cache(maxsize=512)
-def in_words_of(dialect: Dialect, text: str, used: tuple[str, ...] = ()) -> str:
-    """Return a statement in a dialect's SQL; if `used` is given, it selects only those job columns."""
-    return dialect.sql(text.replace(columns(), ", ".join(used)) if used else text)
-
-
 WAS = ("was_number", "was_generation", "was_status")
+"""The parameters that say what a job's row must still have; `rows.identity_of` supplies them."""
 
 
 def update_job(changed: Iterable[str], value: str, ending: str, source: str = "") -> str:
@@ -114,9 +125,10 @@ def update_job(changed: Iterable[str], value: str, ending: str, source: str = ""
     values = [f"{name} = {value}{name}" for name in changed]
     if ending:
         values.append(f"finish_order = {ending}")
-    number, *state = (f"jobs.{name.removeprefix('was_')} = {value}{name}" for name in WAS)
+    is_the_job = f"jobs.number = {value}was_number"
+    is_unchanged = f"jobs.generation = {value}was_generation AND jobs.status = {value}was_status"
     # IS TRUE: else a planner that takes the table for small can join along the whole index of states.
-    return f"UPDATE jobs SET {', '.join(values)} {source} WHERE {number} AND ({' AND '.join(state)}) IS TRUE"
+    return f"UPDATE jobs SET {', '.join(values)} {source} WHERE {is_the_job} AND ({is_unchanged}) IS TRUE"
 
 
 DELETE = "DELETE FROM jobs WHERE number = :number"
@@ -159,7 +171,7 @@ LAST_BATCH = "SELECT last_batch FROM totals {lock}"
 LAST_BATCH_SHARED = "SELECT last_batch FROM totals {light_lock}"
 REMEMBER_BATCH = "UPDATE totals SET last_batch = {greatest}(last_batch, :batch)"
 
-# -- looking -----------------------------------------------------------------------------------------------
+# -- the rest ----------------------------------------------------------------------------------------------
 
 # The newest instant in the store: it reads every row, once for each opening.
 NEWEST = """
@@ -185,54 +197,3 @@ PLACE_ANEW = """
 """
 
 LAST_NUMBER = "SELECT {last_number}"
-
-
-def search(dialect: Dialect, values: Mapping[str, str]) -> str:
-    """Return the query for the newest jobs that match the filters in `values`: columns, or `text`."""
-    # The state is written out: RUNNING jobs are in other indexes than all others.
-    fields = {name: f"'{JobStatus(values[name])}'" if name == "status" else f":{name}" for name in values}
-    text = _SEARCHED if fields.pop("text", None) else "true"
-    # The indexes of tenants and types are sorted by state next. So a search for a tenant or type in any state
-    # takes one walk per state, and merges them: a single walk would read all jobs to find a few.
-    has_state = "status" in fields or not {"tenant", "type"} & {*fields}
-    places = [fields] if has_state else [{**fields, "status": f"'{state}'"} for state in JobStatus]
-    if len(places) == 1 and text == "true":
-        return _walk(dialect, fields)
-    walks = " UNION ALL ".join(
-        f"SELECT * FROM ({_walk(dialect, place)}) AS walk_{number}" for number, place in enumerate(places)
-    )
-    looked_at = f"SELECT * FROM ({walks}) AS walks ORDER BY number DESC LIMIT :looked_at"
-    return f"SELECT * FROM ({looked_at}) AS looked_at WHERE {text} ORDER BY number DESC LIMIT :most"
-
-
-def _walk(dialect: Dialect, fields: Mapping[str, str]) -> str:
-    """Return the query for the newest jobs numbered below `:before` whose columns match `fields`.
-
-    `fields` maps each column to the SQL for its value. Given `status = 'DEAD'`, a planner can walk along all
-    jobs by number and expect a match soon, though there may be none. So where the engine allows it, the filter
-    is a range of one index, which leaves the planner no choice:
-
-        (tenant, status) >= (:tenant, 'DEAD') AND (tenant, status, number) < (:tenant, 'DEAD', :before)
-    """
-    uses_range = dialect.compares_rows and "status" in fields and "number" not in fields
-    # The indexes of tenants and types leave out running jobs. With both filters, the tenant's index is used.
-    is_at_rest = fields.get("status") != f"'{JobStatus.RUNNING}'"
-    leading = [name for name in ("tenant", "type") if name in fields and is_at_rest][:1]
-    index = [*leading, "status"] if uses_range else []
-    asked = [fields[name] for name in index]
-
-    where = [f"{name} = {value}" for name, value in fields.items() if name not in index]
-    if index:
-        where.append(f"({', '.join(index)}) >= ({', '.join(asked)})")
-    if leading and "status" in fields:
-        where.append("status <> 'RUNNING'")  # a partial index is used only if the query implies its condition
-    where.append(f"({', '.join([*index, 'number'])}) < ({', '.join([*asked, ':before'])})")
-    order = ", ".join(f"{name} DESC" for name in (*index, "number"))
-    return f"SELECT {columns()} FROM jobs WHERE {' AND '.join(where)} ORDER BY {order} LIMIT :looked_at"
-
-
-# Whether a job contains the lower-case `:text`. The 1000 must equal `SEARCHED_ERROR` in `jobqueue/store.py`.
-_SEARCHED = """(
-    {position}(lower(type), :text) > 0 OR {position}(lower(tenant), :text) > 0
-    OR {position}(lower(coalesce(request_key, '')), :text) > 0 OR {position}('j' || number, :text) > 0
-    OR {position}(lower(coalesce(substr(last_error, 1, 1000), '')), :text) > 0)"""

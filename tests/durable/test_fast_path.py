@@ -21,7 +21,8 @@ from jobqueue import (
 )
 from jobqueue.arguments import LARGEST_INTEGER
 from jobqueue.store import READING
-from jobqueue.stores.rows import COLUMNS, COLUMNS_OF, FIELDS
+from jobqueue.stores.rows import COLUMNS, FIELDS
+from jobqueue.stores.used_columns import COLUMNS_OF
 from tests.contract.observations import outcome
 from tests.databases import PLACES
 from tests.durable.conftest import POLICY

@@ -20,10 +20,12 @@ from jobqueue import (
     WeightedBands,
 )
 from jobqueue.arguments import LARGEST_INTEGER
-from jobqueue.stores import job_counts, lane_queries, picker, prefetch, secondary_indexes, statements
+from jobqueue.stores import job_counts, lane_queries, plain_picker, prefetch, secondary_indexes, statements
 from jobqueue.stores.postgres.dialect import POSTGRES
 from jobqueue.stores.postgres.messages import calling, preparing
+from jobqueue.stores.search import search_query
 from jobqueue.stores.sqlite.sql import SQLITE
+from jobqueue.stores.stats_query import STATS
 from tests.durable.conftest import POLICY
 
 if TYPE_CHECKING:
@@ -146,9 +148,13 @@ PLANS = {
     ),
     "attempts": (statements.ATTEMPTS, {"number": 7}, {"attempts_pkey"}),
     "running": (lane_queries.RUNNING, {}, {"jobs_by_status"}),
-    "heads of some types": (picker.HEADS_OF_SOME_TYPES, {"types": '["a"]'}, {"jobs_by_type"}),
-    "heads of all types": (picker.HEADS_OF_ALL_TYPES, {}, {"jobs_by_type"}),
-    "first free of a type": (picker.LOCK_FIRST_FREE_OF_TYPE, {"type": "a", "swept_until": 0}, {"jobs_by_type"}),
+    "heads of some types": (plain_picker.HEADS_OF_SOME_TYPES, {"types": '["a"]'}, {"jobs_by_type"}),
+    "heads of all types": (plain_picker.HEADS_OF_ALL_TYPES, {}, {"jobs_by_type"}),
+    "first free of a type": (
+        plain_picker.LOCK_FIRST_FREE_OF_TYPE,
+        {"type": "a", "swept_until": 0},
+        {"jobs_by_type"},
+    ),
     "lane heads": (lane_queries.LANE_HEADS, LANES, {"jobs_in_lanes", "pkey"}),
     "next heads": (lane_queries.NEXT_HEADS, {**LANES, **AFTER}, {"jobs_in_lanes", "pkey"}),
     "next tickets": (lane_queries.NEXT_TICKETS, {**LANES, **AFTER, "most": 5}, {"jobs_in_lanes", "pkey"}),
@@ -166,7 +172,7 @@ PLANS = {
     ),
     "all before": (lane_queries.ALL_BEFORE, {**LANES, **RANK, "most": 20}, {"jobs_in_lanes", "pkey"}),
     "count before": (
-        picker.COUNT_BEFORE,
+        plain_picker.COUNT_BEFORE,
         {**RANK, "most": 20, "most_attempts": 3, "type": "a"},
         {"jobs_by_type"},
     ),
@@ -288,7 +294,7 @@ def test_a_page_reads_no_jobs_that_do_not_fit(postgres: Any, clock: ManualClock)
     database.commit()
     database.write("ANALYZE", {})
     for fields in SEARCHES:
-        text = statements.search(database.dialect, fields)
+        text = search_query(database.dialect, fields)
         values = {**fields, "before": LARGEST_INTEGER, "most": 50, "looked_at": 50}
         plan = "\n".join(plan_of(database, text, values, "EXPLAIN ANALYZE"))
         assert "Removed by Filter" not in plan, fields
@@ -323,7 +329,7 @@ def test_figures_read_no_jobs_that_wait_or_have_finished(postgres: Any, clock: M
     database.write(database._envelope.add_up, {})  # as after each few hundred statements
     database.commit()
     database.write("ANALYZE", {})
-    for text, values in ((job_counts.STATS, {}), (job_counts.QUEUED, {"tenant": ""})):
+    for text, values in ((STATS, {}), (job_counts.QUEUED, {"tenant": ""})):
         lines = plan_of(database, text, values, "EXPLAIN ANALYZE")
         read = [
             float(rows) for line in lines for rows in re.findall(r" on jobs .*actual .*rows=([\d.]+)", line)

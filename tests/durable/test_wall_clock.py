@@ -27,7 +27,7 @@ def test_the_queue_says_so_and_follows_the_clock(store, reopens, has_log, tmp_pa
         queue = open_(SystemClock(), POLICY, **options)
         queue._now += DAY  # what one reading of such a clock leaves
         if place is not None:
-            queue._session.newest = queue._now
+            queue._session.clock.newest = queue._now
         queue.submit("early")
     now = SystemClock().now()
     queue.submit("later", run_at_millis=now + 3_600_000)

@@ -11,8 +11,8 @@ from psycopg.rows import tuple_row
 
 from jobqueue.errors import NEEDS_OPEN, NEEDS_WRITABLE, NOT_DONE, PERHAPS_DONE, REPEAT_TRANSACTION, StoreError
 from jobqueue.stores.database import Read, Row, other_database
+from jobqueue.stores.lock_order import ADMISSION_LOCK
 from jobqueue.stores.postgres.messages import Envelope, with_named
-from jobqueue.stores.transaction import ADMISSION_LOCK
 
 IDENTITY = "SELECT current_database(), CAST(extract(epoch FROM pg_postmaster_start_time()) AS text)"
 """A query that identifies a database behind any address or pooler: its name and the server's start time."""
@@ -47,7 +47,8 @@ def borrowed(
             rows = cursor.execute(with_named(sql) if values else sql, values or None, prepare=False).fetchall()
         return [tuple(map(_decoded, row)) for row in rows]
 
-    locks, was_closed = list(locks), connection.closed
+    locks = list(locks)
+    was_closed = connection.closed
     try:
         # Unless the connection is in autocommit mode, this also begins the caller's transaction.
         (identity,) = read(IDENTITY)

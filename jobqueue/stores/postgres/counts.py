@@ -5,7 +5,7 @@ each other at that row. So each change adds rows of its own to `steps`. Now and 
 unless another commit is doing so (`ADD_UP`). The view `counts` reads both: it is exact, and nobody waits.
 """
 
-from jobqueue.stores.job_counts import BAND, COUNT_COLUMNS, COUNT_INDEXES, COUNTED, GROUP, HAS_MOVED
+from jobqueue.stores.job_counts import COUNT_COLUMNS, COUNT_INDEXES, COUNTED, HAS_MOVED, band_sql, counted_as
 
 TRIGGER_BEGINS = """RETURNS trigger LANGUAGE plpgsql SET search_path = '' AS $$
     BEGIN
@@ -24,10 +24,10 @@ START_COUNTING = (
             RETURN NULL;
         END IF;
         INSERT INTO steps SELECT * FROM (VALUES
-            ({GROUP.format("OLD.status")}, '', '', '', -1),
-            ({GROUP.format("OLD.status")}, OLD.tenant, OLD.type, {BAND.format("OLD.")}, -1),
-            ({GROUP.format("NEW.status")}, '', '', '', 1),
-            ({GROUP.format("NEW.status")}, NEW.tenant, NEW.type, {BAND.format("NEW.")}, 1)
+            ({counted_as("OLD.status")}, '', '', '', -1),
+            ({counted_as("OLD.status")}, OLD.tenant, OLD.type, {band_sql("OLD.")}, -1),
+            ({counted_as("NEW.status")}, '', '', '', 1),
+            ({counted_as("NEW.status")}, NEW.tenant, NEW.type, {band_sql("NEW.")}, 1)
         ) AS step(status, tenant, type, band, jobs)
         WHERE status = 'LIVE' OR (status IS NOT NULL AND tenant = '');
         RETURN NULL;

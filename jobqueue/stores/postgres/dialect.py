@@ -46,7 +46,8 @@ from jobqueue.stores.postgres.sql import (
     submit,
 )
 from jobqueue.stores.prefetch import NEXT_DUE, prefetch_of
-from jobqueue.stores.rows import COLUMNS_OF, stored_job_from
+from jobqueue.stores.rows import stored_job_from
+from jobqueue.stores.used_columns import COLUMNS_OF
 from jobqueue.tokens import stale_token
 
 # OFFSET 0: else a planner that takes the table for small reads all of it, instead of looking up a few.
@@ -111,7 +112,7 @@ class PostgresDialect(Dialect):
     keyed = ""
     columns_of_jobs = "SELECT attname AS name FROM pg_attribute WHERE attrelid = to_regclass('jobs')"
 
-    prefetch_of_types = prefetch_of(free_of_types(statements.columns()), also="false")
+    prefetch_of_types = prefetch_of(free_of_types(statements.columns()), extra="false")
     prefetch_to_add = f"""{_NEXT_DUE_AND_NOW}
         SELECT next_due, now, CASE WHEN (next_due > now) IS NOT FALSE THEN {_NUMBER} END
         FROM clock, generate_series(1, :jobs)

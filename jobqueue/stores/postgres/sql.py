@@ -22,8 +22,8 @@ from jobqueue.stores.fast_path import (
 )
 from jobqueue.stores.lane_queries import in_lane
 from jobqueue.stores.postgres.floors import DUE_FLOOR, LINE_FLOOR, NEWEST_FLOOR
-from jobqueue.stores.rows import COLUMNS_OF
 from jobqueue.stores.statements import LANE, ORDER, columns_of
+from jobqueue.stores.used_columns import COLUMNS_OF
 
 # Not now(): that is when the transaction began, and it may have waited for a lock since.
 CLOCK = "CAST(floor(extract(epoch FROM clock_timestamp()) * 1000) AS bigint)"

@@ -12,14 +12,12 @@ The first three take the `fast_path`; other reports run what `fail` does. In a p
 even without a sync: it writes 3 pages to the log, or more with `secondary_indexes`. A quarter is Python's.
 """
 
-import logging
 import os
 import sqlite3
 import threading
 import weakref
 from collections.abc import Callable, Iterable, Mapping
-from contextlib import AbstractContextManager, closing, nullcontext, suppress
-from functools import cache
+from contextlib import AbstractContextManager, nullcontext, suppress
 from typing import Any
 
 from jobqueue.errors import NOT_DONE, PERHAPS_DONE, StoreError
@@ -28,24 +26,18 @@ from jobqueue.stores.database import CHANGED_MEANWHILE, Dialect, Read, Row, Writ
 from jobqueue.stores.schema import migrate
 from jobqueue.stores.sqlite.borrowed import borrowed
 from jobqueue.stores.sqlite.files import SqliteFiles
+from jobqueue.stores.sqlite.settings import (
+    APPLICATION_ID,
+    NEEDS_LOCAL_DISK,
+    check_it_is_ours,
+    configure,
+    lack_of_library,
+)
 from jobqueue.stores.sqlite.sql import SQLITE
 from jobqueue.wording import masked
 
-_logger = logging.getLogger(__name__)
-
-OLDEST_SQLITE = (3, 35)
-"""The oldest supported SQLite version: the first that has RETURNING."""
-
-APPLICATION_ID = 0x6A6F626B
-"""The value of `PRAGMA application_id` that marks a file as a jobkit store: the letters "jobk"."""
-
 SYNCHRONOUS = ("full", "normal", "off")
 
-_NEEDS_LOCAL_DISK = (
-    "WAL mode doesn't work in a network folder: move the file to a local disk, or use PostgreSQL"
-)
-
-_TRIES_TO_OPEN = 100
 _WAIT_MILLIS = 5
 """SQLite's own busy timeout for one try; within it, SQLite retries after 1, 2 and 2 ms."""
 
@@ -140,13 +132,13 @@ class SqliteDatabase:
         self._begin("BEGIN", "SELECT 1 FROM sqlite_master LIMIT 1")
         self.check_files("begin")
 
-    def _begin(self, *texts: str, millis: int = 0) -> None:
+    def _begin(self, *texts: str, millis: int | None = None) -> None:
         """Run the statements that begin a transaction; wait up to `millis`, by default the busy timeout."""
         self.rollback()  # should an interrupt have come between an earlier begin and its end
         self._writes = False
         try:
             for text in texts:
-                self._run_when_free(text, millis or self._busy_timeout_millis)
+                self._run_when_free(text, self._busy_timeout_millis if millis is None else millis)
         except sqlite3.Error as error:
             raise self._failure("begin", error) from error
 
@@ -293,20 +285,8 @@ class SqliteDatabase:
             cached_statements=512,
         )
         try:
-            self._check_it_is_ours(connection)
-            # A commit writes whole pages, so a new file gets pages of half the usual size.
-            connection.execute("PRAGMA page_size = 2048")
-            self._use_wal(connection)
-            connection.execute(f"PRAGMA synchronous = {self._synchronous}")
-            # On macOS a plain fsync leaves the data in the drive's cache. Other systems ignore these two.
-            connection.execute(f"PRAGMA fullfsync = {self._synchronous == 'full'}")
-            connection.execute(f"PRAGMA checkpoint_fullfsync = {self._synchronous != 'off'}")
-            # Copying the log into the file more rarely saves a tenth of the time; it grows to 16 MB.
-            (page_size,) = connection.execute("PRAGMA page_size").fetchone()
-            connection.execute(f"PRAGMA wal_autocheckpoint = {2**24 // page_size}")
-            connection.execute("PRAGMA foreign_keys = ON")
-            # A walk along the lanes needs small tables of its own: to make them in files takes far longer.
-            connection.execute("PRAGMA temp_store = MEMORY")
+            check_it_is_ours(connection, self._path)
+            configure(connection, self._real_path, synchronous=self._synchronous)
             # From here on SQLite waits only briefly, and `_run_when_free` does the retrying.
             connection.execute(f"PRAGMA busy_timeout = {min(_WAIT_MILLIS, self._busy_timeout_millis)}")
         except BaseException:
@@ -315,48 +295,22 @@ class SqliteDatabase:
         connection.set_trace_callback(self._tracer)
         return connection
 
-    def check_files(self, doing: str = "answer") -> None:
+    def check_files(self, action: str = "answer") -> None:
         """Roll back and raise `StoreError` if the files were deleted, moved, replaced or overwritten."""
         if fault := self._files.fault():
             self.rollback()
-            raise self._refusal(doing, fault)
+            raise self._refusal(action, fault)
 
-    def _refusal(self, doing: str, fault: str) -> StoreError:
+    def _refusal(self, action: str, fault: str) -> StoreError:
         return StoreError(
-            f"cannot {doing} {self._path}: {fault} while it was open; "
+            f"cannot {action} {self._path}: {fault} while it was open; "
             "nothing was acknowledged; "
             "stop every program that uses it, put the files back, then start them again"
         )
 
-    def _use_wal(self, connection: sqlite3.Connection) -> None:
-        """Switch to the write-ahead log, so that readers don't wait; warn if SQLite refuses it."""
-        for tries_left in reversed(range(_TRIES_TO_OPEN)):
-            try:
-                (mode,) = connection.execute("PRAGMA journal_mode = WAL").fetchone()
-            except sqlite3.OperationalError as error:
-                # While others open the file, the switch can fail at once, whatever the busy timeout is.
-                if not tries_left or "locked" not in str(error):
-                    raise
-                threading.Event().wait(0.05)
-            else:
-                if mode != "wal":
-                    _warn_without_wal(self._real_path, mode)
-                return
-
-    def _check_it_is_ours(self, connection: sqlite3.Connection) -> None:
-        """Refuse another program's file, before anything in it is changed."""
-        # In this order: a program that makes the tables just now marks the file in the same transaction.
-        (tables,) = connection.execute("SELECT count(*) FROM sqlite_master").fetchone()
-        (application,) = connection.execute("PRAGMA application_id").fetchone()
-        if application != APPLICATION_ID and (application or tables):
-            raise StoreError(
-                f"cannot open {self._path}: it is a database, but not one of a job queue; name another file. "
-                "To share a file with your own tables, let the queue create it"
-            )
-
     def open(self) -> None:
         """Create the tables, or migrate those of an older version, in one transaction."""
-        if lack := _lack_of_library():
+        if lack := lack_of_library():
             raise StoreError(
                 f"cannot open {self._path}: this Python has SQLite {sqlite3.sqlite_version}, {lack}; "
                 "use a Python with a newer SQLite, such as one from python.org or conda-forge, or PostgreSQL"
@@ -375,42 +329,20 @@ class SqliteDatabase:
         self.write(f"PRAGMA application_id = {APPLICATION_ID}", {})
         self.write(f"PRAGMA user_version = {version}", {})
 
-    def _failure(self, doing: str, error: sqlite3.Error) -> StoreError:
+    def _failure(self, action: str, error: sqlite3.Error) -> StoreError:
         """Return a `StoreError` that names the failed action, SQLite's error, and what to do."""
         is_busy = _is_busy(error)
         if not is_busy and self._files.known is not None:
-            self.check_files(doing)  # this may be the reason
+            self.check_files(action)  # this may be the reason
         if getattr(error, "sqlite_errorname", "").startswith(("SQLITE_IOERR_SHM", "SQLITE_PROTOCOL")):
             return StoreError(
-                f"cannot {doing} {self._path}: {error} in the index of its write-ahead log; "
-                f"check that the disk isn't full. {_NEEDS_LOCAL_DISK}"
+                f"cannot {action} {self._path}: {error} in the index of its write-ahead log; "
+                f"check that the disk isn't full. {NEEDS_LOCAL_DISK}"
             )
         hint = f"; others kept it busy for {self._busy_timeout_millis} ms" if is_busy else ""
         # After a commit that failed half-way, the next program may find it complete.
-        known = PERHAPS_DONE if doing == "commit" and not is_busy else NOT_DONE
-        return StoreError(f"cannot {doing} {self._path}: {error}{hint}; {known}")
-
-
-def _lack_of_library() -> str | None:
-    """Return a message part on why this SQLite library is unusable (too old, or no JSON); else None."""
-    if sqlite3.sqlite_version_info < OLDEST_SQLITE:
-        return f"and the queue needs {'.'.join(map(str, OLDEST_SQLITE))} or newer"
-    with closing(sqlite3.connect(":memory:")) as connection:
-        try:
-            connection.execute("SELECT * FROM json_each('[]')")
-        except sqlite3.OperationalError:  # before 3.38 they are an option of the build
-            return "built without the JSON functions that the queue needs"
-    return None
-
-
-@cache  # once for each file: a queue connects again after each fork, and to wait for changes
-def _warn_without_wal(path: str, mode: str) -> None:
-    _logger.warning(
-        "SQLite refused WAL mode for %s and keeps mode %s, in which readers and writers block each other. %s.",
-        path,
-        mode,
-        _NEEDS_LOCAL_DISK,
-    )
+        known = PERHAPS_DONE if action == "commit" and not is_busy else NOT_DONE
+        return StoreError(f"cannot {action} {self._path}: {error}{hint}; {known}")
 
 
 def _is_busy(error: sqlite3.Error) -> bool:

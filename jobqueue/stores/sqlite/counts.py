@@ -1,6 +1,6 @@
 """The triggers that keep `job_counts` in SQLite. Writers take turns, so a trigger changes a count in place."""
 
-from jobqueue.stores.job_counts import BAND, COUNT_COLUMNS, COUNT_INDEXES, COUNTED, GROUP, HAS_MOVED
+from jobqueue.stores.job_counts import COUNT_COLUMNS, COUNT_INDEXES, COUNTED, HAS_MOVED, band_sql, counted_as
 
 
 def _count(row: str, step: str) -> str:
@@ -8,8 +8,8 @@ def _count(row: str, step: str) -> str:
 
     `row` is "NEW" or "OLD", and `step` is "+" or "-". Live jobs are also counted by tenant, type and band.
     """
-    group = GROUP.format(f"{row}.status")
-    band = BAND.format(f"{row}.")
+    group = counted_as(f"{row}.status")
+    band = band_sql(f"{row}.")
     change = f"ON CONFLICT DO UPDATE SET jobs = jobs {step} 1;"
     counted = f"""
         INSERT INTO counts VALUES ({group}, '', '', '', 1) {change}

@@ -1,0 +1,215 @@
+"""Chooses the next job in a database under fair scheduling or limits, with the same schedule as in memory.
+
+A lane is the ready jobs with the same band, tenant, type and `is_retry`; its head is its first job. Only a head
+can be next. So each pick takes four steps:
+
+1. Count the running jobs of all processes, if a limit depends on them.
+2. Read the heads of the lanes that no pause or limit holds back; `lane_queries.py` has the SQL.
+3. Load those into the `LaneSchedule`, and let it pick one.
+4. Lock that job. If another transaction has it, undo the turn, and pick again without it.
+"""
+
+import json
+
+from jobqueue.model import Job, Outcome
+from jobqueue.scheduling.lanes import Asked, GroupKey, Ticket
+from jobqueue.scheduling.limits import Running
+from jobqueue.scheduling.schedule import LaneSchedule
+from jobqueue.scheduling.strict import MOST_COUNTED, Spent
+from jobqueue.stores import lane_queries, statements
+from jobqueue.stores.picker import asked_values, rank_of, ticket_from
+from jobqueue.stores.rows import Position, ready_position
+from jobqueue.stores.transaction import Session
+
+
+class LanePicker:
+    """The picker for fair scheduling and limits: it runs `LaneSchedule` on each open lane's first job.
+
+    Running jobs are counted from the database, so a limit is exact however many processes there are. Local to
+    this object are the slot in the cycle, the tenants' turns and credits, and the dispatch limits, which adapt
+    only to jobs that this object handed out.
+
+    The cost of a pick does not grow with the number of jobs. With `RoundRobin` it grows with the closed lanes
+    that it passes over on the way to the next tenant. With `DeficitRoundRobin`, or strict priority under
+    limits, it grows with the number of lanes, that is, tenants times types. A poll for some tenants reads the
+    lanes of these tenants alone.
+    """
+
+    def __init__(self, session: Session, schedule: LaneSchedule) -> None:
+        self._session = session
+        self._schedule = schedule
+        # The running jobs that this object handed out: by (number, generation), which hand-out it was, from 1.
+        self._order_of: dict[tuple[int, int], int] = {}
+
+    def pick(self, types: Asked, tenants: Asked, most_attempts: int | None = None) -> Job | None:
+        """Return the next job that no other transaction has locked.
+
+        The holder of a locked job can be frozen, so the poll never waits for it, or tries the same job again.
+        The first free job of its lane takes its place, and the schedule picks again.
+        """
+        if self._schedule.active.counts_running:
+            self._count_running()
+        else:  # forget what an earlier call has counted; the queries leave out paused types themselves
+            self._schedule.active.reload({})
+            self._schedule.paused.clear()
+
+        heads = self._heads(types, tenants)
+        has_all_lanes = False
+        locked: dict[int, Job] = {}  # the stand-ins that this transaction has locked, by number
+        while True:
+            self._schedule.reload(heads.values())
+            turns = self._schedule.save()
+            number = self._schedule.pick(types, tenants)
+            if number is None:
+                return None
+            job = locked.get(number) or self._lock_first_free(heads[number])
+            if job is not None and job.number == number:
+                if most_attempts is not None and job.attempts >= most_attempts:
+                    self._schedule.load(turns)  # it won't be handed out, so it uses up no turn
+                return job
+
+            # Somebody else has the picked job. Undo the turn, and replace its ticket, or drop its empty lane.
+            self._schedule.load(turns)
+            missed = heads.pop(number)
+            if job is not None:
+                locked[job.number] = job
+                rank = rank_of(self._session, job)
+                heads[job.number] = Ticket(job.number, missed.group, job.tenant, job.cost, rank)
+            elif not has_all_lanes:  # the turn can go to a tenant whose lanes haven't been read
+                heads = self._heads(types, tenants, all_lanes=True)
+                heads.pop(number, None)
+                has_all_lanes = True
+
+    def _lock_first_free(self, head: Ticket) -> Job | None:
+        """Lock and return the first job in a ticket's lane that nobody else has locked, if there is one."""
+        lane = lane_queries.lane_of(head)._asdict()
+        return self._session.job(lane_queries.LOCK_FIRST_FREE, **lane, swept_until=self._session.swept_until)
+
+    def take_turns(self, types: Asked, most: int) -> list[Ticket] | None:
+        """Pick up to `most` jobs by round robin, from one query and without locks, for the fast path to claim.
+
+        Return None if one lane gets so many of the picks that the query hasn't read enough of it.
+        """
+        query = lane_queries.NEXT_HEADS if most == 1 else lane_queries.NEXT_TICKETS
+        values = lane_queries.NOTHING_CLOSED | asked_values(types, None) | self._last_served()
+        rows = self._session.read(query, **values, most=most)
+        self._schedule.paused.clear()  # the query has left out the types that are paused now
+        self._schedule.reload(map(ticket_from, rows))
+        picked = self._schedule.take_turns(most)
+        if most > 1:
+            # A pick after a lane's last row could belong to a job that wasn't read. None follows the last pick.
+            last_read = {number for number, *_, is_last_read in rows if is_last_read}
+            if any(ticket.number in last_read for ticket in picked[: most - 1]):
+                return None
+        return picked
+
+    def next_up(self, most: int, most_attempts: int) -> list[int]:
+        """Return the numbers of the next `most` jobs, by making real picks and then undoing them."""
+        spent = self._spent(most_attempts)
+        depth = most
+        while True:
+            self._count_running()
+            # A retry that its budget holds may be next once a first attempt has been handed out.
+            tickets = self._read_open(lane_queries.FIRST_TICKETS, most=depth, held_types="[]")
+            self._schedule.reload(tickets)
+            found = self._schedule.next_up(most, spent)
+            # Jobs that have had all their attempts are passed over, and others of their lanes come after them.
+            passed = sum(1 for ticket in tickets if ticket.group.is_retry and spent(ticket.number))
+            if depth >= most + passed:
+                return found
+            depth = most + passed
+
+    def why_not(self, job: Job, now: int, most_attempts: int) -> str | None:
+        """Return a message on what holds a job back or is ahead of it; None if the job is next."""
+        if self.next_up(1, most_attempts) == [job.number]:
+            return None
+        self._count_running()
+        place = ready_position(job, now, self._schedule.aging_millis)
+        text = lane_queries.ALL_BEFORE if self._schedule.is_strict else lane_queries.OWN_BEFORE
+        before = self._read_open(
+            text, **place.rank(job.number), band=place.band, tenant=job.tenant, most=MOST_COUNTED + 1
+        )
+        tickets = self._heads(None, None) | {ticket.number: ticket for ticket in before}
+        self._schedule.reload(tickets.values())
+        return self._schedule.why_not(job, now, self._spent(most_attempts))
+
+    def _spent(self, most_attempts: int) -> Spent:
+        """Return a function that says whether the job with a number has used all its attempts."""
+        return lambda number: self._session.jobs(statements.JOB, number=number)[0].attempts >= most_attempts
+
+    def blocked_by_budget(self, job: Job) -> bool:
+        """Return whether a ready job waits for the retry budget of its type."""
+        if self._schedule.active.budget is None or job.attempts == 0:
+            return False
+        self._count_running()
+        return self._schedule.blocked_by_budget(job)
+
+    def started(self, job: Job) -> None:
+        """Count a running job, and remember its number among this object's hand-outs."""
+        self._schedule.started(job)
+        if self._schedule.active.counts_running:
+            self._order_of[job.number, job.generation] = self._schedule.active.running[job.number].order
+
+    def ended(self, job: Job, outcome: Outcome, *, permanent: bool) -> None:
+        """Adjust the dispatch limit by a job's outcome, if this object handed the job out."""
+        is_ours = self._order_of.pop((job.number, job.generation), None) is not None
+        if is_ours and job.number in self._schedule.active.running:
+            self._schedule.ended(job, outcome, permanent=permanent)
+
+    def left(self, tenant: str, place: Position) -> None:
+        """Reset a tenant's credit once it has no ready job in a band: idle tenants don't keep credit."""
+        band = place.band
+        if self._schedule.keeps_credit and not self._session.read(
+            lane_queries.HAS_READY, band=band, tenant=tenant
+        ):
+            self._schedule.emptied(str(band), tenant)
+
+    def _count_running(self) -> None:
+        """Read the running jobs of all processes, and the paused types."""
+        active = self._schedule.active
+        rows = self._session.read(lane_queries.RUNNING)
+        running: dict[int, Running] = {}
+        still_ours = {}
+        for number, generation, tenant, band, type_, is_retry in rows:
+            order = self._order_of.get((number, generation), 0)  # 0: another queue object handed it out
+            if order:
+                still_ours[number, generation] = order
+            running[number] = Running(GroupKey(band, type_, bool(is_retry)), tenant, order)
+        # Forget our jobs that another process has ended: `ended` is never called for them, so they'd pile up.
+        self._order_of = still_ours
+        active.reload(running)
+        active.paused.clear()
+        active.paused.update(row[0] for row in self._session.read(statements.PAUSED))
+
+    def _heads(self, types: Asked, tenants: Asked, *, all_lanes: bool = False) -> dict[int, Ticket]:
+        """Return the first job of each open lane that could be next, or of all open lanes, by number."""
+        last_served = self._last_served()
+        if tenants is not None:
+            query = lane_queries.HEADS_OF_TENANTS
+        elif last_served and not all_lanes:
+            query = lane_queries.NEXT_HEADS
+        else:
+            query = lane_queries.LANE_HEADS
+        heads = self._read_open(query, **asked_values(types, tenants), **last_served)
+        return {head.number: head for head in heads}
+
+    def _last_served(self) -> dict[str, object]:
+        """Return the parameters that name the tenant each band served last; empty without round robin."""
+        last_served = self._schedule.last_served() or {}
+        return {f"after_{band.lower()}": tenant or "" for band, tenant in last_served.items()}
+
+    def _read_open(self, text: str, **values: object) -> list[Ticket]:
+        """Run a query for ready jobs, leaving out those held back by pauses or limits; return tickets."""
+        closed = self._schedule.active.closed()
+        if closed.everyone:
+            return []
+        closed_now = {
+            "full_bands": json.dumps(closed.bands),
+            "full_tenants": json.dumps(closed.tenants),
+            "closed_types": json.dumps(closed.types),
+            "held_types": json.dumps(closed.types_of_retries),
+        }
+        all_open = int(set(closed_now.values()) == {"[]"})
+        # Defaults for every parameter first; what is closed now, and then the caller's values, override them.
+        asked = lane_queries.NOTHING_CLOSED | asked_values(None, None) | closed_now | {"all_open": all_open}
+        return list(map(ticket_from, self._session.read(text, **asked | values)))

@@ -1,0 +1,81 @@
+"""SQL building blocks that step from lane to lane along the index `jobs_in_lanes`, for `lane_queries.py`.
+
+A lane is the ready jobs with the same band, tenant, type and `is_retry`, and its head is its first job. The
+index is sorted by these four columns, and then by rank:
+
+    band  tenant  type  is_retry  job
+    N     acme    fax   0         J7      head
+    N     acme    mail  0         J2      head
+    N     acme    mail  0         J3
+    N     zeta    mail  0         J5      head
+
+A walk visits only the heads, with a few index lookups for each, however many jobs are between them. It's a
+recursive table `head(number)`: `first_head` gives its first row, and `next_head` leads from a row to the next.
+
+Each function returns SQL, and takes SQL for its conditions. A name in braces is left for `Dialect.sql`.
+"""
+
+from collections.abc import Mapping, Sequence
+
+from jobqueue.stores.statements import LANE, ORDER, columns_of
+
+_LANE_COLUMNS = LANE.split(", ")
+_ORDER_COLUMNS = ORDER.split(", ")
+
+# The type at which the walk goes on. For a tenant at its limit that's `:beyond`, which sorts after every name,
+# so that one step skips all of its lanes.
+_TYPE_OR_BEYOND = (
+    "CASE WHEN :all_open = 0 AND jobs.tenant IN ({names:full_tenants}) THEN :beyond ELSE jobs.type END"
+)
+
+
+def first_head(where: str = "true") -> str:
+    """Return the query for the head of the first lane among the ready jobs that match `where`."""
+    return f"SELECT number FROM jobs WHERE is_ready = 1 AND {where} ORDER BY {LANE}, {ORDER} LIMIT 1"
+
+
+def next_head(*, within: Sequence[str] = (), stop_at: str = "false") -> str:
+    """Return the step from a row of `head` to the head of the next lane. It gives NULL at the end of the walk.
+
+    Args:
+        within: the leading columns that keep their values: none, `["band"]` or `["band", "tenant"]`.
+        stop_at: a condition on `jobs`; the walk ends at the first head that meets it.
+    """
+    after = {name: f"jobs.{name}" for name in _LANE_COLUMNS if name not in within}
+    if "tenant" not in within:
+        after["type"] = _TYPE_OR_BEYOND
+    # CROSS JOIN keeps the planner from turning the join around.
+    return f"""
+        SELECT CASE WHEN {stop_at} THEN NULL ELSE {_next_in_index(within, after)} END
+        FROM head CROSS JOIN {{job_of_head}} WHERE jobs.number = head.number
+    """
+
+
+def next_in_lane() -> str:
+    """Return the expression for the number of the job behind `jobs` in its lane; NULL behind the last."""
+    return _next_in_index(_LANE_COLUMNS, after={name: f"jobs.{name}" for name in _ORDER_COLUMNS})
+
+
+def _next_in_index(same: Sequence[str], after: Mapping[str, str]) -> str:
+    """Return the expression for the number of the next ready job in the index.
+
+    One comparison of whole rows would be shorter, but not every engine can use an index for more than its first
+    column. So there is one lookup per column, the last column first. With the same band and tenant, that is:
+
+        coalesce((the first job of the same type with a greater is_retry), (the first job of a greater type))
+
+    Args:
+        same: the columns in which that job equals `jobs`.
+        after: the following columns, each with the value to go on after.
+    """
+    is_same = "".join(f"AND later.{name} = jobs.{name} " for name in same)
+    lookups: list[str] = []
+    is_tied = ""  # in the columns before the present one
+    for name, value in after.items():
+        lookup = f"""(
+            SELECT later.number FROM jobs AS later
+            WHERE later.is_ready = 1 {is_same} {is_tied} AND later.{name} > {value}
+            ORDER BY {columns_of("later", LANE)}, {columns_of("later", ORDER)} LIMIT 1)"""
+        lookups.append(lookup)
+        is_tied += f"AND later.{name} = {value} "
+    return f"coalesce({', '.join(reversed(lookups))})"

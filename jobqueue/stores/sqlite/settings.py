@@ -1,0 +1,90 @@
+"""Checks and configures a new SQLite connection, before `SqliteDatabase` uses it."""
+
+import logging
+import sqlite3
+import threading
+from contextlib import closing
+from functools import cache
+
+from jobqueue.errors import StoreError
+
+_logger = logging.getLogger("jobqueue.stores.sqlite.connection")
+
+OLDEST_SQLITE = (3, 35)
+"""The oldest supported SQLite version: the first that has RETURNING."""
+
+APPLICATION_ID = 0x6A6F626B
+"""The value of `PRAGMA application_id` that marks a file as a jobkit store: the letters "jobk"."""
+
+NEEDS_LOCAL_DISK = "WAL mode doesn't work in a network folder: move the file to a local disk, or use PostgreSQL"
+
+_TRIES_TO_OPEN = 100
+_SECONDS_BETWEEN_TRIES = 0.05
+_LARGEST_LOG_BYTES = 2**24
+
+
+def lack_of_library() -> str | None:
+    """Return a message part on why this SQLite library is unusable (too old, or no JSON); else None."""
+    if sqlite3.sqlite_version_info < OLDEST_SQLITE:
+        return f"and the queue needs {'.'.join(map(str, OLDEST_SQLITE))} or newer"
+    with closing(sqlite3.connect(":memory:")) as connection:
+        try:
+            connection.execute("SELECT * FROM json_each('[]')")
+        except sqlite3.OperationalError:  # before 3.38 they are an option of the build
+            return "built without the JSON functions that the queue needs"
+    return None
+
+
+def check_it_is_ours(connection: sqlite3.Connection, path: str) -> None:
+    """Refuse another program's file, before anything in it is changed."""
+    # In this order: a program that makes the tables just now marks the file in the same transaction.
+    (tables,) = connection.execute("SELECT count(*) FROM sqlite_master").fetchone()
+    (application,) = connection.execute("PRAGMA application_id").fetchone()
+    if application != APPLICATION_ID and (application or tables):
+        raise StoreError(
+            f"cannot open {path}: it is a database, but not one of a job queue; name another file. "
+            "To share a file with your own tables, let the queue create it"
+        )
+
+
+def configure(connection: sqlite3.Connection, path: str, *, synchronous: str) -> None:
+    """Apply the queue's settings; `SqliteDatabase` explains `synchronous`."""
+    # A commit writes whole pages, so a new file gets pages of half the usual size.
+    connection.execute("PRAGMA page_size = 2048")
+    _use_wal(connection, path)
+    connection.execute(f"PRAGMA synchronous = {synchronous}")
+    # On macOS a plain fsync leaves the data in the drive's cache. Other systems ignore these two.
+    connection.execute(f"PRAGMA fullfsync = {synchronous == 'full'}")
+    connection.execute(f"PRAGMA checkpoint_fullfsync = {synchronous != 'off'}")
+    # Copying the log into the file more rarely saves a tenth of the time.
+    (page_size,) = connection.execute("PRAGMA page_size").fetchone()
+    connection.execute(f"PRAGMA wal_autocheckpoint = {_LARGEST_LOG_BYTES // page_size}")
+    connection.execute("PRAGMA foreign_keys = ON")
+    # A walk along the lanes needs small tables of its own: to make them in files takes far longer.
+    connection.execute("PRAGMA temp_store = MEMORY")
+
+
+def _use_wal(connection: sqlite3.Connection, path: str) -> None:
+    """Switch to the write-ahead log, so that readers don't wait; warn if SQLite refuses it."""
+    for tries_left in reversed(range(_TRIES_TO_OPEN)):
+        try:
+            (mode,) = connection.execute("PRAGMA journal_mode = WAL").fetchone()
+        except sqlite3.OperationalError as error:
+            # While others open the file, the switch can fail at once, whatever the busy timeout is.
+            if not tries_left or "locked" not in str(error):
+                raise
+            threading.Event().wait(_SECONDS_BETWEEN_TRIES)
+        else:
+            if mode != "wal":
+                _warn_without_wal(path, mode)
+            return
+
+
+@cache  # once for each file: a queue connects again after each fork, and to wait for changes
+def _warn_without_wal(path: str, mode: str) -> None:
+    _logger.warning(
+        "SQLite refused WAL mode for %s and keeps mode %s, in which readers and writers block each other. %s.",
+        path,
+        mode,
+        NEEDS_LOCAL_DISK,
+    )

@@ -1,0 +1,122 @@
+"""A durable queue's `Stats`: one query for all figures, and the code that adds its rows up.
+
+It's one statement, so that all figures are of one snapshot. That makes it a UNION of several kinds of rows,
+which `label` tells apart. An unused column is empty:
+
+    label           name        type    band    value
+    LIVE            a tenant    yes     yes     how many of these jobs are PENDING or RUNNING
+    LIVE                                        how many in all
+    another state                               how many jobs are in it
+    ready since     a tenant            yes     when its oldest ready job became ready; NULL if none is
+    died at                                     when a dead letter died; one row for each
+    attempts        an outcome                  a part of the attempts that ended so
+    redrives                                    how many there were
+
+`stats_of` in `jobqueue/statistics.py` computes the same in memory.
+"""
+
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterable
+from operator import attrgetter
+from typing import NamedTuple
+
+from jobqueue.model import BANDS, PENDING, RUNNING, SUCCEEDED, JobStatus
+from jobqueue.scheduling.schedule import LaneSchedule
+from jobqueue.scheduling.strict import PlainSchedule
+from jobqueue.statistics import Stats
+from jobqueue.stores.database import Row
+from jobqueue.stores.job_counts import IN_VAIN, SIGN, SINCE
+
+# `totals` has the figures of the jobs that were deleted.
+STATS = f"""
+    SELECT status, tenant, type, band, jobs FROM counts WHERE jobs > 0
+    UNION ALL
+    SELECT 'RUNNING', '', '', '', count(*) FROM jobs WHERE status = 'RUNNING'
+    UNION ALL
+    SELECT 'ready since', tenant, '', band, (
+        SELECT {SINCE} FROM jobs
+        WHERE is_ready = 1 AND jobs.tenant = place.tenant
+          AND {SIGN} = CASE place.band WHEN 'H' THEN 1 WHEN 'N' THEN 0 ELSE -1 END
+        ORDER BY {SINCE} LIMIT 1)
+    FROM (SELECT DISTINCT tenant, band FROM counts WHERE status = 'LIVE' AND tenant <> '') AS place
+    UNION ALL SELECT 'died at', '', '', '', failed_at FROM jobs WHERE status = 'DEAD'
+    UNION ALL
+    SELECT 'attempts', outcome, '', '', count(*) FROM past_attempts GROUP BY outcome
+    UNION ALL
+    SELECT 'attempts', outcome, '', '', count(*) FROM jobs WHERE {IN_VAIN} GROUP BY outcome
+    UNION ALL SELECT 'attempts', 'succeeded', '', '', succeeded FROM totals
+    UNION ALL SELECT 'attempts', 'failed', '', '', failed FROM totals
+    UNION ALL SELECT 'attempts', 'expired', '', '', expired FROM totals
+    UNION ALL SELECT 'attempts', 'released', '', '', released FROM totals
+    UNION ALL SELECT 'redrives', '', '', '', (SELECT count(*) FROM redrives) + redrives FROM totals
+"""
+
+
+class _Figure(NamedTuple):
+    """A row of `STATS` without its label."""
+
+    name: str
+    type: str
+    band: str
+    value: int
+
+
+def stats_from(
+    rows: Iterable[Row], schedule: PlainSchedule | LaneSchedule, refused_tokens: int, now: int
+) -> Stats:
+    """Build a `Stats` from the rows that the `STATS` query returned."""
+    figures: dict[str, list[_Figure]] = defaultdict(list)  # by label
+    for label, name, type_, band, value in rows:
+        if value is not None:
+            figures[label].append(_Figure(name, type_, band, value))
+    live = [figure for figure in figures["LIVE"] if figure.name]
+
+    def total(label: str) -> int:
+        return sum(figure.value for figure in figures[label] if not figure.name)
+
+    running = total(RUNNING)
+    by_status = {str(status): total(status) for status in JobStatus}
+    by_status[str(PENDING)] = total("LIVE") - running
+
+    attempts = _sums(figures["attempts"], attrgetter("name"))
+    attempts["succeeded"] += total(SUCCEEDED)  # each has one attempt that did
+    started = attempts.total() + running
+    succeeded = attempts["succeeded"]
+
+    return Stats(
+        at=now,
+        by_status=by_status,
+        by_band=dict.fromkeys(BANDS, 0) | dict(_sums(live, attrgetter("band"))),
+        by_tenant=dict(_sums(live, attrgetter("name"))),
+        by_type=dict(_sums(live, attrgetter("type"))),
+        oldest_ready_millis_by_band=_longest_waits(figures["ready since"], attrgetter("band"), now),
+        oldest_ready_millis_by_tenant=_longest_waits(figures["ready since"], attrgetter("name"), now),
+        running=running,
+        attempts_started=started,
+        attempts_succeeded=succeeded,
+        attempts_failed=attempts["failed"],
+        attempts_expired=attempts["expired"],
+        attempt_amplification=started / succeeded if succeeded else None,
+        dead_ages_millis=tuple(sorted((now - figure.value for figure in figures["died at"]), reverse=True)),
+        refused_tokens=refused_tokens,
+        promised_share=dict(schedule.promised_share()),
+        actual_share=schedule.actual_share(),
+        redrives=total("redrives"),
+    )
+
+
+def _sums(figures: list[_Figure], key: Callable[[_Figure], str]) -> Counter[str]:
+    """Add up the figures that have the same key."""
+    sums = Counter[str]()
+    for figure in figures:
+        sums[key(figure)] += figure.value
+    return sums
+
+
+def _longest_waits(figures: list[_Figure], key: Callable[[_Figure], str], now: int) -> dict[str, int]:
+    """Return for each key the milliseconds since the earliest instant among its figures."""
+    waits: dict[str, int] = {}
+    for figure in figures:
+        wait = now - figure.value
+        waits[key(figure)] = max(waits.get(key(figure), wait), wait)
+    return waits
