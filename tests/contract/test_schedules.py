@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from exercises.grader.races.patched_primitives import patched
-from exercises.grader.races.play import Outcome, Play
+from exercises.grader.races.play import Outcome, RaceRunner
 from exercises.grader.races.points import Points
 from exercises.grader.races.schedules import Bounds
 from exercises.grader.races.search import Exploration
@@ -55,7 +55,9 @@ def outcomes_of(story: dict[str, Any], *, locked: bool = True) -> list[Outcome]:
 
     found: list[Outcome] = []
     with patched():
-        search = Exploration(Play(make, story, points(), plain, lambda _: True, error), Bounds(60, 60, 20))
+        search = Exploration(
+            RaceRunner(make, story, points(), plain, lambda _: True, error), Bounds(60, 60, 20)
+        )
         while not (progress := search.more(1.0)).done:
             found += progress.outcomes
     return found + progress.outcomes

@@ -4,10 +4,11 @@ import types
 from pathlib import Path
 
 from exercises.grader.races.patched_primitives import patched
-from exercises.grader.races.play import Outcome, Play
+from exercises.grader.races.play import Outcome, RaceRunner
 from exercises.grader.races.points import Points
+from exercises.grader.races.schedule_ids import id_of
 from exercises.grader.races.schedules import Bounds
-from exercises.grader.races.search import Exploration, id_of
+from exercises.grader.races.search import Exploration
 from tests.exercises import sample_programs, sample_programs_right
 
 FILES = [Path(str(module.__file__)) for module in (sample_programs, sample_programs_right)]
@@ -16,7 +17,7 @@ POINTS = Points(CODES.values())
 WRONG = {program.__name__ for program in sample_programs.WRONG}
 
 
-def play_of(name: str, threads: str = "AB") -> Play:
+def play_of(name: str, threads: str = "AB") -> RaceRunner:
     """Two threads that poll a program, and a look afterwards; its file is executed anew for each run."""
 
     def make() -> object:
@@ -26,7 +27,7 @@ def play_of(name: str, threads: str = "AB") -> Play:
 
     story = {one: [{"method": "poll", "args": [one]}] for one in threads}
     story["after"] = [{"method": "look", "args": []}]
-    return Play(
+    return RaceRunner(
         make,
         story,
         POINTS,
@@ -36,7 +37,7 @@ def play_of(name: str, threads: str = "AB") -> Play:
     )
 
 
-def searched(play: Play, bounds: Bounds | None = None) -> tuple[list[Outcome], dict[str, int]]:
+def searched(play: RaceRunner, bounds: Bounds | None = None) -> tuple[list[Outcome], dict[str, int]]:
     """All outcomes that a search reports, and what it tried."""
     search, found = Exploration(play, bounds or Bounds()), list[Outcome]()
     while True:
@@ -56,4 +57,4 @@ def found_ids(name: str, threads: str = "AB") -> list[str]:
     """The ids of the wrong outcomes."""
     with patched():
         play = play_of(name, threads)
-        return [id_of(play.tell(one.schedule, trails=True)) for one in wrong_among(searched(play)[0])]
+        return [id_of(play.run(one.schedule, all_steps=True)) for one in wrong_among(searched(play)[0])]

@@ -6,22 +6,21 @@ import shutil
 import subprocess
 import threading
 import time
-import types
-from collections.abc import Iterable
 from pathlib import Path
 from types import CodeType
 
 import pytest
 
-from exercises.grader.races import schedules
-from exercises.grader.races.patched_primitives import LOCKS, Lock, adopt, patched
+from exercises.grader.races.patched_locks import LOCKS
+from exercises.grader.races.patched_primitives import patched
+from exercises.grader.races.planner import Planner
 from exercises.grader.races.points import Points
-from exercises.grader.races.scheduler import Run
-from exercises.grader.races.schedules import Bounds, Schedule, read_id
-from exercises.grader.races.search import found_again, id_of
+from exercises.grader.races.schedule_ids import find_schedule, id_of, read_id
+from exercises.grader.races.scheduled_run import ScheduledRun
+from exercises.grader.races.schedules import Bounds, Schedule, Step
 from exercises.grader.races.self_test import blind_spots
 from tests.exercises import sample_programs, sample_programs_right
-from tests.exercises.sample_search import CODES, found_ids, play_of, searched, wrong_among
+from tests.exercises.sample_search import found_ids, play_of, searched, wrong_among
 
 ROOT = Path(__file__).parents[2]
 
@@ -59,7 +58,7 @@ def test_the_first_that_is_found_has_no_switch_too_many(program: type) -> None:
         allowed = [one.calls for one in outcomes if not one.schedule.switches]
         first = wrong_among(outcomes)[0].schedule
         for place in range(len(first.switches)):
-            fewer = play.tell(first.without(place))
+            fewer = play.run(first.without(place))
             assert fewer.end is None
             assert fewer.calls in allowed
 
@@ -70,11 +69,11 @@ def test_an_id_tells_the_same_run_again(program: type) -> None:
     with patched():
         play = play_of(program.__name__)
         first = wrong_among(searched(play)[0])[0]
-        read = read_id(id_of(play.tell(first.schedule, trails=True)))
+        read = read_id(id_of(play.run(first.schedule, all_steps=True)))
         assert read is not None
-        schedule = found_again(play, *read)
+        schedule = find_schedule(play, *read)
         assert isinstance(schedule, Schedule)
-        again = play.tell(schedule)
+        again = play.run(schedule)
     assert (again.calls, again.end) == (first.calls, first.end)
 
 
@@ -83,7 +82,7 @@ def test_what_cannot_be_known_is_called_undecided(program: type) -> None:
     """A wait in something unknown, a loop without end, a thread that nobody steers: the reason is reported."""
     reasons = {one.__name__: why for one, why in sample_programs_right.UNDECIDED.items()}
     with patched():
-        end = play_of(program.__name__).tell(Schedule("AB")).end
+        end = play_of(program.__name__).run(Schedule("AB")).end
     assert end is not None
     assert end["kind"] == "undecided"
     assert reasons[program.__name__] in end["why"]
@@ -120,9 +119,9 @@ def test_leaving_out_what_is_alike_loses_no_outcome() -> None:
         for program in (*sample_programs.WRONG, *sample_programs_right.RIGHT):
             play = play_of(program.__name__)
             found = {repr((one.calls, one.end)) for one in searched(play)[0]}
-            base = play.tell(Schedule("AB"), trails=True)
-            for step in range(1, len(base.trails["A"]) + 1):
-                one = play.tell(Schedule("AB", (("A", step),)))
+            base = play.run(Schedule("AB"), all_steps=True)
+            for step in range(1, len(base.step_lines["A"]) + 1):
+                one = play.run(Schedule("AB", (Step("A", step),)))
                 assert repr((one.calls, one.end)) in found
 
 
@@ -132,18 +131,14 @@ def test_further_switches_are_left_out_only_where_they_change_nothing(
 ) -> None:
     """A search that tries them all finds the same outcomes."""
 
-    def every_one(pairs: Iterable[Schedule], *_: object) -> schedules.Plan:
-        for pair in pairs:  # noqa: UP028  the items of a list take in nothing
-            yield pair
-
     def found() -> list[set[str]]:
         searches = [searched(play_of(name), bounds)[0] for name in ("Locked", "TwoSteps", "LostWakeUp")]
         return [{repr((one.calls, one.end)) for one in outcomes} for outcomes in searches]
 
     with patched():
         quick = found()
-        monkeypatch.setattr(schedules, "_with_two", every_one)
-        monkeypatch.setattr(schedules, "_nobody_comes_in", lambda *_: False)
+        monkeypatch.setattr(Planner, "_is_second_switch_pointless", lambda *_: False)
+        monkeypatch.setattr(Planner, "_equals_serial_run", lambda *_: False)
         assert quick == found()
 
 
@@ -156,17 +151,8 @@ def test_of_two_sleeping_threads_the_one_with_the_shorter_sleep_wakes_first() ->
         woken.append(name)
 
     with patched():
-        Run({"A": lambda: nap("A", 2), "B": lambda: nap("B", 1)}, (), Points([])).go()
+        ScheduledRun({"A": lambda: nap("A", 2), "B": lambda: nap("B", 1)}, (), Points([])).run()
     assert woken == ["B", "A"]
-
-
-def test_locks_that_were_made_before_are_found_and_replaced() -> None:
-    """Of a module and of its classes."""
-    module = types.ModuleType("sample_programs")
-    exec(CODES["sample_programs_right"], vars(module))  # noqa: S102  our own sample programs
-    adopt(module)
-    assert isinstance(vars(module)["GATE"], Lock)
-    assert isinstance(vars(module)["ClassLocked"].gate, Lock)
 
 
 def test_a_thread_of_the_program_around_is_still_woken() -> None:
@@ -180,7 +166,7 @@ def test_a_thread_of_the_program_around_is_still_woken() -> None:
         while not event._cond._waiters:  # type: ignore[attr-defined]
             time.sleep(0.001)
         for lock in list(LOCKS):
-            lock.open()
+            lock.force_open()
     event.set()
     stranger.join(10)
     assert not stranger.is_alive()
@@ -265,7 +251,7 @@ def test_what_reads_or_writes_a_shared_list_is_a_place_to_switch(line: str) -> N
     code = next(const for const in outer.co_consts if isinstance(const, CodeType))
     known = Points([outer]).of(code)
     assert known is not None
-    assert any(known[0])
+    assert any(known.is_switch_point)
 
 
 def test_the_self_test_names_the_access_that_is_no_switch_point(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -6,7 +6,7 @@ provenance.py         is the answer the learner's own work? Decided without runn
 runner.py             runs the checks, one after another
 check.py              a check: a named promise with points
 case.py               what a check sees: passes calls on to the answer, and writes the trace
-race_checks.py        checks with threads
+race_checks.py        checks with threads; race_search.py searches, and race_failures.py explains a failure
 learner_tests.py      checks of tests that the learner writes; queues_under_test.py has their queues
 misconceptions.py     the known mistakes, from mutants.toml
 diagnosis.py          matches the failures with a known mistake

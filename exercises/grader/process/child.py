@@ -90,10 +90,12 @@ class GuardedAnswer(LoadedAnswer):
         for namespace, name, stand_in in stand_ins(source, self._pass_over_breakpoint):
             namespace[name] = stand_in
         if command["threads"]:
-            from exercises.grader.races import service  # noqa: PLC0415  most exercises need none of it
+            # Most exercises need none of it.
+            from exercises.grader.races import patched_locks, patched_primitives, service  # noqa: F401, PLC0415
 
-            self._race_control = service.install()
-            self._race_control.makes_code = self._has_foreign_code
+            patched_primitives.install()
+            self._race_control = patched_locks.CONTROL
+            self._race_control.has_untraced_code = self._has_foreign_code
 
     def _crash_test(self, order: dict[str, Any]) -> Any:
         """Allow the kit's queue during the test, which delivers the job through one."""
@@ -108,10 +110,10 @@ class GuardedAnswer(LoadedAnswer):
         if self._race_control is not None and event in _MAKING:
             caller = _getframe(2)  # this method and the hook are below it
             if caller.f_code.co_filename == self._path:
-                self._race_control.makes_code = True
+                self._race_control.has_untraced_code = True
             if event == "exec" and self._is_foreign(args[0]):  # a module that the answer has written itself
                 self._has_foreign_code = True
-                self._race_control.makes_code = True
+                self._race_control.has_untraced_code = True
         if self._is_peeking(event, args):
             self._refuse()
 

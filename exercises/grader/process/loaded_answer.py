@@ -62,7 +62,7 @@ class LoadedAnswer:
         self._code: Any = None  # `_source`, compiled
         self._names: dict[str, Any] = {}  # the answer's globals
         self._objects: dict[str, Any] = {}  # by handle
-        self._race_floor: Any = None  # the race finder's command handler, created on first use
+        self._race_service: Any = None  # the race finder's command handler, created on first use
         # These three find the line that a call returned from, which a report shows for a wrong result.
         self._called_method = ""
         self._last_return: tuple[types.CodeType, int, int] | None = None  # code, bytecode offset and line
@@ -129,7 +129,7 @@ class LoadedAnswer:
 
         Two large modules might not fit within the memory limit together.
         """
-        self._race_floor = None
+        self._race_service = None
         self._names.clear()
         self._objects.clear()
         self.peeked = False
@@ -235,17 +235,15 @@ class LoadedAnswer:
         return arg
 
     def _meet(self, command: dict[str, Any]) -> dict[str, Any]:
-        """Pass a race-test command to the race finder (`races.service.Floor`), and return its reply."""
-        if self._race_floor is None:
-            from exercises.grader.races.service import Floor  # noqa: PLC0415  most exercises need none of it
+        """Pass a race-test command to the `RaceService` method that it names, and return its reply."""
+        if self._race_service is None:
+            from exercises.grader.races.service import RaceService  # noqa: PLC0415  most exercises don't need it
 
-            code = self._code
-
-            def names(fresh: bool) -> dict[str, Any]:  # noqa: FBT001  a callback
-                return self._execute(code) if fresh else self._names
-
-            self._race_floor = Floor(code, names, _value_reply, self._error_reply)
-        reply: dict[str, Any] = getattr(self._race_floor, command["ask"])(*command["args"])
+            execute_again = partial(self._execute, self._code)
+            self._race_service = RaceService(
+                self._code, self._names, execute_again, _value_reply, self._error_reply
+            )
+        reply: dict[str, Any] = getattr(self._race_service, command["ask"])(*command["args"])
         return reply
 
     def _crash_test(self, order: dict[str, Any]) -> Any:

@@ -2,13 +2,17 @@
 
 race_test.py           `RaceTest`: the calls of several threads, and their results
 service.py             takes the grader's commands in the answer's process
+module_state.py        does the answer's file have to be executed again for each run?
 search.py              tries schedules, and reports each new outcome
-schedules.py           which schedules: no switch, one, two, then random ones
+planner.py             which schedules: no switch, one, two, then random ones
+schedules.py           what a schedule is; schedule_ids.py names one for a replay
 play.py                runs one race test under one schedule
+scheduled_run.py       counts each thread's steps, and switches at the planned ones
 scheduler.py           lets exactly one thread run
-points.py              the instructions before which a thread switch can change the outcome
+points.py              the instructions before which a thread switch can change the outcome; uses bytecode.py
 tracer.py              reports which instruction each thread is about to run
-patched_primitives.py  locks, queues and waits that tell the scheduler who waits
+patched_primitives.py  replaces Python's sleep and clocks, and its locks with those of patched_locks.py
+events.py              what is recorded during a replay
 two_column_trace.py    a run as text, with a column for each thread
 self_test.py           checks that the finder works on this Python
 """

@@ -1,9 +1,13 @@
-"""Runs one race test under one thread schedule: creates the shared object, runs the threads, collects results.
+"""Runs one race test under one thread schedule, and collects what each call returned.
 
-Each call's result is returned as plain values. The grader decides elsewhere whether the results are right.
+A run has three phases: the shared object is created and the setup calls (`BEFORE`) are made; the threads make
+their calls concurrently; the final calls (`AFTER`) look at what is left. For example:
 
-`search.py` calls `Play.tell` once for each schedule. The story is the race test's calls, as `RaceTest.packed`
-gives them. A step is a switch point that a thread has reached; see `points.py`.
+    {"before": [{"method": "submit", "args": ["mail"]}],
+     "A": [{"method": "poll", "args": ["A"]}],
+     "B": [{"method": "poll", "args": ["B"]}]}
+
+`search.py` calls `RaceRunner.run` once for each schedule. The grader decides whether the results are right.
 """
 
 import io
@@ -11,31 +15,26 @@ import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
-from typing import Any
+from functools import partial
+from typing import Any, NamedTuple
 
-from exercises.grader.races.patched_primitives import CONTROL, LOCKS
+from exercises.grader.races.events import Event, EventKind
+from exercises.grader.races.patched_locks import CONTROL, LOCKS
 from exercises.grader.races.points import Points
-from exercises.grader.races.scheduler import MADE_CODE, OWN_THREADS, Abort, Deadlock, Run, Undecided
+from exercises.grader.races.scheduled_run import ScheduledRun
+from exercises.grader.races.scheduler import OWN_THREADS, Abort, Deadlock, Undecided, run_alone
 from exercises.grader.races.schedules import Schedule
 
 BEFORE = "before"
 AFTER = "after"
 UNFINISHED = {"kind": "unfinished"}  # the run ended before this call returned
 PASSED_OVER = {"kind": "passed over"}  # skipped: an earlier call didn't give its argument
+MADE_CODE = "your code makes code out of a text while it runs, and the checker cannot see inside it"
 MOST_EVENTS = 2_000
-LOST_WAITS = 3  # timeouts forced on each thread; a thread that retries more often gets the lock
+FORCED_TIMEOUTS = 3  # for each thread; a thread that retries more often gets the lock
 
-Reply = dict[str, Any]
-Story = Mapping[str, Sequence[Mapping[str, Any]]]  # the calls by thread; BEFORE and AFTER run alone
-Event = tuple[str, str, Any]  # what happened, to which thread, and a detail
-
-
-class _Quiet(io.TextIOBase):
-    """A stream that discards the answer's prints while schedules are being tried."""
-
-    def write(self, text: str) -> int:
-        """Discard the text and return its length."""
-        return len(text)
+Reply = dict[str, Any]  # JSON values for the grader; `race_test.Got.read` and `Seen.read` read them
+PackedCall = Mapping[str, Any]  # a "method" and its "args", as `race_test.Call.packed` returns them
 
 
 @dataclass(slots=True)
@@ -45,12 +44,12 @@ class Outcome:
     Attributes:
         schedule: The schedule, with only the switches that really happened.
         calls: For each thread, one reply per call.
-        end: Why the run stopped early (deadlock or undecided); None if it finished.
-        trails: For each thread, the line number of each step.
-        sections: For each thread, the number of the critical section that each step is in; 0 for none.
-        barren: Whether the last switch had no effect, because every other thread blocked straight away.
-        waited: Whether any thread had to wait.
-        timed: Whether any thread waited for a lock with a timeout.
+        step_lines: For each thread, the line of each step.
+        sections: For each thread, the number of the critical section that each step is in.
+        end: Why the run stopped early; None if it finished. Its "kind" is "deadlock" or "undecided".
+        last_switch_was_futile: Whether all other threads blocked straight away after the last switch.
+        any_has_waited: Whether any thread had to wait.
+        has_timed_wait: Whether any thread waited for a lock with a timeout.
         impatient: Whether each thread's first waits with a timeout were made to time out.
         events: What happened, line by line, if that was recorded.
         number: The schedule's position in the search, from 1.
@@ -58,191 +57,209 @@ class Outcome:
 
     schedule: Schedule
     calls: dict[str, list[Reply]]
+    step_lines: dict[str, list[int]]
+    sections: dict[str, list[int]]
     end: Reply | None = None
-    trails: dict[str, list[int]] = field(default_factory=dict)
-    sections: dict[str, list[int]] = field(default_factory=dict)
-    barren: bool = False
-    waited: bool = False
-    timed: bool = False
+    last_switch_was_futile: bool = False
+    any_has_waited: bool = False
+    has_timed_wait: bool = False
     impatient: bool = False
     events: list[Event] = field(default_factory=list)
     number: int = 0
 
 
 @dataclass(slots=True)
-class Play:
+class RaceRunner:
     """A race test with everything that is needed to run it repeatedly, under different schedules.
 
     Args:
         make: Creates the object that the threads share.
-        story: The calls that each thread makes.
+        calls: The calls of each thread, and of `BEFORE` and `AFTER`.
         points: Where threads may switch.
-        value: Converts a call's return value to plain values.
-        lasts: Returns whether a value is immutable, so that it can be converted after the run.
-        error: Converts a call's exception to plain values.
+        value_reply: Converts a call's return value to a reply.
+        is_immutable: Returns whether a value can never change, so that it can be converted after the run.
+        error_reply: Converts a call's exception to a reply.
     """
 
     make: Callable[[], Any]
-    story: Story
+    calls: Mapping[str, Sequence[PackedCall]]
     points: Points
-    value: Callable[[Any], Reply]
-    lasts: Callable[[Any], bool]
-    error: Callable[[BaseException], Reply]
+    value_reply: Callable[[Any], Reply]
+    is_immutable: Callable[[Any], bool]
+    error_reply: Callable[[BaseException], Reply]
 
     @property
-    def names(self) -> str:
+    def threads(self) -> str:
         """The names of the concurrent threads as one string, one letter each."""
-        return "".join(name for name in self.story if name not in {BEFORE, AFTER})
+        return "".join(name for name in self.calls if name not in {BEFORE, AFTER})
 
-    def tell(
-        self, schedule: Schedule, *, trails: bool = False, watch: bool = False, impatient: bool = False
+    def warm_up(self, order: str) -> None:
+        """Make one run and discard it: Python 3.12 and the answer may do one-time set-up in the first."""
+        self.run(Schedule(order), all_steps=True)
+
+    def run(
+        self, schedule: Schedule, *, all_steps: bool = False, watch: bool = False, impatient: bool = False
     ) -> Outcome:
         """Run the race test once under a schedule, and return the outcome.
 
         Args:
             schedule: The order of the threads, and where they switch.
-            trails: Whether to record every step of each thread, not only those up to its last switch.
-            watch: Whether to record events line by line, and let the answer's prints through.
+            all_steps: Whether to record every step of each thread, not only those up to its last switch.
+            watch: Whether to record all steps and events, and let the answer's prints through.
             impatient: Whether each thread's first waits with a timeout time out at once.
         """
-        # Locks and `CONTROL` outlive a run, and an aborted run can leave a lock held.
-        for lock in list(LOCKS):
-            lock.open()
-        CONTROL.skipped = 0.0
-        CONTROL.started = 0
-        CONTROL.timed = False
-        CONTROL.impatient = dict.fromkeys(self.names, LOST_WAITS) if impatient else {}
+        for lock in list(LOCKS):  # an aborted run can leave a global lock held
+            lock.force_open()
+        CONTROL.begin_run(forced_timeouts=dict.fromkeys(self.threads, FORCED_TIMEOUTS) if impatient else {})
 
-        outcome = Outcome(schedule, {name: [] for name in self.story}, impatient=impatient)
-        # These stay empty if a setup call blocks, since then no thread takes a step.
-        outcome.trails = {name: [] for name in self.names}
-        outcome.sections = {name: [] for name in self.names}
-        execution = _Execution(self, outcome, trails=trails or watch, watch=watch)
+        caller = _Caller(self, records_events=watch)
+        concurrent = ScheduledRun(
+            {thread: partial(caller.make_calls, thread) for thread in schedule.order},
+            schedule.switches,
+            self.points,
+            all_steps=all_steps or watch,
+            on_event=caller.record if watch else None,
+        )
+        with _printing(shown=watch):
+            end = self._run_phases(caller, concurrent)
+        has_timed_wait = CONTROL.has_timed_wait
+        return Outcome(
+            schedule=Schedule(schedule.order, tuple(concurrent.switches_made)),
+            calls=caller.replies(),
+            step_lines=concurrent.step_lines,
+            sections=concurrent.sections,
+            end=end,
+            last_switch_was_futile=concurrent.last_switch_was_futile,
+            any_has_waited=concurrent.scheduler.any_has_waited,
+            has_timed_wait=has_timed_wait,
+            impatient=impatient,
+            events=caller.events,
+        )
+
+    def _run_phases(self, caller: "_Caller", concurrent: ScheduledRun) -> Reply | None:
+        """Make the setup calls, the concurrent calls and the final calls. Return the outcome's `end`."""
+        end: Reply | None = None
         try:
-            with _printing(shown=watch):
-                execution.run()
-        except Deadlock as dead:
-            outcome.end = {"kind": "deadlock", "waits": dead.waits}
+            run_alone(BEFORE, caller.set_up, self.points.paths)
+            concurrent.run()
+            run_alone(AFTER, partial(caller.make_calls, AFTER), self.points.paths)
+        except Deadlock as deadlock:
+            end = {"kind": "deadlock", "waits": deadlock.waits}
         except Undecided as undecided:
-            outcome.end = {"kind": "undecided", "why": str(undecided), "loop": undecided.loop}
-        # Some of the answer ran outside the scheduler's control, so even a deadlock proves nothing.
-        if CONTROL.started or CONTROL.makes_code:
-            why = OWN_THREADS if CONTROL.started else MADE_CODE
-            outcome.end = {"kind": "undecided", "why": why, "loop": False}
-        outcome.timed = CONTROL.timed
+            end = {"kind": "undecided", "why": str(undecided), "loop": undecided.is_endless_loop}
 
-        for name, calls in self.story.items():
-            replies = [self._plain(reply) for reply in outcome.calls[name]]
-            unfinished = len(calls) - len(replies)
-            outcome.calls[name] = replies + [UNFINISHED] * unfinished
-        return outcome
-
-    def _plain(self, reply: Reply) -> Reply:
-        """Return a reply as plain values, converting an immutable result that was kept for after the run."""
-        return self.value(reply["later"]) if "later" in reply else reply
+        # If some of the answer ran outside the scheduler's control, even a deadlock proves nothing.
+        if CONTROL.own_threads_started:
+            return {"kind": "undecided", "why": OWN_THREADS, "loop": False}
+        if CONTROL.has_untraced_code:
+            return {"kind": "undecided", "why": MADE_CODE, "loop": False}
+        return end
 
 
-@contextmanager
-def _printing(*, shown: bool) -> Iterator[None]:
-    before = sys.stdout
-    if not shown:
-        sys.stdout = _Quiet()
-    try:
-        yield
-    finally:
-        sys.stdout = before
+class _Unconverted(NamedTuple):
+    """An immutable return value. Converting is slow while threads are traced, so it waits for the run's end."""
+
+    value: object
 
 
-class _Execution:
-    """The state of one run of a race test: the shared object, and the results of the calls so far."""
+class _Caller:
+    """Makes the calls of one run on a new shared object, and keeps their results and the run's events."""
 
-    def __init__(self, play: Play, outcome: Outcome, *, trails: bool, watch: bool) -> None:
-        self.outcome = outcome
-        self._play = play
-        self._trails = trails
-        self._watch = watch
-        self._shared: Any = None
-        self._results: dict[tuple[str, int], Any] = {}  # what each call returned, by thread and index
+    def __init__(self, runner: RaceRunner, *, records_events: bool) -> None:
+        self._runner = runner
+        self._records_events = records_events
+        self._shared: Any = None  # created by `set_up`
+        self._returned: dict[tuple[str, int], object] = {}  # by thread and index, for later calls' arguments
+        self._results: dict[str, list[Reply | _Unconverted]] = {thread: [] for thread in runner.calls}
+        self.events: list[Event] = []
 
-    def run(self) -> None:
-        """Make the setup calls, run the concurrent threads, then make the final calls."""
-        points = self._play.points
-        outcome = self.outcome
-        Run({BEFORE: self._prepare}, switches=(), points=points).alone()
-        bodies = {name: self._body_of(name) for name in outcome.schedule.order}
-        watch = self._note if self._watch else None
-        run = Run(bodies, outcome.schedule.switches, points, trails=self._trails, watch=watch)
+    def set_up(self) -> None:
+        """Create the shared object, and make the setup calls."""
+        self._shared = self._runner.make()
+        self.make_calls(BEFORE)
+
+    def make_calls(self, thread: str) -> None:
+        """Make all calls of one thread."""
+        for index, call in enumerate(self._runner.calls.get(thread, ())):
+            self.record(Event(EventKind.CALLS, thread, call=index))
+            self._results[thread].append(self._make_call(call, thread, index))
+            self.record(Event(EventKind.RETURNS, thread, call=index))
+
+    def _make_call(self, call: PackedCall, thread: str, index: int) -> Reply | _Unconverted:
         try:
-            run.go()
-        finally:  # a deadlock's report needs the steps too
-            outcome.trails = {thread.name: thread.steps for thread in run.threads}
-            outcome.sections = {thread.name: thread.sections for thread in run.threads}
-            outcome.barren = run.barren
-            outcome.waited = run.waited
-            outcome.schedule = Schedule(outcome.schedule.order, tuple(run.interrupts))
-        Run({AFTER: self._body_of(AFTER)}, switches=(), points=points).alone()
-
-    def _prepare(self) -> None:
-        self._shared = self._play.make()
-        self._body_of(BEFORE)()
-
-    def _body_of(self, name: str) -> Callable[[], None]:
-        """Return the function that makes one thread's calls, and records their replies."""
-
-        def act() -> None:
-            for number, call in enumerate(self._play.story.get(name, ())):
-                self._note("calls", name, number)
-                self.outcome.calls[name].append(self._make_call(call, (name, number)))
-                self._note("returns", name, number)
-
-        return act
-
-    def _make_call(self, call: Mapping[str, Any], place: tuple[str, int]) -> Reply:
-        """Call the shared object, and return the reply. `place` is the thread's name and the call's index."""
-        try:
-            args = [self._resolved(arg) for arg in call["args"]]
+            args = [self._resolve(arg) for arg in call["args"]]
         except LookupError:
             return PASSED_OVER
         try:
-            self._results[place] = value = getattr(self._shared, call["method"])(*args)
+            value = getattr(self._shared, call["method"])(*args)
         except Abort:
             raise
         except BaseException as error:
-            return self._describe_untraced(self._play.error, error)
-        # Converting a value is slow while threads are traced. An immutable one can wait for `Play._plain`.
-        return {"later": value} if self._play.lasts(value) else self._describe_untraced(self._play.value, value)
+            return _convert_muted(self._runner.error_reply, error)
+        self._returned[thread, index] = value
+        if self._runner.is_immutable(value):
+            return _Unconverted(value)
+        return _convert_muted(self._runner.value_reply, value)
 
-    def _resolved(self, arg: Any) -> Any:
-        """Return an argument's value: a plain value as it is, or the named field of an earlier call's result.
+    def _resolve(self, arg: object) -> object:
+        """Return a plain argument as it is. For a packed `race_test.Take`, return the field that it names.
 
         Raises:
             LookupError: The earlier call's result has no such field.
         """
-        # A dict is a `race_test.Take`, as `Call.packed` writes it.
         if not isinstance(arg, dict):
             return arg
-        thread, number, name = arg["take"]
-        value = getattr(self._results.get((thread, number)), name, None)
+        thread, index, field_name = arg["take"]
+        value = getattr(self._returned.get((thread, index)), field_name, None)
         if value is None:
-            raise LookupError(name)
+            raise LookupError(field_name)
         return value
 
-    @staticmethod
-    def _describe_untraced(describe: Callable[[Any], Reply], value: Any) -> Reply:
-        """Return `describe(value)` with tracing muted, so that the answer's code adds no steps meanwhile."""
-        thread = CONTROL.current()
-        if thread is None:
-            return describe(value)
-        thread.muted = True
-        try:
-            return describe(value)
-        finally:
-            thread.muted = False
+    def record(self, event: Event) -> None:
+        """Keep an event if events are wanted. Each instruction reports its line, so repeats are dropped."""
+        if not self._records_events or len(self.events) >= MOST_EVENTS:
+            return
+        if not self.events or self.events[-1] != event:
+            self.events.append(event)
 
-    def _note(self, what: str, thread: str, detail: Any) -> None:
-        """Record an event if this run is watched. The untraced setup and final calls are recorded too."""
-        events = self.outcome.events
-        event = (what, thread, detail)
-        is_repeated = bool(events) and events[-1] == event
-        if self._watch and len(events) < MOST_EVENTS and not is_repeated:
-            events.append(event)
+    def replies(self) -> dict[str, list[Reply]]:
+        """Return a reply for each call of each thread, once the run is over."""
+        replies = {}
+        for thread, results in self._results.items():
+            finished = [
+                self._runner.value_reply(result.value) if isinstance(result, _Unconverted) else result
+                for result in results
+            ]
+            unfinished = [UNFINISHED] * (len(self._runner.calls[thread]) - len(results))
+            replies[thread] = finished + unfinished
+        return replies
+
+
+def _convert_muted(convert: Callable[[Any], Reply], value: object) -> Reply:
+    """Return `convert(value)`. That can run the answer's properties or `__str__`, which must add no steps."""
+    thread = CONTROL.current_thread()
+    if thread is None:
+        return convert(value)
+    thread.is_muted = True
+    try:
+        return convert(value)
+    finally:
+        thread.is_muted = False
+
+
+class _NullStream(io.TextIOBase):
+    def write(self, text: str) -> int:
+        """Discard the text and return its length."""
+        return len(text)
+
+
+@contextmanager
+def _printing(*, shown: bool) -> Iterator[None]:
+    """Discard the answer's prints unless `shown`. Restore `sys.stdout` in any case: the answer may set it."""
+    original = sys.stdout
+    if not shown:
+        sys.stdout = _NullStream()
+    try:
+        yield
+    finally:
+        sys.stdout = original

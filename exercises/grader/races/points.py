@@ -1,10 +1,11 @@
 """Finds the switch points: the bytecode instructions before which a thread switch can change the outcome.
 
-All other instructions only move values that are local to the thread. Switching before one of them equals
-switching at the next switch point, so skipping them loses no outcome and saves most of the work.
+`self.count += 1` has about seven instructions, but another thread can only make a difference to those that read
+or write something shared. The rest move values that are local to the thread. A switch before one of those
+equals a switch at the next switch point, so leaving them out loses no outcome and saves most of the work.
 
-The tracer asks `Points.of` about each piece of code that runs. Instructions are indexed by offset / 2, since
-each has two bytes. After a change here, `self_test.py` shows whether every kind of shared access is still seen.
+`scheduled_run.py` asks `Points.of` about each piece of code that runs. After a change here, `self_test.py`
+shows whether every kind of shared access is still seen.
 """
 
 import _collections_abc
@@ -12,17 +13,21 @@ import collections
 import copy
 import dataclasses
 import dis
-from collections.abc import Iterable, Iterator, Mapping
-from itertools import pairwise
-from types import CodeType, FunctionType, MemberDescriptorType, ModuleType
-from typing import Any
+from collections.abc import Iterable
+from types import CodeType
 
-from exercises.grader.races.tracer import TRACING
+from exercises.grader.races.bytecode import (
+    code_defined_in,
+    comprehension_calls,
+    find_reassigned,
+    with_nested_code,
+)
+from exercises.grader.races.tracer import INSTRUCTION_BYTES, TRACING, Instructions
 
 # The instructions that touch nothing shared, in any supported Python: by a part of their name, or by all of it.
 # An instruction that isn't listed is a switch point, so a new one can cost time, but hides no race.
-LOCAL_PARTS = ("LOAD_FAST", "STORE_FAST", "DELETE_FAST", "JUMP", "BUILD_", "RETURN_", "UNARY_")
-LOCAL_WORDS = """
+LOCAL_NAME_PARTS = ("LOAD_FAST", "STORE_FAST", "DELETE_FAST", "JUMP", "BUILD_", "RETURN_", "UNARY_")
+_LOCAL_NAMES = """
     CACHE CALL_INTRINSIC_1 CALL_INTRINSIC_2 CHECK_EXC_MATCH CLEANUP_THROW COMPARE_OP CONVERT_VALUE COPY
     COPY_FREE_VARS END_FOR END_SEND EXTENDED_ARG FORMAT_SIMPLE FORMAT_VALUE FORMAT_WITH_SPEC GEN_START GET_ITER
     GET_YIELD_FROM_ITER IMPORT_FROM IMPORT_NAME IS_OP KW_NAMES LIST_APPEND LIST_TO_TUPLE
@@ -31,146 +36,96 @@ LOCAL_WORDS = """
     PRECALL PUSH_EXC_INFO PUSH_NULL RAISE_VARARGS RERAISE RESUME SEND SET_ADD SET_FUNCTION_ATTRIBUTE SWAP
     TO_BOOL WITH_EXCEPT_START YIELD_VALUE
 """
-LOCAL = frozenset(LOCAL_WORDS.split())
-LOOKS_INSIDE = ("_IF_", "UNARY_NOT", "TO_BOOL")  # parts of the names of truth tests
-COMPREHENSIONS = frozenset(("<listcomp>", "<setcomp>", "<dictcomp>"))
-# Code that uses one of these names can change any attribute without a STORE_ATTR.
-INDIRECT_WRITES = frozenset(
-    ("setattr", "delattr", "vars", "globals", "exec", "__dict__", "__setattr__", "__set__")
-)
-
-
-def _codes(code: CodeType) -> Iterator[CodeType]:
-    """Yield a code object, and all those that are nested in it."""
-    yield code
-    inner: Iterable[object] = code.co_consts
-    for const in inner:
-        if isinstance(const, CodeType):
-            yield from _codes(const)
-
-
-def _comprehension_calls(code: CodeType) -> Iterator[int]:
-    """Yield the instruction indexes at which Python 3.11 calls a comprehension. Later versions inline it.
-
-    The search samples among the switch points, so one point more would give that Python other verdicts.
-    """
-    instructions = [step for step in dis.get_instructions(code) if step.opname != "PRECALL"]
-    waiting: list[str] = []  # the comprehensions and generators that are loaded, but not called yet
-    for before, step in pairwise(instructions):
-        if isinstance(before.argval, CodeType) and before.argval.co_name in COMPREHENSIONS | {"<genexpr>"}:
-            waiting.append(before.argval.co_name)
-        if before.opname == "GET_ITER" and step.opname == "CALL" and waiting:
-            called = waiting.pop()
-            if called in COMPREHENSIONS:
-                yield step.offset // 2
-
-
-def _functions(*modules: ModuleType) -> Iterator[CodeType]:
-    """Yield the code of the functions and methods that these modules define."""
-    for module in modules:
-        values = list(vars(module).values())
-        for kind in vars(module).values():
-            if isinstance(kind, type):
-                values += vars(kind).values()
-        for value in values:
-            if isinstance(value, FunctionType) and value.__module__ == module.__name__:
-                yield from _codes(value.__code__)
-
+LOCAL_NAMES = frozenset(_LOCAL_NAMES.split())
+TRUTH_TEST_NAME_PARTS = ("_IF_", "UNARY_NOT", "TO_BOOL")
 
 # These modules read an object piece by piece, as `copy.deepcopy` does, and another thread can change it
-# meanwhile. So their code gets switch points too. It's collected once, on import.
-MODULES = (copy, dataclasses, collections, _collections_abc)
-PIECE_BY_PIECE = tuple(_functions(*MODULES))
-
-
-def _class_attributes(kind: type) -> set[str]:
-    """Return the attributes that all objects of a class share, so no slots and no dataclass fields."""
-    names = {name for name, value in vars(kind).items() if not isinstance(value, MemberDescriptorType)}
-    return names - set(getattr(kind, "__dataclass_fields__", ()))
+# meanwhile. So their code gets switch points too. The rest of the standard library counts as atomic.
+TRACED_LIBRARY_CODE = tuple(code_defined_in(copy, dataclasses, collections, _collections_abc))
 
 
 class Points:
-    """The switch points of an answer's code: the instructions that may touch state shared between threads.
+    """The switch points of an answer's code. Creating this also prepares the tracer for that code.
 
-    All the code is analysed together, to find the attributes and globals that are never reassigned.
+    Args:
+        outermost: The modules or functions that will run. The code nested in them is included.
     """
 
     def __init__(self, outermost: Iterable[CodeType]) -> None:
-        """Analyse the code objects that will run (modules or functions), and all code nested in them."""
-        codes: list[CodeType] = []
+        answers_code: list[CodeType] = []
         for code in outermost:
-            codes += _codes(code)
-        self.paths = frozenset(code.co_filename for code in codes)
-        # Both are keyed by a code object's `id`. `_known` caches the results of `of`.
-        self._known: dict[int, tuple[bytes, list[int]] | None] = {}
-        self._codes = {id(code): code for code in (*codes, *PIECE_BY_PIECE)}
-        TRACING.prepare(self._codes.values())
-        self._anything_changes = any(INDIRECT_WRITES & set(code.co_names) for code in codes)
-        self._sorts = any("sort" in code.co_names for code in codes)
+            answers_code += with_nested_code(code)
+        self.paths = frozenset(code.co_filename for code in answers_code)
+        self.reassigned = find_reassigned(answers_code)
+        self._calls_sort = any("sort" in code.co_names for code in answers_code)
 
-        # An attribute that only __init__ sets, and a global that no function sets, never changes.
-        self._changing_attributes: set[str] = set()
-        self._changing_globals: set[str] = set()
-        for code in codes:
-            for step in dis.get_instructions(code):
-                if step.opname in {"STORE_ATTR", "DELETE_ATTR"} and code.co_name != "__init__":
-                    self._changing_attributes.add(step.argval)
-                elif step.opname in {"STORE_GLOBAL", "DELETE_GLOBAL"}:
-                    self._changing_globals.add(step.argval)
+        # Both are keyed by `id`, because code objects from different files can be equal.
+        self._traced_code = {id(code): code for code in (*answers_code, *TRACED_LIBRARY_CODE)}
+        self._analysed: dict[int, Instructions] = {}
+        TRACING.prepare(self._traced_code.values())
 
-    def of(self, code: CodeType) -> tuple[bytes, list[int]] | None:
-        """Return a switch-point flag and a line number for each instruction of `code`, indexed by offset / 2.
+    def of(self, code: CodeType) -> Instructions | None:
+        """Return the switch points and lines of a code object; None if it isn't traced."""
+        key = id(code)
+        if key not in self._traced_code:
+            return None
+        if key not in self._analysed:
+            self._analysed[key] = Instructions(self._find_switch_points(code), self._find_lines(code))
+        return self._analysed[key]
 
-        Return None for code that wasn't analysed. Line 0 means the line that ran last. It is used for the
-        standard library's code, and for the cleanup that the compiler adds, which differs between Pythons.
-        """
-        number = id(code)
-        if number not in self._known:
-            self._known[number] = self._analyse(code) if number in self._codes else None
-        return self._known[number]
+    def _find_switch_points(self, code: CodeType) -> list[bool]:
+        is_point = [False] * _length(code)
+        follows_constant_attribute = False
+        for instruction in dis.get_instructions(code):
+            # In `if self.jobs:`, the attribute may never be reassigned, but the test still reads a shared list.
+            tests_attribute = follows_constant_attribute and _name_has(instruction, TRUTH_TEST_NAME_PARTS)
+            is_shared = tests_attribute or self._is_switch_point(instruction)
+            is_point[_index(instruction)] = is_shared
+            follows_constant_attribute = instruction.opname == "LOAD_ATTR" and not is_shared
 
-    def rebinds(self, names: Mapping[str, Any]) -> bool:
-        """Return whether the code reassigns a global in `names`, or an attribute that a class there defines."""
-        # "answer" is the module name under which `LoadedAnswer` executes the file.
-        classes = [
-            value for value in names.values() if isinstance(value, type) and value.__module__ == "answer"
-        ]
-        if any(_class_attributes(kind) & self._changing_attributes for kind in classes):
-            return True
-        return bool(self._changing_globals & set(names))
+        # The search samples among the switch points, so extra ones would give Python 3.11 other verdicts.
+        for instruction in comprehension_calls(code):
+            is_point[_index(instruction)] = False
 
-    def _analyse(self, code: CodeType) -> tuple[bytes, list[int]]:
-        size = len(code.co_code) // 2
-        is_point = bytearray(size)
-        lines = [code.co_firstlineno] * size
-        is_fixed = False  # whether the last instruction loaded an attribute that is never reassigned
-        for step in dis.get_instructions(code):
-            place = step.offset // 2
-            # `if self.jobs:` looks into a list all the same, and others may change that.
-            looks_inside = is_fixed and any(part in step.opname for part in LOOKS_INSIDE)
-            is_point[place] = looks_inside or self._is_switch_point(step)
-            is_fixed = step.opname == "LOAD_ATTR" and not is_point[place]
-            lines[place] = (step.positions and step.positions.lineno) or 0
-        for place in _comprehension_calls(code):
-            is_point[place] = False
-        if self._sorts and code.co_name == "<lambda>":
-            # A list looks empty to other threads while `sort` calls its key function. So allow a switch at the
-            # start of any lambda. Index 0 is Python's own set-up instruction.
+        # A list looks empty to other threads while `sort` calls its key function. So allow a switch at the
+        # start of any lambda. Index 0 is Python's own set-up instruction.
+        if self._calls_sort and code.co_name == "<lambda>":
             is_point[1] = True
-        if code.co_filename not in self.paths:
-            lines = [0] * size
-        return bytes(is_point), lines
+        return is_point
 
-    def _is_switch_point(self, step: dis.Instruction) -> bool:
-        name = step.opname
-        if name == "LOAD_ATTR":
-            # From Python 3.12 on, LOAD_ATTR also does the work of LOAD_METHOD, and `dis` marks it like this.
-            looks_up_a_method = "NULL|self" in step.argrepr
-            changes = self._anything_changes or step.argval in self._changing_attributes
-            return changes and not looks_up_a_method
-        if name in {"LOAD_GLOBAL", "LOAD_NAME"}:
-            return step.argval in self._changing_globals
-        if name == "BINARY_OP":
-            # In place, the object may be a shared list. From Python 3.14 on, "[]" reads an item.
-            return step.argrepr.endswith("=") or step.argrepr == "[]"
-        return name not in LOCAL and not any(part in name for part in LOCAL_PARTS)
+    def _is_switch_point(self, instruction: dis.Instruction) -> bool:
+        """Return whether an instruction may read or write something that another thread can change."""
+        match instruction.opname:
+            case "LOAD_ATTR":
+                # From Python 3.12 on, LOAD_ATTR also does the work of LOAD_METHOD; `dis` marks it like this.
+                if "NULL|self" in instruction.argrepr:
+                    return False
+                return self.reassigned.any_attribute or instruction.argval in self.reassigned.attributes
+            case "LOAD_GLOBAL" | "LOAD_NAME":
+                return instruction.argval in self.reassigned.global_names
+            case "BINARY_OP":
+                # `+=` and the like may change a shared list. From Python 3.14 on, "[]" reads an item.
+                return instruction.argrepr.endswith("=") or instruction.argrepr == "[]"
+        return instruction.opname not in LOCAL_NAMES and not _name_has(instruction, LOCAL_NAME_PARTS)
+
+    def _find_lines(self, code: CodeType) -> list[int]:
+        """Return the line of each instruction; 0 for one that has no line in the answer."""
+        if code.co_filename not in self.paths:
+            return [0] * _length(code)
+        lines = [code.co_firstlineno] * _length(code)
+        for instruction in dis.get_instructions(code):
+            line = instruction.positions.lineno if instruction.positions else None
+            lines[_index(instruction)] = line or 0
+        return lines
+
+
+def _length(code: CodeType) -> int:
+    return len(code.co_code) // INSTRUCTION_BYTES
+
+
+def _index(instruction: dis.Instruction) -> int:
+    return instruction.offset // INSTRUCTION_BYTES
+
+
+def _name_has(instruction: dis.Instruction, parts: Iterable[str]) -> bool:
+    return any(part in instruction.opname for part in parts)

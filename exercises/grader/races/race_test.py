@@ -2,6 +2,17 @@
 
 An exercise's checks build a `RaceTest`. Each run of it comes back as a `Seen`, with a `Got` for each call. The
 check's `Judge` looks at that, and returns a `Wrong` or None. `judging/race_checks.py` drives this.
+
+Here, two threads poll for one job, and A then completes whatever it got:
+
+    RaceTest(
+        "Queue",
+        before=(Call("a job is submitted", "submit", ("mail",)),),
+        threads={
+            "A": (Call("A polls", "poll"), Call("A completes", "complete", (Take("A", 0, "job_id"),))),
+            "B": (Call("B polls", "poll"),),
+        },
+    )
 """
 
 from collections.abc import Callable, Mapping
@@ -19,7 +30,7 @@ class Take:
     """An argument taken from an earlier call's result, by field. If it is missing, the call is skipped."""
 
     thread: str
-    number: int
+    number: int  # the earlier call's index among that thread's calls
     field: str
 
 
@@ -44,7 +55,7 @@ class Call:
     args: tuple[Any, ...] = ()
 
     def packed(self) -> dict[str, Any]:
-        """Return the call as JSON values for the answer's process."""
+        """Return the call as JSON values, which `play.py` reads in the answer's process."""
         args = [
             {"take": [arg.thread, arg.number, arg.field]} if isinstance(arg, Take) else arg for arg in self.args
         ]
@@ -53,14 +64,21 @@ class Call:
 
 @dataclass(frozen=True, slots=True)
 class Got:
-    """How one call ended: `kind` is value, raised, passed over, unfinished or too large."""
+    """How one call ended. That is its `kind`.
+
+    "value"        it returned `value`
+    "raised"       it raised `error` with `message`; `ancestors` names the error's class and base classes
+    "passed over"  it was skipped, because its `Take` found nothing
+    "unfinished"   the run ended before the call returned
+    "too large"    its result is too large to be sent to the grader
+    """
 
     kind: str
     value: Any = None
     error: str = ""
     message: str = ""
     ancestors: tuple[str, ...] = ()
-    line: tuple[int, str] | None = None
+    line: tuple[int, str] | None = None  # in the answer: the line's number, and its function's name
 
     @classmethod
     def read(cls, reply: Mapping[str, Any]) -> "Got":
@@ -135,13 +153,13 @@ class RaceTest:
 
 @dataclass(frozen=True, slots=True)
 class Seen:
-    """The outcome of one run of a race test: its schedule, each call's result, and any early `end`."""
+    """The outcome of one run of a race test: its schedule, and each call's result."""
 
-    order: str
-    switches: tuple[tuple[str, int], ...]
-    calls: Mapping[str, tuple[Got, ...]]
-    end: Mapping[str, Any] | None
-    number: int = 0
+    order: str  # in which the threads start, such as "BA"
+    switches: tuple[tuple[str, int], ...]  # where they were interrupted; see `schedules.Step`
+    calls: Mapping[str, tuple[Got, ...]]  # by thread
+    end: Mapping[str, Any] | None  # None unless the run stopped early; see `play.Outcome`
+    number: int = 0  # the run's position in the search, from 1
     impatient: bool = False  # whether the first lock waits with a timeout were made to time out
 
     @classmethod
@@ -180,4 +198,4 @@ class Wrong:
     calls: tuple[tuple[str, int], ...] = ()
 
 
-Judge = Callable[[Seen], Wrong | None]
+Judge = Callable[[Seen], Wrong | None]  # returns None if the results are right

@@ -1,106 +1,77 @@
 """Tries the thread schedules of one race test in batches, and reports each outcome not seen before.
 
-It runs in the answer's process, for `service.py`. The grader judges the outcomes between batches.
+It runs in the answer's process, for `service.py`. The grader judges the outcomes between batches, and stops
+asking for more once one is wrong. `planner.py` chooses the schedules.
 """
 
-from collections.abc import Sequence
 from dataclasses import asdict, dataclass
 from time import perf_counter  # bound now: an answer may patch modules
 
-from exercises.grader.races.play import Outcome, Play
-from exercises.grader.races.schedules import Bounds, Location, Schedule, Tried, before_another, plan
+from exercises.grader.races.planner import Planner, outer_sections
+from exercises.grader.races.play import Outcome, RaceRunner
+from exercises.grader.races.schedules import Bounds, Schedule
 
 MOST_NEW = 20  # outcomes in one batch
-MOST_UNDECIDED = 3  # runs that hit the step limit; any other undecided run ends the search at once
+MOST_ENDLESS_LOOPS = 3
 
 
 @dataclass(frozen=True, slots=True)
 class Progress:
-    """The result of one batch of schedules: new outcomes, the counts so far, and whether the search is done.
+    """The result of one batch of schedules."""
 
-    `nested` is True if a thread has acquired a lock while holding another.
-    """
-
-    outcomes: list[Outcome]
-    tried: dict[str, int]
+    outcomes: list[Outcome]  # only the new ones
+    tried: dict[str, int]  # the fields of `Tried`, for the whole search so far
     done: bool
-    nested: bool
+    nested: bool  # whether a thread has acquired a lock while holding another
 
 
 class Exploration:
-    """A resumable search through the thread schedules of one race test. Call `more` until it reports `done`.
+    """A resumable search through the thread schedules of one race test. Call `more` until it reports `done`."""
 
-    The first run is a warm-up and is discarded: CPython 3.12 sets up its tracing during it, and the answer does
-    any one-time initialization.
-    """
-
-    def __init__(self, play: Play, bounds: Bounds) -> None:
-        self._play = play
-        self._tried = Tried()
-        self._plan = plan(play.names, bounds, self._tried)
-        self._seen: set[str] = set()
-        self._undecided = 0
-        self._nested = False
-        self._play.tell(Schedule(play.names), trails=True)
-        self._next: Schedule | None = next(self._plan)
+    def __init__(self, runner: RaceRunner, bounds: Bounds) -> None:
+        self._runner = runner
+        self._planner = Planner(runner.threads, bounds, self._run)
+        self._outcomes = self._planner.outcomes()
+        self._seen_results: set[str] = set()
+        self._endless_loops = 0
+        self._has_nested_locks = False
+        self._is_done = False
+        runner.warm_up(runner.threads)
 
     def more(self, seconds: float) -> Progress:
         """Try more schedules, until `seconds` pass, `MOST_NEW` new outcomes are found or none is left."""
-        until = perf_counter() + seconds
-        found: list[Outcome] = []
-        while self._next is not None and len(found) < MOST_NEW and perf_counter() < until:
-            # The plan needs every step of the runs with at most one switch, to choose further switches.
-            outcome = self._play.tell(self._next, trails=len(self._next.switches) <= 1)
-            if any(before_another(sections) for sections in outcome.sections.values()):
-                self._nested = True
-            self._keep_if_new(outcome, found)
+        deadline = perf_counter() + seconds
+        new: list[Outcome] = []
+        while not self._is_done and len(new) < MOST_NEW and perf_counter() < deadline:
+            outcome = next(self._outcomes, None)
+            if outcome is None:
+                self._is_done = True
+                break
+            if any(outer_sections(sections) for sections in outcome.sections.values()):
+                self._has_nested_locks = True
+            self._keep_if_new(outcome, new)
             # A wait with a timeout can end in two ways, so run the schedule again and let it time out.
-            if outcome.timed and outcome.end is None and len(outcome.schedule.switches) <= 1:
-                self._keep_if_new(self._play.tell(outcome.schedule, impatient=True), found)
-            self._next = None if self._should_give_up(outcome) else self._next_schedule(outcome)
-        return Progress(found, asdict(self._tried), self._next is None, self._nested)
+            if outcome.has_timed_wait and outcome.end is None and len(outcome.schedule.switches) <= 1:
+                self._keep_if_new(self._runner.run(outcome.schedule, impatient=True), new)
+            self._is_done = self._should_give_up(outcome)
+        return Progress(new, asdict(self._planner.tried), self._is_done, self._has_nested_locks)
 
-    def _keep_if_new(self, outcome: Outcome, found: list[Outcome]) -> None:
-        """Number an outcome, and add it to `found` unless an earlier run had the same results and end."""
-        outcome.number = self._tried.all + 1
-        key = repr((outcome.calls, outcome.end))
-        if key not in self._seen:
-            self._seen.add(key)
-            found.append(outcome)
+    def _run(self, schedule: Schedule) -> Outcome:
+        return self._runner.run(schedule, all_steps=len(schedule.switches) <= 1)
 
-    def _next_schedule(self, outcome: Outcome) -> Schedule | None:
-        try:
-            return self._plan.send(outcome)
-        except StopIteration:
-            return None
+    def _keep_if_new(self, outcome: Outcome, new: list[Outcome]) -> None:
+        """Number an outcome, and add it to `new` unless an earlier run had the same results and end."""
+        outcome.number = self._planner.tried.all + 1
+        results = repr((outcome.calls, outcome.end))
+        if results not in self._seen_results:
+            self._seen_results.add(results)
+            new.append(outcome)
 
     def _should_give_up(self, outcome: Outcome) -> bool:
-        """Count an undecided run, and return whether to give up the search.
-
-        Undecided runs are slow, and may leave threads behind that never end.
-        """
-        if outcome.end is not None and outcome.end["kind"] == "undecided":
-            self._undecided += 1 if outcome.end["loop"] else MOST_UNDECIDED
-        return self._undecided >= MOST_UNDECIDED
-
-
-def found_again(play: Play, order: str, locations: Sequence[Location]) -> Schedule | Location:
-    """Rebuild a schedule from its switch locations, or return the first location that its thread never reaches.
-
-    Each location depends on the switches before it, so the race test is run once per location.
-    """
-    play.tell(Schedule(order), trails=True)  # a warm-up, as in `Exploration`
-    schedule = Schedule(order)
-    for location in locations:
-        step = location.step(play.tell(schedule, trails=True).trails[location.thread])
-        if step is None:
-            return location
-        schedule = Schedule(order, (*schedule.switches, step))
-    return schedule
-
-
-def id_of(outcome: Outcome) -> str:
-    """Name the schedule that an outcome came from, by the lines at which threads were interrupted."""
-    switches = outcome.schedule.switches
-    locations = [Location.of((thread, number), outcome.trails[thread]) for thread, number in switches]
-    return "-".join([outcome.schedule.order, *map(str, locations)])
+        """Return whether to end the search. Undecided runs are slow, and may leave threads that never end."""
+        if outcome.end is None or outcome.end["kind"] != "undecided":
+            return False
+        if not outcome.end["loop"]:
+            return True
+        self._endless_loops += 1  # another schedule may not loop
+        return self._endless_loops >= MOST_ENDLESS_LOOPS

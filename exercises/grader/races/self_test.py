@@ -9,9 +9,9 @@ from types import CodeType, SimpleNamespace
 from typing import Any
 
 from exercises.grader.races.points import Points
-from exercises.grader.races.tracer import TRACING
+from exercises.grader.races.tracer import TRACING, Instructions
 
-# One line for each kind. A line has no other instruction that counts, so it can't be seen by accident.
+# One line for each kind. A line has no other switch point, so it can't be seen by accident.
 _ACCESSES = {
     "reading an item": "seen = jobs[0]",
     "writing an item": "jobs[0] = 1",
@@ -29,42 +29,44 @@ _ACCESSES = {
     "writing a global": "total = 1",
     "reading a global": "seen = total",
 }
-_HEAD = ("def probe(queue, jobs):", "global total")
+# The accesses become the body of this function.
+_FIRST_LINES = ("def probe(queue, jobs):", "global total")
 
 
 class _Recorder:
-    """A stand-in for the scheduler that only records which lines have a switch point."""
+    """A listener for the tracer that only records which lines have a switch point."""
 
-    is_traced = True
+    wants_instructions = True
 
     def __init__(self, points: Points) -> None:
         self._points = points
         self.lines: set[int] = set()
 
-    def knows(self, code: CodeType) -> tuple[bytes, list[int]] | None:
+    def instructions_of(self, code: CodeType) -> Instructions | None:
         return self._points.of(code)
 
-    def arrives(self, counts: int, line: int, place: int) -> bool:  # noqa: ARG002 - the tracer's protocol
-        if counts:
-            self.lines.add(line)
-        return True
+    def on_instruction(self, instructions: Instructions, index: int) -> None:
+        if instructions.is_switch_point[index]:
+            self.lines.add(instructions.lines[index])
 
-    def goes_on(self, weight: int, line: int) -> None:
+    def on_progress(self, amount: int, line: int) -> None:
         pass
 
 
 @cache
 def blind_spots() -> list[str]:
     """Return the kinds of access before which the race finder can't switch threads; none on a known Python."""
-    code = compile("\n    ".join([*_HEAD, *_ACCESSES.values()]), "<self-test>", "exec")
+    source = "\n    ".join([*_FIRST_LINES, *_ACCESSES.values()])
+    code = compile(source, "<self-test>", "exec")
     names: dict[str, Any] = {}
     exec(code, names)  # noqa: S102 - the lines above
     recorder = _Recorder(Points([code]))
     TRACING.begin(recorder)
-    TRACING.enter()
+    TRACING.enter_thread()
     try:
         names["probe"](SimpleNamespace(jobs=[1]), [1, 2, 3])
     finally:
-        TRACING.leave()
+        TRACING.leave_thread()
         TRACING.end()
-    return [kind for line, kind in enumerate(_ACCESSES, len(_HEAD) + 1) if line not in recorder.lines]
+    access_by_line = dict(enumerate(_ACCESSES, start=len(_FIRST_LINES) + 1))
+    return [access for line, access in access_by_line.items() if line not in recorder.lines]

@@ -1,137 +1,147 @@
-"""Reports each instruction that a thread is about to run to the scheduler, by `settrace` or `sys.monitoring`.
+"""Reports each bytecode instruction that a thread is about to run, so that a thread switch can come before it.
 
-Python 3.11 has only `sys.settrace`. From 3.12 on, `settrace` rewrites code that other threads are executing,
-and Python crashes or misses events. There, the answer's code is monitored permanently instead, and nothing is
-turned on or off during a run.
+There are two tracers with the same methods, and `TRACING` is the one for this Python. Python 3.11 has only
+`sys.settrace`. From 3.12 on, `settrace` rewrites code that other threads are executing, and Python crashes or
+misses events. There, `sys.monitoring` watches the answer's code permanently instead.
 
-Importing this module creates `TRACING`, the one tracer of the process. From 3.12 on, that claims a tool id of
-`sys.monitoring`. The order of calls is `prepare`, `begin`, then `enter` and `leave` in each thread, and `end`.
+The calls come in this order:
+
+    prepare                     once for the answer's code, from `Points`
+    begin                       at the start of a run
+    enter_thread, leave_thread  in each thread, around its work
+    end                         at the end of the run
 """
 
-from __future__ import annotations
-
 import sys
+from collections.abc import Callable, Iterable
 from sys import settrace  # bound now: an answer may patch modules
-from typing import TYPE_CHECKING, Any, Protocol
+from types import CodeType, FrameType
+from typing import Any, NamedTuple, Protocol
 
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable
-    from types import CodeType, FrameType
-
-LINE_WEIGHT = 10  # the progress that a line counts for; an instruction counts for 1
-TOOL = 4  # one of the numbers that sys.monitoring leaves to anybody
-NAME = "jobkit"
+INSTRUCTION_BYTES = 2
+PROGRESS_PER_LINE = 10  # an instruction counts for 1
+MONITORING_TOOL_ID = 4  # one of the numbers that sys.monitoring leaves to anybody
 
 
-class Traced(Protocol):
-    """The callbacks through which a tracer reports to the scheduler."""
+class Instructions(NamedTuple):
+    """What is known about each instruction of a code object. The index is its offset / `INSTRUCTION_BYTES`.
+
+    Line 0 means "the line that ran last". It is used for the standard library's code, and for the cleanup that
+    the compiler adds, which differs between Pythons.
+    """
+
+    is_switch_point: list[bool]
+    lines: list[int]
+
+
+class Listener(Protocol):
+    """What a tracer reports to. Its methods are called in the traced thread."""
 
     @property
-    def is_traced(self) -> bool:
-        """Whether the running thread's instructions still need to be reported."""
+    def wants_instructions(self) -> bool:
+        """Whether the running thread's instructions still need to be reported. Its progress always is."""
 
-    def knows(self, code: CodeType) -> tuple[bytes, list[int]] | None:
-        """Return, for each instruction of `code`, whether threads can switch there, and its line number.
+    def instructions_of(self, code: CodeType) -> Instructions | None:
+        """Return what is known about the instructions of `code`; None to leave it untraced."""
 
-        Return None if `code` isn't traced.
-        """
+    def on_instruction(self, instructions: Instructions, index: int) -> None:
+        """Called before the thread runs the instruction at this index."""
 
-    def arrives(self, counts: int, line: int, place: int) -> bool:
-        """Report that the thread is about to run an instruction. Return whether to report further ones.
-
-        `counts` is 1 if the instruction is a switch point, and `place` is its index in its code.
-        """
-
-    def goes_on(self, weight: int, line: int) -> None:
-        """Report that the thread has made `weight` units of progress. The total reveals endless loops."""
+    def on_progress(self, amount: int, line: int) -> None:
+        """Called as the thread runs. A large total of `amount` reveals an endless loop."""
 
 
-class BySettrace:
+class SettraceTracer:
     """The tracer for Python 3.11: `sys.settrace` in each thread, per line, and per instruction while needed."""
 
     def prepare(self, codes: Iterable[CodeType]) -> None:
         """Do nothing: `sys.settrace` needs no setup for each code object."""
 
-    def begin(self, run: Traced) -> None:
-        """Send trace events to `run` from now on."""
-        self._run = run
+    def begin(self, listener: Listener) -> None:
+        """Report to `listener` from now on."""
+        self._listener = listener
 
-    def enter(self) -> None:
+    def enter_thread(self) -> None:
         """Start tracing the calling thread."""
-        settrace(self._called)
+        settrace(self._on_call)
 
-    def leave(self) -> None:
+    def leave_thread(self) -> None:
         """Stop tracing the calling thread."""
         settrace(None)
 
     def end(self) -> None:
         """Do nothing: each thread has already stopped its own tracing."""
 
-    def _called(self, frame: FrameType, event: str, _: Any) -> Callable[..., Any] | None:  # noqa: ARG002
-        known = self._run.knows(frame.f_code)
-        if known is None:
+    def _on_call(self, frame: FrameType, _event: str, _arg: object) -> Callable[..., Any] | None:
+        """Return the trace function for a new frame, or None to leave the frame untraced."""
+        instructions = self._listener.instructions_of(frame.f_code)
+        if instructions is None:
             return None
-        frame.f_trace_opcodes = self._run.is_traced
-        return self._tracer(*known)
+        frame.f_trace_opcodes = self._listener.wants_instructions
+        return _trace_function(self._listener, instructions)
 
-    def _tracer(self, counts: bytes, lines: list[int]) -> Callable[..., Any]:
-        arrives = self._run.arrives
-        goes_on = self._run.goes_on
-        is_answers_code = any(lines)  # the standard library's code counts as part of the line that called it
 
-        def trace(frame: FrameType, event: str, _: Any) -> Callable[..., Any]:
-            if event == "opcode":
-                place = frame.f_lasti // 2  # an instruction has two bytes
-                frame.f_trace_opcodes = arrives(counts[place], lines[place], place)
-            elif event == "line":
-                goes_on(LINE_WEIGHT, frame.f_lineno if is_answers_code else 0)
-            return trace
+def _trace_function(listener: Listener, instructions: Instructions) -> Callable[..., Any]:
+    """Return the function that Python calls for each line and each instruction of one frame."""
+    is_answers_code = any(instructions.lines)
 
+    def trace(frame: FrameType, event: str, _arg: object) -> Callable[..., Any]:
+        if event == "opcode":
+            listener.on_instruction(instructions, frame.f_lasti // INSTRUCTION_BYTES)
+            frame.f_trace_opcodes = listener.wants_instructions
+        elif event == "line":
+            listener.on_progress(PROGRESS_PER_LINE, frame.f_lineno if is_answers_code else 0)
         return trace
 
+    return trace
 
-class ByMonitoring:
+
+class MonitoringTracer:
     """The tracer for Python 3.12 and newer: `sys.monitoring` reports each watched instruction in any thread."""
 
     def __init__(self) -> None:
-        self._run: Traced | None = None
-        self._watched: dict[int, CodeType] = {}
+        self._listener: Listener | None = None  # None between runs
+        self._watched: dict[int, CodeType] = {}  # by id; kept alive, so that no other object gets that id
         self._monitoring: Any = sys.monitoring  # type: ignore[attr-defined,unused-ignore]
-        if self._monitoring.get_tool(TOOL) is None:
-            self._monitoring.use_tool_id(TOOL, NAME)
+        if self._monitoring.get_tool(MONITORING_TOOL_ID) is None:
+            self._monitoring.use_tool_id(MONITORING_TOOL_ID, "jobkit")
         self._event = self._monitoring.events.INSTRUCTION
-        self._monitoring.register_callback(TOOL, self._event, self._instruction)
+        self._monitoring.register_callback(MONITORING_TOOL_ID, self._event, self._on_instruction)
 
     def prepare(self, codes: Iterable[CodeType]) -> None:
         """Turn on instruction events for these code objects. Call this before any thread runs them."""
         for code in codes:
             if id(code) not in self._watched:
-                self._watched[id(code)] = code  # kept alive, so that no other object gets its id
-                self._monitoring.set_local_events(TOOL, code, self._event)
+                self._watched[id(code)] = code
+                self._monitoring.set_local_events(MONITORING_TOOL_ID, code, self._event)
 
-    def begin(self, run: Traced) -> None:
-        """Send instruction events to `run` until `end` is called."""
-        self._run = run
+    def begin(self, listener: Listener) -> None:
+        """Report to `listener` until `end` is called."""
+        self._listener = listener
 
-    def enter(self) -> None:
+    def enter_thread(self) -> None:
         """Do nothing: `sys.monitoring` already covers every thread."""
 
-    def leave(self) -> None:
+    def leave_thread(self) -> None:
         """Do nothing: `sys.monitoring` isn't turned off for single threads."""
 
     def end(self) -> None:
-        """Stop sending instruction events to the run."""
-        self._run = None
+        """Stop reporting."""
+        self._listener = None
 
-    def _instruction(self, code: CodeType, offset: int) -> None:
-        run = self._run
-        if run is None or (known := run.knows(code)) is None:
+    def _on_instruction(self, code: CodeType, offset: int) -> None:
+        listener = self._listener
+        if listener is None:
             return
-        place = offset // 2  # an instruction has two bytes
-        counts, lines = known
-        run.goes_on(1, lines[place])
-        if run.is_traced:
-            run.arrives(counts[place], lines[place], place)
+        instructions = listener.instructions_of(code)
+        if instructions is None:
+            return
+        index = offset // INSTRUCTION_BYTES
+        listener.on_progress(1, instructions.lines[index])
+        if listener.wants_instructions:
+            listener.on_instruction(instructions, index)
 
 
-TRACING: BySettrace | ByMonitoring = BySettrace() if sys.version_info < (3, 12) else ByMonitoring()
+TRACING: SettraceTracer | MonitoringTracer = (
+    SettraceTracer() if sys.version_info < (3, 12) else MonitoringTracer()
+)

@@ -1,173 +1,155 @@
-"""A run of several threads as text: one column for each, with the lines of the learner's file as they ran.
+"""Formats a run of several threads as text, with a column for each thread and the learner's lines as they ran.
 
-The events are (kind, thread's name, detail), as `play.py` and `scheduler.py` record them. The details:
+    worker A                             worker B
+    A polls
+      12  job = self._first_pending()
+    - - A is interrupted before line 13 - -
+                                         B polls
+                                         -> J1
 
-    calls, returns  the call's index among its thread's calls
-    line            the line's number
-    interrupted     the line's number, and whether the thread was in the middle of that line
-    waits           what it waits for; see `reason`
-
-Other kinds of event get no row.
+reports/trace.py and lesson 06 (notebooks/lesson/props/l06_threads.py) recognise the dividers and the source
+lines by their form, so change them together.
 """
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import groupby
-from typing import Any
 
+from exercises.grader.races.events import Event, EventKind, describe_wait
 from exercises.grader.races.play import AFTER, BEFORE
 from exercises.grader.races.race_test import RaceTest, Seen
 
 WIDTH = 94
-WITH = ("with ", "with(")
-HEAD = 2  # source lines shown at the start of a long run without a switch
-TAIL = 3  # and at its end
-Event = Sequence[Any]
-Made = tuple[str, int]  # a call: its thread's name, and its index among that thread's calls
+COLUMN_GAP = 2
+# Of many source lines in a row, only the first and last few are shown, if that leaves out enough.
+FIRST_LINES = 2
+LAST_LINES = 3
+FEWEST_LEFT_OUT = 3
 
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """One row of a trace. `call` names the call whose result it shows; `step` marks a learner's source line."""
+    """One row of a trace."""
 
     text: str
-    call: Made | None = None
-    step: bool = False
+    call: tuple[str, int] | None = None  # the thread and the index of the call whose result it shows
+    step: bool = False  # whether it shows a line of the learner's source
 
 
 def two_column_trace(
-    story: RaceTest, seen: Seen, events: Sequence[Event], source: Sequence[str]
+    test: RaceTest, seen: Seen, events: Sequence[Event], source: Sequence[str]
 ) -> tuple[Row, ...]:
-    """Return the rows of a run's trace, with a column for each thread, from the first call to the last."""
-    return tuple(_TwoColumns(story, seen, source).rows(events))
+    """Return the rows of a run's trace: the setup calls, the threads' columns, and the final calls."""
+    threads = sorted(test.threads)
+    width = WIDTH // max(len(threads), 1)
+    columns = {}
+    for index, thread in enumerate(threads):
+        indent = index * width
+        room = WIDTH - indent if thread == threads[-1] else width - COLUMN_GAP
+        columns[thread] = _Column(test, seen, source, indent=indent, room=room)
+
+    rows = list(_rows_without_column(test, seen, BEFORE))
+    rows.append(Row("".join(f"worker {thread}".ljust(width) for thread in threads).rstrip()))
+    concurrent_events = [event for event in events if event.thread in columns]
+    for thread, turn in groupby(concurrent_events, key=lambda event: event.thread):
+        rows += columns[thread].rows_of_turn(list(turn))
+    if all(_has_finished(seen, thread) for thread in threads):
+        rows += _rows_without_column(test, seen, AFTER)
+    return tuple(rows)
 
 
-class _TwoColumns:
-    """Builds a trace with a column for each thread, buffering a thread's rows until another thread runs."""
+def _has_finished(seen: Seen, thread: str) -> bool:
+    return all(got.kind != "unfinished" for got in seen.of(thread))
 
-    def __init__(self, story: RaceTest, seen: Seen, source: Sequence[str]) -> None:
-        self._story = story
+
+def _rows_without_column(test: RaceTest, seen: Seen, phase: str) -> Iterator[Row]:
+    """Yield a row with the result of each call of `BEFORE` or `AFTER`. These calls show no source lines."""
+    prefix = "then: " if phase == AFTER else ""
+    for index, (call, got) in enumerate(zip(test.all[phase], seen.of(phase), strict=False)):
+        if got.kind == "passed over":
+            continue
+        yield Row(f"{prefix}{call.words} -> {test.tell(got)}", call=(phase, index))
+        if got.kind == "unfinished":
+            return
+
+
+class _Column:
+    """Turns the events of one thread into rows. It remembers the thread's line between its turns."""
+
+    def __init__(self, test: RaceTest, seen: Seen, source: Sequence[str], *, indent: int, room: int) -> None:
+        self._test = test
         self._seen = seen
         self._source = source
-        self._names = sorted(story.threads)
-        self._width = WIDTH // max(len(self._names), 1)
-        self._running = ""  # the thread that is running
-        self._buffered: list[Row] = []  # its rows that aren't yielded yet
-        self._last_line: dict[str, int] = {}  # the line that each thread came to last
-        self._within: dict[str, list[int]] = {name: [] for name in self._names}  # the `with`s it is in
-        self._leaves: set[str] = set()  # the threads that are at the end of a `with` block
+        self._indent = indent
+        self._room = room
+        self._line: int | None = None  # the line that the thread came to last
+        self._line_text = ""
+        self._open_with_lines: set[int] = set()  # of the `with` blocks that the thread is in
 
-    def rows(self, events: Sequence[Event]) -> Iterator[Row]:
-        """Yield all rows of the trace: the setup calls, the threads' columns, then the final calls."""
-        yield from self._rows_alone(BEFORE)
-        yield Row("".join(f"worker {name}".ljust(self._width) for name in self._names).rstrip())
-        for what, name, detail in events:
-            if name not in self._names:  # the setup and final calls have rows of their own
-                continue
-            if name != self._running:
-                yield from self._flush()
-                self._running = name
-            yield from self._event(what, name, detail)
-        yield from self._flush()
-        if all(self._has_finished(name) for name in self._names):
-            yield from self._rows_alone(AFTER)
+    def rows_of_turn(self, events: Sequence[Event]) -> Iterator[Row]:
+        """Yield the rows for events of this thread that follow each other without another thread between."""
+        rows: list[Row] = []  # since the last divider
+        for event in events:
+            if event.kind == EventKind.CALLS:
+                self._open_with_lines.clear()
+                rows.append(Row(self._test.threads[event.thread][event.call].words))
+            elif event.kind == EventKind.RETURNS:
+                got = self._seen.of(event.thread)[event.call]
+                rows.append(Row(f"-> {self._test.tell(got)}", call=(event.thread, event.call)))
+            elif event.kind == EventKind.RUNS_LINE:
+                # After a switch, a line that the thread continues with is shown again.
+                if event.line != self._line or not rows:
+                    self._move_to(event.line)
+                    rows.append(Row(f"{event.line:>4}  {self._line_text}", step=True))
+            elif event.kind in {EventKind.IS_INTERRUPTED, EventKind.WAITS}:
+                if rows and self._is_interrupted_before_shown_line(event):
+                    rows.pop()  # the line has touched nothing shared yet, so it's shown later
+                yield from self._lay_out(rows)
+                yield _divider(event)
+                rows = []
+        yield from self._lay_out(rows)
 
-    def _has_finished(self, name: str) -> bool:
-        return all(got.kind != "unfinished" for got in self._seen.of(name))
+    def _is_interrupted_before_shown_line(self, event: Event) -> bool:
+        return event.kind == EventKind.IS_INTERRUPTED and not event.is_within_line and event.line == self._line
 
-    def _rows_alone(self, name: str) -> Iterator[Row]:
-        """Yield a row with the result of each setup or final call. These calls show no source lines."""
-        for number, (call, got) in enumerate(zip(self._story.all[name], self._seen.of(name), strict=False)):
-            if got.kind == "passed over":
-                continue
-            then = "then: " if name == AFTER else ""
-            yield Row(f"{then}{call.words} -> {self._story.tell(got)}", (name, number))
-            if got.kind == "unfinished":
-                return
+    def _move_to(self, line: int) -> None:
+        """Set the current line and its text. Python reports a `with` line again at the end of its block."""
+        if line == self._line:
+            return
+        text = self._source[line - 1].strip() if 1 <= line <= len(self._source) else ""
+        if line in self._open_with_lines:
+            self._open_with_lines.remove(line)
+            text = f"end of {text.removesuffix(':')}"
+        elif text.startswith(("with ", "with(")):
+            self._open_with_lines.add(line)
+        self._line = line
+        self._line_text = text
 
-    def _event(self, what: str, name: str, detail: Any) -> Iterator[Row]:
-        match what:
-            case "calls":
-                self._within[name].clear()
-                self._buffered.append(Row(self._story.threads[name][detail].words))
-            case "returns":
-                came_back = f"-> {self._story.tell(self._seen.of(name)[detail])}"
-                self._buffered.append(Row(came_back, (name, detail)))
-            case "line":
-                self._add_line(name, detail)
-            case "interrupted":
-                number, inside = detail
-                if not inside and self._last_line.get(name) == number and self._buffered:
-                    self._buffered.pop()  # the line has touched nothing shared yet, so it's shown later
-                yield from self._flush()
-                yield _divider(f"{name} is interrupted {'within' if inside else 'before'} line {number}")
-            case "waits":
-                yield from self._flush()
-                yield _divider(f"{name} waits {reason(detail)}")
-
-    def _add_line(self, name: str, number: int) -> None:
-        """Add a row for a source line when a thread comes to it, or goes on with it after a switch."""
-        is_new_line = self._last_line.get(name) != number
-        if is_new_line:
-            self._track_with_blocks(name, number)
-        if is_new_line or not self._buffered:
-            self._buffered.append(Row(f"{number:>4}  {self._words(name, number)}", step=True))
-        self._last_line[name] = number
-
-    def _track_with_blocks(self, name: str, number: int) -> None:
-        """Track whether a thread enters or leaves a `with` block: Python reports the same line for both."""
-        within = self._within[name]
-        self._leaves.discard(name)
-        if number in within:
-            within.remove(number)
-            self._leaves.add(name)
-        elif self._text(number).startswith(WITH):
-            within.append(number)
-
-    def _words(self, name: str, number: int) -> str:
-        text = self._text(number)
-        return f"end of {text.removesuffix(':')}" if name in self._leaves else text
-
-    def _text(self, number: int) -> str:
-        return self._source[number - 1].strip() if 1 <= number <= len(self._source) else ""
-
-    def _flush(self) -> Iterator[Row]:
-        """Yield the buffered rows, indented to the running thread's column and cut to its width."""
-        column = self._names.index(self._running) if self._running else 0
-        indent = column * self._width
-        is_last_column = column == len(self._names) - 1
-        room = WIDTH - indent if is_last_column else self._width - 2
-        for row in _shortened(self._buffered):
-            text = row.text if len(row.text) <= room else f"{row.text[: room - 3]}..."
-            yield replace(row, text=" " * indent + text)
-        self._buffered = []
+    def _lay_out(self, rows: Sequence[Row]) -> Iterator[Row]:
+        """Yield the rows, indented to this column and cut to its width."""
+        for row in _shortened(rows):
+            text = row.text
+            if len(text) > self._room:
+                text = text[: self._room - len("...")] + "..."
+            yield replace(row, text=" " * self._indent + text)
 
 
-def _shortened(stretch: Sequence[Row]) -> Iterator[Row]:
+def _shortened(rows: Sequence[Row]) -> Iterator[Row]:
     """Yield the rows with each long run of source lines cut down to its first and last few lines."""
-    for is_step, group in groupby(stretch, key=lambda row: row.step):
-        rows = list(group)
-        left_out = len(rows) - HEAD - TAIL
-        if not is_step or left_out <= 2:  # noqa: PLR2004  the "lines more" row would save too little
-            yield from rows
+    for is_source, group in groupby(rows, key=lambda row: row.step):
+        run = list(group)
+        left_out = len(run) - FIRST_LINES - LAST_LINES
+        if not is_source or left_out < FEWEST_LEFT_OUT:
+            yield from run
             continue
-        yield from rows[:HEAD]
+        yield from run[:FIRST_LINES]
         yield Row(f"   ...  {left_out} lines more", step=True)
-        yield from rows[-TAIL:]
+        yield from run[-LAST_LINES:]
 
 
-def _divider(words: str) -> Row:
-    return Row(f"- - {words} - -")
-
-
-def reason(wait: dict[str, Any]) -> str:
-    """Say what a thread waits for.
-
-    >>> reason({"for": "a lock", "line": 12, "holder": "B", "since": 30})
-    'in line 12 for a lock that B took in line 30'
-    """
-    where = f"in line {wait['line']} " if wait["line"] else ""
-    if wait["for"] != "a lock":
-        return f"{where}for {wait['for']}"
-    since = f" in line {wait['since']}" if wait["since"] else ""
-    return f"{where}for a lock that {wait['holder'] or 'somebody'} took{since}"
+def _divider(event: Event) -> Row:
+    """Return the row for a thread that waits or is interrupted."""
+    if event.wait is not None:
+        return Row(f"- - {event.thread} waits {describe_wait(event.wait)} - -")
+    where = "within" if event.is_within_line else "before"
+    return Row(f"- - {event.thread} is interrupted {where} line {event.line} - -")

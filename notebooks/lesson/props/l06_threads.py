@@ -3,8 +3,8 @@
 It uses the grader's search, which is deterministic: the same class gives the same finding each time.
 
 The search is in `exercises/grader/races`. A *schedule* says in which order the threads start, and after how
-many steps each is interrupted (its *switches*). `Play.tell` runs one schedule and returns its `Outcome`. In
-that, `calls` has each thread's replies, and `end` is None unless the threads couldn't finish.
+many steps each is interrupted (its *switches*). `RaceRunner.run` runs one schedule and returns its `Outcome`.
+In that, `calls` has each thread's replies, and `end` is None unless the threads couldn't finish.
 """
 
 import linecache
@@ -14,10 +14,11 @@ from types import FunctionType
 from typing import Any
 
 from exercises.grader.races.patched_primitives import patched
-from exercises.grader.races.play import Outcome, Play
+from exercises.grader.races.play import Outcome, RaceRunner
 from exercises.grader.races.points import Points
 from exercises.grader.races.race_test import Call, Got, RaceTest, Seen
 from exercises.grader.races.schedules import Bounds, Schedule
+from exercises.grader.races.schedules import Step as ThreadStep
 from exercises.grader.races.search import Exploration
 from exercises.grader.races.two_column_trace import WIDTH, Row, two_column_trace
 from jobqueue.simulation.drawing.columns import Step, worker_columns
@@ -41,7 +42,7 @@ class Race:
         with patched():
             self._failing = self._search()
             if self._failing is not None:
-                self._failing = self._play.tell(
+                self._failing = self._play.run(
                     self._failing.schedule, watch=True
                 )  # once more, noting its lines
                 self.found = _results_in_words(self._failing)
@@ -57,7 +58,7 @@ class Race:
                 break
         self.tried = sum(progress.tried[switches] for switches in ("none", "one", "two", "drawn"))
 
-        # `races/schedules.py` plans the schedules without switches first, so the right results are known in
+        # `races/planner.py` plans the schedules without switches first, so the right results are known in
         # time.
         right_results = []
         for outcome in outcomes:
@@ -97,8 +98,8 @@ def meeting(kind: type, step: int, call: str = "poll") -> Shown:
     """Show one interleaving: thread A runs `step` steps, B makes its whole call, and then A finishes."""
     play, story, source = _prepare(kind, call, "AB")
     with patched():
-        play.tell(Schedule("AB"))  # a warm-up: some Pythons set up their tracing in the first run
-        outcome = play.tell(Schedule("AB", (("A", step),)), watch=True)
+        play.run(Schedule("AB"))  # a warm-up: some Pythons set up their tracing in the first run
+        outcome = play.run(Schedule("AB", (ThreadStep("A", step),)), watch=True)
     is_safe = not (outcome.end or _has_error_or_duplicate(outcome))
     words = f"{_results_in_words(outcome)}. {'✓ Safe this time.' if is_safe else '✗ The race strikes.'}"
     return _traced(words, story, outcome, source, right=is_safe)
@@ -116,7 +117,7 @@ def two_threads(kind: type, call: str = "poll") -> Shown:
     return setup({"titles": ["Shared by both threads", "At the same time"], "left": rows, "right": threads})
 
 
-def _prepare(kind: type, call: str, threads: str) -> tuple[Play, RaceTest, Sequence[str]]:
+def _prepare(kind: type, call: str, threads: str) -> tuple[RaceRunner, RaceTest, Sequence[str]]:
     """Return what runs the threads, the description of their calls for a trace, and the source lines."""
     not_in_browser("threads")
     codes = []
@@ -130,7 +131,7 @@ def _prepare(kind: type, call: str, threads: str) -> tuple[Play, RaceTest, Seque
         return {"kind": "raised", "error": repr(error)}
 
     planned = {name: [{"method": call, "args": [name]}] for name in threads}
-    play = Play(kind, planned, Points(codes), as_value, lambda _: False, as_error)
+    play = RaceRunner(kind, planned, Points(codes), as_value, lambda _: False, as_error)
     story = RaceTest(kind.__name__, {name: (Call(f"{call}({name!r})", call, (name,)),) for name in threads})
     return play, story, linecache.getlines(codes[0].co_filename)
 

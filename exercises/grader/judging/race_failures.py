@@ -1,0 +1,119 @@
+"""Explains a failed run of a race test: which kind of failure it is, and which line to blame.
+
+`race_search.py` calls these functions with the run's events. The labels that they return are recorded in each
+exercise's verdicts.toml, where they tell known mistakes apart. After changing one, run `jobkit verify --write`.
+"""
+
+from collections.abc import Sequence
+from itertools import takewhile
+
+from exercises.grader.judging.records import How
+from exercises.grader.races.events import Event, EventKind, Wait, describe_wait
+from exercises.grader.races.play import AFTER, BEFORE
+from exercises.grader.races.race_test import RaceTest, Seen, Wrong
+from exercises.grader.races.schedule_ids import read_id
+
+PHASE_NAMES = {BEFORE: "the preparation", AFTER: "the next caller"}
+
+
+def deadlock_failure(waits: list[Wait]) -> Wrong:
+    """Return the failure for a run in which all threads are blocked, saying who waits for what."""
+    sentences = []
+    for wait in waits:
+        who = PHASE_NAMES.get(wait["thread"], wait["thread"])
+        sentences.append(f"{who} waits {describe_wait(wait)}")
+    return Wrong("every call comes back", "; ".join(sentences), _kind_of_deadlock(waits))
+
+
+def _kind_of_deadlock(waits: list[Wait]) -> How:
+    lock_wait = next((wait for wait in waits if wait["for"] == "a lock"), None)
+    if lock_wait is None:
+        return How.NEVER_WOKEN
+    if lock_wait["holder"] == lock_wait["thread"]:
+        return How.OWN_LOCK
+    if any(wait["thread"] == lock_wait["holder"] for wait in waits):
+        return How.DEADLOCK
+    return How.LEFT_HELD
+
+
+def label_with_locking(wrong: Wrong, events: Sequence[Event]) -> str:
+    """Return a failure's label, extended by how locks were used when it happened.
+
+    >>> kinds = [EventKind.CALLS, EventKind.ACQUIRES, EventKind.RELEASES, EventKind.IS_INTERRUPTED]
+    >>> label_with_locking(Wrong("one lease", "two", how="twice"), [Event(kind, "A") for kind in kinds])
+    'twice, lock given back'
+    """
+    if wrong.by:
+        took_a_lock = EventKind.ACQUIRES in _kinds_of(wrong.by, events)
+        return f"{wrong.how}, with a lock" if took_a_lock else f"{wrong.how}, without a lock"
+    switch = _index_of_first_switch(events)
+    if switch is None:
+        return wrong.how
+    return f"{wrong.how}, {_locking_at_switch(events, switch)}"
+
+
+def _locking_at_switch(events: Sequence[Event], switch: int) -> str:
+    """Describe how the call that is interrupted at index `switch` uses locks before and after that moment."""
+    thread = events[switch].thread
+    call_start = max(
+        index
+        for index, event in enumerate(events[:switch])
+        if event.thread == thread and event.kind == EventKind.CALLS
+    )
+    before = _kinds_of(thread, events[call_start:switch])
+    after = _kinds_of(thread, events[switch:])
+    if EventKind.RETURNS in after:
+        after = after[: after.index(EventKind.RETURNS)]
+
+    if _holds_a_lock(before):
+        others_took_a_lock = any(event.kind == EventKind.ACQUIRES for event in _events_despite_lock(events))
+        return "lock held, another in the other" if others_took_a_lock else "lock held, none in the other"
+    if EventKind.ACQUIRES in before:
+        return "between two locks" if EventKind.ACQUIRES in after else "lock given back"
+    return "lock taken later" if EventKind.ACQUIRES in after else "no lock"
+
+
+def line_to_blame(test: RaceTest, seen: Seen, events: Sequence[Event], schedule_id: str) -> int:
+    """Return the number of the line that a report shows for a failed run; 0 if there is none."""
+    waits = seen.end.get("waits") if seen.end else None
+    if waits:
+        return int(waits[0]["line"])
+
+    # If the interrupted thread held a lock, as it should, the thread that got in all the same is at fault.
+    for event in _events_despite_lock(events):
+        if event.kind == EventKind.RUNS_LINE:
+            return int(event.line)
+
+    parsed = read_id(schedule_id)
+    if parsed is not None and parsed.locations:
+        return parsed.locations[0].line
+
+    for thread in test.threads:  # it fails even without a switch
+        for got in seen.of(thread):
+            if got.line:
+                number, _function = got.line
+                return number
+    return 0
+
+
+def _events_despite_lock(events: Sequence[Event]) -> list[Event]:
+    """Return what other threads did while the first interrupted thread held a lock; empty if it held none."""
+    switch = _index_of_first_switch(events)
+    if switch is None:
+        return []
+    thread = events[switch].thread
+    if not _holds_a_lock(_kinds_of(thread, events[:switch])):
+        return []
+    return list(takewhile(lambda event: event.thread != thread, events[switch + 1 :]))
+
+
+def _index_of_first_switch(events: Sequence[Event]) -> int | None:
+    return next((index for index, event in enumerate(events) if event.kind == EventKind.IS_INTERRUPTED), None)
+
+
+def _kinds_of(thread: str, events: Sequence[Event]) -> list[EventKind]:
+    return [event.kind for event in events if event.thread == thread]
+
+
+def _holds_a_lock(kinds: list[EventKind]) -> bool:
+    return kinds.count(EventKind.ACQUIRES) > kinds.count(EventKind.RELEASES)

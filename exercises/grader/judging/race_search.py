@@ -1,0 +1,184 @@
+"""The grader's side of the search through one race test's thread schedules.
+
+The answer's process runs the schedules, and their results are judged here. When one is wrong, its needless
+switches are removed, it's run again with line-by-line recording, and the check fails with that trace.
+
+`case.meet("begin", ...)` calls the method of that name in races/service.py; so do "more", "retell" and "find".
+Checks don't use this module directly, but through `race_checks.py`.
+"""
+
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import asdict
+from platform import python_version
+from typing import Any
+
+from exercises.grader.judging.case import Case, Stop, Undecided, problem_of, source_line
+from exercises.grader.judging.race_failures import deadlock_failure, label_with_locking, line_to_blame
+from exercises.grader.races.events import Event
+from exercises.grader.races.race_test import Got, Judge, RaceTest, Seen, Wrong
+from exercises.grader.races.schedules import Bounds, Tried
+from exercises.grader.races.two_column_trace import two_column_trace
+
+BATCH_SECONDS = 0.25  # how long the answer's process searches before it reports back
+LONGEST_SHOWN_ID = 60
+GIVES_UP = "your code waits only so long, and goes wrong if that is too short"
+BLIND = "on Python {python} the race finder can't see {access}. Use an older Python, or a newer jobkit"
+SPOILED = (
+    "What came back about your threads cannot be read: your code broke a part of Python that the grader needs."
+)
+
+
+class RaceSearch:
+    """Searches or replays the schedules of one race test, and ends the check if a run is wrong.
+
+    Args:
+        case: The running check. The search sets its trace, note, schedule and line.
+        test: The threads' calls.
+        judge: Decides whether the results of a finished run are right.
+        name: The prefix of schedule ids, in a check with several race tests.
+    """
+
+    def __init__(self, case: Case, test: RaceTest, judge: Judge, name: str = "") -> None:
+        self._case = case
+        self.test = test
+        self._judge = judge
+        self.name = name
+        self.tried = Tried()
+        self.has_nested_locks = False  # whether a thread acquired a lock while holding another
+        self._doubts: list[str] = []  # why finding no failure would prove nothing
+
+    def search(self, bounds: Bounds) -> None:
+        """Try all schedules within the bounds, fewest switches first, up to the first that is wrong."""
+        with _stop_if_unreadable():
+            self._begin(asdict(bounds))
+            is_finished = False
+            while not is_finished:
+                reply = self._case.meet("more", BATCH_SECONDS)
+                is_finished = bool(reply["finished"])
+                self.tried = Tried(**{str(kind): int(number) for kind, number in reply["tried"].items()})
+                self.has_nested_locks = reply["nested"] is True
+                self._case.note = f"up to here {describe_tried(self.tried)}"
+                for outcome in reply["outcomes"]:
+                    self._fail_if_wrong(Seen.read(outcome))
+
+        self._case.note = describe_tried(self.tried)
+        if self._doubts:
+            self._case.retell(())  # many runs, and none to show
+        self._raise_if_in_doubt()
+
+    def replay(self, schedule_id: str) -> None:
+        """Run the schedule with this id, record its trace, and fail the check if its result is wrong."""
+        with _stop_if_unreadable():
+            self._begin({})
+            reply = self._case.meet("find", schedule_id)
+            if reply["kind"] == "lost":
+                self._case.retell(())
+                shown_id = schedule_id[:LONGEST_SHOWN_ID]
+                location = str(reply["place"])[:LONGEST_SHOWN_ID]
+                raise Undecided(
+                    f"The schedule {shown_id} does not fit this file: no thread comes to {location}."
+                )
+            self._report(reply)
+
+    def _begin(self, bounds: Mapping[str, int]) -> None:
+        """Set the race test up in the answer's process."""
+        self._case.retell((f"{' and '.join(self.test.threads)} at the same time -> no answer",))
+        reply = self._case.meet("begin", self.test.kind, self.test.made_with, self.test.packed(), bounds)
+        if reply.get("blind"):  # a race that is found still counts
+            self._doubts.append(BLIND.format(python=python_version(), access=reply["blind"][0]))
+
+    def _fail_if_wrong(self, seen: Seen) -> None:
+        if self._failure_in(seen) is None:
+            return
+        self._case.note = f"found in interleaving {seen.number}, fewest switches first"
+        simplest = self._simplify(seen)
+        self._report(self._case.meet("retell", simplest.order, simplest.switches))
+
+    def _simplify(self, seen: Seen) -> Seen:
+        """Return a failing run with every thread switch removed that the failure doesn't need."""
+        for index in reversed(range(len(seen.switches))):
+            fewer_switches = seen.switches[:index] + seen.switches[index + 1 :]
+            rerun = Seen.read(self._case.meet("retell", seen.order, fewer_switches)["outcome"])
+            if self._failure_in(rerun) is not None:
+                return self._simplify(rerun)
+        return seen
+
+    def _report(self, reply: Mapping[str, Any]) -> None:
+        """Make a recorded run the check's trace, and fail the check if the run's result is wrong."""
+        case = self._case
+        seen = Seen.read(reply["outcome"])
+        events = [Event(*fields) for fields in reply["events"]]
+        schedule_id = str(reply["id"])
+        case.schedule = f"{self.name}/{schedule_id}" if self.name else schedule_id
+        rows = two_column_trace(self.test, seen, events, case.source)
+        case.retell(tuple(row.text for row in rows))
+
+        wrong = self._failure_in(seen)
+        if wrong is not None:
+            case.here = max((index for index, row in enumerate(rows) if row.call in wrong.calls), default=None)
+            case.line = source_line((line_to_blame(self.test, seen, events, schedule_id), ""), case.source)
+            how = wrong.how if seen.end else label_with_locking(wrong, events)
+            case.broken(wrong.expected, wrong.got, how)
+        self._raise_if_in_doubt()
+
+    def _failure_in(self, seen: Seen) -> Wrong | None:
+        """Return a run's failure, or None. A run that proves nothing adds to `_doubts` instead."""
+        for results in seen.calls.values():
+            for got in results:
+                self._raise_unless_ordinary(got)
+
+        if seen.end is None:
+            wrong = self._judge(seen)
+        elif seen.end["kind"] == "undecided":
+            self._doubts.append(str(seen.end["why"]))
+            return None
+        else:
+            wrong = deadlock_failure(seen.end["waits"])
+
+        if wrong is not None and seen.impatient:  # in practice, the timeout may well be long enough
+            self._doubts.append(GIVES_UP)
+            return None
+        return wrong
+
+    def _raise_unless_ordinary(self, got: Got) -> None:
+        """End the check if a call hit unwritten code, exited or broke a limit: none of these is a race."""
+        if got.kind == "too large":
+            raise Stop("What your code answered is too large to be looked at.", None)
+        reply = {"kind": got.kind, "ancestors": got.ancestors, "message": got.message}
+        problem = problem_of(reply, source_line(got.line, self._case.source))
+        if problem is not None:
+            raise problem
+
+    def _raise_if_in_doubt(self) -> None:
+        if self._doubts:
+            raise Undecided(f"It cannot be decided: {self._doubts[0]}.")
+
+
+@contextmanager
+def _stop_if_unreadable() -> Iterator[None]:
+    """Stop the check if a reply is malformed. The answer shares a process with the code that writes them."""
+    try:
+        yield
+    except (LookupError, TypeError, ValueError):
+        raise Stop(SPOILED, None) from None
+
+
+def describe_tried(tried: Tried) -> str:
+    """Return a sentence that says how many interleavings of each kind were tried.
+
+    >>> describe_tried(Tried(none=2, one=40, alike=5, two=40, two_in_all=90, drawn=20))
+    'tried 102 interleavings: 2 without an interruption, 40 with one (all others give the same result), 40
+    with two (of 90), and 20 random ones with more'
+    """
+    if tried.left:
+        about_one = f"of {tried.one + tried.alike + tried.left}"
+    elif tried.alike:
+        about_one = "all others give the same result"
+    else:
+        about_one = "that's all of them"
+    about_two = f" (of {tried.two_in_all})" if tried.two < tried.two_in_all else ""
+    return (
+        f"tried {tried.all} interleavings: {tried.none} without an interruption, {tried.one} with one "
+        f"({about_one}), {tried.two} with two{about_two}, and {tried.drawn} random ones with more"
+    )

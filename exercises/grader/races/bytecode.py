@@ -1,0 +1,80 @@
+"""Reads facts from compiled code, without running it. `points.py` finds the switch points with them."""
+
+import dis
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import pairwise
+from types import CodeType, FunctionType, ModuleType
+from typing import NamedTuple
+
+# Code that uses one of these names can change any attribute without a STORE_ATTR instruction.
+INDIRECT_WRITES = frozenset(
+    ("setattr", "delattr", "vars", "globals", "exec", "__dict__", "__setattr__", "__set__")
+)
+COMPREHENSIONS = frozenset(("<listcomp>", "<setcomp>", "<dictcomp>"))
+
+
+class Reassigned(NamedTuple):
+    """The names that a program may bind again while its threads run. All others keep their first value."""
+
+    attributes: set[str]  # set or deleted outside `__init__`, on whatever object
+    global_names: set[str]  # set or deleted by a function
+    any_attribute: bool  # whether the program uses `setattr` or the like
+
+
+def find_reassigned(codes: Sequence[CodeType]) -> Reassigned:
+    """Return the names that these code objects assign to. Nested code has to be among them.
+
+    >>> program = compile("def poll(self): self.count = self.limit", "answer.py", "exec")
+    >>> find_reassigned(list(with_nested_code(program)))
+    Reassigned(attributes={'count'}, global_names=set(), any_attribute=False)
+    """
+    attributes = set()
+    global_names = set()
+    for code in codes:
+        for instruction in dis.get_instructions(code):
+            if instruction.opname in {"STORE_ATTR", "DELETE_ATTR"} and code.co_name != "__init__":
+                attributes.add(instruction.argval)
+            elif instruction.opname in {"STORE_GLOBAL", "DELETE_GLOBAL"}:
+                global_names.add(instruction.argval)
+    any_attribute = any(INDIRECT_WRITES & set(code.co_names) for code in codes)
+    return Reassigned(attributes, global_names, any_attribute)
+
+
+def with_nested_code(code: CodeType) -> Iterator[CodeType]:
+    """Yield a code object, and the code of all functions and classes that are defined in it."""
+    yield code
+    constants: Iterable[object] = code.co_consts
+    for constant in constants:
+        if isinstance(constant, CodeType):
+            yield from with_nested_code(constant)
+
+
+def code_defined_in(*modules: ModuleType) -> Iterator[CodeType]:
+    """Yield the code of the functions and methods that these modules define."""
+    for module in modules:
+        members = list(vars(module).values())
+        classes = [member for member in members if isinstance(member, type)]
+        for cls in classes:
+            members += vars(cls).values()
+        for member in members:
+            if isinstance(member, FunctionType) and member.__module__ == module.__name__:
+                yield from with_nested_code(member.__code__)
+
+
+def comprehension_calls(code: CodeType) -> Iterator[dis.Instruction]:
+    """Yield the instructions by which Python 3.11 calls a comprehension. Later versions have none.
+
+    3.11 compiles `[job for job in jobs]` to a function. It loads that code, then the iterable, and calls it
+    with GET_ITER, PRECALL, CALL. A generator expression is called in the same way, but in every version.
+    """
+    instructions = [
+        instruction for instruction in dis.get_instructions(code) if instruction.opname != "PRECALL"
+    ]
+    not_yet_called: list[str] = []  # a stack, since the iterable can be another comprehension
+    for previous, instruction in pairwise(instructions):
+        if isinstance(previous.argval, CodeType) and previous.argval.co_name in COMPREHENSIONS | {"<genexpr>"}:
+            not_yet_called.append(previous.argval.co_name)
+        if previous.opname == "GET_ITER" and instruction.opname == "CALL" and not_yet_called:
+            called = not_yet_called.pop()
+            if called in COMPREHENSIONS:
+                yield instruction

@@ -1,0 +1,216 @@
+"""Chooses the thread schedules to try: first no switch, then one, then two, and then random ones.
+
+Simple schedules come first, so the first race that is found is also the easiest to read. Each stage learns from
+the runs before it: the runs without a switch show which steps each thread takes, and so where it can be
+interrupted.
+
+Most of the work is saved by one observation. Suppose a thread is interrupted while it holds a lock, and all
+other threads block straight away. That switch was *futile*, and so is any other in the same critical section.
+
+`search.py` iterates over `Planner.outcomes`.
+"""
+
+import random
+from collections.abc import Callable, Iterator, Sequence
+from itertools import pairwise
+from typing import NamedTuple, TypeVar
+
+from exercises.grader.races.play import Outcome
+from exercises.grader.races.schedules import NO_SECTION, Bounds, Schedule, Step, Tried
+
+MOST_RANDOM_SWITCHES = 4
+Item = TypeVar("Item")
+
+
+class Section(NamedTuple):
+    """A critical section of a thread, as it's numbered in the run of the schedule `seen_in`."""
+
+    seen_in: Schedule
+    thread: str
+    number: int
+
+
+class Planner:
+    """Chooses and runs the schedules of one race test. `tried` counts those that the caller has moved past.
+
+    Args:
+        threads: The threads' names, one letter each.
+        bounds: How many schedules to try.
+        run: Runs the race test under a schedule. For at most one switch, it must record all steps.
+    """
+
+    def __init__(self, threads: str, bounds: Bounds, run: Callable[[Schedule], Outcome]) -> None:
+        self._threads = threads
+        self._bounds = bounds
+        self._run = run
+        self.tried = Tried()
+        self._outcomes: dict[Schedule, Outcome] = {}  # of the runs with at most one switch
+        self._futile_sections: set[Section] = set()
+        # Each thread starts once: "ABC", "BCA", "CAB". Only random schedules have other orders.
+        self._serial_schedules = [Schedule(threads[first:] + threads[:first]) for first in range(len(threads))]
+
+    def outcomes(self) -> Iterator[Outcome]:
+        """Run one schedule after another, and yield each outcome."""
+        yield from self._try_no_switch()
+        yield from self._try_one_switch(within_line=False)
+        yield from self._try_one_switch(within_line=True)
+        yield from self._try_two_switches()
+        yield from self._try_random_switches()
+
+    def _try_no_switch(self) -> Iterator[Outcome]:
+        for serial in self._serial_schedules:
+            self._outcomes[serial] = self._run(serial)
+            yield self._outcomes[serial]
+            self.tried.none += 1
+
+    def _try_one_switch(self, *, within_line: bool) -> Iterator[Outcome]:
+        for serial in self._serial_schedules:
+            candidates = self._single_switches(serial, within_line=within_line)
+            chosen = _evenly_spaced(candidates, self._bounds.one)
+            self.tried.left += len(candidates) - len(chosen)
+
+            for switch in chosen:
+                section = self._section(serial, switch)
+                if section in self._futile_sections:
+                    self.tried.alike += 1
+                    continue
+                schedule = Schedule(serial.order, (switch,))
+                outcome = self._run(schedule)
+                self._outcomes[schedule] = outcome
+                self._remember_if_futile(section, outcome)
+                yield outcome
+                self.tried.one += 1
+
+    def _single_switches(self, serial: Schedule, *, within_line: bool) -> list[Step]:
+        """Return the steps of a run without switches at which a switch is worth trying."""
+        outcome = self._outcomes[serial]
+        switches = []
+        for thread in serial.order[:-1]:  # the last thread has nobody left to switch to
+            steps = _steps(outcome, thread, within_line=within_line)
+            if self._bounds.nested:
+                outer = outer_sections(outcome.sections[thread])
+                steps = [step for step in steps if self._section(serial, step).number in outer]
+            switches += steps
+        return switches
+
+    def _try_two_switches(self) -> Iterator[Outcome]:
+        candidates = list(self._two_switch_schedules())
+        self.tried.two_in_all = len(candidates)
+        for schedule in _evenly_spaced(candidates, self._bounds.two):
+            if self._is_second_switch_pointless(schedule):
+                self.tried.two_in_all -= 1
+                continue
+            outcome = self._run(schedule)
+            first_only = schedule.without(1)
+            second = schedule.switches[1]
+            if first_only in self._outcomes and self._is_reached(first_only, second):
+                self._remember_if_futile(self._section(first_only, second), outcome)
+            yield outcome
+            self.tried.two += 1
+
+    def _two_switch_schedules(self) -> Iterator[Schedule]:
+        """Yield schedules that interrupt the first thread and then another, each at the start of a line."""
+        # A thread's steps are taken from the run in which it went first.
+        line_starts = {}
+        for serial in self._serial_schedules:
+            starter = serial.order[0]
+            line_starts[starter] = _steps(self._outcomes[serial], starter, within_line=False)
+
+        for serial in self._serial_schedules:
+            starter, *others = list(serial.order)
+            for first in line_starts[starter]:
+                if self._section(serial, first) in self._futile_sections:
+                    continue
+                for other in others:
+                    for second in line_starts[other]:
+                        yield Schedule(serial.order, (first, second))
+
+    def _is_second_switch_pointless(self, schedule: Schedule) -> bool:
+        """Return whether the run with only the first switch shows that the second can't change anything."""
+        first_only = schedule.without(1)
+        second = schedule.switches[1]
+        if first_only not in self._outcomes:
+            return False
+        if not self._is_reached(first_only, second):
+            return True
+        return self._section(first_only, second) in self._futile_sections
+
+    def _try_random_switches(self) -> Iterator[Outcome]:
+        step_lines = self._outcomes[Schedule(self._threads)].step_lines
+        steps = []
+        for thread in self._threads:
+            steps += [Step(thread, index + 1) for index in range(len(step_lines[thread]))]
+        if not steps:
+            return
+
+        chance = random.Random(self._bounds.seed)  # noqa: S311  a search, no secret
+        for _ in range(self._bounds.drawn):
+            order = "".join(chance.sample(self._threads, len(self._threads)))
+            count = min(chance.randint(2, MOST_RANDOM_SWITCHES), len(steps))
+            schedule = Schedule(order, tuple(sorted(chance.sample(steps, count))))
+            if not self._equals_serial_run(schedule):
+                yield self._run(schedule)
+                self.tried.drawn += 1
+
+    def _equals_serial_run(self, schedule: Schedule) -> bool:
+        """Return whether the first of two threads has only futile switches, and so runs as if it were alone."""
+        starter, *others = list(schedule.order)
+        if len(others) != 1:
+            return False
+        serial = Schedule(schedule.order)
+        if self._outcomes[serial].any_has_waited:
+            return False
+        switches = [
+            step for step in schedule.switches if step.thread == starter and self._is_reached(serial, step)
+        ]
+        return all(self._section(serial, step) in self._futile_sections for step in switches)
+
+    def _is_reached(self, seen_in: Schedule, step: Step) -> bool:
+        return step.number <= len(self._outcomes[seen_in].sections[step.thread])
+
+    def _section(self, seen_in: Schedule, step: Step) -> Section:
+        """Return the critical section that a step was in during an earlier run."""
+        sections = self._outcomes[seen_in].sections[step.thread]
+        return Section(seen_in, step.thread, sections[step.number - 1])
+
+    def _remember_if_futile(self, section: Section, outcome: Outcome) -> None:
+        if outcome.last_switch_was_futile and section.number != NO_SECTION:
+            self._futile_sections.add(section)
+
+
+def outer_sections(sections: Sequence[int]) -> set[int]:
+    """Return the critical sections that lead straight into another, given the section of each step.
+
+    A deadlock of two locks needs a switch in one of them, between taking one lock and the other.
+
+    >>> outer_sections([0, 1, 1, 2, 2, 3, 0, 5, 0])
+    {1, 2}
+    """
+    return {
+        section
+        for section, following in pairwise(sections)
+        if section != NO_SECTION and following not in {NO_SECTION, section}
+    }
+
+
+def _steps(outcome: Outcome, thread: str, *, within_line: bool) -> list[Step]:
+    """Return a thread's steps that are within a line, or else those that start a line."""
+    steps = []
+    previous_line = None
+    for number, line in enumerate(outcome.step_lines[thread], start=1):
+        is_within_line = line == previous_line
+        if is_within_line == within_line:
+            steps.append(Step(thread, number))
+        previous_line = line
+    return steps
+
+
+def _evenly_spaced(items: Sequence[Item], most: int) -> list[Item]:
+    """Return at most `most` of the items.
+
+    >>> _evenly_spaced("abcdef", 3)
+    ['a', 'c', 'e']
+    """
+    if len(items) <= most:
+        return list(items)
+    return [items[number * len(items) // most] for number in range(most)]
