@@ -17,7 +17,7 @@ import pytest
 
 from exercises.escaping import plain_text
 from exercises.grader import ExerciseError
-from exercises.grader.debugging.check_run import CannotDebugError
+from exercises.grader.debugging.plan import CannotDebugError
 from exercises.grader.debugging.session import Session
 from exercises.grader.judging import catalogue
 from exercises.grader.judging.answers import FOLDER, AnswerFile

@@ -1,8 +1,19 @@
 """Plays a learner's own queue on the board.
 
-interfaces.py    which exercises can play, and which stories
-player.py        plays a story or a failed check, and keeps each step
-answer_queue.py  the answer as a queue that simulated workers poll
-conversation.py  a check's calls and replies, as events
-events.py        the events that the board draws
+player.py           plays a story or a failed check
+interfaces.py       which exercises can play, and which stories
+limited_run.py      the answer's process, and its time budget
+events.py           infers the board's events from calls and their results
+recording.py        collects the events, step by step
+
+For a story:
+
+answer_world.py     the simulation, with the learner's queue in it
+answer_queue.py     that queue as the simulated workers see it
+remote_queue.py     sends its calls to the answer's process
+
+For a check:
+
+conversation.py     divides the check's calls into scripts, and picks one
+script_recorder.py  records one script
 """

@@ -1,31 +1,33 @@
 """Builds the events that the board draws from the calls to a learner's queue and their results.
 
-The queue's internals are never inspected. An expiry, a retry or a dead letter is recorded once a view or a poll
-reveals it. Its time is the one that the answer shows, or else the one that the retry policy implies.
+answer_queue.py feeds an `EventWriter` during a story, and conversation.py during a check. The writer records
+what the queue did, right or wrong; a `GuaranteeChecker` judges it.
 
-`answer_queue` feeds an `EventWriter` during a story, and `conversation` during a check. The writer records what
-the queue did, right or wrong; a `GuaranteeChecker` judges it. `Recorder` collects the events into a
-`Recording`.
+The queue's internals are never inspected, so an expiry, a retry or a dead letter is recorded only once a later
+call reveals it. For example, with a lease until 10 s:
+
+    poll at 0 s returns J1     LEASED at 0 s
+    poll at 12 s returns J1    LEASE_EXPIRED and RETRY_SCHEDULED, both dated 10 s; then LEASED at 12 s
 """
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
-from typing import Any
+from dataclasses import dataclass
+from typing import Any, NamedTuple
 
 from exercises.playback.interfaces import RETRY_AT_ONCE
 from jobqueue import RetryPolicy
 from jobqueue.arguments import LARGEST_INTEGER
 from jobqueue.events import Event, EventKind
 from jobqueue.lifecycle import ATTEMPTS_EXHAUSTED, DEADLINE, PERMANENT
-from jobqueue.simulation.chronicle import Entry
-from jobqueue.simulation.guarantees.checker import GuaranteeChecker, Violation
-from jobqueue.simulation.scenario import Promises
 
 EXPIRED = "lease expired"
 
 
-def instant(value: object, otherwise: int) -> int:
-    """Return `value` if it is an int from 0 to `LARGEST_INTEGER`, else `otherwise`."""
+def int_or(value: object, otherwise: int) -> int:
+    """Return `value` if it is an int from 0 to `LARGEST_INTEGER`, else `otherwise`.
+
+    A learner's queue can put anything into a field for a time or a count.
+    """
     return value if type(value) is int and 0 <= value <= LARGEST_INTEGER else otherwise
 
 
@@ -35,12 +37,12 @@ class _LeaseState:
 
         leased     `is_open`: from a poll or a renewal, until a report or until the expiry is revealed
         undecided  `failed_at` is set: the attempt has failed, and a retry or a dead letter will follow
-        settled    neither: the job is new, done, dead, or waits for a retry that is recorded
+        settled    neither: the job is new, done, dead, or is_undecided for a retry that is recorded
 
     Attributes:
         generation: how often the job was handed out.
         attempt: the attempt's number as the learner's queue reports it, which can be wrong.
-        own_count: our count of the attempts since the last redrive, from which the backoff is computed.
+        counted_attempts: our count of the attempts since the last redrive, from which the backoff is computed.
         failed_at: when the attempt failed, while the job is undecided.
         worker: the lease's holder.
         token: its token.
@@ -50,12 +52,30 @@ class _LeaseState:
 
     generation: int = 0
     attempt: int = 0
-    own_count: int = 0
+    counted_attempts: int = 0
     failed_at: int | None = None
     worker: str = ""
     token: str = ""
     until: int = 0
     is_open: bool = False
+
+    @property
+    def is_undecided(self) -> bool:
+        """Whether the attempt has failed, and it isn't known yet what follows."""
+        return self.failed_at is not None
+
+    def settle(self) -> int:
+        """End the state undecided, and return when the attempt had failed."""
+        failed_at = self.failed_at or 0
+        self.failed_at = None
+        return failed_at
+
+
+class Holder(NamedTuple):
+    """The worker that holds a lease, and the time at which the lease expires."""
+
+    worker: str
+    until: int
 
 
 class EventWriter:
@@ -99,24 +119,26 @@ class EventWriter:
     def leased(self, at: int, job_id: str, worker: str, token: str, *, until: int, attempt: int) -> int:
         """Record that a poll leased a job. Return the lease's generation: 1 for the job's first lease."""
         job = self._jobs.setdefault(job_id, _LeaseState())
-        if job.is_open and at >= job.until and self._leases_end:
-            self._expired(job_id, job, job.until)  # no view showed the expiry, but the new lease implies it
-        if job.failed_at is not None:  # the new lease also implies a retry, which was due by now at the latest
-            self._retried(job_id, job, min(self._retry_at(job), at))
+        if self._is_overdue(job, at):
+            self._record_expiry(
+                job_id, job, job.until
+            )  # no view showed the expiry, but the new lease implies it
+        if job.is_undecided:  # the new lease also implies a retry, which was due by now at the latest
+            self._record_retry(job_id, job, min(self._retry_at(job), at))
 
-        held = _LeaseState(
+        lease = _LeaseState(
             generation=job.generation + 1,
             attempt=attempt,
-            own_count=job.own_count + 1,
+            counted_attempts=job.counted_attempts + 1,
             worker=worker,
             token=token,
             until=until,
             is_open=True,
         )
-        self._jobs[job_id] = held
-        self._by_token.setdefault((job_id, token), held)
-        self._emit(at, EventKind.LEASED, job_id, held, {"token": token, "lease_until": until, "types": None})
-        return held.generation
+        self._jobs[job_id] = lease
+        self._by_token.setdefault((job_id, token), lease)
+        self._emit(at, EventKind.LEASED, job_id, lease, {"token": token, "lease_until": until, "types": None})
+        return lease.generation
 
     def completed(self, at: int, job_id: str, token: str) -> None:
         """Record that the queue accepted a job's completion."""
@@ -127,8 +149,8 @@ class EventWriter:
     def failed(self, at: int, job_id: str, token: str, error: str) -> None:
         """Record that the queue accepted a job's failure."""
         self._close_lease(job_id)
-        owner = self._lease_with_token(job_id, token)
-        self._emit(at, EventKind.FAILED, job_id, owner, {"token": token, "error": error})
+        lease = self._lease_with_token(job_id, token)
+        self._emit(at, EventKind.FAILED, job_id, lease, {"token": token, "error": error})
         if (job := self._jobs.get(job_id)) is not None:
             self._attempt_failed(job_id, job, at)
 
@@ -137,8 +159,8 @@ class EventWriter:
 
         The job counts as leased afterwards, whatever its state was: a flawed queue can renew an expired lease.
         """
-        owner = self._lease_with_token(job_id, token)
-        self._emit(at, EventKind.RENEWED, job_id, owner, {"token": token, "lease_until": until})
+        lease = self._lease_with_token(job_id, token)
+        self._emit(at, EventKind.RENEWED, job_id, lease, {"token": token, "lease_until": until})
         if (job := self._jobs.get(job_id)) is not None:
             job.until = until
             job.is_open = True
@@ -149,9 +171,9 @@ class EventWriter:
         job = self._jobs.get(job_id)
         if job is None:
             return
-        if job.failed_at is not None:  # no view showed the dead letter, but the redrive implies it
-            self._dead_lettered(job_id, job, None)
-        job.own_count = 0
+        if job.is_undecided:  # no view showed the dead letter, but the redrive implies it
+            self._record_dead_letter(job_id, job, None)
+        job.counted_attempts = 0
         self._emit(at, EventKind.REDRIVEN, job_id, None, {"run_at": run_at})
 
     def cancelled(self, at: int, job_id: str) -> None:
@@ -172,11 +194,11 @@ class EventWriter:
         # A learner's queue gives no reason, so work one out for the narration: a newer lease, or an expiry.
         if job.is_open and token not in {None, job.token}:
             detail |= {"holder": job.worker, "held_token": job.token, "lease_until": job.until}
-        elif job.is_open and at >= job.until and self._leases_end:
+        elif self._is_overdue(job, at):
             detail |= {"reason": "lease_expired", "ended_at": job.until}
         self._emit(at, EventKind.REFUSED, job_id, self._lease_with_token(job_id, token), detail)
 
-    def seen(self, at: int, job_id: str, status: str, shown: Mapping[str, Any]) -> None:
+    def viewed(self, at: int, job_id: str, status: str, shown: Mapping[str, Any]) -> None:
         """Record the lease expiry, retry or dead letter that a view of a job reveals, if there is one.
 
         Args:
@@ -192,31 +214,35 @@ class EventWriter:
             # No report has closed the lease, so it has expired. A flawed queue can do that early.
             expired_at = min(job.until, at)
             # A dead letter shows when it failed. That time is used unless it's in the future.
-            shown_at = instant(shown.get("failed_at"), expired_at)
+            shown_at = int_or(shown.get("failed_at"), expired_at)
             if status == "DEAD" and shown_at <= at:
                 expired_at = shown_at
-            self._expired(job_id, job, expired_at)
+            self._record_expiry(job_id, job, expired_at)
 
-        if job.failed_at is not None and status == "PENDING":
+        if job.is_undecided and status == "PENDING":
             run_at = shown.get("run_at", shown.get("next_run_at"))  # exercises differ in this name
-            self._retried(job_id, job, instant(run_at, self._retry_at(job)))
-        elif job.failed_at is not None and status == "DEAD":
-            self._dead_lettered(job_id, job, shown.get("dead_reason", ATTEMPTS_EXHAUSTED))
+            self._record_retry(job_id, job, int_or(run_at, self._retry_at(job)))
+        elif job.is_undecided and status == "DEAD":
+            self._record_dead_letter(job_id, job, shown.get("dead_reason", ATTEMPTS_EXHAUSTED))
 
-    def holder(self, job_id: str) -> tuple[str, int] | None:
-        """Return the worker that holds a job's lease, and the expiry time; None if the job isn't leased."""
+    def holder(self, job_id: str) -> Holder | None:
+        """Return who holds a job's lease; None if the job isn't leased."""
         job = self._jobs.get(job_id)
-        return (job.worker, job.until) if job is not None and job.is_open else None
+        return Holder(job.worker, job.until) if job is not None and job.is_open else None
 
     def generation(self, job_id: str) -> int:
         """Return how often a job was handed out."""
         return self._jobs[job_id].generation if job_id in self._jobs else 0
 
-    def waits(self, job_id: str) -> bool:
+    def is_undecided(self, job_id: str) -> bool:
         """Return whether a job has failed, and it isn't known yet whether it is retried or dead."""
-        return job_id in self._jobs and self._jobs[job_id].failed_at is not None
+        return job_id in self._jobs and self._jobs[job_id].is_undecided
 
-    def _expired(self, job_id: str, job: _LeaseState, at: int) -> None:
+    def _is_overdue(self, job: _LeaseState, at: int) -> bool:
+        """Return whether a job's lease has run out, although nothing has revealed that yet."""
+        return job.is_open and at >= job.until and self._leases_end
+
+    def _record_expiry(self, job_id: str, job: _LeaseState, at: int) -> None:
         job.is_open = False
         self._emit(at, EventKind.LEASE_EXPIRED, job_id, job, {"token": job.token, "error": EXPIRED})
         self._attempt_failed(job_id, job, at)
@@ -225,24 +251,23 @@ class EventWriter:
         """Make the job undecided, unless the policy leaves no doubt about what follows."""
         job.failed_at = at
         if self._policy == RETRY_AT_ONCE:
-            self._retried(job_id, job, at)  # no limit on attempts: a retry is the only outcome
+            self._record_retry(job_id, job, at)  # no limit on attempts: a retry is the only outcome
 
-    def _retried(self, job_id: str, job: _LeaseState, run_at: int) -> None:
+    def _record_retry(self, job_id: str, job: _LeaseState, run_at: int) -> None:
         """Record an undecided job's retry. The event is dated back to the failure."""
-        at = job.failed_at or 0
-        job.failed_at = None
+        at = job.settle()
         self._emit(at, EventKind.RETRY_SCHEDULED, job_id, job, {"run_at": run_at})
 
-    def _dead_lettered(self, job_id: str, job: _LeaseState, reason: object) -> None:
+    def _record_dead_letter(self, job_id: str, job: _LeaseState, reason: object) -> None:
         """Record a dead letter. An unknown reason becomes "permanent", which is valid at any attempt count."""
         known = str(reason) if reason in (PERMANENT, ATTEMPTS_EXHAUSTED, DEADLINE) else PERMANENT
-        at = job.failed_at or 0
-        job.failed_at = None
+        at = job.settle()
         self._emit(at, EventKind.DEAD_LETTERED, job_id, job, {"reason": known})
 
     def _retry_at(self, job: _LeaseState) -> int:
         """Return the time at which the retry policy makes a failed job ready again."""
-        return (job.failed_at or 0) + self._policy.backoff_millis(max(1, job.own_count))
+        attempts = max(1, job.counted_attempts)  # a flawed queue can accept a failure without any lease
+        return (job.failed_at or 0) + self._policy.backoff_millis(attempts)
 
     def _close_lease(self, job_id: str) -> None:
         if job_id in self._jobs:
@@ -254,69 +279,12 @@ class EventWriter:
         return self._by_token.get((job_id, token)) if token is not None else None
 
     def _emit(
-        self, at: int, kind: EventKind, job_id: str, held: _LeaseState | None, detail: dict[str, Any]
+        self, at: int, kind: EventKind, job_id: str, lease: _LeaseState | None, detail: dict[str, Any]
     ) -> None:
-        """Pass on the next event. It names the worker, attempt and generation of `held`, if there is one."""
+        """Pass on the next event. It names the worker, attempt and generation of `lease`, if there is one."""
         self._seq += 1
-        worker, attempt, generation = (held.worker, held.attempt, held.generation) if held else (None, 0, 0)
-        self._on_event(Event(self._seq, at, kind, job_id, worker, attempt, generation, detail))
-
-
-MOST_FRAMES = 300
-
-
-@dataclass(frozen=True, slots=True)
-class Frame:
-    """One step of a playback.
-
-    Attributes:
-        at: its time.
-        words: its caption, or "".
-        entries: how many of the recording's entries have happened by then.
-        violations: how many of its violations have been found by then.
-        statuses: each job's state, by id.
-    """
-
-    at: int
-    words: str
-    entries: int
-    violations: int
-    statuses: Mapping[str, str]
-
-
-@dataclass(frozen=True, slots=True)
-class Recording:
-    """The full playback of a learner's queue for the board. `ending` says why it stopped early, if it did."""
-
-    exercise: str
-    title: str
-    question: str
-    promises: Promises
-    workers: tuple[str, ...]
-    frames: tuple[Frame, ...]
-    entries: tuple[Entry, ...]
-    violations: tuple[Violation, ...]
-    ending: str = ""
-    printed: str = ""
-
-
-@dataclass(slots=True)
-class Recorder:
-    """Collects the log entries, frames and worker names of a playback while it runs."""
-
-    watch: GuaranteeChecker
-    entries: list[Entry] = field(default_factory=list)
-    frames: list[Frame] = field(default_factory=list)
-    workers: dict[str, None] = field(default_factory=dict)  # used as an ordered set
-
-    def add(self, entry: Entry) -> None:
-        """Append a log entry, and remember the worker that it names."""
-        self.entries.append(entry)
-        if isinstance(entry, Event) and entry.worker_id:
-            self.workers[entry.worker_id] = None
-
-    def frame(self, at: int, words: str, statuses: Mapping[str, str]) -> None:
-        """Append a frame with the current state, unless there are `MOST_FRAMES` already."""
-        if len(self.frames) < MOST_FRAMES:
-            seen = len(self.watch.violations)
-            self.frames.append(Frame(at, words, len(self.entries), seen, dict(statuses)))
+        if lease is None:
+            event = Event(self._seq, at, kind, job_id, None, 0, 0, detail)
+        else:
+            event = Event(self._seq, at, kind, job_id, lease.worker, lease.attempt, lease.generation, detail)
+        self._on_event(event)

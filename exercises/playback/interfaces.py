@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from typing import Literal
 
 from jobqueue import RetryPolicy
 
@@ -11,65 +12,67 @@ RETRY_AT_ONCE = RetryPolicy(max_attempts=1_000_000, base_backoff_millis=0, max_b
 
 @dataclass(frozen=True, slots=True)
 class Interface:
-    """The API of an exercise's queue: its class name, its constructor's arguments and its errors.
+    """The API of an exercise's queue. It has to agree with that exercise's starter.py.
 
     Args:
-        kind: the name of the class.
-        error: the error raised for a report with an invalid token.
-        numbers: how many of max attempts, base backoff and max backoff the constructor takes: 0, 2 or 3.
-        submits: the arguments of submit after type and payload, named as in an event.
+        class_name: the queue's class.
+        token_error: the error raised for a report with an invalid token.
         state_error: the error raised when a job's state doesn't allow an operation.
+        policy_arg_count: how many of max attempts, base backoff and max backoff the constructor takes.
+        submit_options: the arguments of submit after type and payload, named as in an event.
         leases_end: whether leases expire.
-        redrive: the name of the redrive method, and whether it takes a note.
+        redrive_method: the name of the method that redrives a dead job.
+        redrive_takes_note: whether that method takes a note.
     """
 
-    kind: str
-    error: str
-    numbers: int = 0
-    submits: tuple[str, ...] = ()
+    class_name: str
+    token_error: str
     state_error: str = ""
+    policy_arg_count: Literal[0, 2, 3] = 0
+    submit_options: tuple[str, ...] = ()
     leases_end: bool = True
-    redrive: tuple[str, bool] = ("redrive", True)
+    redrive_method: str = "redrive"
+    redrive_takes_note: bool = True
 
-    def played(self, policy: RetryPolicy) -> RetryPolicy:
+    def supported_policy(self, policy: RetryPolicy) -> RetryPolicy:
         """Reduce a story's retry policy to the settings that this exercise's queue supports."""
-        if self.numbers == 0:
-            return RETRY_AT_ONCE
-        return self.policy(self.args(policy))
+        return policy_from_args(self.policy_args(policy))
 
-    def args(self, policy: RetryPolicy) -> tuple[int, ...]:
+    def policy_args(self, policy: RetryPolicy) -> tuple[int, ...]:
         """Return the constructor arguments, after the clock, that give the queue this retry policy."""
-        numbers = (policy.max_attempts, policy.base_backoff_millis, policy.max_backoff_millis)
-        return numbers[: self.numbers]
+        args = (policy.max_attempts, policy.base_backoff_millis, policy.max_backoff_millis)
+        return args[: self.policy_arg_count]
 
-    def policy(self, args: Sequence[int]) -> RetryPolicy:
-        """Return the retry policy of a queue that was created with these arguments after its clock."""
-        match args:
-            case []:
-                return RETRY_AT_ONCE
-            case [max_attempts, backoff_millis]:  # a backoff that doesn't grow
-                return RetryPolicy(max_attempts, backoff_millis, backoff_millis)
-        return RetryPolicy(*args)
+
+def policy_from_args(args: Sequence[int]) -> RetryPolicy:
+    """Return the retry policy of a queue that was created with these arguments after its clock."""
+    match args:
+        case []:
+            return RETRY_AT_ONCE
+        case [max_attempts, backoff_millis]:  # a backoff that doesn't grow
+            return RetryPolicy(max_attempts, backoff_millis, backoff_millis)
+    return RetryPolicy(*args)
 
 
 INTERFACES: Mapping[str, Interface] = {
-    "ex02": Interface("LeaseQueue", "LeaseOverError", numbers=2),
+    "ex02": Interface("LeaseQueue", "LeaseOverError", policy_arg_count=2),
     "ex03": Interface("TokenQueue", "StaleTokenError"),
     "ex05": Interface(
         "DeadLetterQueue",
         "StaleTokenError",
-        numbers=2,
-        submits=("deadline_millis",),
+        policy_arg_count=2,
+        submit_options=("deadline_millis",),
         state_error="NotDeadError",
         leases_end=False,
     ),
     "ex07": Interface(
         "JobQueue",
         "StaleTokenError",
-        numbers=3,
-        submits=("priority", "run_at_millis"),
+        policy_arg_count=3,
+        submit_options=("priority", "run_at_millis"),
         state_error="IllegalStateError",
-        redrive=("retry_dead", False),
+        redrive_method="retry_dead",
+        redrive_takes_note=False,
     ),
 }
 """The exercises whose queues can be shown, by their short names."""

@@ -4,65 +4,25 @@ A story uses simulated workers. A check is replayed up to the step at which it f
 process, with limits, and that process has ended when the recording is returned.
 """
 
-import time
-from collections.abc import Callable
-from contextlib import closing
 from dataclasses import replace
 from typing import Any, NoReturn
 
-from exercises.grader.judging.case import Broken, Case, Hole, Stop
+from exercises.grader.judging.case import Asks, Broken, Case, Hole, Stop
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.check import Check
-from exercises.grader.process.answer_process import AnswerProcess, Limits, Serve, Stopped
-from exercises.grader.process.workspace import working_folder
-from exercises.playback.answer_queue import AnswerEndedError, AnswerQueue
+from exercises.grader.process.answer_process import Serve
+from exercises.playback.answer_queue import AnswerQueue
+from exercises.playback.answer_world import record_story
 from exercises.playback.conversation import Listener
-from exercises.playback.events import MOST_FRAMES, Frame, Recorder, Recording
 from exercises.playback.interfaces import INTERFACES, STORIES
+from exercises.playback.limited_run import run_with_answer
+from exercises.playback.recording import Recorder, Recording
 from jobqueue import ManualClock
-from jobqueue.simulation import World, find_scenario
-from jobqueue.simulation.chronicle import Entry
+from jobqueue.simulation import find_scenario
 from jobqueue.simulation.guarantees.checker import GuaranteeChecker
-from jobqueue.simulation.scenario import Promises, Scenario
+from jobqueue.simulation.scenario import Promises
 
-LIMITS = Limits(call_seconds=1.0, total_seconds=4.0)
-
-
-class _AnswerWorld(World):
-    """A simulation `World` that uses the learner's queue instead of the kit's."""
-
-    def __init__(self, scenario: Scenario, make_queue: Callable[[ManualClock], AnswerQueue]) -> None:
-        self._make_queue = make_queue  # set first: `World.__init__` calls `_open_queue`
-        super().__init__(scenario)
-        answer: Any = self.queue  # `World` declares it as a `JobQueue`
-        if not answer.interface.leases_end:
-            # The world's own checker would blame this queue for every lease that doesn't expire.
-            self.watch = GuaranteeChecker(replace(self.watch.promises, leases_end=False))
-            self.queue.subscribe(self.watch.see)
-
-    def _open_queue(self) -> Any:
-        return self._make_queue(self.clock)
-
-
-class _Conversation:
-    """Sends commands to the answer's process, within one time budget for the whole playback.
-
-    The answer's and the simulation's computing time count. Waiting for a busy machine doesn't, or a correct
-    answer could fail.
-    """
-
-    def __init__(self, process: AnswerProcess, limits: Limits) -> None:
-        self._process = process
-        self._limits = limits
-        self._began = time.thread_time()
-
-    def ask(self, command: dict[str, Any], serve: Serve | None = None, /) -> dict[str, Any]:
-        """Send a command and return the reply. Raise `Stopped` if the time budget runs out."""
-        used = self._process.used_seconds + time.thread_time() - self._began
-        left = self._limits.total_seconds - used
-        if left <= 0:
-            raise Stopped("The time for the whole playback is used up.")
-        return self._process.ask(command, min(left, self._limits.call_seconds), serve)
+LONGEST_NAME = 40  # of a name from a URL, in an error
 
 
 def play_scenario(exercise: Exercise, source: str, name: str) -> Recording:
@@ -72,79 +32,24 @@ def play_scenario(exercise: Exercise, source: str, name: str) -> Recording:
         LookupError: the exercise's queue cannot play it.
     """
     if name not in STORIES.get(exercise.short, ()):
-        raise LookupError(f"{exercise.short} cannot play {name[:40]!a}")
+        raise LookupError(f"{exercise.short} cannot play {name[:LONGEST_NAME]!a}")
     interface = INTERFACES[exercise.short]
-    scenario = find_scenario(name)
-    policy = interface.played(scenario.policy)
-    scenario = replace(scenario, policy=policy)
+    original = find_scenario(name)
+    scenario = replace(original, policy=interface.supported_policy(original.policy))
+    # Made here, so that there is a recording even if the answer fails to load.
     workers = dict.fromkeys(worker.name for worker in scenario.workers)
     recorder = Recorder(GuaranteeChecker(Promises.of(scenario)), workers=workers)
 
-    def play(conversation: _Conversation) -> str:
-        ask = conversation.ask
-        world = _AnswerWorld(scenario, lambda clock: AnswerQueue(ask, clock, interface, source, policy))
-        recorder.watch = world.watch  # the first one stays only if the answer fails to start
-        add_to_chronicle = world.chronicle.add
+    def play(ask: Asks) -> str:
+        def make_queue(clock: ManualClock) -> AnswerQueue:
+            return AnswerQueue(ask, clock, interface, source, scenario.policy)
 
-        def add_to_both(entry: Entry) -> None:
-            recorder.add(entry)
-            add_to_chronicle(entry)
+        return record_story(scenario, make_queue, recorder)
 
-        # The replaced method gets only the notes, such as crashes: the world has subscribed the original to
-        # the queue already. So the recorder needs a subscription of its own for the queue's events.
-        world.chronicle.add = add_to_both  # type: ignore[method-assign]
-        world.queue.subscribe(recorder.add)
-        while len(recorder.frames) < MOST_FRAMES:
-            statuses = {job.id: str(job.status) for job in world.jobs()}
-            recorder.frame(world.now(), words="", statuses=statuses)
-            if not world.step():
-                return ""
-        return f"The story is longer than {MOST_FRAMES} steps; the rest is not shown."
-
-    ending, printed = _run(exercise, source, play)
-    return _recording(
-        exercise, recorder, title=scenario.title, question=scenario.question, ending=ending, printed=printed
+    ending, printed = run_with_answer(exercise, source, play)
+    return recorder.finish(
+        exercise.id, title=scenario.title, question=scenario.question, ending=ending, printed=printed
     )
-
-
-class _NotShown(Exception):  # noqa: N818  no fault
-    """Raised when a check can't be shown on the board, because it has hidden inputs or uses threads."""
-
-
-class _OpenCase(Case):
-    """A `Case` for replaying a check on the board. It aborts a check that has hidden inputs or uses threads."""
-
-    def hide(self, family: str, what: str = "script") -> NoReturn:
-        """Raise `_NotShown`, because a playback would reveal the check's hidden inputs."""
-        del what
-        raise _NotShown(f"the scripts of the family {family} are hidden")
-
-    def meet(self, ask: str, *args: Any) -> NoReturn:
-        """Raise `_NotShown`, because concurrent calls have no single order for the board to show."""
-        del ask, args
-        raise _NotShown("calls of several threads cannot be shown one after another")
-
-
-class _Begun(Exception):  # noqa: N818  no fault
-    """Raised at a check's first call to the answer, to end a dry run of the check."""
-
-
-def shown_check(exercise: Exercise, name: str) -> Check | None:
-    """Return the named check if the board can replay it, else None. A dry run up to its first call decides."""
-    check = next((check for check in exercise.checks if check.name == name), None)
-    if check is None or exercise.short not in INTERFACES:
-        return None
-
-    def ask(_: dict[str, Any], __: Serve | None = None, /) -> NoReturn:
-        raise _Begun
-
-    try:
-        check.run(_OpenCase(ask, source=""))
-    except _Begun:
-        return check
-    except _NotShown:
-        return None
-    return None  # it never calls the answer, so there is nothing to show
 
 
 def play_check(exercise: Exercise, source: str, name: str) -> Recording:
@@ -155,81 +60,75 @@ def play_check(exercise: Exercise, source: str, name: str) -> Recording:
     """
     check = shown_check(exercise, name)
     if check is None:
-        raise LookupError(f"{exercise.short} has no check {name[:40]!a} that can be shown")
+        raise LookupError(f"{exercise.short} has no check {name[:LONGEST_NAME]!a} that can be shown")
     listener = Listener(INTERFACES[exercise.short])
 
-    def play(conversation: _Conversation) -> str:
-        def ask(command: dict[str, Any], serve: Serve | None = None, /) -> dict[str, Any]:
-            reply = conversation.ask(command, serve)
-            listener.heard(command, reply, case)
-            return reply
+    def play(ask: Asks) -> str:
+        return _run_check(check, source, ask, listener)
 
-        case = _OpenCase(ask, source)
-        try:
-            check.run(case)
-        except _NotShown as reason:
-            raise LookupError(str(reason)) from None
-        except Broken as broken:
-            return f"{check.promise} Expected: {broken.expected}. Got: {broken.got}."
-        except (Hole, Stop) as problem:
-            return problem.reason
-        finally:
-            listener.conclude(case)
-        return ""
-
-    ending, printed = _run(exercise, source, play)
-    return _recording(
-        exercise, listener.recorder, title=check.promise, question=check.about, ending=ending, printed=printed
+    ending, printed = run_with_answer(exercise, source, play)
+    return listener.shown.finish(
+        exercise.id, title=check.promise, question=check.about, ending=ending, printed=printed
     )
 
 
-def _run(exercise: Exercise, source: str, play: Callable[[_Conversation], str]) -> tuple[str, str]:
-    """Load the answer in a new process and call `play`. Return why it stopped early, or "", and its output."""
-    with working_folder() as folder:
-        try:
-            process = AnswerProcess(exercise.folder, LIMITS, folder)
-        except Stopped as stopped:
-            return stopped.reason, ""
-        with closing(process):
-            try:
-                conversation = _Conversation(process, LIMITS)
-                process.begin_output()
-                load = {
-                    "do": "load",
-                    "source": source,
-                    "path": f"{exercise.id}.py",
-                    "threads": exercise.threads,
-                }
-                reply = conversation.ask(load)
-                if reply["kind"] != "value":
-                    said = f"{reply.get('error', 'An error')}: {reply.get('message', '')}"
-                    return f"Your file cannot be executed. {said}", ""
-                return play(conversation), process.printed()
-            except AnswerEndedError as ended:
-                return str(ended), ""
-            except Stopped as stopped:
-                return stopped.reason, ""
+def _run_check(check: Check, source: str, ask: Asks, listener: Listener) -> str:
+    """Run a check while the listener records its calls. Return why it failed, or ""."""
+
+    def ask_and_record(command: dict[str, Any], serve: Serve | None = None, /) -> dict[str, Any]:
+        reply = ask(command, serve)
+        listener.record(command, reply, case.trace)
+        return reply
+
+    case = _ReplayCase(ask_and_record, source)
+    try:
+        check.run(case)
+    except _NotShownError as reason:
+        raise LookupError(str(reason)) from None
+    except Broken as broken:
+        return f"{check.promise} Expected: {broken.expected}. Got: {broken.got}."
+    except (Hole, Stop) as problem:
+        return problem.reason
+    finally:
+        listener.choose_script(case.trace)
+    return ""
 
 
-def _recording(
-    exercise: Exercise, recorder: Recorder, *, title: str, question: str, ending: str, printed: str
-) -> Recording:
-    """Return what was recorded, with at least one frame."""
-    last = (
-        recorder.frames[-1] if recorder.frames else Frame(at=0, words="", entries=0, violations=0, statuses={})
-    )
-    if not recorder.frames or len(recorder.entries) > last.entries:
-        # The playback broke off in the middle of a step, so that step has no frame yet.
-        recorder.frame(recorder.entries[-1].at if recorder.entries else 0, "", last.statuses)
-    return Recording(
-        exercise.id,
-        title,
-        question,
-        recorder.watch.promises,
-        tuple(recorder.workers),
-        tuple(recorder.frames),
-        tuple(recorder.entries),
-        recorder.watch.violations,
-        ending,
-        printed,
-    )
+def shown_check(exercise: Exercise, name: str) -> Check | None:
+    """Return the named check if the board can replay it, else None. A dry run up to its first call decides."""
+    check = next((check for check in exercise.checks if check.name == name), None)
+    if check is None or exercise.short not in INTERFACES:
+        return None
+
+    def stop_at_first_call(_: dict[str, Any], __: Serve | None = None, /) -> NoReturn:
+        raise _FirstCall
+
+    try:
+        check.run(_ReplayCase(stop_at_first_call, source=""))
+    except _FirstCall:
+        return check
+    except _NotShownError:
+        return None
+    return None  # it never calls the answer, so there is nothing to show
+
+
+class _FirstCall(Exception):  # noqa: N818  no fault
+    """Ends the dry run of a check."""
+
+
+class _NotShownError(Exception):
+    """A check can't be shown on the board, because it has hidden inputs or uses threads."""
+
+
+class _ReplayCase(Case):
+    """A `Case` for replaying a check on the board. It aborts a check that has hidden inputs or uses threads."""
+
+    def hide(self, family: str, what: str = "script") -> NoReturn:
+        """Refuse, because a playback would reveal the check's hidden inputs."""
+        del what
+        raise _NotShownError(f"the scripts of the family {family} are hidden")
+
+    def meet(self, ask: str, *args: Any) -> NoReturn:
+        """Refuse, because concurrent calls have no single order for the board to show."""
+        del ask, args
+        raise _NotShownError("calls of several threads cannot be shown one after another")

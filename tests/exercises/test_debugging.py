@@ -54,6 +54,7 @@ def test_it_stops_in_the_call_marked_here_and_saves_nothing():
     assert ")complete()\n" in said
     assert "('J1:1', 13000)" in said
     assert "check_run.py" not in said
+    assert "debug_run.py" not in said
     assert said.endswith("The check fails: expected refused with StaleTokenError, got accepted.\n")
     assert not Path("answers/progress.json").exists()
 

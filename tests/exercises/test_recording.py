@@ -21,7 +21,7 @@ from webui.answers.recording import story_of_recording
 if TYPE_CHECKING:
     from exercises.grader.judging.case import Case
     from exercises.grader.judging.records import Result
-    from exercises.playback.events import Recording
+    from exercises.playback.recording import Recording
 
 
 EX03 = find("ex03")

@@ -11,9 +11,10 @@ import pytest
 
 from exercises.grader.judging.catalogue import find
 from exercises.grader.process.answer_process import Limits
-from exercises.playback.events import MOST_FRAMES
 from exercises.playback.interfaces import INTERFACES, STORIES
-from exercises.playback.player import _Conversation, play_check, play_scenario
+from exercises.playback.limited_run import _TimeBudget
+from exercises.playback.player import play_check, play_scenario
+from exercises.playback.recording import MOST_FRAMES
 from jobqueue import Event
 from tests.cases import one_in
 from tests.exercises.test_recording import EX03, EXERCISES, SOLUTION, edited, right
@@ -107,7 +108,7 @@ def test_a_busy_machine_takes_no_time_from_a_story(monkeypatch: pytest.MonkeyPat
     hours = itertools.count(step=3600.0)
     monkeypatch.setattr(time, "monotonic", lambda: next(hours))
     process: Any = SimpleNamespace(used_seconds=1.5, ask=lambda _command, seconds, _serve: {"left": seconds})
-    conversation = _Conversation(process, Limits(call_seconds=5.0, total_seconds=4.0))
+    conversation = _TimeBudget(process, Limits(call_seconds=5.0, total_seconds=4.0))
     assert conversation.ask({})["left"] == pytest.approx(2.5, abs=0.1)
 
 

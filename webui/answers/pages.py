@@ -25,9 +25,9 @@ from werkzeug.wrappers import Response as BaseResponse
 from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import AnswerFile, source_of
 from exercises.grader.judging.catalogue import Exercise, find
-from exercises.playback.events import Recording
 from exercises.playback.interfaces import STORIES
 from exercises.playback.player import play_check, play_scenario, shown_check
+from exercises.playback.recording import Recording
 from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.animation.animation import Animation
 from webui.answers.recording import story_of_recording

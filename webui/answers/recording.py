@@ -7,7 +7,7 @@ A recording is a list of frames. Each says how many log entries and violations e
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
-from exercises.playback.events import Frame, Recording
+from exercises.playback.recording import Frame, Recording
 from jobqueue import Event, EventLog, RetryPolicy
 from jobqueue.simulation import Habits, Scenario
 from jobqueue.simulation.animation.animation import Animation

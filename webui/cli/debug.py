@@ -1,6 +1,6 @@
 """What `jobkit check --debug` and `pytest --pdb` print around a check that runs under a debugger."""
 
-from exercises.grader.debugging.check_run import Plan
+from exercises.grader.debugging.plan import Plan
 from exercises.grader.debugging.session import Session
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import AnswerFile

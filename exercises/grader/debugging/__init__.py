@@ -1,7 +1,11 @@
 """Runs one check with the answer in this process, under a debugger: without time limits, and without points.
 
-session.py      chooses the check, and the call to stop at
-check_run.py    runs the check, counts its calls, and stops
-debuggers.py    pdb, or the editor's debugger
-breakpoints.py  finds the breakpoints in an answer's text
+session.py       chooses the check, and the call to stop at
+plan.py          the records of that choice
+dry_run.py       lists a check's steps
+debug_run.py     runs the check again, and stops
+check_run.py     what those two share: runs a check without the grader's runner
+local_answer.py  the answer in this process
+debuggers.py     pdb, or the editor's debugger
+breakpoints.py   finds the breakpoints in an answer's text
 """

@@ -31,7 +31,10 @@ def debugger_for(answer: Path) -> Debugger:
 
 
 class AnswerPdb(pdb.Pdb):
-    """A pdb that shows only the learner's code: stepping out of one call leads into the next one."""
+    """A pdb that shows only the learner's code: stepping out of one call leads into the next one.
+
+    The first three methods are those of `Debugger`. The other public ones override pdb's.
+    """
 
     def __init__(self, answer: Path) -> None:
         super().__init__(nosigint=True)
@@ -65,9 +68,10 @@ class AnswerPdb(pdb.Pdb):
         """Leave the grader's frames out of `where`, `up` and `down`."""
         stack, _ = super().get_stack(f, t)
         # pdb needs at least one frame, and the index of the current one.
-        own = [(frame, line) for frame, line in stack if self._is_learners(frame)] or stack
-        frames = [frame for frame, _ in own]
-        return own, frames.index(f) if f in frames else len(own) - 1
+        shown = [(frame, line) for frame, line in stack if self._is_learners(frame)] or stack
+        frames = [frame for frame, _ in shown]
+        current = frames.index(f) if f in frames else len(shown) - 1
+        return shown, current
 
     def interaction(self, *args: Any, **options: Any) -> None:
         """Talk to the terminal, even while the crash test captures what a job prints."""
@@ -75,7 +79,7 @@ class AnswerPdb(pdb.Pdb):
             super().interaction(*args, **options)
 
     def set_quit(self) -> None:
-        """Remember the wish: the error that pdb raises for it looks like one of the answer's."""
+        """Remember that the learner quit. The error that pdb raises for it looks like one of the answer's."""
         self.has_quit = True
         super().set_quit()
 
@@ -84,7 +88,7 @@ class AnswerPdb(pdb.Pdb):
 
 
 class EditorDebugger:
-    """debugpy, as VS Code and JupyterLab use it."""
+    """debugpy, as VS Code and JupyterLab use it. The editor has imported its modules."""
 
     has_quit = False  # the editor ends the process
 

@@ -9,15 +9,18 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from exercises.grader.debugging.breakpoints import first_breakpoint
-from exercises.grader.debugging.check_run import UNANSWERED, CannotDebugError, CheckRun, Plan, Step
-from exercises.grader.judging.answers import AnswerFile
+from exercises.grader.debugging.check_run import AnswerCode
+from exercises.grader.debugging.debug_run import debug_run
+from exercises.grader.debugging.dry_run import dry_run, dry_run_in_own_process
+from exercises.grader.debugging.plan import UNANSWERED, CannotDebugError, Plan, Step
+from exercises.grader.judging.answers import AnswerFile, source_of
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Result, Verdict
 
 
 @dataclass(frozen=True, slots=True)
 class Session:
-    """One answer under a debugger."""
+    """One answer under a debugger: `jobkit check --debug` and `pytest --pdb` get a `Plan`, and `run` it."""
 
     exercise: Exercise
     file: AnswerFile
@@ -39,14 +42,18 @@ class Session:
                 refusals.append(refusal)
         if refusals:
             raise refusals[0]
+        return self._plan_for_breakpoint(result)
 
+    def _plan_for_breakpoint(self, result: Result) -> Plan:
+        """Plan a run of the first check that reaches a breakpoint in the answer. No check has failed."""
         if first_breakpoint(self.text) is None:
             state = result.reported_check.reason.rstrip(".") if result.reported_check else "All checks pass"
             raise CannotDebugError(f"{state}. To stop in your code, put breakpoint() into {result.path}.")
         for check in result.checks:
             if check.verdict in {Verdict.PASS, Verdict.NOT_ATTEMPTED}:
                 with suppress(CannotDebugError):
-                    if (plan := self.plan(check)).stop_at is None:
+                    plan = self.plan(check)
+                    if plan.stop_at is None:  # it stops at a breakpoint
                         return plan
         raise CannotDebugError(
             "No check fails, and none that can run under a debugger reaches your breakpoint."
@@ -58,30 +65,28 @@ class Session:
         Raises:
             CannotDebugError: The check can't run under a debugger.
         """
-        self._demand_debuggable(check)
-        run = CheckRun(self.exercise, self.file, self.text, check)
+        self._require_debuggable(check)
         # Only the answer's own process has a time limit, and locks that notice a deadlock.
         never_returned = bool(check.trace) and check.trace[-1].endswith(UNANSWERED)
         if never_returned or check.verdict is Verdict.STOPPED or self.exercise.threads:
-            run.dry_run_in_own_process()
+            steps = dry_run_in_own_process(self._code(), check)
         else:
-            run.dry_run()
-        calls = [number for number, step in enumerate(run.steps) if step.is_call]
-        if not calls:
-            raise CannotDebugError(f"The check never gets to call your code. {check.reason}".strip())
+            steps = dry_run(self._code(), check)
+        return _plan_from_steps(check, steps)
 
-        breakpoints = [number for number, step in enumerate(run.steps) if step.has_breakpoint]
-        if _fails(check):
-            here = calls[-1]  # a check ends with the call that fails
-        elif breakpoints:
-            here = breakpoints[0]
-        else:
-            here = calls[0]
-        begins = _script_begins(run.steps, here)
-        reaches_breakpoint = any(number >= begins for number in breakpoints)
-        return Plan(check, run.steps[:begins], None if reaches_breakpoint else here, run.steps[here].is_job)
+    def run(self, plan: Plan, announce: Callable[[str], None]) -> str | None:
+        """Run the planned check under the debugger, and call `announce` with each call of the script.
 
-    def _demand_debuggable(self, check: CheckResult) -> None:
+        Return a sentence on how the check ended; None if the learner quit.
+        """
+        return debug_run(self._code(), plan, announce)
+
+    def _code(self) -> AnswerCode:
+        return AnswerCode(
+            self.exercise, self.file.path.absolute(), source_of(self.text), self.file.helpers(self.text)
+        )
+
+    def _require_debuggable(self, check: CheckResult) -> None:
         if self.exercise.kind == "tests":
             raise CannotDebugError(
                 "These checks run your tests on queues that stay hidden. "
@@ -95,12 +100,30 @@ class Session:
         if not check.trace and _fails(check) and not check.expected:
             raise CannotDebugError(f"No check can run yet. {check.reason}")
 
-    def run(self, plan: Plan, announce: Callable[[str], None]) -> str | None:
-        """Run the planned check under the debugger, and call `announce` with each call of the script.
 
-        Return a sentence on how the check ended; None if the learner quit.
-        """
-        return CheckRun(self.exercise, self.file, self.text, plan.check).debug(plan, announce)
+def _plan_from_steps(check: CheckResult, steps: list[Step]) -> Plan:
+    """Choose the script to debug, and the step in it to stop at."""
+    calls = [index for index, step in enumerate(steps) if step.is_call]
+    if not calls:
+        raise CannotDebugError(f"The check never gets to call your code. {check.reason}".strip())
+
+    breakpoints = [index for index, step in enumerate(steps) if step.has_breakpoint]
+    if _fails(check):
+        target = calls[-1]  # a check ends with the call that fails
+    elif breakpoints:
+        target = breakpoints[0]
+    else:
+        target = calls[0]
+
+    script_start = _script_start(steps, target)
+    # A breakpoint of the learner's replaces our own stop.
+    reaches_breakpoint = any(index >= script_start for index in breakpoints)
+    return Plan(
+        check,
+        earlier_steps=steps[:script_start],
+        stop_at=None if reaches_breakpoint else target,
+        is_job=steps[target].is_job,
+    )
 
 
 def _fails(check: CheckResult) -> bool:
@@ -110,14 +133,14 @@ def _fails(check: CheckResult) -> bool:
     return check.verdict in {Verdict.FAIL, Verdict.STOPPED}
 
 
-def _script_begins(steps: list[Step], number: int) -> int:
+def _script_start(steps: list[Step], index: int) -> int:
     """Return the first step of the script that has this step.
 
     A script's trace starts empty and only grows. So go back until the step before has a longer trace, or until
     a call with an empty trace, such as a constructor or one run of a job.
     """
-    while number > 0 and len(steps[number - 1].trace) <= len(steps[number].trace):
-        if steps[number].is_call and not steps[number].trace:
+    while index > 0 and len(steps[index - 1].trace) <= len(steps[index].trace):
+        if steps[index].is_call and not steps[index].trace:
             break
-        number -= 1
-    return number
+        index -= 1
+    return index

@@ -12,7 +12,7 @@ A command is a dict that `judging.case.Case` or the runner makes. Its "do" is on
     meet        pass a command on to the race finder
     crash_test  crash-test a job
 
-`child.py` subclasses `LoadedAnswer` to guard it, and `debugging/check_run.py` to stop it in a debugger.
+`child.py` subclasses `LoadedAnswer` to guard it, and `debugging/local_answer.py` to stop it in a debugger.
 """
 
 import gc

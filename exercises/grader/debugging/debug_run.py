@@ -1,0 +1,94 @@
+"""Runs a check under the debugger, and stops where session.py has planned it.
+
+A check can run many scripts, each on a new object, and the learner debugs only one. The steps before that
+script run silently, and their breakpoints are ignored.
+"""
+
+import io
+import sys
+from collections.abc import Callable
+from contextlib import redirect_stdout
+from typing import Any
+
+from exercises.grader.debugging.check_run import AnswerCode, run_check
+from exercises.grader.debugging.debuggers import Debugger, debugger_for
+from exercises.grader.debugging.local_answer import Function, LocalAnswer, answer_environment
+from exercises.grader.debugging.plan import Message, Plan, Step
+
+
+def debug_run(answer: AnswerCode, plan: Plan, announce: Callable[[str], None]) -> str | None:
+    """Run the planned check, and call `announce` with each call of the debugged script.
+
+    Return a sentence on how the check ended; None if the learner quit.
+    """
+    debugger = debugger_for(answer.path)
+    stops = _Stops(plan, debugger, announce)
+    with answer_environment(answer, debugger, stops.at_breakpoint):
+        local_answer = LocalAnswer(on_job_run=stops.begin, wrap=stops.wrap)
+
+        def carry_out(command: Message, step: Step) -> Message:
+            stops.begin(step)
+            if (reply := stops.reply_from_dry_run) is not None:
+                return reply  # in this process, no limit would end an endless call
+
+            # Hide what earlier scripts print. The crash test keeps only its last run's output anyway.
+            shows_output = stops.is_in_script or step.is_job
+            with redirect_stdout(sys.stdout if shows_output else io.StringIO()):
+                reply = local_answer.carry_out(command)
+            if debugger.has_quit:  # the debugger's own exception has become a reply
+                raise _Quit
+            return reply
+
+        try:
+            return run_check(answer, plan.check, answer.load_command, carry_out)
+        except _Quit:
+            return None
+
+
+class _Quit(BaseException):
+    """The learner has quit the debugger. It's no `Exception`, so that no check catches it."""
+
+
+class _Stops:
+    """Counts the steps of a run, and stops the debugger in those that the plan names."""
+
+    def __init__(self, plan: Plan, debugger: Debugger, announce: Callable[[str], None]) -> None:
+        self._plan = plan
+        self._debugger = debugger
+        self._announce = announce
+        self._step_index = -1  # of the current step; none has begun yet
+
+    @property
+    def is_in_script(self) -> bool:
+        """Whether the current step is part of the script that the learner is debugging."""
+        return self._step_index >= len(self._plan.earlier_steps) and not self._debugger.has_quit
+
+    @property
+    def reply_from_dry_run(self) -> Message | None:
+        """The reply that the dry run saved for the current step, if that comes before the debugged script."""
+        earlier_steps = self._plan.earlier_steps
+        return earlier_steps[self._step_index].reply if self._step_index < len(earlier_steps) else None
+
+    def begin(self, step: Step) -> None:
+        """Move on to the next step."""
+        self._step_index += 1
+        if self.is_in_script:
+            self._debugger.heed_breakpoints(on=True)
+            if step.is_call and step.words:
+                self._announce(step.words)
+
+    def at_breakpoint(self, *_: object, **__: object) -> None:
+        """Stop in the caller. The answer calls this in place of `breakpoint`."""
+        if self.is_in_script:
+            self._debugger.stop_in(sys._getframe(1))  # noqa: SLF001  the documented way to the caller
+
+    def wrap(self, function: Function) -> Function:
+        """Return the function. In the step to stop at, it's wrapped so that the debugger stops before it."""
+        if not self.is_in_script or self._step_index != self._plan.stop_at:
+            return function
+
+        def stop_and_call(*args: Any, **options: Any) -> Any:
+            self._debugger.stop_in(sys._getframe())  # noqa: SLF001
+            return function(*args, **options)  # Step into this call: it's the one marked "here".
+
+        return stop_and_call

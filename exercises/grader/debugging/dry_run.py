@@ -1,0 +1,54 @@
+"""Runs a check once, silently and without a stop, to list its steps. session.py plans from those."""
+
+import io
+from contextlib import closing, redirect_stdout, suppress
+
+from exercises.grader.debugging.check_run import AnswerCode, run_check
+from exercises.grader.debugging.debuggers import debugger_for
+from exercises.grader.debugging.local_answer import LocalAnswer, answer_environment
+from exercises.grader.debugging.plan import Message, Step
+from exercises.grader.judging.records import CheckResult
+from exercises.grader.process.answer_process import AnswerProcess, Stopped
+from exercises.grader.process.workspace import working_folder
+
+
+def dry_run(answer: AnswerCode, check: CheckResult) -> list[Step]:
+    """Return the steps of a check, with the answer in this process."""
+    steps: list[Step] = []
+
+    def note_breakpoint(*_: object, **__: object) -> None:
+        steps[-1].has_breakpoint = True
+
+    with answer_environment(answer, debugger_for(answer.path), note_breakpoint), redirect_stdout(io.StringIO()):
+        local_answer = LocalAnswer(on_job_run=steps.append)
+
+        def carry_out(command: Message, step: Step) -> Message:
+            steps.append(step)
+            return local_answer.carry_out(command)
+
+        run_check(answer, check, answer.load_command, carry_out)
+    return steps
+
+
+def dry_run_in_own_process(answer: AnswerCode, check: CheckResult) -> list[Step]:
+    """Return the steps of a check, up to a call that takes too long. Only a process can be ended for that."""
+    exercise = answer.exercise
+    steps: list[Step] = []
+
+    with (
+        working_folder() as folder,
+        closing(AnswerProcess(exercise.folder, exercise.limits, folder)) as process,
+    ):
+
+        def carry_out(command: Message, step: Step) -> Message:
+            steps.append(step)
+            reply = process.ask(command, exercise.limits.call_seconds * command.get("patience", 1))
+            step.has_breakpoint = reply["at_breakpoint"]
+            if command["do"] == "call":
+                step.reply = reply
+            return reply
+
+        load_command = answer.load_command | {"threads": exercise.threads, "helpers": answer.helpers}
+        with suppress(Stopped):
+            run_check(answer, check, load_command, carry_out)
+    return steps

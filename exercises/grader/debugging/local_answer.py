@@ -1,0 +1,95 @@
+"""Lets an answer run in this process, where a debugger can reach it. The grader never does that.
+
+dry_run.py and debug_run.py enter `answer_environment`, and create a `LocalAnswer` inside it.
+"""
+
+import random
+import sys
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, chdir, contextmanager
+from types import CodeType
+from typing import Any
+
+from exercises.grader.debugging.check_run import AnswerCode
+from exercises.grader.debugging.debuggers import Debugger
+from exercises.grader.debugging.plan import Step
+from exercises.grader.process.loaded_answer import LoadedAnswer
+from exercises.grader.process.stand_ins import stand_ins
+from exercises.grader.process.workspace import working_folder
+
+Function = Callable[..., Any]
+
+
+@contextmanager
+def answer_environment(
+    answer: AnswerCode, debugger: Debugger, on_breakpoint: Callable[..., None]
+) -> Iterator[None]:
+    """Prepare this process for an answer, and undo all of that afterwards.
+
+    The answer gets a working folder, its helper modules, and a fixed seed. Its `breakpoint()` calls
+    `on_breakpoint`, and the debugger's own breakpoints start switched off.
+    """
+    with working_folder() as folder, chdir(folder), ExitStack() as undo:
+        # Helper modules come from where the learner edits them, and each run imports them afresh.
+        sys.path.append(str(answer.path.parent))
+        undo.callback(sys.path.remove, str(answer.path.parent))
+        for helper in answer.helpers:
+            module = helper.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
+            undo.callback(_restore, sys.modules, module, sys.modules.get(module))
+
+        all_source = "\n".join([answer.source, *answer.helpers.values()])
+        for namespace, name, stand_in in stand_ins(all_source, on_breakpoint):
+            undo.callback(_restore, namespace, name, namespace.get(name))
+            namespace[name] = stand_in
+
+        undo.callback(random.setstate, random.getstate())
+        random.seed(0)  # the dry run and the real one must take the same steps
+
+        debugger.heed_breakpoints(on=False)
+        undo.callback(debugger.finish)
+        yield
+
+
+def _restore(namespace: dict[str, Any], name: str, value: object) -> None:
+    """Put back a name's earlier value. None means that the name wasn't there."""
+    if value is None:
+        namespace.pop(name, None)
+    else:
+        namespace[name] = value
+
+
+class LocalAnswer(LoadedAnswer):
+    """A `LoadedAnswer` with two hooks. Its methods override those in process/loaded_answer.py.
+
+    Args:
+        on_job_run: Gets a step each time the crash test begins a run. All those runs are within one command.
+        wrap: Gets each function of the answer that is about to be called, and returns what to call instead.
+    """
+
+    def __init__(
+        self,
+        on_job_run: Callable[[Step], None],
+        wrap: Callable[[Function], Function] = lambda function: function,
+    ) -> None:
+        super().__init__()
+        self._on_job_run = on_job_run
+        self._wrap = wrap
+        self._job_name: str | None = None  # the job function's, once a crash test has begun
+
+    def _run(self, function: Function, args: list[Any], options: dict[str, Any]) -> Any:
+        resolved = [self._resolve(arg) for arg in args]
+        return self._wrap(function)(*resolved, **options)
+
+    def _crash_test(self, order: dict[str, Any]) -> Any:
+        self._job_name = order["function"]
+        return super()._crash_test(order | {"before_run": self._begin_job_run})
+
+    def _begin_job_run(self) -> None:
+        self._on_job_run(Step(trace=(), is_call=True, is_job=True))
+
+    def _execute(self, code: CodeType) -> dict[str, Any]:
+        """Execute the file. The crash test does that for each attempt, and calls the job without `_run`."""
+        names = super()._execute(code)
+        if self._job_name is not None and self._job_name in names:
+            names[self._job_name] = self._wrap(names[self._job_name])
+        return names

@@ -1,0 +1,61 @@
+"""Runs one of the board's stories with a learner's queue in place of the kit's. player.py calls this."""
+
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Any
+
+from exercises.playback.answer_queue import AnswerQueue
+from exercises.playback.recording import MOST_FRAMES, Recorder
+from jobqueue import ManualClock
+from jobqueue.simulation import World
+from jobqueue.simulation.chronicle import Entry
+from jobqueue.simulation.guarantees.checker import GuaranteeChecker
+from jobqueue.simulation.scenario import Scenario
+
+
+def record_story(
+    scenario: Scenario, make_queue: Callable[[ManualClock], AnswerQueue], recorder: Recorder
+) -> str:
+    """Run a story, and add a frame to the recorder for each step. Return why it was cut short, or "".
+
+    If the answer fails, this raises, and the recorder keeps the steps up to there.
+    """
+    world = _AnswerWorld(scenario, make_queue)
+    recorder.watch = world.watch
+    _copy_entries(world, recorder)
+    while len(recorder.frames) < MOST_FRAMES:
+        statuses = {job.id: str(job.status) for job in world.jobs()}
+        recorder.frame(world.now(), words="", statuses=statuses)
+        if not world.step():
+            return ""
+    return f"The story is longer than {MOST_FRAMES} steps; the rest is not shown."
+
+
+def _copy_entries(world: World, recorder: Recorder) -> None:
+    """From now on, give the recorder each entry of the world's chronicle."""
+    add_to_chronicle = world.chronicle.add
+
+    def add_to_both(entry: Entry) -> None:
+        recorder.add(entry)
+        add_to_chronicle(entry)
+
+    # The replaced method gets only the notes, such as crashes: the world has subscribed the original to
+    # the queue already. So the recorder needs a subscription of its own for the queue's events.
+    world.chronicle.add = add_to_both  # type: ignore[method-assign]
+    world.queue.subscribe(recorder.add)
+
+
+class _AnswerWorld(World):
+    """A simulation `World` that uses the learner's queue instead of the kit's."""
+
+    def __init__(self, scenario: Scenario, make_queue: Callable[[ManualClock], AnswerQueue]) -> None:
+        self._make_queue = make_queue  # set first: `World.__init__` calls `_open_queue`
+        super().__init__(scenario)
+        answer: Any = self.queue  # `World` declares it as a `JobQueue`
+        if not answer.interface.leases_end:
+            # The world's own checker would blame this queue for every lease that doesn't expire.
+            self.watch = GuaranteeChecker(replace(self.watch.promises, leases_end=False))
+            self.queue.subscribe(self.watch.see)
+
+    def _open_queue(self) -> Any:
+        return self._make_queue(self.clock)

@@ -1,0 +1,97 @@
+"""Calls the methods of a learner's queue, which lives in the answer's process, and checks what comes back.
+
+answer_queue.py uses this during a story. process/loaded_answer.py describes the commands, and judging/case.py
+the replies.
+"""
+
+from collections.abc import Sequence
+from typing import Any
+
+from exercises.grader.judging.case import Asks, problem_of, source_line
+from exercises.grader.judging.syntax import lines_of
+from exercises.grader.wire import Record, unpack
+from jobqueue import ManualClock
+from jobqueue.arguments import LARGEST_INTEGER
+
+Reply = dict[str, Any]
+
+
+class AnswerEndedError(Exception):
+    """The learner's queue raised or returned something unusable, so the story ends. The message says why."""
+
+
+class RemoteQueue:
+    """A learner's queue in the answer's process, with a clock there that follows the story's.
+
+    Args:
+        ask: sends one command to the answer's process.
+        clock: the story's clock.
+        source: the answer's source, to quote the line that went wrong.
+        class_name: the queue's class.
+        args: its constructor's arguments after the clock.
+    """
+
+    def __init__(
+        self, ask: Asks, clock: ManualClock, source: str, class_name: str, args: Sequence[int]
+    ) -> None:
+        self._ask = ask
+        self._clock = clock
+        self._source = source
+        self._remote_now = 0  # the time on the answer's clock
+        self._make("clock", "ManualClock", [], from_library=True)
+        self._make("queue", class_name, [{"handle": "clock"}, *args], from_library=False)
+
+    def call(self, method: str, *args: object) -> Reply:
+        """Call a method of the queue at the story's time, and return the raw reply."""
+        now = self._clock.now()
+        if now != self._remote_now:
+            self._remote_now = now
+            self.value_of(self._call("clock", "advance_to", [now]))
+        return self._call("queue", method, list(args))
+
+    def value_of(self, reply: Reply) -> Any:
+        """Return the value in a reply. Raise `AnswerEndedError` if the call didn't return one."""
+        if reply["kind"] == "value":
+            return unpack(reply["value"])
+        line = source_line(reply.get("line"), lines_of(self._source))
+        problem = problem_of(reply, line)
+        where = f" Line {line.number}: {line.text}" if line else ""
+        if problem is not None:
+            raise AnswerEndedError(problem.reason + where)
+        raise AnswerEndedError(f"Your code raised {reply['error']}: {reply['message']}.{where}")
+
+    def _make(self, handle: str, class_name: str, args: list[object], *, from_library: bool) -> None:
+        command = {
+            "do": "make",
+            "name": class_name,
+            "handle": handle,
+            "args": args,
+            "from_library": from_library,
+        }
+        self.value_of(self._ask(command))
+
+    def _call(self, handle: str, method: str, args: list[object]) -> Reply:
+        return self._ask({"do": "call", "handle": handle, "method": method, "args": args, "options": {}})
+
+
+def has_raised(reply: Reply, error_name: str) -> bool:
+    """Return whether a call raised the error of this name, or a subclass of it."""
+    return reply["kind"] == "raised" and error_name in reply["ancestors"]
+
+
+def text_field(record: object, name: str) -> str:
+    """Return a record's field that must be a non-empty string, or end the story."""
+    value = record.fields.get(name) if isinstance(record, Record) else None
+    if not isinstance(value, str) or not value:
+        raise AnswerEndedError(f"A record with a text {name!r} was expected, and {record} came.")
+    return value
+
+
+def number_field(record: object, name: str) -> int:
+    """Return a record's field that must be an int from 0 to `LARGEST_INTEGER`, or end the story."""
+    value = record.fields.get(name) if isinstance(record, Record) else None
+    if type(value) is not int:
+        raise AnswerEndedError(f"A record with a whole number {name!r} was expected, and {record} came.")
+    if not 0 <= value <= LARGEST_INTEGER:
+        raise AnswerEndedError(f"{name!r} is a number that no queue has: less than 0, or more than 2**53.")
+    return value
