@@ -3,13 +3,15 @@
     front/      the front page: a live queue to break. Read it first
     board/      the stories and the free lab; missions/, load/ and answers/ use its stage or its runs
     course/     the map; reading/ has lessons, tasks and the manual as pages
-    live/       the pages of a real queue; api/ is its HTTP API, and auth.py has their tokens
+    live/       the pages of a real queue; api/ is its HTTP API, auth.py has their tokens,
+                and token_files.py stores those
     jupyter/    JupyterLab beside the board
     site/       the pages as plain files
     cli/        the command; handlers/, bench/ and compare/ serve `jobkit worker`, `bench` and `compare`
     templates/, static/   HTML, CSS and JavaScript
 
     app.py      puts the pages together; security.py guards each request, and failures.py has the error pages
+    compression.py, prefix.py   gzip for its responses, and its path behind a proxy
     server.py   serves it on this machine; browser.py opens it, and wsgi.py is for a production server
     background.py, running_boards.py, stopping.py, user_folder.py   small parts
     pytest_plugin.py   shows an exercise's checks as tests, in a learner's `answers/`

@@ -18,6 +18,7 @@ from webui.board.drawers import drawers
 from webui.board.files import bad_link, board_files
 from webui.board.free_lab import free_lab
 from webui.board.pages import pages
+from webui.compression import compress
 from webui.course.pages import course
 from webui.failures import is_fragment_wanted, problem, words_of
 from webui.front.routes import front
@@ -29,10 +30,11 @@ from webui.load.pages import load
 from webui.load.runs import computed, preset_run
 from webui.missions.hints import Hints
 from webui.missions.pages import missions
+from webui.prefix import Prefix
 from webui.reading.manual import manual
 from webui.reading.outputs import cached_outputs, run_lesson
 from webui.reading.pages import texts
-from webui.security import Prefix, compress, guard
+from webui.security import guard
 
 _NUMBER_AND_UNIT = re.compile(r"(\d) s\b")
 

@@ -54,7 +54,7 @@ class Background(Generic[K, V]):
         compute: Callable[[K], V],
         stored: Callable[[K], V | None] = lambda _: None,
         *,
-        at_once: int = 0,
+        at_once: int | None = None,
         most_cached: int = MOST_CACHED,
     ) -> None:
         self._compute = compute
@@ -67,20 +67,18 @@ class Background(Generic[K, V]):
 
     def find(self, *keys: K) -> list[V] | None:
         """Return the keys' results, computing missing ones; None if they aren't ready within a few seconds."""
+        futures: dict[K, Future[V]] = {}
         with self._lock:
-            futures = [future for key in keys if (future := self._start(key))]
-        if IN_BROWSER:  # `_start` has started no thread
-            for key, future in zip(keys, futures, strict=True):
-                if not future.done():
-                    self._run(key, future)
-        is_overloaded = len(futures) < len(keys)
-        if is_overloaded or wait(futures, PATIENCE_SECONDS).not_done:
+            for key in keys:
+                if future := self._future_of(key):
+                    futures[key] = future
+        is_overloaded = any(key not in futures for key in keys)
+        if is_overloaded or not self._wait_for(futures):
             return None
-        with self._lock:
-            for key, future in zip(keys, futures, strict=True):
-                if future.exception():  # this request gets the error, and the next one tries again
-                    self._cache.pop(key, None)
-        return [future.result() for future in futures]
+        for key, future in futures.items():
+            if future.exception():  # this request gets the error, and the next one tries again
+                self.forget(key)
+        return [futures[key].result() for key in keys]
 
     def known(self, key: K) -> V | None:
         """Return a result if it is ready. Nothing is computed."""
@@ -100,28 +98,41 @@ class Background(Generic[K, V]):
         with self._lock:
             self._cache.pop(key, None)
 
-    def _start(self, key: K) -> Future[V] | None:
-        """Return a key's future, and start to compute it if it's new; None if too many are waiting already.
-
-        The caller holds the lock.
-        """
-        if key not in self._cache:
-            future: Future[V] = Future()
-            if (stored := self._stored(key)) is not None:
-                future.set_result(stored)
-            elif sum(1 for cached in self._cache.values() if not cached.done()) >= MOST_WAITING:
-                return None
-            elif not IN_BROWSER:  # a daemon: a board that is told to stop waits for no result
-                Thread(target=self._run, args=(key, future), daemon=True).start()
+    def _future_of(self, key: K) -> Future[V] | None:
+        """Return a key's future, cached or new; None if too many are waiting. The caller holds the lock."""
+        future = self._cache.get(key) or self._start(key)
+        if future is not None:
             self._cache[key] = future
-        self._cache.move_to_end(key)
-        while len(self._cache) > self._most_cached:
-            self._cache.popitem(last=False)
-        return self._cache[key]
+            self._cache.move_to_end(key)
+            while len(self._cache) > self._most_cached:
+                self._cache.popitem(last=False)
+        return future
+
+    def _start(self, key: K) -> Future[V] | None:
+        """Return a future with the stored result, or start to compute one; None if too many are waiting."""
+        future: Future[V] = Future()
+        stored = self._stored(key)
+        if stored is not None:
+            future.set_result(stored)
+            return future
+        unfinished = [cached for cached in self._cache.values() if not cached.done()]
+        if len(unfinished) >= MOST_WAITING:
+            return None
+        if not IN_BROWSER:  # a daemon: a board that is told to stop waits for no result
+            Thread(target=self._run, args=(key, future), daemon=True).start()
+        return future
+
+    def _wait_for(self, futures: dict[K, Future[V]]) -> bool:
+        """Wait up to `PATIENCE_SECONDS` for the futures, and return whether all are done."""
+        if IN_BROWSER:  # `_start` has started no thread
+            for key, future in futures.items():
+                if not future.done():
+                    self._run(key, future)
+        return not wait(futures.values(), PATIENCE_SECONDS).not_done
 
     def _run(self, key: K, future: Future[V]) -> None:
         try:
             with self._processors:
                 future.set_result(self._compute(key))
-        except Exception as error:
+        except Exception as error:  # `find` raises it in the request's thread
             future.set_exception(error)

@@ -1,46 +1,63 @@
 """The kit's error pages, with a title and an explanation for each HTTP status."""
 
+from typing import NamedTuple
+
 from flask import Response, current_app, make_response, render_template, request
 from werkzeug.exceptions import HTTPException, MethodNotAllowed
 
+
+class ErrorText(NamedTuple):
+    """What an error page says."""
+
+    title: str
+    text: str
+
+
 _WORDS = {
-    400: ("This request can't be read", "Something in it isn't as this page expects. Go back and try again."),
-    401: ("Sign in first", "These pages need an operator's token."),
-    403: ("This isn't allowed from here", "Open the page by its own address and try again."),
-    404: ("There's nothing here", "No page has this address. Check it, or go on from one of these:"),
-    405: ("This address can't do that", "Go back and use the button on the page."),
-    408: ("This took too long", "The request didn't arrive in time. Try again."),
-    409: ("Somebody was faster", "This has changed meanwhile. Go back, load the page again and look."),
-    410: ("This is no longer here", "It was dropped to make room, or the program was restarted."),
-    413: ("This is too large", "The form holds more than is read. Shorten it, then send it again."),
-    414: ("This address is too long", "Open the page without what was added to its address."),
-    415: ("This format can't be read", "Send it as the form on the page does."),
-    422: ("This can't be done", "A value isn't as expected. Go back and correct it."),
-    429: ("Too many requests", "Wait a moment, then try again."),
-    500: (
+    400: ErrorText(
+        "This request can't be read", "Something in it isn't as this page expects. Go back and try again."
+    ),
+    401: ErrorText("Sign in first", "These pages need an operator's token."),
+    403: ErrorText("This isn't allowed from here", "Open the page by its own address and try again."),
+    404: ErrorText("There's nothing here", "No page has this address. Check it, or go on from one of these:"),
+    405: ErrorText("This address can't do that", "Go back and use the button on the page."),
+    408: ErrorText("This took too long", "The request didn't arrive in time. Try again."),
+    409: ErrorText("Somebody was faster", "This has changed meanwhile. Go back, load the page again and look."),
+    410: ErrorText("This is no longer here", "It was dropped to make room, or the program was restarted."),
+    413: ErrorText("This is too large", "The form holds more than is read. Shorten it, then send it again."),
+    414: ErrorText("This address is too long", "Open the page without what was added to its address."),
+    415: ErrorText("This format can't be read", "Send it as the form on the page does."),
+    422: ErrorText("This can't be done", "A value isn't as expected. Go back and correct it."),
+    429: ErrorText("Too many requests", "Wait a moment, then try again."),
+    500: ErrorText(
         "The kit made a mistake",
         "It isn't your fault, and other pages still work. The board's terminal shows the details.",
     ),
-    503: ("This can't be done just now", "Try again in a moment."),
+    503: ErrorText("This can't be done just now", "Try again in a moment."),
 }
-_OTHER = ("This didn't work", "Go back and try again.")
+_OTHER = ErrorText("This didn't work", "Go back and try again.")
 
 
-def words_of(error: HTTPException) -> tuple[str, str]:
+def words_of(error: HTTPException) -> ErrorText:
     """Return an error page's title and text. A description given at the `raise` replaces the usual text.
 
     >>> from werkzeug.exceptions import Gone, NotFound
     >>> words_of(NotFound("There is no such job."))
-    ("There's nothing here", 'There is no such job.')
-    >>> words_of(Gone())[1]
+    ErrorText(title="There's nothing here", text='There is no such job.')
+    >>> words_of(Gone()).text
     'It was dropped to make room, or the program was restarted.'
     """
     title, text = _WORDS.get(error.code or 500, _OTHER)
     if isinstance(error, MethodNotAllowed) and error.valid_methods:
         text = f"It answers to {' and '.join(sorted(error.valid_methods))} only. {text}"
-    # The framework's description is on the class; one given at the raise is on the error alone.
-    own_description = vars(error).get("description")
-    return title, own_description or text
+    if has_own_description(error) and error.description:
+        text = error.description
+    return ErrorText(title, text)
+
+
+def has_own_description(error: HTTPException) -> bool:
+    """Return whether the code that raised an error described it. Werkzeug's default is on the class instead."""
+    return "description" in vars(error)
 
 
 def problem(code: int, title: str, text: str, suggested: dict[str, str] | None = None) -> Response:
@@ -49,8 +66,10 @@ def problem(code: int, title: str, text: str, suggested: dict[str, str] | None =
     `suggested` has the addresses that may have been meant, by their titles.
     """
     is_live = "service" in current_app.extensions and f"{request.path}/".startswith("/live/")
-    shown = {"code": code, "title": title, "text": text, "is_live": is_live, "suggested": suggested}
-    return make_response(render_template("problem.html", **shown), code)
+    page = render_template(
+        "problem.html", code=code, title=title, text=text, is_live=is_live, suggested=suggested
+    )
+    return make_response(page, code)
 
 
 def is_fragment_wanted() -> bool:

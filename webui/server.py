@@ -2,13 +2,17 @@
 
 import socket
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from threading import Thread
 
 from flask import Flask
 from werkzeug.serving import BaseWSGIServer, WSGIRequestHandler, make_server
 
 DEFAULT_PORTS = (8000, 8001, 8002, 8003, 8004)
+_ANY_FREE_PORT = 0
+
+# SO_REUSEADDR gives a restarted board its port at once. On Windows it would let two boards share one.
+_ADDRESS_OPTION = getattr(socket, "SO_EXCLUSIVEADDRUSE", socket.SO_REUSEADDR)
 
 
 class PortTakenError(Exception):
@@ -33,24 +37,26 @@ def listen(host: str, port: int | None, *, defaults: Sequence[int] = DEFAULT_POR
     Raises:
         PortTakenError: the port that was asked for is taken.
     """
-    family = socket.AF_INET6 if ":" in host else socket.AF_INET
-    failure: Exception
-    candidates = [*defaults, 0] if port is None else [port]  # with 0, the system chooses a free port
-    for candidate in candidates:
-        sock = socket.socket(family, socket.SOCK_STREAM)
-        # SO_REUSEADDR gives a restarted board its port at once. On Windows it lets two boards share one.
-        sock.setsockopt(socket.SOL_SOCKET, getattr(socket, "SO_EXCLUSIVEADDRUSE", socket.SO_REUSEADDR), 1)
-        try:
-            sock.bind((host, candidate))
-            sock.listen(128)
-        except (OSError, TypeError, UnicodeError) as error:  # the last two mean a malformed host name
-            sock.close()
-            reason = error.strerror if isinstance(error, OSError) else str(error)
-            failure = error
-        else:
-            return sock
-    where = host if port is None else f"port {port} of {host}"
-    raise PortTakenError(f"cannot listen at {where}: {reason}") from failure
+    if port is not None:
+        return _listen_at(host, port, description=f"port {port} of {host}")
+    for default in defaults:
+        with suppress(PortTakenError):
+            return _listen_at(host, default, description=host)
+    return _listen_at(host, _ANY_FREE_PORT, description=host)
+
+
+def _listen_at(host: str, port: int, description: str) -> socket.socket:
+    """Return a socket that listens at one port. `description` names the address in an error."""
+    sock = socket.socket(socket.AF_INET6 if ":" in host else socket.AF_INET, socket.SOCK_STREAM)
+    sock.setsockopt(socket.SOL_SOCKET, _ADDRESS_OPTION, 1)
+    try:
+        sock.bind((host, port))
+        sock.listen(128)
+    except (OSError, TypeError, UnicodeError) as error:  # the last two mean a malformed host name
+        sock.close()
+        reason = error.strerror if isinstance(error, OSError) else str(error)
+        raise PortTakenError(f"cannot listen at {description}: {reason}") from error
+    return sock
 
 
 @contextmanager

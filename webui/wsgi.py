@@ -14,10 +14,11 @@ from wsgiref.types import StartResponse, WSGIApplication, WSGIEnvironment
 import click
 
 from webui.app import create_app
-from webui.auth import read_tokens
+from webui.live.health import Health
 from webui.live.opening import Rules, open_shared
 from webui.live.rule_flags import rule_flags
 from webui.live.service import Service
+from webui.token_files import read_tokens
 
 _REQUIRED = {
     "JOBKIT_DB": "the queue's address, such as postgresql://user@host/name",
@@ -36,20 +37,31 @@ def from_environment() -> WSGIApplication:
         raise ValueError("JOBKIT_DB: with memory: each process would have its own queue; name a database")
     access = read_tokens(Path(os.environ["JOBKIT_TOKEN_FILE"]))
     service = Service(open_shared(url, _rules()), access)
-    app = create_app({"PREFIX": os.environ.get("JOBKIT_PREFIX", ""), "ALLOWED_HOSTS": None}, service)
-    sweeping_pids: set[int] = set()
-    lock = threading.Lock()
+    config = {"PREFIX": os.environ.get("JOBKIT_PREFIX", ""), "ALLOWED_HOSTS": None}  # None allows any host name
+    app = create_app(config, service)
+    return _WithSweeper(app, service.health)
 
-    def serve(environ: WSGIEnvironment, start_response: StartResponse) -> Iterable[bytes]:
-        # At a process's first request: a server can fork after loading this, and threads don't survive that.
-        with lock:
-            if os.getpid() not in sweeping_pids:
-                sweeping_pids.add(os.getpid())
-                service.health.sweep()
-                service.health.start()
-        return app(environ, start_response)
 
-    return serve
+class _WithSweeper:
+    """Wraps an application, to start the queue's sweeper thread at each process's first request.
+
+    It can't start sooner: a server may fork after it has loaded the application, and threads don't survive
+    that.
+    """
+
+    def __init__(self, app: WSGIApplication, health: Health) -> None:
+        self._app = app
+        self._health = health
+        self._lock = threading.Lock()
+        self._sweeping_pids: set[int] = set()
+
+    def __call__(self, environ: WSGIEnvironment, start_response: StartResponse) -> Iterable[bytes]:
+        with self._lock:
+            if os.getpid() not in self._sweeping_pids:
+                self._sweeping_pids.add(os.getpid())
+                self._health.sweep()
+                self._health.start()
+        return self._app(environ, start_response)
 
 
 def _rules() -> Rules:

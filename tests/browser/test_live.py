@@ -12,9 +12,10 @@ from playwright.sync_api import Page, expect
 from jobqueue import JobQueue, RetryPolicy, SystemClock, WeightedBands
 from tests.browser.conftest import check_access
 from webui import create_app
-from webui.auth import Access, Grant, Role, hash_of, own_tokens
+from webui.auth import Access, Grant, Role, hash_of
 from webui.live.service import Service
 from webui.server import listen, serving
+from webui.token_files import own_tokens
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator

@@ -9,18 +9,9 @@ from typing import TYPE_CHECKING, Any
 import pytest
 from click.testing import CliRunner
 
-from webui.auth import (
-    Grant,
-    Role,
-    TokenFileError,
-    described,
-    hash_of,
-    keep_tokens,
-    new_token,
-    own_tokens,
-    read_tokens,
-)
+from webui.auth import Grant, Role, hash_of, new_token
 from webui.cli import main
+from webui.token_files import TokenFileError, keep_tokens, own_tokens, read_tokens, token_table
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -53,7 +44,7 @@ def test_a_token_that_the_command_makes_is_let_in(tmp_path: Path) -> None:
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
 def test_a_token_file_that_windows_saved_is_read(tmp_path: Path, encoding: str) -> None:
     path = tmp_path / "tokens.toml"
-    path.write_text(described("Zoë", Role.WORKER, None, "jk_secret"), encoding=encoding, newline="\r\n")
+    path.write_text(token_table("Zoë", Role.WORKER, None, "jk_secret"), encoding=encoding, newline="\r\n")
     assert read_tokens(path).find("jk_secret") == Grant("Zoë", Role.WORKER, None)
 
 
@@ -90,7 +81,7 @@ def test_a_broken_file_of_own_tokens_is_no_reason_to_let_others_in(tmp_path: Pat
         own_tokens(tmp_path / "tokens.toml")
 
 
-GOOD = described("w", Role.WORKER, None, "token")
+GOOD = token_table("w", Role.WORKER, None, "token")
 
 
 @pytest.mark.parametrize(

@@ -11,9 +11,9 @@ import pytest
 from jobqueue import UnknownJobError
 from tests.http.api_calls import NASTY_NAMES, Api, Given
 from webui.api import ROUTES  # type: ignore[attr-defined]
-from webui.auth import own_tokens
 from webui.live.access import COOKIE
 from webui.live.service import Service
+from webui.token_files import own_tokens
 
 if TYPE_CHECKING:
     from pathlib import Path

@@ -14,7 +14,7 @@ from jobqueue.simulation.saved_runs.recipe import Recipe
 from tests.http.api_calls import Api
 from tests.live.conftest import Live
 from tests.webui.pages import Parsed, words
-from webui.api.operators import MOST_TENANTS, OTHERS
+from webui.api.metrics import MOST_TENANTS, OTHERS
 from webui.live.health import LONGEST_WITHOUT_SWEEP
 from webui.live.service import Service
 

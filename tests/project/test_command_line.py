@@ -22,9 +22,10 @@ from jobqueue import JobQueue, ManualClock, RetryPolicy
 from jobqueue.simulation import SCENARIOS, run
 from jobqueue.simulation.trace import trace
 from tests.worker.boards import own_data, said_at_start
-from webui.auth import Role, described, read_tokens
+from webui.auth import Role
 from webui.cli import main
 from webui.cli.worker_log import WorkerLog
+from webui.token_files import read_tokens, token_table
 
 ROOT = Path(__file__).parents[2]
 
@@ -360,7 +361,7 @@ def test_what_is_logged_is_plain() -> None:
 def test_a_token_file_holds_any_name(tmp_path: Path) -> None:
     """What the command prints is one TOML table, whatever the name is."""
     path = tmp_path / "tokens.toml"
-    path.write_text(described(HOSTILE, Role.WORKER, frozenset({HOSTILE}), "token"))
+    path.write_text(token_table(HOSTILE, Role.WORKER, frozenset({HOSTILE}), "token"))
     assert_plain(path.read_text())
     found = read_tokens(path).find("token")
     assert (found.name, found.tenants) == (HOSTILE, {HOSTILE})  # type: ignore[union-attr]

@@ -15,8 +15,8 @@ from jobqueue.simulation import SCENARIOS
 from tests.project import reference
 from tests.project.readme_blocks import PAGES
 from webui import create_app
-from webui.auth import own_tokens
 from webui.live import opening, service
+from webui.token_files import own_tokens
 
 
 def page(name):
@@ -102,8 +102,8 @@ LIMITS = {
     "claims that wait": "webui.live.slots:MOST_CLAIMS",
     "jobs on a page": "webui.api.table:LARGEST_PAGE",
     "a search text": "webui.api.table:LONGEST_SEARCH",
-    "tenants of a token": "webui.auth:MOST_TENANTS",
-    "tenants in `/metrics`": "webui.api.operators:MOST_TENANTS",
+    "tenants of a token": "webui.token_files:MOST_TENANTS",
+    "tenants in `/metrics`": "webui.api.metrics:MOST_TENANTS",
     "worlds": "webui.front.visitors:MOST_WORLDS",
     "pending jobs in a world": "webui.front.world:MOST_PENDING",
     "finished and dead jobs": "webui.front.world:MOST_KEPT",

@@ -17,9 +17,10 @@ from tests.databases import need_postgres, restart_server
 from tests.systems import need_program
 from tests.worker.boards import COMMAND, ROOT, lasting_port, until, untimed
 from webui import wsgi
-from webui.auth import Role, described
+from webui.auth import Role
 from webui.cli.untaken_types import UntakenTypes
 from webui.cli.worker_log import WorkerLog
+from webui.token_files import token_table
 
 POSIX = pytest.mark.skipif(os.name == "nt", reason="Windows has no fork")
 TOKENS = {Role.PRODUCER: "producer-token", Role.WORKER: "worker-token"}
@@ -27,7 +28,7 @@ TOKENS = {Role.PRODUCER: "producer-token", Role.WORKER: "worker-token"}
 
 @pytest.fixture
 def environment(tmp_path):
-    lines = [described(str(role), role, frozenset({"default"}), token) for role, token in TOKENS.items()]
+    lines = [token_table(str(role), role, frozenset({"default"}), token) for role, token in TOKENS.items()]
     (tmp_path / "tokens.toml").write_text("\n".join(lines))
     return {"JOBKIT_DB": f"sqlite:///{tmp_path}/jobs.db", "JOBKIT_TOKEN_FILE": str(tmp_path / "tokens.toml")}
 

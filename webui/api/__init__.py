@@ -1,11 +1,13 @@
 """The HTTP API: JSON in, JSON out, every route from one table.
 
 table.py     every route, with its fields and its handler. Read it first
-calls.py     takes a request to its handler: checks the token, then the fields
-bodies.py    parses a body; kinds.py validates its fields
-producers.py, workers.py, operators.py, batches.py   the handlers
-records.py   what they respond with; problems.py turns an exception into a response
-openapi.py   the OpenAPI document, made from the table
+dispatch.py  takes a request to its handler: checks the token, then the fields
+calls.py     what a handler gets and returns
+bodies.py    parses a body; fields.py checks its fields, and kinds.py each value
+producers.py, claims.py, workers.py, operators.py, batches.py   the handlers
+long_poll.py lets a claim wait for a job; metrics.py formats the statistics for Prometheus
+records.py   what handlers respond with; problems.py turns an exception into a response
+openapi.py   the OpenAPI document, made from the table; record_schemas.py describes the records
 """
 
 from functools import cache
@@ -15,7 +17,8 @@ from typing import Any
 from flask import Blueprint, Flask, Response, request
 from werkzeug.routing import PathConverter
 
-from webui.api.calls import ANYBODY, Call, Route, answer, view_of
+from webui.api.calls import ANYBODY, Call, Route, json_response
+from webui.api.dispatch import view_of
 from webui.api.openapi import description
 from webui.api.problems import problem_of
 from webui.api.table import PREFIX, ROUTES
@@ -31,17 +34,17 @@ def document() -> dict[str, Any]:
 
 def _describe(_call: Call) -> Response:
     # Behind --prefix a client must put that folder before each path.
-    return answer(document() | {"servers": [{"url": request.script_root or "/"}]})
+    return json_response(document() | {"servers": [{"url": request.script_root or "/"}]})
 
 
 DESCRIPTION = Route(
-    "GET",
-    "/openapi.json",
-    "describe",
-    "This description.",
-    _describe,
-    ANYBODY,
-    {200: dict},
+    method="GET",
+    path="/openapi.json",
+    name="describe",
+    summary="This description.",
+    handler=_describe,
+    roles=ANYBODY,
+    responses={200: dict},
     problems=frozenset({400, 403}),
 )
 _AT_THE_ROOT = ("metrics", "healthz")

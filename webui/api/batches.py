@@ -1,120 +1,135 @@
 """The batch routes: submit, complete or fail many jobs in one transaction, with one result row for each.
 
-Each route has two inner functions, which `_answer` calls. The first turns one item into the queue's arguments.
-The second calls the queue once with all valid items, and yields a row or a refusal for each. A refusal is an
-exception that is passed along as a value, so that one bad item doesn't stop the others.
+Each route converts the items to the queue's arguments, calls the queue once with the valid ones, and responds
+with a row for every item. One bad item mustn't stop the others, so its exception is passed along as a value. It
+can come from the check of its fields (`fields.Item`), from the conversion, or from the queue.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
-from typing import Any
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Any, NamedTuple, TypeVar
 
 from flask import Response
 
 from jobqueue import JobQueueError, StaleTokenError, StoreError, Submission
 from jobqueue.ids import token_of
-from webui.api.calls import Call, answer
+from webui.api.calls import Call, json_response
 from webui.api.problems import ProblemError, problem_of
 from webui.api.producers import submission_of
 from webui.api.records import BatchRow, BatchRows, Problem
-from webui.api.workers import was_completed_so
+from webui.api.workers import is_repeated_completion
 
-Asked = Mapping[str, Any]
+_Fields = Mapping[str, Any]
 """One item's validated fields, by the names that `table.py` gives them."""
+
+_Arguments = TypeVar("_Arguments")
+
+
+class _Success(NamedTuple):
+    """An item for the queue's `complete_many`, which reads it by position."""
+
+    job_id: str
+    token: str
+    result: str | None
+
+
+class _Failure(NamedTuple):
+    """An item for the queue's `fail_many`, which reads it by position."""
+
+    job_id: str
+    token: str
+    error: str | None
+    permanent: bool
+    retry_after_millis: int | None
+    traceback: str | None
 
 
 def submit(call: Call) -> Response:
     """Submit a batch of jobs. An item whose request key was used before gets the existing job's id."""
-
-    def submission(asked: Asked) -> dict[str, Any]:
-        return {**submission_of(call.grant, asked), "request_key": asked["requestKey"]}
-
-    def submitted(submissions: list[dict[str, Any]]) -> Iterator[BatchRow | Exception]:
-        for done in call.queue.submit_many(submissions):
-            if isinstance(done, Submission):  # the item has a request key; without one, `done` is the job's id
-                yield BatchRow(done.job_id, done.replayed)
-            elif isinstance(done, str):
-                yield BatchRow(done)
-            else:
-                yield done
-
-    return _answer(call.asked["jobs"], submission, submitted)
+    items = _convert_each(call, call.fields["jobs"], _to_submission)
+    rows = []
+    for outcome in call.queue.submit_many(_valid(items)):
+        if isinstance(outcome, Submission):  # the item has a request key
+            rows.append(BatchRow(outcome.job_id, outcome.replayed))
+        elif isinstance(outcome, str):
+            rows.append(BatchRow(job_id=outcome))
+        else:
+            rows.append(_refused_row(outcome))
+    return _respond(items, rows)
 
 
 def complete(call: Call) -> Response:
     """Complete a batch of jobs. Repeating an identical completion counts as a replay, not as an error."""
-
-    def report(asked: Asked) -> tuple[Any, ...]:
-        return (*_id_and_token(call, asked), asked["result"])
-
-    def completed(reports: list[tuple[Any, ...]]) -> Iterator[BatchRow | Exception]:
-        for (job_id, token, result), refusal in zip(reports, call.queue.complete_many(reports), strict=True):
-            if refusal is None:
-                yield BatchRow(job_id)
-            elif isinstance(refusal, StaleTokenError) and was_completed_so(call, job_id, token, result):
-                yield BatchRow(job_id, replayed=True)
-            else:
-                yield refusal
-
-    return _answer(call.asked["items"], report, completed)
+    items = _convert_each(call, call.fields["items"], _to_success)
+    reports = _valid(items)
+    rows = []
+    for (job_id, token, result), refusal in zip(reports, call.queue.complete_many(reports), strict=True):
+        if refusal is None:
+            rows.append(BatchRow(job_id))
+        elif isinstance(refusal, StaleTokenError) and is_repeated_completion(call, job_id, token, result):
+            rows.append(BatchRow(job_id, replayed=True))
+        else:
+            rows.append(_refused_row(refusal))
+    return _respond(items, rows)
 
 
 def fail(call: Call) -> Response:
     """Fail the current attempt of each job in a batch."""
-
-    def failed(reports: list[tuple[Any, ...]]) -> Iterator[BatchRow | Exception]:
-        for (job_id, *_), refusal in zip(reports, call.queue.fail_many(reports), strict=True):
-            yield BatchRow(job_id) if refusal is None else refusal
-
-    def report(asked: Asked) -> tuple[Any, ...]:
-        return (
-            *_id_and_token(call, asked),
-            asked["error"],
-            asked["permanent"],
-            asked["retryAfterMillis"],
-            asked["traceback"],
-        )
-
-    return _answer(call.asked["items"], report, failed)
+    items = _convert_each(call, call.fields["items"], _to_failure)
+    reports = _valid(items)
+    rows = [
+        BatchRow(report.job_id) if refusal is None else _refused_row(refusal)
+        for report, refusal in zip(reports, call.queue.fail_many(reports), strict=True)
+    ]
+    return _respond(items, rows)
 
 
-def _id_and_token(call: Call, asked: Asked) -> tuple[str, str]:
-    """Return an item's job id and lease token, after checking that the caller can access the job."""
-    job_id = call.covered(asked["jobId"])
-    return job_id, token_of(job_id, asked["generation"])
+def _to_submission(call: Call, fields: _Fields) -> dict[str, Any]:
+    return {**submission_of(call.grant, fields), "request_key": fields["requestKey"]}
 
 
-def _answer(
-    items: Iterable[Asked | ValueError],
-    prepare: Callable[[Asked], Any],
-    act: Callable[[list[Any]], Iterable[BatchRow | Exception]],
-) -> Response:
-    """Prepare each item, pass the valid ones to `act` in one call, and respond with a row for each item.
-
-    The status is 207 if any item was refused, else 200.
-    """
-    prepared = [_prepared(prepare, item) for item in items]
-    results = iter(act([item for item in prepared if not isinstance(item, Exception)]))
-
-    rows = []
-    for item in prepared:
-        # The results are in the order of the valid items.
-        outcome = item if isinstance(item, Exception) else next(results)
-        if isinstance(outcome, Exception):
-            outcome = BatchRow(None, problem=_problem_details(outcome))
-        rows.append(outcome)
-    return answer(BatchRows(rows), 200 if all(row.problem is None for row in rows) else 207)
+def _to_success(call: Call, fields: _Fields) -> _Success:
+    job_id = call.covered(fields["jobId"])
+    return _Success(job_id, token_of(job_id, fields["generation"]), fields["result"])
 
 
-def _prepared(prepare: Callable[[Asked], Any], item: Asked | ValueError) -> Any:
-    """Return the queue's arguments for a batch item, or the exception that refuses the item."""
-    try:
-        return item if isinstance(item, ValueError) else prepare(item)
-    except StoreError:  # not this item's fault, so the whole request fails
-        raise
-    except (ProblemError, JobQueueError) as refusal:
-        return refusal
+def _to_failure(call: Call, fields: _Fields) -> _Failure:
+    job_id = call.covered(fields["jobId"])
+    return _Failure(
+        job_id,
+        token=token_of(job_id, fields["generation"]),
+        error=fields["error"],
+        permanent=fields["permanent"],
+        retry_after_millis=fields["retryAfterMillis"],
+        traceback=fields["traceback"],
+    )
 
 
-def _problem_details(refusal: Exception) -> Problem:
-    """Return the problem details that this error would get as the response to a single request."""
-    return Problem(problem_of(refusal).get_json())
+def _convert_each(
+    call: Call, items: Iterable[_Fields | ValueError], convert: Callable[[Call, _Fields], _Arguments]
+) -> list[_Arguments | Exception]:
+    """Return, for each item, the queue's arguments or the exception that refuses it."""
+    converted: list[_Arguments | Exception] = []
+    for item in items:
+        try:
+            converted.append(item if isinstance(item, ValueError) else convert(call, item))
+        except StoreError:  # not this item's fault, so the whole request fails
+            raise
+        except (ProblemError, JobQueueError) as refusal:
+            converted.append(refusal)
+    return converted
+
+
+def _valid(items: Iterable[_Arguments | Exception]) -> list[_Arguments]:
+    return [item for item in items if not isinstance(item, Exception)]
+
+
+def _respond(items: Sequence[object], rows_of_valid_items: Iterable[BatchRow]) -> Response:
+    """Respond with a row for every item, in the request's order: with 207 if any was refused, else 200."""
+    remaining = iter(rows_of_valid_items)
+    rows = [_refused_row(item) if isinstance(item, Exception) else next(remaining) for item in items]
+    return json_response(BatchRows(rows), 200 if all(row.problem is None for row in rows) else 207)
+
+
+def _refused_row(refusal: Exception) -> BatchRow:
+    """Return a row with the problem details that a single request would get for this error."""
+    return BatchRow(job_id=None, problem=Problem(problem_of(refusal).get_json()))

@@ -14,7 +14,7 @@ from typing import Any, NoReturn
 DEEPEST = 64
 """How deep objects and arrays may be nested: a reader that recurses must not run out of stack."""
 
-_UNSTORABLE = re.compile("[\x00\ud800-\udfff]")
+_UNSTORABLE = re.compile("[\x00\ud800-\udfff]")  # NUL, and lone surrogates
 
 
 class UnreadableError(Exception):
@@ -76,24 +76,26 @@ def _json_pieces(value: Any, where: str, depth: int) -> Iterable[str]:
         raise UnreadableError(f"is nested deeper than {DEEPEST}")
     if isinstance(value, dict):
         yield "{"
-        for place, key in enumerate(sorted(value)):
-            if place:
+        for index, key in enumerate(sorted(value)):
+            if index:
                 yield ","
-            inner_where = f"{where}.{key[:40]}"
-            yield _json_string(key, inner_where) + ":"
-            yield from _json_pieces(value[key], inner_where, depth + 1)
+            member_path = f"{where}.{key[:40]}"
+            yield _json_string(key, member_path) + ":"
+            yield from _json_pieces(value[key], member_path, depth + 1)
         yield "}"
     elif isinstance(value, list):
         yield "["
-        for place, inner in enumerate(value):
-            if place:
+        for index, inner in enumerate(value):
+            if index:
                 yield ","
-            yield from _json_pieces(inner, f"{where}[{place}]", depth + 1)
+            yield from _json_pieces(inner, f"{where}[{index}]", depth + 1)
         yield "]"
     elif isinstance(value, Digits):
         yield value.text
-    else:
-        yield _json_string(value, where) if isinstance(value, str) else json.dumps(value)
+    elif isinstance(value, str):
+        yield _json_string(value, where)
+    else:  # true, false or null
+        yield json.dumps(value)
 
 
 def _json_string(value: str, where: str) -> str:

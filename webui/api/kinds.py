@@ -3,11 +3,11 @@
 Both are in one place, so that the OpenAPI document can't drift from the validation. A wrong type is a
 `TypeError`, a wrong value a `ValueError`, each naming the field, as everywhere in the library.
 `problems.py` turns the first into a 400 and the second into a 422. Values come from `bodies.parse`, so a number
-arrives as `Digits`, its source text.
+arrives as `Digits`, its source text. A new type needs only the two methods of `Kind`.
 """
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
@@ -16,14 +16,14 @@ from typing import Any, Protocol
 from jobqueue.arguments import LARGEST_INTEGER, LONGEST_NAME, check_integer, check_name, check_text
 from jobqueue.ids import ID_PATTERN, number_of
 from webui.api.bodies import Digits, canonical
-from webui.api.problems import ProblemError
 
 Schema = dict[str, Any]
 
-_WHOLE = re.compile(r"-?(0|[1-9][0-9]*)")
-_LONGEST_NUMBER = 25
+_INTEGER = re.compile(r"-?(0|[1-9][0-9]*)")
+_LONGEST_NUMBER = 25  # characters
 _INSTANT = r"\d{4}-\d{2}-\d{2}[Tt ]\d{2}:\d{2}(:\d{2}(\.\d{1,9})?)?([Zz]|[+-]\d{2}:\d{2})"
 """Matches "2026-03-29T01:30:00.5Z" or "2026-03-29 01:30+02:00": seconds are optional, the offset isn't."""
+_WITHOUT_NUL = r"^[^\u0000]*$"
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 
 
@@ -49,17 +49,18 @@ class Integer:
     def read(self, name: str, value: Any) -> int:
         """Return the value as an int within the bounds. As in JSON Schema, 5.0 is an integer and 5.5 isn't."""
         if not isinstance(value, Digits):
-            raise TypeError(f"{name}: expected an integer, found {_described(value)}")
+            raise TypeError(f"{name}: expected an integer, found {_describe(value)}")
         shown = value.text[:_LONGEST_NUMBER]
+        out_of_range = ValueError(f"{name}: {shown} is not between {self.low} and {self.high}")
         try:
             number = Decimal(value.text)
             is_whole = number == number.to_integral_value()
         except ArithmeticError:  # its exponent is too large even for Decimal
-            raise ValueError(f"{name}: {shown} is not between {self.low} and {self.high}") from None
+            raise out_of_range from None
         if not is_whole:
             raise TypeError(f"{name}: expected an integer, found {shown}")
-        if abs(number) > 2 * LARGEST_INTEGER:  # refused here, because int() of a huge number is slow
-            raise ValueError(f"{name}: {shown} is not between {self.low} and {self.high}")
+        if abs(number) > 2 * LARGEST_INTEGER:  # far out of range: int() of a huge number is slow
+            raise out_of_range
         return check_integer(name, int(number), low=self.low, high=self.high)
 
     def schema(self) -> Schema:
@@ -74,7 +75,7 @@ class Flag:
     def read(self, name: str, value: Any) -> bool:
         """Return the value if it is a boolean, else raise `TypeError`."""
         if not isinstance(value, bool):
-            raise TypeError(f"{name}: expected true or false, found {_described(value)}")
+            raise TypeError(f"{name}: expected true or false, found {_describe(value)}")
         return value
 
     def schema(self) -> Schema:
@@ -92,7 +93,7 @@ class Name:
 
     def schema(self) -> Schema:
         """Return the JSON Schema of a name. `read` is stricter: it refuses lone surrogates and blank names."""
-        return {"type": "string", "minLength": 1, "maxLength": LONGEST_NAME, "pattern": r"^[^\u0000]*$"}
+        return {"type": "string", "minLength": 1, "maxLength": LONGEST_NAME, "pattern": _WITHOUT_NUL}
 
 
 @dataclass(frozen=True, slots=True)
@@ -111,7 +112,7 @@ class Text:
     def schema(self) -> Schema:
         """Return the JSON Schema of a string without NUL, with the length limit if there is one."""
         longest = {} if self.longest is None else {"maxLength": self.longest}
-        return {"type": "string", "pattern": r"^[^\u0000]*$", **longest}
+        return {"type": "string", "pattern": _WITHOUT_NUL, **longest}
 
 
 @dataclass(frozen=True, slots=True)
@@ -136,7 +137,7 @@ class Document:
         if isinstance(value, dict | list):
             return canonical(value, name)
         if not isinstance(value, str):
-            raise TypeError(f"{name}: expected text, an object or an array, found {_described(value)}")
+            raise TypeError(f"{name}: expected text, an object or an array, found {_describe(value)}")
         return check_text(name, value)
 
     def schema(self) -> Schema:
@@ -152,8 +153,7 @@ class Instant:
         """Return the time as milliseconds since 1970 UTC, dropping any finer precision."""
         if not isinstance(value, str):
             return Integer().read(name, value)
-        found = re.fullmatch(_INSTANT, value, re.ASCII)
-        if found is None:
+        if not re.fullmatch(_INSTANT, value, re.ASCII):
             raise TypeError(
                 f"{name}: expected integer milliseconds, or ISO 8601 with an offset, such as "
                 f"2026-03-29T01:30:00Z or ...+02:00, found {value[:40]!a}"
@@ -176,7 +176,7 @@ class JobId:
     def read(self, name: str, value: Any) -> str:
         """Return the value if it has the form of a job id, else raise `TypeError`."""
         if not isinstance(value, str) or number_of(value) is None:
-            raise TypeError(f"{name}: expected the id of a job, such as J12, found {_described(value)}")
+            raise TypeError(f"{name}: expected the id of a job, such as J12, found {_describe(value)}")
         return value
 
     def schema(self) -> Schema:
@@ -188,17 +188,17 @@ class JobId:
 class OneOf:
     """The type of a field that holds one of a fixed set of strings."""
 
-    words: Sequence[str]
+    choices: Sequence[str]
 
     def read(self, name: str, value: Any) -> str:
         """Return the value if it is one of the allowed strings, else raise `TypeError`."""
-        if value not in self.words:
-            raise TypeError(f"{name}: expected one of {', '.join(self.words)}, found {_described(value)}")
+        if value not in self.choices:
+            raise TypeError(f"{name}: expected one of {', '.join(self.choices)}, found {_describe(value)}")
         return str(value)
 
     def schema(self) -> Schema:
         """Return the JSON Schema of an enum of the allowed strings."""
-        return {"type": "string", "enum": list(self.words)}
+        return {"type": "string", "enum": list(self.choices)}
 
 
 @dataclass(frozen=True, slots=True)
@@ -211,10 +211,10 @@ class Several:
     def read(self, name: str, value: Any) -> list[Any]:
         """Validate the array's length and each of its items, and return the items as a list."""
         if not isinstance(value, list):
-            raise TypeError(f"{name}: expected an array, found {_described(value)}")
+            raise TypeError(f"{name}: expected an array, found {_describe(value)}")
         if not 1 <= len(value) <= self.most:
             raise ValueError(f"{name}: has {len(value)} values, expected 1 to {self.most}")
-        return [self.kind.read(f"{name}[{place}]", inner) for place, inner in enumerate(value)]
+        return [self.kind.read(f"{name}[{index}]", item) for index, item in enumerate(value)]
 
     def schema(self) -> Schema:
         """Return the JSON Schema of the array, with its item type and its length limits."""
@@ -223,18 +223,18 @@ class Several:
 
 def from_query(text: str, kind: Kind) -> Any:
     """Convert a query parameter's text for `kind.read`: to `Digits` for an integer field, else unchanged."""
-    if isinstance(kind, Integer) and _WHOLE.fullmatch(text) and len(text) <= _LONGEST_NUMBER:
+    if isinstance(kind, Integer) and _INTEGER.fullmatch(text) and len(text) <= _LONGEST_NUMBER:
         return Digits(text)
     return text
 
 
 def _string(name: str, value: Any) -> str:
     if not isinstance(value, str):
-        raise TypeError(f"{name}: expected text, found {_described(value)}")
+        raise TypeError(f"{name}: expected text, found {_describe(value)}")
     return value
 
 
-def _described(value: Any) -> str:
+def _describe(value: Any) -> str:
     """Describe a JSON value for an error message, such as "an object", "null" or "a number"."""
     match value:
         case None:
@@ -248,78 +248,3 @@ def _described(value: Any) -> str:
         case list():
             return "an array"
     return "a number"
-
-
-@dataclass(frozen=True, slots=True)
-class Field:
-    """The definition of one body field or query parameter: name, type, description (`says`) and default."""
-
-    name: str
-    kind: Kind
-    says: str = ""
-    required: bool = False
-    default: Any = None
-
-
-def read_fields(fields: tuple[Field, ...], given: Mapping[str, Any]) -> dict[str, Any]:
-    """Validate `given` against the fields, and return the values by name.
-
-    An optional field that is missing or null gets its default. An unknown or missing field leads to a 400.
-    """
-    known = [field.name for field in fields]
-    for name in given:
-        if name not in known:
-            shown = ascii(name[:40])
-            raise ProblemError(400, f"{shown} is not known here, only {', '.join(known)}", name[:40])
-    values = {}
-    for field in fields:
-        value = given.get(field.name)
-        if value is None and not field.required:
-            values[field.name] = field.default
-        elif field.name not in given:
-            raise ProblemError(400, f"{field.name}: is missing", field.name)
-        else:
-            values[field.name] = field.kind.read(field.name, value)
-    return values
-
-
-def schema_of(fields: tuple[Field, ...]) -> Schema:
-    """Return the JSON Schema of a body with these fields. An optional field can also be null."""
-    properties: dict[str, Schema] = {}
-    for field in fields:
-        schema = field.kind.schema()
-        if not field.required:
-            schema = {"anyOf": [schema, {"type": "null"}]}
-            if field.default is not None:
-                schema["default"] = field.default
-        properties[field.name] = schema | {"description": field.says}
-    required = [field.name for field in fields if field.required]
-    return {"type": "object", "properties": properties, "required": required, "additionalProperties": False}
-
-
-@dataclass(frozen=True, slots=True)
-class Item:
-    """The type of one object in a batch, which has fields of its own.
-
-    An item with a wrong value is returned as its `ValueError`, so that the other items can proceed. A wrong
-    type or an unknown field refuses the whole batch.
-    """
-
-    fields: tuple[Field, ...]
-
-    def read(self, name: str, value: Any) -> dict[str, Any] | ValueError:
-        """Return the item's values by field name, or the `ValueError` for an invalid value."""
-        if not isinstance(value, dict):
-            raise TypeError(f"{name}: expected an object")
-        try:
-            return read_fields(self.fields, value)
-        except ValueError as refusal:
-            return refusal
-        except TypeError as error:
-            raise TypeError(f"{name}.{error}") from error
-        except ProblemError as error:
-            raise ProblemError(error.status, f"{name}: {error.detail}", name) from error
-
-    def schema(self) -> Schema:
-        """Return the JSON Schema of an object with the item's fields."""
-        return schema_of(self.fields)

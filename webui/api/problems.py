@@ -1,4 +1,11 @@
-"""Turns every error into an HTTP status and a JSON "problem details" response (RFC 9457)."""
+"""Turns every error into an HTTP status and a JSON "problem details" response (RFC 9457).
+
+The library raises `TypeError` for a wrong type and `ValueError` for a wrong value, with a message that begins
+with the argument's name. They become a 400 and a 422:
+
+    ValueError("lease_millis: 0 is too short")
+    -> {"title": ..., "status": 422, "detail": "leaseMillis: 0 is too short", "field": "leaseMillis"}
+"""
 
 import json
 import logging
@@ -19,7 +26,7 @@ from jobqueue import (
     UnknownJobError,
 )
 from webui.api.bodies import UnreadableError
-from webui.failures import words_of
+from webui.failures import has_own_description, words_of
 
 _logger = logging.getLogger(__name__)
 
@@ -44,17 +51,19 @@ STORE_RETRY_SECONDS = 1
 class ProblemError(Exception):
     """An error that the API itself raises, with its HTTP status, its message and the field at fault, if any."""
 
-    def __init__(self, status: int, detail: str, field: str | None = None, **headers: str) -> None:
+    def __init__(
+        self, status: int, detail: str, field: str | None = None, headers: dict[str, str] | None = None
+    ) -> None:
         super().__init__(detail)
         self.status = status
         self.detail = detail
         self.field = field
-        self.headers = {name.replace("_", "-"): value for name, value in headers.items()}
+        self.headers = headers
 
 
-def problem(status: int, detail: str, headers: dict[str, str] | None = None, **more: Any) -> Response:
+def problem(status: int, detail: str, headers: dict[str, str] | None = None, **extras: Any) -> Response:
     """Return an RFC 9457 problem response. Extra fields whose value is None are left out."""
-    details = {"title": HTTPStatus(status).phrase, "status": status, "detail": detail, **more}
+    details = {"title": HTTPStatus(status).phrase, "status": status, "detail": detail, **extras}
     body = json.dumps({name: value for name, value in details.items() if value is not None}, ensure_ascii=True)
     return Response(body, status, headers, mimetype="application/problem+json")
 
@@ -63,22 +72,21 @@ def problem_of(error: Exception) -> Response:
     """Return the problem response for any exception. An unexpected one is logged and becomes a 500."""
     match error:
         case ProblemError():
-            answer = problem(error.status, error.detail, error.headers, field=error.field)
+            response = problem(error.status, error.detail, error.headers, field=error.field)
         case UnreadableError():
-            answer = problem(400, f"the body {error}")
-        case NotFound() if "description" not in vars(error):
-            # No route fits, so nobody has said what is missing.
-            answer = problem(404, "the API has nothing at this address: is an id or a name in it empty?")
+            response = problem(400, f"the body {error}")
+        case NotFound() if not has_own_description(error):  # no route fits
+            response = problem(404, "the API has nothing at this address: is an id or a name in it empty?")
         case HTTPException():
-            kept = {name: value for name, value in error.get_headers() if name != "Content-Type"}
-            answer = problem(error.code or 500, words_of(error)[1], kept)
+            headers = {name: value for name, value in error.get_headers() if name != "Content-Type"}
+            response = problem(error.code or 500, words_of(error).text, headers)
         case JobQueueError():
-            answer = _refusal(error)
+            response = _refusal(error)
         case TypeError() | ValueError():
-            answer = _invalid_field(400 if isinstance(error, TypeError) else 422, str(error))
+            response = _invalid_field(400 if isinstance(error, TypeError) else 422, str(error))
         case _:
-            answer = _server_fault(error)
-    return answer
+            response = _server_fault(error)
+    return response
 
 
 def _server_fault(error: Exception) -> Response:
@@ -109,8 +117,9 @@ def _refusal(error: JobQueueError) -> Response:
 
 def _invalid_field(status: int, message: str) -> Response:
     """Return the problem response for an invalid value, with the parameter renamed to the API's field name."""
-    found = _FIELD.match(message)
-    if found is None:
+    field = _FIELD.match(message)
+    if field is None:
         return problem(status, message)
-    name = NAMES.get(found["name"], found["name"])
-    return problem(status, name + message.removeprefix(found["name"]), field=name + found["path"])
+    parameter = field["name"]
+    name = NAMES.get(parameter, parameter)
+    return problem(status, name + message.removeprefix(parameter), field=name + field["path"])

@@ -1,4 +1,8 @@
-"""The routes for producers: submit, view, cancel."""
+"""The routes for producers: submit, view, cancel.
+
+`table.py` declares each handler's path, roles and fields, which are checked before it is called. In place of a
+payload, a producer can send a `payloadRef` that says where it is. The queue stores that encoded as the payload.
+"""
 
 from collections.abc import Mapping
 from typing import Any
@@ -7,7 +11,7 @@ from flask import Response, url_for
 
 from jobqueue import Submission
 from jobqueue.wire import reference, reference_of
-from webui.api.calls import Call, answer
+from webui.api.calls import Call, json_response
 from webui.api.problems import ProblemError
 from webui.api.records import JobAnswer, JobDetail, JobPage, Submitted
 from webui.auth import Grant
@@ -15,42 +19,47 @@ from webui.auth import Grant
 
 def submit(call: Call) -> Response:
     """Submit a job (201), or return the existing job's id if its request key was used before (200)."""
-    submission = submission_of(call.grant, call.asked)
-    if call.asked["requestKey"] is None:
-        done = Submission(call.queue.submit(**submission), replayed=False)
+    submission = submission_of(call.grant, call.fields)
+    if call.fields["requestKey"] is None:
+        submitted = Submission(call.queue.submit(**submission), replayed=False)
     else:
-        done = call.queue.submit_once(call.asked["requestKey"], **submission)
-    location = url_for(".look", job_id=done.job_id)
-    return answer(Submitted(done.job_id, done.replayed), 200 if done.replayed else 201, {"Location": location})
+        submitted = call.queue.submit_once(call.fields["requestKey"], **submission)
+    location = url_for(".look", job_id=submitted.job_id)
+    return json_response(
+        Submitted(submitted.job_id, submitted.replayed),
+        200 if submitted.replayed else 201,
+        {"Location": location},
+    )
 
 
-def submission_of(grant: Grant, asked: Mapping[str, Any]) -> dict[str, Any]:
+def submission_of(grant: Grant, fields: Mapping[str, Any]) -> dict[str, Any]:
     """Convert a submit request's fields to the keyword arguments of the queue's `submit`."""
     return {
-        "type": asked["type"],
-        "payload": _payload(asked["payload"], asked["payloadRef"]),
-        "priority": asked["priority"],
-        "run_at_millis": asked["runAt"],
-        "deadline_millis": asked["deadline"],
-        "cost": asked["cost"],
-        "tenant": _tenant(grant, asked["tenant"]),
+        "type": fields["type"],
+        "payload": _payload(fields["payload"], fields["payloadRef"]),
+        "priority": fields["priority"],
+        "run_at_millis": fields["runAt"],
+        "deadline_millis": fields["deadline"],
+        "cost": fields["cost"],
+        "tenant": _tenant(grant, fields["tenant"]),
     }
 
 
-def _payload(payload: str | None, where: str | None) -> str:
-    """Return the payload text to store: the payload itself, or an encoded reference to `where`."""
-    if where is not None:
+def _payload(payload: str | None, payload_ref: str | None) -> str:
+    """Return the payload text to store: the payload itself, or an encoded reference to `payload_ref`."""
+    if payload_ref is not None:
         if payload:
             raise ProblemError(422, "payloadRef: there is a payload, too; send one of them", "payloadRef")
-        return reference(where)
+        return reference(payload_ref)
     if payload is not None and reference_of(payload) is not None:
         raise ProblemError(422, "payload: it reads like a payloadRef; send it as one", "payload")
     return payload or ""
 
 
-def _tenant(grant: Grant, asked: str | None) -> str:
-    if asked is not None and asked != grant.tenant:
-        raise ProblemError(403, f"tenant: the token is for {grant.tenant!a}, not {asked[:40]!a}", "tenant")
+def _tenant(grant: Grant, named: str | None) -> str:
+    """Return the tenant of a producer's API token. A request can name it too, but no other."""
+    if named is not None and named != grant.tenant:
+        raise ProblemError(403, f"tenant: the token is for {grant.tenant!a}, not {named[:40]!a}", "tenant")
     return grant.tenant
 
 
@@ -58,26 +67,27 @@ def look(call: Call) -> Response:
     """Show one job with its payload, its attempts and its redrives."""
     job = call.job()
     payload = call.queue.payload(job.id)
-    where = reference_of(payload)
+    payload_ref = reference_of(payload)
     detail = JobDetail(
         job=job,
-        payload=payload if where is None else "",
-        payload_ref=where,
+        payload=payload if payload_ref is None else "",
+        payload_ref=payload_ref,
         history=call.queue.history(job.id),
         redrives=call.queue.redrives(job.id),
         traceback=call.queue.traceback(job.id),
         max_attempts=call.queue.max_attempts,
     )
-    return answer(detail)
+    return json_response(detail)
 
 
 def list_jobs(call: Call) -> Response:
     """Show one page of jobs."""
-    return answer(JobPage(*call.service.page(call.grant, **call.asked)))
+    page = call.service.page(call.grant, **call.fields)  # the fields are named like its filters
+    return json_response(JobPage(page.jobs, next=page.cursor))
 
 
 def cancel(call: Call) -> Response:
     """Cancel a pending job, and respond with its new state."""
     job_id = call.job_id()
     call.queue.cancel(job_id)
-    return answer(JobAnswer(call.queue.view(job_id)))
+    return json_response(JobAnswer(call.queue.view(job_id)))

@@ -1,27 +1,15 @@
 """The table of all API routes, from which both the Flask views and the OpenAPI document are built.
 
-A `Route` reads: method, path, name, summary, handler, the roles that can call it, and its record class for each
-status. A `Field` reads: name, type, description. `problems` only documents the statuses of refusals.
+To add a route, write its handler, give it a row here, and run `make docs`. A `Field` has a name, a type and a
+description. A handler gets the checked values in `call.fields`, under these names.
 """
 
 from jobqueue import JobStatus
 from jobqueue.arguments import HIGHEST_COST
-from webui.api import batches, operators, producers, workers
+from webui.api import batches, claims, operators, producers, workers
 from webui.api.calls import ANYBODY, Route
-from webui.api.kinds import (
-    AnyText,
-    Document,
-    Field,
-    Flag,
-    Instant,
-    Integer,
-    Item,
-    JobId,
-    Name,
-    OneOf,
-    Several,
-    Text,
-)
+from webui.api.fields import Field, Item
+from webui.api.kinds import AnyText, Document, Flag, Instant, Integer, JobId, Name, OneOf, Several, Text
 from webui.api.records import (
     BatchRows,
     Claimed,
@@ -43,7 +31,7 @@ PREFIX = "/api/v1"
 LONGEST_REF = 1000
 MOST_CLAIMED = 100
 MOST_TYPES = 100
-LONGEST_WAIT = 30_000
+LONGEST_WAIT = 30_000  # milliseconds
 MOST_REDRIVEN = 1000
 MOST_IN_BATCH = 1000
 LARGEST_PAGE = 200
@@ -53,10 +41,12 @@ PRODUCERS = frozenset({Role.PRODUCER})
 WORKERS = frozenset({Role.WORKER})
 OPERATORS = frozenset({Role.OPERATOR})
 OWNERS = PRODUCERS | OPERATORS
-EVERYBODY = frozenset(Role)
+EVERY_ROLE = frozenset(Role)
 
+# What any request can get: it is malformed, its API token is unknown or lacks the right, or the store is down.
 _REFUSALS = frozenset({400, 401, 403, 503})
 _BATCH = {200: BatchRows, 207: BatchRows}
+
 _GENERATION = Field("generation", Integer(low=1), "of the lease that is meant", required=True)
 _LEASE = Field("leaseMillis", Integer(low=1), "for how long from now", required=True)
 _NOTE = Field("note", Text(), "why", required=True)
@@ -79,7 +69,9 @@ _FAILURE = (
     Field("traceback", AnyText(), "where it failed; shown on the job's page"),
 )
 _RESULT = Field("result", Document(), "to be kept with the job")
-_OF_JOB = Field("jobId", AnyText(), "which job", required=True)
+_JOB_ID = Field("jobId", AnyText(), "which job", required=True)
+_SUCCESS_ITEM = Item((_JOB_ID, _GENERATION, _RESULT))
+_FAILURE_ITEM = Item((_JOB_ID, _GENERATION, *_FAILURE))
 _FILTERS = (
     Field("type", Name(), "only this type"),
     Field("tenant", Name(), "only this tenant"),
@@ -95,66 +87,66 @@ _FILTERS = (
 
 ROUTES = (
     Route(
-        "POST",
-        "/jobs",
-        "submit",
-        "Add a job. With a request key, the same request again finds the same job.",
-        producers.submit,
-        PRODUCERS,
-        {201: Submitted, 200: Submitted},
+        method="POST",
+        path="/jobs",
+        name="submit",
+        summary="Add a job. With a request key, the same request again finds the same job.",
+        handler=producers.submit,
+        roles=PRODUCERS,
+        responses={201: Submitted, 200: Submitted},
         body=_JOB,
         problems=_REFUSALS | {409, 413, 422, 429},
     ),
     Route(
-        "POST",
-        "/jobs/batch",
-        "submit_many",
-        "Add jobs in one transaction, each with the outcome that it would have alone.",
-        batches.submit,
-        PRODUCERS,
-        _BATCH,
+        method="POST",
+        path="/jobs/batch",
+        name="submit_many",
+        summary="Add jobs in one transaction, each with the outcome that it would have alone.",
+        handler=batches.submit,
+        roles=PRODUCERS,
+        responses=_BATCH,
         body=(Field("jobs", Several(Item(_JOB), MOST_IN_BATCH), "in this order", required=True),),
         problems=_REFUSALS | {413, 422},
     ),
     Route(
-        "GET",
-        "/jobs",
-        "list_jobs",
-        "One page of jobs, newest first, without payloads.",
-        producers.list_jobs,
-        EVERYBODY,
-        {200: JobPage},
+        method="GET",
+        path="/jobs",
+        name="list_jobs",
+        summary="One page of jobs, newest first, without payloads.",
+        handler=producers.list_jobs,
+        roles=EVERY_ROLE,
+        responses={200: JobPage},
         query=(Field("status", OneOf([str(status) for status in JobStatus]), "only this status"), *_FILTERS),
         problems=_REFUSALS | {422},
     ),
     Route(
-        "GET",
-        "/jobs/<job_id>",
-        "look",
-        "One job with payload, attempts and redrives.",
-        producers.look,
-        EVERYBODY,
-        {200: JobDetail},
+        method="GET",
+        path="/jobs/<job_id>",
+        name="look",
+        summary="One job with payload, attempts and redrives.",
+        handler=producers.look,
+        roles=EVERY_ROLE,
+        responses={200: JobDetail},
         problems=_REFUSALS | {404, 422},
     ),
     Route(
-        "POST",
-        "/jobs/<job_id>/cancel",
-        "cancel",
-        "Cancel a PENDING job.",
-        producers.cancel,
-        OWNERS,
-        {200: JobAnswer},
+        method="POST",
+        path="/jobs/<job_id>/cancel",
+        name="cancel",
+        summary="Cancel a PENDING job.",
+        handler=producers.cancel,
+        roles=OWNERS,
+        responses={200: JobAnswer},
         problems=_REFUSALS | {404, 409, 413},
     ),
     Route(
-        "POST",
-        "/leases/claim",
-        "claim",
-        "Get jobs to work on, the best first.",
-        workers.claim,
-        WORKERS,
-        {200: Claimed},
+        method="POST",
+        path="/leases/claim",
+        name="claim",
+        summary="Get jobs to work on, the best first.",
+        handler=claims.claim,
+        roles=WORKERS,
+        responses={200: Claimed},
         body=(
             Field("workerId", Name(), "who asks", required=True),
             _LEASE,
@@ -170,93 +162,90 @@ ROUTES = (
         problems=_REFUSALS | {413, 422},
     ),
     Route(
-        "POST",
-        "/jobs/<job_id>/renew",
-        "renew",
-        "Extend a lease, to leaseMillis from now.",
-        workers.renew,
-        WORKERS,
-        {200: HandedOut},
+        method="POST",
+        path="/jobs/<job_id>/renew",
+        name="renew",
+        summary="Extend a lease, to leaseMillis from now.",
+        handler=workers.renew,
+        roles=WORKERS,
+        responses={200: HandedOut},
         body=(_GENERATION, _LEASE, Field("checkpoint", Document(), "for later attempts to go on from")),
         problems=_REFUSALS | {404, 409, 413, 422},
     ),
     Route(
-        "POST",
-        "/jobs/<job_id>/complete",
-        "complete",
-        "Report success. The same report again is answered like the first, with replayed true.",
-        workers.complete,
-        WORKERS,
-        {200: Completed},
+        method="POST",
+        path="/jobs/<job_id>/complete",
+        name="complete",
+        summary="Report success. The same report again is answered like the first, with replayed true.",
+        handler=workers.complete,
+        roles=WORKERS,
+        responses={200: Completed},
         body=(_GENERATION, _RESULT),
         problems=_REFUSALS | {404, 409, 413, 422},
     ),
     Route(
-        "POST",
-        "/jobs/<job_id>/fail",
-        "fail",
-        "Report failure: the job is retried after its backoff, or becomes a dead letter.",
-        workers.fail,
-        WORKERS,
-        {200: JobAnswer},
+        method="POST",
+        path="/jobs/<job_id>/fail",
+        name="fail",
+        summary="Report failure: the job is retried after its backoff, or becomes a dead letter.",
+        handler=workers.fail,
+        roles=WORKERS,
+        responses={200: JobAnswer},
         body=(_GENERATION, *_FAILURE),
         problems=_REFUSALS | {404, 409, 413, 422},
     ),
     Route(
-        "POST",
-        "/jobs/<job_id>/release",
-        "release",
-        "Release a job that wasn't started.",
-        workers.release,
-        WORKERS,
-        {200: JobAnswer},
+        method="POST",
+        path="/jobs/<job_id>/release",
+        name="release",
+        summary="Release a job that wasn't started.",
+        handler=workers.release,
+        roles=WORKERS,
+        responses={200: JobAnswer},
         body=(_GENERATION,),
         problems=_REFUSALS | {404, 409, 413, 422},
     ),
-    # /leases/complete and /leases/fail: each item has a job's id, its generation, and the report's own fields.
-    *(
-        Route(
-            "POST",
-            f"/leases/{verb}",
-            f"{verb}_many",
-            says,
-            handler,
-            WORKERS,
-            _BATCH,
-            body=(
-                Field(
-                    "items",
-                    Several(Item((_OF_JOB, _GENERATION, *more)), MOST_IN_BATCH),
-                    "in this order",
-                    required=True,
-                ),
-            ),
-            problems=_REFUSALS | {413, 422},
-        )
-        for verb, says, handler, more in (
-            ("complete", "Report successes in one transaction.", batches.complete, (_RESULT,)),
-            ("fail", "Report failures in one transaction.", batches.fail, _FAILURE),
-        )
+    Route(
+        method="POST",
+        path="/leases/complete",
+        name="complete_many",
+        summary="Report successes in one transaction.",
+        handler=batches.complete,
+        roles=WORKERS,
+        responses=_BATCH,
+        body=(Field("items", Several(_SUCCESS_ITEM, MOST_IN_BATCH), "in this order", required=True),),
+        problems=_REFUSALS | {413, 422},
     ),
     Route(
-        "GET",
-        "/dlq",
-        "list_dead",
-        "One page of dead letters, newest first.",
-        operators.list_dead,
-        OPERATORS,
-        {200: JobPage},
+        method="POST",
+        path="/leases/fail",
+        name="fail_many",
+        summary="Report failures in one transaction.",
+        handler=batches.fail,
+        roles=WORKERS,
+        responses=_BATCH,
+        body=(Field("items", Several(_FAILURE_ITEM, MOST_IN_BATCH), "in this order", required=True),),
+        problems=_REFUSALS | {413, 422},
+    ),
+    Route(
+        method="GET",
+        path="/dlq",
+        name="list_dead",
+        summary="One page of dead letters, newest first.",
+        handler=operators.list_dead,
+        roles=OPERATORS,
+        responses={200: JobPage},
         query=_FILTERS,
         problems=_REFUSALS | {422},
     ),
     Route(
-        "POST",
-        "/dlq/<job_id>/redrive",
-        "redrive",
-        "Redrive a dead letter with a new set of attempts.",
-        operators.redrive,
-        OPERATORS,
-        {200: RedriveAnswer},
+        method="POST",
+        path="/dlq/<job_id>/redrive",
+        name="redrive",
+        summary="Redrive a dead letter with a new set of attempts.",
+        handler=operators.redrive,
+        roles=OPERATORS,
+        responses={200: RedriveAnswer},
         body=(
             _NOTE,
             Field("payload", Document(), "a corrected payload"),
@@ -266,13 +255,13 @@ ROUTES = (
         problems=_REFUSALS | {404, 409, 413, 422},
     ),
     Route(
-        "POST",
-        "/dlq/redrive",
-        "redrive_many",
-        "Redrive exactly these dead letters, each once, in submission order.",
-        operators.redrive_many,
-        OPERATORS,
-        {200: RedriveRows},
+        method="POST",
+        path="/dlq/redrive",
+        name="redrive_many",
+        summary="Redrive exactly these dead letters, each once, in submission order.",
+        handler=operators.redrive_many,
+        roles=OPERATORS,
+        responses={200: RedriveRows},
         body=(
             Field("ids", Several(JobId(), MOST_REDRIVEN), "which", required=True),
             _NOTE,
@@ -280,46 +269,76 @@ ROUTES = (
         ),
         problems=_REFUSALS | {413, 422},
     ),
-    # Four routes: pause and resume, each with the job type in the body or in the path.
-    *(
-        Route("POST", path, name, says, handler, OPERATORS, {200: PausedTypes}, body, problems=problems)
-        for verb, says, handler in (
-            ("pause", "Hand out no jobs of a type until it is resumed.", operators.pause),
-            ("resume", "Hand out jobs of a type again.", operators.resume),
-        )
-        for path, name, body, problems in (
-            (f"/types/{verb}", f"{verb}_by_body", (_TYPE,), _REFUSALS | {413, 422}),
-            (f"/types/<name:type>/{verb}", verb, (), _REFUSALS | {404, 413, 422}),
-        )
+    Route(
+        method="POST",
+        path="/types/pause",
+        name="pause_by_body",
+        summary="Hand out no jobs of a type until it is resumed.",
+        handler=operators.pause,
+        roles=OPERATORS,
+        responses={200: PausedTypes},
+        body=(_TYPE,),
+        problems=_REFUSALS | {413, 422},
     ),
     Route(
-        "GET",
-        "/stats",
-        "stats",
-        "Statistics from one instant, at most a second old.",
-        operators.stats,
-        OPERATORS,
-        {200: Figures},
+        method="POST",
+        path="/types/<name:type>/pause",
+        name="pause",
+        summary="Hand out no jobs of a type until it is resumed.",
+        handler=operators.pause,
+        roles=OPERATORS,
+        responses={200: PausedTypes},
+        problems=_REFUSALS | {404, 413, 422},
+    ),
+    Route(
+        method="POST",
+        path="/types/resume",
+        name="resume_by_body",
+        summary="Hand out jobs of a type again.",
+        handler=operators.resume,
+        roles=OPERATORS,
+        responses={200: PausedTypes},
+        body=(_TYPE,),
+        problems=_REFUSALS | {413, 422},
+    ),
+    Route(
+        method="POST",
+        path="/types/<name:type>/resume",
+        name="resume",
+        summary="Hand out jobs of a type again.",
+        handler=operators.resume,
+        roles=OPERATORS,
+        responses={200: PausedTypes},
+        problems=_REFUSALS | {404, 413, 422},
+    ),
+    Route(
+        method="GET",
+        path="/stats",
+        name="stats",
+        summary="Statistics from one instant, at most a second old.",
+        handler=operators.stats,
+        roles=OPERATORS,
+        responses={200: Figures},
         problems=_REFUSALS,
     ),
     Route(
-        "GET",
-        "/metrics",
-        "metrics",
-        "The statistics in Prometheus's format.",
-        operators.metrics,
-        OPERATORS,
-        {200: str},
+        method="GET",
+        path="/metrics",
+        name="metrics",
+        summary="The statistics in Prometheus's format.",
+        handler=operators.metrics,
+        roles=OPERATORS,
+        responses={200: str},
         problems=_REFUSALS,
     ),
     Route(
-        "GET",
-        "/healthz",
-        "healthz",
-        "Whether the queue can serve (if not, 503), and what is wrong.",
-        operators.healthz,
-        ANYBODY,
-        {200: HealthAnswer, 503: HealthAnswer},
+        method="GET",
+        path="/healthz",
+        name="healthz",
+        summary="Whether the queue can serve (if not, 503), and what is wrong.",
+        handler=operators.healthz,
+        roles=ANYBODY,
+        responses={200: HealthAnswer, 503: HealthAnswer},
         problems=frozenset({400, 403}),
     ),
 )

@@ -13,7 +13,7 @@ from jobqueue import JobQueueError
 from jobqueue.installation import install_command
 from webui import browser
 from webui.app import create_app
-from webui.auth import Role, TokenFileError, keep_tokens
+from webui.auth import Role
 from webui.cli.terminal import examples, say
 from webui.jupyter.copies import copy_lessons
 from webui.jupyter.exercise_notebooks import write_exercise_notebooks
@@ -24,6 +24,7 @@ from webui.live.service import Service, serving_queue
 from webui.running_boards import LOOPBACK, noted
 from webui.server import PortTakenError, listen, serving
 from webui.stopping import stop_politely, wait_for_stop
+from webui.token_files import TokenFileError, keep_tokens
 
 _PORT = click.option(
     "--port", type=click.IntRange(1, 65535), help="Where the board listens; by default 8000, or any free port."

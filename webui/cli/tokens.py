@@ -1,10 +1,11 @@
-"""`jobkit token`: makes a token for the HTTP API. `webui/auth.py` has the token file's format."""
+"""`jobkit token`: makes a token for the HTTP API. `webui/token_files.py` has the token file's format."""
 
 import click
 
 from jobqueue.arguments import check_name
-from webui.auth import ALL, Role, described, new_token, read_tenants
+from webui.auth import Role, new_token
 from webui.cli.terminal import examples, say, say_lines
+from webui.token_files import ALL, read_tenants, token_table
 
 
 @click.command(epilog=examples("jobkit token --name mailer --role worker --tenants acme,bo >> tokens.toml"))
@@ -24,4 +25,4 @@ def token(name: str, role: str, tenants: str) -> None:
         raise click.UsageError(f"--{error}") from error  # the message begins with the option's name
     secret = new_token()
     say(f"# The token, shown this once: {secret}")
-    say_lines(described(name, Role(role), covered, secret))
+    say_lines(token_table(name, Role(role), covered, secret))

@@ -16,7 +16,7 @@ from jobqueue import (
     TimeSource,
 )
 from jobqueue.ids import job_number
-from webui.auth import Access, Grant, Role, own_tokens, read_tokens
+from webui.auth import Access, Grant, Role
 from webui.live.health import Health
 from webui.live.notices import Notices
 from webui.live.opening import DEFAULT_RULES, Rules, open_shared, own_token_file
@@ -24,6 +24,7 @@ from webui.live.served_queue import ServedQueue
 from webui.live.sightings import Sightings
 from webui.live.slots import MOST_CLAIMS, MOST_STREAMS, Slots
 from webui.live.snapshots import TICK_MILLIS, Snapshots
+from webui.token_files import own_tokens, read_tokens
 
 ENOUGH_CHARACTERS = 1024 * 1024
 """A page of jobs ends early once the jobs' results total this many characters."""

@@ -1,0 +1,69 @@
+"""The route with which a worker claims jobs: a poll for several of them, which can wait until there is one."""
+
+import json
+from contextlib import suppress
+from functools import partial
+
+from flask import Response
+
+from jobqueue import JobQueueError, Lease
+from jobqueue.wire import LARGEST_ANSWER
+from webui.api.calls import Call, json_response
+from webui.api.long_poll import long_poll
+from webui.api.records import Claimed, handed_out
+from webui.live.served_queue import ServedQueue
+
+_LONGEST_ESCAPE = len(r"\u0000")  # the most bytes that one character takes in JSON
+_ENOUGH_CHARACTERS = 1024 * 1024
+"""A claim stops leasing further jobs once their payloads total this many characters."""
+_LARGEST_LEASE = LARGEST_ANSWER - (_ENOUGH_CHARACTERS + 200_000) * _LONGEST_ESCAPE
+"""The most bytes of payload and checkpoint that one job can have, so that a claim's response still fits.
+
+It leaves room for the jobs leased before it, and for 200,000 characters of other fields, all fully escaped.
+"""
+
+
+def claim(call: Call) -> Response:
+    """Hand out up to `limit` jobs of the tenants that the token covers, in the scheduler's order."""
+    fields = call.fields
+    call.service.workers.saw(fields["workerId"], polls=True)
+    call.service.workers.serves(fields["capabilities"])
+    poll = partial(
+        call.queue.poll_many,
+        fields["workerId"],
+        fields["leaseMillis"],
+        fields["limit"],
+        types=fields["capabilities"],
+        enough_characters=_ENOUGH_CHARACTERS,
+    )
+    if call.grant.tenants is not None:  # passed only then, so that a queue without tenants works too
+        poll = partial(poll, tenants=call.grant.tenants)
+
+    leases = []
+    for lease in long_poll(call.service, poll, fields["waitMillis"]):
+        if size := _size_if_too_large(lease):
+            _fail_as_too_large(call.queue, lease, size)
+        else:
+            leases.append(handed_out(lease))
+    return json_response(Claimed(leases))
+
+
+def _size_if_too_large(lease: Lease) -> int | None:
+    """Return the bytes of a job's payload and checkpoint as JSON, if they don't fit in a response."""
+    characters = len(lease.payload) + len(lease.checkpoint or "")
+    if characters * _LONGEST_ESCAPE <= _LARGEST_LEASE:  # it fits however it's escaped, so don't encode it
+        return None
+    size = len(json.dumps([lease.payload, lease.checkpoint], ensure_ascii=False).encode())
+    return size if size > _LARGEST_LEASE else None
+
+
+def _fail_as_too_large(queue: ServedQueue, lease: Lease, size: int) -> None:
+    """Fail a job permanently. Otherwise each claim would cost it an attempt, and no handler would see it."""
+    with suppress(JobQueueError):  # if its lease has expired already, the next claim fails it
+        queue.fail(
+            lease.job_id,
+            lease.token,
+            f"payload and checkpoint have {size} bytes as JSON, the API hands out at most {_LARGEST_LEASE}: "
+            "redrive it for a worker that opens the queue itself, or submit a payloadRef instead",
+            permanent=True,
+        )

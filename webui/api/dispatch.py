@@ -1,0 +1,90 @@
+"""Takes a request to its route's handler: checks the address, the API token and the fields, in that order.
+
+Nothing here touches the queue. Any exception, from these checks or from the handler, becomes a response in
+`problems.py`.
+"""
+
+from collections.abc import Callable
+from typing import Any
+
+from flask import Response, request
+
+from jobqueue.wire import LARGEST_BODY
+from webui.api.bodies import parse
+from webui.api.calls import ANYBODY, Call, Route, service
+from webui.api.fields import read_fields
+from webui.api.kinds import from_query
+from webui.api.problems import ProblemError, problem_of
+from webui.auth import Access, Grant, Role
+
+_LARGEST_READ = 4 * LARGEST_BODY
+"""How many bytes of an oversized body are still read: a client that is still sending would miss the 413."""
+
+
+def view_of(route: Route) -> Callable[..., Response]:
+    """Return the Flask view function for a route. It turns every exception into a problem response."""
+
+    def view(**path: str) -> Response:
+        try:
+            return route.handler(_checked_call(route, path))
+        except Exception as error:  # the one place where every failure becomes an answer
+            return problem_of(error)
+
+    return view
+
+
+def _checked_call(route: Route, path: dict[str, str]) -> Call:
+    """Authenticate the current request and validate its fields. `path` has the variables in its URL."""
+    access = service().access
+    if not access.admits(request.remote_addr):
+        raise ProblemError(403, "no tokens are configured here, so only this machine itself is answered")
+    grant = _authorize(access, route)
+    fields = _read_query(route) if request.method in {"GET", "HEAD"} else _read_body(route)
+    return Call(service(), grant, path, fields)
+
+
+def _authorize(access: Access, route: Route) -> Grant:
+    """Return the caller's grant. Refuse an invalid token (401), or a role that can't use the route (403)."""
+    if route.roles == ANYBODY:
+        return Grant("anybody", Role.OPERATOR)
+    scheme, _, token = request.headers.get("Authorization", "").partition(" ")
+    grant = access.find(token.strip()) if scheme.lower() == "bearer" else None
+    if grant is None:
+        detail = "send a good token in a header, Authorization: Bearer TOKEN"
+        raise ProblemError(401, detail, headers={"WWW-Authenticate": 'Bearer realm="jobkit"'})
+    if grant.role not in route.roles:
+        allowed = " or ".join(sorted(route.roles))
+        raise ProblemError(403, f"this is for a token of the role {allowed}, and yours is for {grant.role}")
+    return grant
+
+
+def _read_query(route: Route) -> dict[str, Any]:
+    """Return the validated query parameters by name. Any invalid parameter leads to a 400."""
+    kinds = {parameter.name: parameter.kind for parameter in route.query}
+    given = {}
+    for name, texts in request.args.lists():
+        if len(texts) > 1:
+            raise ProblemError(400, f"{name[:40]}: is there {len(texts)} times, expected once", name[:40])
+        # An unknown name stays in, so that `read_fields` refuses it.
+        given[name] = from_query(texts[0], kinds[name]) if name in kinds else texts[0]
+    try:
+        return read_fields(route.query, given)
+    except ValueError as error:
+        raise TypeError(str(error)) from error  # `problem_of` makes a TypeError a 400, and a ValueError a 422
+
+
+def _read_body(route: Route) -> dict[str, Any]:
+    """Return the validated fields of the JSON body. For a route without body fields, it isn't parsed."""
+    request.max_content_length = _LARGEST_READ
+    try:
+        body = request.get_data(cache=False)
+    except OSError as error:
+        raise ProblemError(400, "the body did not arrive") from error
+    if len(body) > LARGEST_BODY:
+        raise ProblemError(413, f"the body has {len(body)} bytes, at most {LARGEST_BODY} are read")
+    if not route.body:
+        return {}
+    given = parse(body)
+    if not isinstance(given, dict):
+        raise ProblemError(400, "the body is JSON, but no object")
+    return read_fields(route.body, given)

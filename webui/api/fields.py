@@ -1,0 +1,87 @@
+"""The fields of a request's body or query: checks a whole set of them, and describes it as JSON Schema.
+
+`table.py` lists each route's fields, and `kinds.py` has the types that check a single value.
+"""
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from webui.api.kinds import Kind, Schema
+from webui.api.problems import ProblemError
+
+
+@dataclass(frozen=True, slots=True)
+class Field:
+    """The definition of one body field or query parameter. Its description is for the OpenAPI document."""
+
+    name: str
+    kind: Kind
+    description: str = ""
+    required: bool = False
+    default: Any = None
+
+
+def read_fields(fields: tuple[Field, ...], given: Mapping[str, Any]) -> dict[str, Any]:
+    """Validate `given` against the fields, and return the values by name.
+
+    An optional field that is missing or null gets its default. An unknown or missing field leads to a 400.
+    """
+    known = [field.name for field in fields]
+    for name in given:
+        if name not in known:
+            shown = ascii(name[:40])
+            raise ProblemError(400, f"{shown} is not known here, only {', '.join(known)}", name[:40])
+
+    values = {}
+    for field in fields:
+        value = given.get(field.name)
+        if value is None and not field.required:
+            values[field.name] = field.default
+        elif field.name not in given:
+            raise ProblemError(400, f"{field.name}: is missing", field.name)
+        else:  # a required field that is null comes here, and its type refuses it
+            values[field.name] = field.kind.read(field.name, value)
+    return values
+
+
+def schema_of(fields: tuple[Field, ...]) -> Schema:
+    """Return the JSON Schema of a body with these fields. An optional field can also be null."""
+    properties: dict[str, Schema] = {}
+    for field in fields:
+        schema = field.kind.schema()
+        if not field.required:
+            schema = {"anyOf": [schema, {"type": "null"}]}
+            if field.default is not None:
+                schema["default"] = field.default
+        properties[field.name] = schema | {"description": field.description}
+    required = [field.name for field in fields if field.required]
+    return {"type": "object", "properties": properties, "required": required, "additionalProperties": False}
+
+
+@dataclass(frozen=True, slots=True)
+class Item:
+    """The type of one object in a batch, which has fields of its own.
+
+    An item with a wrong value is returned as its `ValueError`, so that the other items can proceed. A wrong
+    type or an unknown field refuses the whole batch.
+    """
+
+    fields: tuple[Field, ...]
+
+    def read(self, name: str, value: Any) -> dict[str, Any] | ValueError:
+        """Return the item's values by field name, or the `ValueError` for an invalid value."""
+        if not isinstance(value, dict):
+            raise TypeError(f"{name}: expected an object")
+        try:
+            return read_fields(self.fields, value)
+        except ValueError as refusal:
+            return refusal
+        except TypeError as error:
+            raise TypeError(f"{name}.{error}") from error
+        except ProblemError as error:
+            raise ProblemError(error.status, f"{name}: {error.detail}", name) from error
+
+    def schema(self) -> Schema:
+        """Return the JSON Schema of an object with the item's fields."""
+        return schema_of(self.fields)

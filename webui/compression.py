@@ -1,0 +1,61 @@
+"""Compresses pages and static files with gzip. `app.py` calls `compress` after each request."""
+
+import gzip
+from functools import lru_cache
+from http import HTTPStatus
+
+from flask import Response, request
+
+_LEAST_BYTES = 1400  # less fits into one packet anyway
+_TEXT_TYPES = frozenset(
+    {"text/html", "text/css", "text/javascript", "application/json", "application/javascript", "image/svg+xml"}
+)
+_WITHOUT_SECRETS = frozenset(
+    {
+        "front",
+        "manual",
+        "pages",
+        "actions",
+        "drawers",
+        "files",
+        "free_lab",
+        "texts",
+        "missions",
+        "answers",
+        "load",
+        "course",
+    }
+)
+"""The names of the blueprints whose responses hold no secrets. Any other blueprint's aren't compressed.
+
+The compressed size of a page that has both a secret and a visitor's input would help to guess the secret.
+"""
+
+
+def compress(response: Response) -> Response:
+    """Gzip a response if the browser accepts that; streams and partial responses stay unchanged."""
+    is_static = request.endpoint == "static"
+    is_whole = response.status_code == HTTPStatus.OK
+    has_no_secrets = is_static or request.blueprint in _WITHOUT_SECRETS
+    is_compressible = is_whole and has_no_secrets and response.mimetype in _TEXT_TYPES
+    if not is_compressible or not request.accept_encodings.quality("gzip"):
+        return response
+
+    response.direct_passthrough = False  # or Werkzeug refuses to read a static file's content
+    content = response.get_data()
+    if len(content) >= _LEAST_BYTES:
+        response.set_data(
+            _gzip_static_file(content) if is_static else gzip.compress(content, compresslevel=6, mtime=0)
+        )
+        response.headers["Content-Encoding"] = "gzip"
+        etag, _ = response.get_etag()
+        if etag:  # a strong ETag would promise the same bytes as the uncompressed file has
+            response.set_etag(etag, weak=True)
+    response.headers["Vary"] = "Accept-Encoding"
+    return response
+
+
+@lru_cache(maxsize=64)
+def _gzip_static_file(content: bytes) -> bytes:
+    """Gzip a static file. The result is cached, so the slowest and best level is worth its time."""
+    return gzip.compress(content, compresslevel=9, mtime=0)

@@ -1,0 +1,152 @@
+"""Reads and writes token files, which hold the hashes of the API's tokens.
+
+A file has one TOML table for each token:
+
+    [[token]]
+    name = "mailer"
+    role = "worker"
+    tenants = ["acme", "bo"]    # or "*" for all
+    sha256 = "9f86d0..."
+
+A server's owner can write such a file with `jobkit token`. Without one, `jobkit board` generates a token for
+each role (`own_tokens`), and saves their hashes in the user's data folder (`keep_tokens`).
+"""
+
+import json
+import os
+import re
+import tomllib
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from jobqueue.arguments import check_name
+from webui.auth import Access, Grant, Role, hash_of, new_token
+
+MOST_TENANTS = 100
+ALL = "*"
+
+_OWN_TENANTS = {Role.PRODUCER: frozenset({"default"}), Role.WORKER: None, Role.OPERATOR: None}
+"""The tenants of each token that a server generates; None for all. Such a token is named after its role."""
+
+
+class TokenFileError(Exception):
+    """The token file can't be read or is malformed; the message says where."""
+
+
+def own_tokens(path: Path) -> tuple[Access, dict[Role, str]]:
+    """Load a server's default tokens from a file, or generate new ones if the file doesn't exist.
+
+    Returns:
+        The `Access`, and each role's token if the tokens are new; else an empty dict.
+
+    Raises:
+        TokenFileError: the file is there and cannot be read.
+    """
+    if path.exists():
+        return read_tokens(path, is_configured=False), {}
+    tokens = {role: new_token() for role in Role}
+    grants = [
+        (hash_of(token), Grant(name=role, role=role, tenants=_OWN_TENANTS[role]))
+        for role, token in tokens.items()
+    ]
+    return Access(grants, is_configured=False), tokens
+
+
+def keep_tokens(path: Path, tokens: Mapping[Role, str]) -> bool:
+    """Save the hashes of new tokens, so that they work after a restart. Return False if that fails.
+
+    Only the owner can read the file, and a token can't be recovered from its hash.
+    """
+    text = "\n".join(token_table(role, role, _OWN_TENANTS[role], token) for role, token in tokens.items())
+    try:
+        path.parent.mkdir(parents=True, exist_ok=True)
+        # O_EXCL: if the file exists by now, another board has just written it and printed its tokens.
+        handle = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
+    except OSError:
+        return False
+    try:
+        with os.fdopen(handle, "w", encoding="utf-8") as file:
+            file.write(text)
+    except OSError:  # on a full disk: an empty file would keep the next board from making tokens
+        path.unlink(missing_ok=True)
+        return False
+    return True
+
+
+def read_tokens(path: Path, *, is_configured: bool = True) -> Access:
+    """Read a TOML token file, which has a `[[token]]` table with name, role, tenants and sha256 per token.
+
+    Args:
+        path: the file.
+        is_configured: whether the server's owner wrote the file. If not, only local requests are accepted.
+
+    Raises:
+        TokenFileError: the file can't be read or is malformed.
+    """
+    try:
+        content = path.read_bytes()
+        # Notepad writes a byte order mark, and PowerShell's `>` writes UTF-16.
+        given = tomllib.loads(content.decode(json.detect_encoding(content)))
+    except (OSError, UnicodeDecodeError, tomllib.TOMLDecodeError) as error:
+        raise TokenFileError(f"{path}: {error}") from error
+    entries = given.get("token")
+    if not isinstance(entries, list) or not entries or set(given) != {"token"}:
+        raise TokenFileError(f"{path}: expected one or more [[token]] tables, and nothing else")
+    grants = [_read_entry(path, number, entry) for number, entry in enumerate(entries, 1)]
+    return Access(grants, is_configured=is_configured)
+
+
+def _read_entry(path: Path, number: int, entry: Any) -> tuple[str, Grant]:
+    """Validate the file's `[[token]]` table with this number, and return its hash and its grant."""
+    where = f"{path}, token {number}"
+    names = {"name", "role", "tenants", "sha256"}
+    if not isinstance(entry, dict) or set(entry) != names:
+        raise TokenFileError(f"{where}: expected exactly {', '.join(sorted(names))}")
+    try:
+        name = check_name("name", entry["name"])
+        role = Role(entry["role"])
+        tenants = read_tenants(role, entry["tenants"])
+    except (TypeError, ValueError) as error:
+        raise TokenFileError(f"{where}: {error}") from error
+    digest = str(entry["sha256"]).lower()
+    if not re.fullmatch("[0-9a-f]{64}", digest):
+        raise TokenFileError(f"{where}: sha256: expected 64 hexadecimal digits, as `jobkit token` prints them")
+    return digest, Grant(name, role, tenants)
+
+
+def read_tenants(role: Role, given: str | Sequence[str]) -> frozenset[str] | None:
+    """Return the tenants that a token covers; None for all of them.
+
+    Raises:
+        ValueError: a producer doesn't have exactly one tenant, or there are too many tenants.
+    """
+    if given in (ALL, [ALL]):
+        if role is Role.PRODUCER:
+            raise ValueError("tenants: a producer's token has one tenant, not all")
+        return None
+    names = [given] if isinstance(given, str) else list(given)
+    tenants = frozenset(check_name("tenants", name) for name in names)
+    most = 1 if role is Role.PRODUCER else MOST_TENANTS
+    if not 1 <= len(tenants) <= most:
+        raise ValueError(f"tenants: a {role}'s token has 1 to {most} of them, or * for all")
+    return tenants
+
+
+def token_table(name: str, role: Role, tenants: frozenset[str] | None, token: str) -> str:
+    """Return a token's `[[token]]` table as TOML, for the file that `read_tokens` reads."""
+    tenants_value = _quoted(ALL) if tenants is None else f"[{', '.join(map(_quoted, sorted(tenants)))}]"
+    return (
+        "[[token]]\n"
+        f"name = {_quoted(name)}\n"
+        f"role = {_quoted(role)}\n"
+        f"tenants = {tenants_value}\n"
+        f"sha256 = {_quoted(hash_of(token))}\n"
+    )
+
+
+def _quoted(text: str) -> str:
+    """Return a TOML string. Unprintable characters are escaped, which also makes it safe for a terminal."""
+    text = text.replace("\\", "\\\\").replace('"', '\\"')
+    escaped = "".join(char if char.isprintable() else f"\\U{ord(char):08x}" for char in text)
+    return f'"{escaped}"'
