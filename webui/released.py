@@ -9,7 +9,7 @@ from werkzeug.wrappers import Response as BaseResponse
 
 from jobqueue.released import MOVED
 from jobqueue.simulation import SCENARIOS, World
-from jobqueue.simulation.drawing.timeline_svg import strip_of
+from jobqueue.simulation.drawing.thumbnail import strip_of
 from jobqueue.simulation.saved_runs.link import decode, encode
 from jobqueue.simulation.saved_runs.recipe import VERBS, Recipe
 from webui.failures import problem

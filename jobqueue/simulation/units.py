@@ -31,6 +31,15 @@ def brief(millis: int) -> str:
     return seconds(millis).replace(".0 s", " s")
 
 
+def brief_rounded(millis: int) -> str:
+    """Return a time like `brief`, but rounded to a tenth of a second, unless that would make it 0.
+
+    >>> brief_rounded(1234), brief_rounded(20)
+    ('1.2 s', '0.02 s')
+    """
+    return brief(round(millis, -2) or millis)
+
+
 def in_seconds(text: str, instant: Callable[[int], str] = seconds) -> str:
     """Return a message of the queue with its bare milliseconds turned into seconds.
 

@@ -12,13 +12,13 @@ from jobqueue.simulation import find_scenario, run
 from jobqueue.simulation.drawing.state_diagram import (
     HEIGHT,
     MISS,
-    PLACES,
     VERBS,
     WIDTH,
     LifeDiagram,
     Step,
     path_of,
 )
+from jobqueue.simulation.drawing.state_layout import PLACES
 from jobqueue.simulation.drawing.svg import PALETTE
 from jobqueue.transitions import TRANSITIONS, Arrow
 from tests.notebooks.conftest import NOTEBOOKS

@@ -9,7 +9,8 @@ import pytest
 from jobqueue.simulation.animation.placed_captions import original_run, placed_guide_of
 from jobqueue.simulation.animation.whole_run import runs_of
 from jobqueue.simulation.captions.measures import Between, When, Which
-from jobqueue.simulation.drawing.labels import Labels
+from jobqueue.simulation.drawing.canvas import Canvas
+from jobqueue.simulation.drawing.labels import labels_of
 from jobqueue.simulation.drawing.rows import FAILED, LANE, Flag, Lane, Line, Pin, Row, Span, width_of
 from jobqueue.simulation.drawing.time_axis import WIDTHS, TimeAxis
 from jobqueue.simulation.scenarios import GUIDES
@@ -144,13 +145,13 @@ def test_the_words_of_neighbouring_signs_stay_apart(name, width):
 
 def test_a_cross_is_centred_on_a_bar_that_is_narrower_than_it():
     row = Row([Lane(spans=[Span("run", 1000, 1100)], pins=[Pin(1100, "dead", FAILED, side=-1, is_minor=True)])])
-    (cross,) = Labels(row, lambda at: at / 10_000, gutter=20, plot=300)
+    (cross,) = labels_of(Canvas(row, lambda at: at / 10_000, gutter=20, width=300))
     assert 'x="10.5%"' in cross
 
 
 def test_numbers_that_touch_give_way_to_both_sides():
     discs = [Pin(at, "mark", number=number) for number, at in enumerate([4000, 4500, 5000], 1)]
-    labels = Labels(Row([Lane(pins=discs)]), lambda at: at / 10_000, gutter=20, plot=300)
+    labels = labels_of(Canvas(Row([Lane(pins=discs)]), lambda at: at / 10_000, gutter=20, width=300))
     shifts = {text.text: int(text.get("x")) for label in labels for text in ET.fromstring(label).iter("text")}  # noqa: S314 - our own
     assert shifts == {"1": -5, "2": 0, "3": 5}
 
@@ -220,7 +221,7 @@ def test_words_in_an_outage_are_outlined_in_its_tint():
 
 def test_a_deadline_does_not_strike_through_the_words_of_a_bar():
     row = Row([Lane(spans=[Span("run", 0, 1000, ("A's lease",))])], lines=[Line(500)])
-    (words,) = Labels(row, lambda at: at / 1000, gutter=20, plot=300)
+    (words,) = labels_of(Canvas(row, lambda at: at / 1000, gutter=20, width=300))
     middle = float(ET.fromstring(words).get("x").removesuffix("%")) * 3  # noqa: S314 - our own
     assert abs(middle - 150) > width_of("A's lease") / 2
 

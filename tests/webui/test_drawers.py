@@ -13,7 +13,7 @@ import pytest
 import jobqueue
 from jobqueue.simulation import SCENARIOS, Habits, World
 from jobqueue.simulation.animation.animation import Animation
-from jobqueue.simulation.animation.beats import in_stage_words
+from jobqueue.simulation.animation.beat_texts import in_stage_words
 from jobqueue.simulation.drawing.bar_chart import BarChart, Row
 from jobqueue.simulation.narration import narrate
 from jobqueue.simulation.saved_runs.free_lab import FREE, FreeLab

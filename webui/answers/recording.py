@@ -38,7 +38,7 @@ def story_of_recording(recording: Recording) -> Animation:
         has_new_entries = frame.entries != source.frame.entries
         beats_before = len(writer.beats)
         source.frame = frame
-        writer.look()
+        writer.update()
         if frame.words and not has_new_entries and len(writer.beats) == beats_before:
             # Nothing moves in this frame, so its caption needs a beat of its own.
             writer.beats.append(Beat(at=frame.at, applied=0, moves=(), text=frame.words))

@@ -13,7 +13,7 @@ from flask import Blueprint, abort, render_template, request, url_for
 
 from jobqueue import UnknownJobError
 from jobqueue.simulation.animation.animation import Animation
-from jobqueue.simulation.animation.beats import in_stage_words
+from jobqueue.simulation.animation.beat_texts import in_stage_words
 from jobqueue.simulation.animation.scene import CRASHED, DEAD, FROZEN, READY, RUNNING, WAITING, WORKING, where
 from jobqueue.simulation.drawing.state_diagram import LifeDiagram, path_of
 from jobqueue.simulation.guarantees.invariants import INVARIANTS

@@ -5,7 +5,7 @@ import textwrap
 from importlib.util import find_spec
 from io import BytesIO
 
-from jobqueue.simulation.drawing.timeline_svg import HEIGHT, WIDTH
+from jobqueue.simulation.drawing.thumbnail import HEIGHT, WIDTH
 
 SIZE = (1200, 630)
 

@@ -1,7 +1,8 @@
 """The animation of a simulation: all its steps, for one queue or for two side by side.
 
-The same recipe always gives the same animation, so it is cached. With two queues, matching actions share a
-step, and an action of only one queue is a step of its own.
+`animation_of` plays a recipe (a story and the user's actions) to its end. `beats.py` turns what happens into
+*beats*, the moments that the board shows one at a time. With two queues, matching beats share a step, and a
+beat of only one queue is a step of its own. A *position* is the number of steps that have been played.
 """
 
 from collections.abc import Sequence
@@ -12,11 +13,12 @@ from itertools import groupby, zip_longest
 
 from jobqueue.events import Event, EventLog
 from jobqueue.queue import JobQueue
-from jobqueue.simulation.animation.beats import Beat, BeatWriter, finished
-from jobqueue.simulation.animation.cycle import Pointer, Purses
-from jobqueue.simulation.animation.moves import WorldSource
-from jobqueue.simulation.animation.questions import Asker, Question
+from jobqueue.simulation.animation.beats import Beat, BeatWriter
+from jobqueue.simulation.animation.cycle import CreditTracker, SlotTracker
+from jobqueue.simulation.animation.moves import Move, comparable
+from jobqueue.simulation.animation.questions import Question, questions_about
 from jobqueue.simulation.animation.scene import Scene
+from jobqueue.simulation.animation.source import WorldSource
 from jobqueue.simulation.saved_runs.playback import Playback
 from jobqueue.simulation.saved_runs.recipe import LONGEST_STORY_MILLIS, MOST_ENTRIES, Recipe, has_room
 from jobqueue.simulation.scenario import Scenario
@@ -36,7 +38,7 @@ class Animation:
         scenario: the scenario that was played.
         names: what each queue shown is called.
         steps: the steps in order; the stage is empty before the first.
-        parts: where two queues part ways: the index of the first step that differs; None if none does.
+        parts: for two queues, the index of the first step that differs; None if none does.
         questions: the prediction questions, keyed by the index of the step that answers each.
         ending: a sentence that says why nothing more happens.
         log: the events of the first queue, from which it can be rebuilt as it was at any step.
@@ -116,12 +118,15 @@ class Animation:
 def animation_of(recipe: Recipe, beside: Recipe | None = None) -> Animation:
     """Play a recipe from start to end, whatever its current position, and return the animation.
 
+    The same recipe always gives the same animation, so it is cached.
+
     Args:
         recipe: the story to play.
         beside: a second recipe to compare with. Without one, a flawed queue is compared with the correct queue.
     """
     playback = Playback(recipe.at_the_start())
-    world, scenario = playback.world, recipe.scenario()
+    world = playback.world
+    scenario = recipe.scenario()
     own_name = "The flawed queue" if scenario.flaw else scenario.title
 
     names: tuple[str, ...]
@@ -138,54 +143,64 @@ def animation_of(recipe: Recipe, beside: Recipe | None = None) -> Animation:
 
     steps = _paired(*runs) if len(runs) > 1 else [(beat,) for beat in runs[0]]
     return Animation(
-        scenario,
-        names,
-        tuple(steps),
-        _first_difference(steps) if len(runs) > 1 else None,
-        _questions(scenario, steps),
-        _ending(world),
-        world.log,
+        scenario=scenario,
+        names=names,
+        steps=tuple(steps),
+        parts=_first_difference(steps) if len(runs) > 1 else None,
+        questions=_questions(scenario, steps),
+        ending=_ending(world),
+        log=world.log,
         is_of_recipe=True,
         has_branch=beside is not None,
     )
 
 
 def _played(playback: Playback, worlds: Sequence[World]) -> list[list[Beat]]:
-    """Play a story to its end, and return the beats of each world in it."""
-    writers = [BeatWriter(WorldSource(world)) for world in worlds]
-    readers = [(Pointer(world), Purses(world)) for world in worlds]
+    """Play a story to its end, and return the beats of each of its worlds."""
+    recorders = [_Recorder(world) for world in worlds]
+    while True:
+        for recorder in recorders:
+            recorder.record(playback.position.applied)
+        if not playback.step():
+            return [recorder.writer.finish() for recorder in recorders]
 
-    def look(applied: int) -> None:
-        for writer, (pointer, purses) in zip(writers, readers, strict=True):
-            writer.look(applied)
-            pointer.note(writer.beats)
-            purses.note(writer.beats)
 
-    look(0)
-    while playback.step():
-        _, applied = playback.position
-        look(applied)
-    return [finished(writer.beats) for writer in writers]
+class _Recorder:
+    """Writes one world's beats, and adds the scheduler's state to them."""
+
+    def __init__(self, world: World) -> None:
+        self.writer = BeatWriter(WorldSource(world))
+        self._slots = SlotTracker(world)
+        self._credit = CreditTracker(world)
+
+    def record(self, applied: int) -> None:
+        """Add the beats of the step that the world has just made."""
+        first_new = len(self.writer.beats)
+        self.writer.update(applied)
+        new_beats = self._slots.with_slots(self.writer.beats[first_new:])
+        self.writer.beats[first_new:] = self._credit.with_credit(new_beats)
 
 
 def _questions(scenario: Scenario, steps: Sequence[Step]) -> dict[int, Question]:
     """Return the questions about the first queue, by the index of the step that answers each."""
-    empty_stage = Scene.after([habits.name for habits in scenario.workers], ())
-    asker = Asker(empty_stage, scenario.policy.max_attempts, asks_when=scenario.options.jitter is None)
-
-    # The asker counts the first queue's beats, and the other queue can have steps of its own between them.
-    beats = {index: step[0] for index, step in enumerate(steps) if step[0] is not None}
-    indexes = list(beats)
-    return {indexes[number]: question for number, question in asker.questions(list(beats.values())).items()}
+    # The other queue can have steps of its own, so a beat's index isn't its step's.
+    beat_by_step = {index: step[0] for index, step in enumerate(steps) if step[0] is not None}
+    step_indexes = list(beat_by_step)
+    questions = questions_about(scenario, list(beat_by_step.values()))
+    return {step_indexes[beat_index]: question for beat_index, question in questions.items()}
 
 
 def _paired(own: Sequence[Beat], other: Sequence[Beat]) -> list[Step]:
     """Align two queues' beats into steps. Within an instant, beats with the same action share a step."""
-    own_at, other_at = _by_instant(own), _by_instant(other)
+    own_at = _by_instant(own)
+    other_at = _by_instant(other)
     steps: list[Step] = []
     for at in sorted(own_at.keys() | other_at.keys()):
-        here, there = own_at.get(at, []), other_at.get(at, [])
-        matcher = SequenceMatcher(None, [*map(_action, here)], [*map(_action, there)], autojunk=False)
+        here = own_at.get(at, [])
+        there = other_at.get(at, [])
+        matcher = SequenceMatcher(
+            a=[_action(beat) for beat in here], b=[_action(beat) for beat in there], autojunk=False
+        )
         # Each opcode is a stretch of both lists, equal or not. Pair its beats, and fill up with None.
         for _, first, last, other_first, other_last in matcher.get_opcodes():
             steps += zip_longest(here[first:last], there[other_first:other_last])
@@ -199,14 +214,13 @@ def _by_instant(beats: Sequence[Beat]) -> dict[int, list[Beat]]:
 def _first_difference(steps: Sequence[Step]) -> int | None:
     """Return the index of the first step in which two queues differ; None if none does."""
     for index, (here, there) in enumerate(steps):
-        if here is None or there is None or _narrated(here) != _narrated(there):
+        if here is None or there is None or _comparable_moves(here) != _comparable_moves(there):
             return index
     return None
 
 
-def _narrated(beat: Beat) -> list[dict[str, object]]:
-    """Return a beat's moves in a form for comparing two queues: empty polls lose their end time."""
-    return [move if move["kind"] != "empty" else move | {"until": None} for move in beat.moves]
+def _comparable_moves(beat: Beat) -> list[Move]:
+    return [comparable(move) for move in beat.moves]
 
 
 def _action(beat: Beat) -> tuple[object, ...]:
@@ -223,11 +237,9 @@ def _ending(world: World) -> str:
     ready = [job.id for job in world.jobs() if job.status == "PENDING"]
     if not ready:
         return "The story is over. Submit a job or start again."
-    first = next(iter(world.queue.next_up(1)), None)
-    asleep = {WorkerState.CRASHED, WorkerState.FROZEN}
-    if first is None and all(worker.state in asleep for worker in world.workers.values()):
+    if next_up := world.queue.next_up(1):
+        return f"{next_up[0]} is next, but no worker is awake to poll. Wake or restart one."
+    if all(worker.state in {WorkerState.CRASHED, WorkerState.FROZEN} for worker in world.workers.values()):
         # Not why_not: a flawed queue that looks only in polls has no reason for a job that it hasn't noticed.
         return f"{ready[0]} is ready, but no worker is awake to poll. Wake or restart one."
-    if first is None:
-        return f"{ready[0]} is ready, but kept back: {in_seconds(world.queue.why_not(ready[0]))}."
-    return f"{first} is next, but no worker is awake to poll. Wake or restart one."
+    return f"{ready[0]} is ready, but kept back: {in_seconds(world.queue.why_not(ready[0]))}."

@@ -1,21 +1,26 @@
-"""Follows what no event records of a scheduler: the pointer of its band cycle, and its tenants' credit.
+"""Adds to an animation's beats the two parts of a scheduler's state that no event records.
 
-`animation.py` calls `note` after each look at the world. `_seen` counts the beats that earlier calls have
-handled.
+One is its position in the *band cycle*. With the cycle "HHHNNL", six slots take turns: three for high jobs, two
+for normal ones and one for low ones. A hand-out skips the slots whose band has no ready job. The other is each
+tenant's *credit*, with which it pays for its jobs under deficit round robin.
+
+After each step of a world, `animation.py` passes that step's new beats through both trackers. The board uses
+`cycle_of` and `has_credit` to decide whether to draw them.
 """
 
 from collections import Counter
-from collections.abc import Iterator
-from dataclasses import dataclass, replace
-from typing import Any
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import NamedTuple
 
 from jobqueue.model import band_of
 from jobqueue.scheduling import DeficitRoundRobin, WeightedBands
-from jobqueue.simulation.animation.beats import Beat
+from jobqueue.simulation.animation.beats import Beat, Credit
 from jobqueue.simulation.scenario import Scenario
 from jobqueue.simulation.world import World
 
 LONGEST_DRAWN = 8
+"""The most slots that a cycle can have to be drawn."""
 
 
 def cycle_of(scenario: Scenario) -> str:
@@ -32,83 +37,91 @@ def cycle_of(scenario: Scenario) -> str:
 
 def has_credit(scenario: Scenario) -> bool:
     """Return whether the scenario shares turns among tenants by deficit round robin."""
-    return isinstance(getattr(scenario.options.scheduler, "tenants", None), DeficitRoundRobin)
+    scheduler = scenario.options.scheduler
+    return isinstance(scheduler, WeightedBands) and isinstance(scheduler.tenants, DeficitRoundRobin)
 
 
-def _turns_of(world: World) -> Any:
-    """Return what the queue's scheduler would save: its slot in the cycle, and each band's tenants' turns.
+class SlotTracker:
+    """Follows a world's position in its band cycle."""
 
-    This reaches into the memory store's private scheduler. The format is that of `save` in
-    `scheduling/bands.py`.
-    """
-    return world.queue._store.schedule._turns.save()  # type: ignore[attr-defined]  # noqa: SLF001
+    def __init__(self, world: World) -> None:
+        self._world = world
+        self._cycle = cycle_of(world.scenario)
+        self._next_slot = 0  # where the scheduler stood after the previous step
 
+    def with_slots(self, new_beats: Sequence[Beat]) -> list[Beat]:
+        """Return one step's beats, with `Beat.slots` filled in for each hand-out."""
+        beats = list(new_beats)
+        if not self._cycle:
+            return beats
 
-@dataclass(slots=True)
-class Purses:
-    """Copies the tenants' deficit round robin credit from the queue into the beats, as a story plays."""
-
-    world: World
-    _credit: tuple[tuple[str, int], ...] = ()
-    _seen: int = 0
-
-    def note(self, beats: list[Beat]) -> None:
-        """If the credit has changed, store it in the last new beat with a hand-out, or else the last beat."""
-        new = range(self._seen, len(beats))
-        self._seen = len(beats)
-        if not new or not has_credit(self.world.scenario):
-            return
-
-        credit = self._credit_now()
-        if credit != self._credit:
-            leases = [number for number in new if "lease" in beats[number].kinds]
-            number = leases[-1] if leases else new[-1]
-            beats[number] = replace(beats[number], credit=credit)
-            self._credit = credit
-
-    def _credit_now(self) -> tuple[tuple[str, int], ...]:
-        """Return each tenant's credit, summed over the bands."""
-        _, turns_by_band = _turns_of(self.world)
-        total = Counter[str]()
-        for turns in turns_by_band.values():
-            if isinstance(turns, tuple):  # a flawed queue can keep no credit
-                total.update(turns[1])  # the credit by tenant
-        return tuple(sorted(total.items()))
-
-
-@dataclass(slots=True)
-class Pointer:
-    """Copies the queue's position in its band cycle into the beats, since no event records it."""
-
-    world: World
-    _slot: int = 0  # the slot at which the next hand-out starts looking
-    _seen: int = 0
-
-    def note(self, beats: list[Beat]) -> None:
-        """Store in each new beat with a hand-out the slots of the cycle that this hand-out passed."""
-        cycle = cycle_of(self.world.scenario)
-        if not cycle:
-            return
-
-        next_slot, _ = _turns_of(self.world)
-        leases = [(number, band) for number, band in self._new_hand_outs(beats) if band in cycle]
-        for number, band in leases:
-            ahead = [(self._slot + step) % len(cycle) for step in range(len(cycle))]
-            # The queue's pointer tells only where the last of several hand-outs was.
-            last_number, _ = leases[-1]
-            if number == last_number:
-                taken = (next_slot - 1) % len(cycle)
+        slot = self._next_slot
+        self._next_slot = _read_scheduler(self._world).next_slot
+        bands = self._bands_handed_out(beats)
+        for index, band in bands.items():
+            ahead = [(slot + step) % len(self._cycle) for step in range(len(self._cycle))]
+            # The scheduler shows only where the step's last hand-out was. Each earlier one is taken to have
+            # used the first slot of its band.
+            if index == max(bands):
+                taken = (self._next_slot - 1) % len(self._cycle)
             else:
-                taken = next(slot for slot in ahead if cycle[slot] == band)
-            beats[number] = replace(beats[number], slots=tuple(ahead[: ahead.index(taken) + 1]))
-            self._slot = (taken + 1) % len(cycle)
+                taken = next(candidate for candidate in ahead if self._cycle[candidate] == band)
 
-        self._slot = next_slot
-        self._seen = len(beats)
+            skipped = ahead[: ahead.index(taken)]
+            beats[index] = replace(beats[index], slots=(*skipped, taken))
+            slot = taken + 1
+        return beats
 
-    def _new_hand_outs(self, beats: list[Beat]) -> Iterator[tuple[int, str]]:
-        """Yield the beat's number and the job's band for each hand-out since the last call."""
-        for number in range(self._seen, len(beats)):
-            for move in beats[number].moves:
-                if move["kind"] == "lease":
-                    yield number, band_of(self.world.queue.view(move["job"]).priority)
+    def _bands_handed_out(self, beats: Sequence[Beat]) -> dict[int, str]:
+        """Return the band of each job that is handed out, by its beat's index, if the cycle has that band."""
+        bands = {}
+        for index, beat in enumerate(beats):
+            if "lease" in beat.kinds:
+                (hand_out,) = beat.moves  # it never shares its beat
+                band = band_of(self._world.queue.view(hand_out["job"]).priority)
+                if band in self._cycle:
+                    bands[index] = band
+        return bands
+
+
+class CreditTracker:
+    """Follows the credit of a world's tenants."""
+
+    def __init__(self, world: World) -> None:
+        self._world = world
+        self._shown: Credit = ()  # as the latest beat with a credit has it
+
+    def with_credit(self, new_beats: Sequence[Beat]) -> list[Beat]:
+        """Return one step's beats. A changed credit goes to the last hand-out, or else to the last beat."""
+        beats = list(new_beats)
+        if not beats or not has_credit(self._world.scenario):
+            return beats
+
+        credit = _read_scheduler(self._world).credit
+        if credit != self._shown:
+            hand_outs = [index for index, beat in enumerate(beats) if "lease" in beat.kinds]
+            last = max(hand_outs, default=len(beats) - 1)
+            beats[last] = replace(beats[last], credit=credit)
+            self._shown = credit
+        return beats
+
+
+class _SchedulerState(NamedTuple):
+    next_slot: int  # where the next hand-out starts looking
+    credit: Credit  # summed over the bands
+
+
+def _read_scheduler(world: World) -> _SchedulerState:
+    """Return the state of a world's `WeightedBands` scheduler.
+
+    The queue has no public way to ask for it, so this reads the private snapshot that is meant for rollbacks.
+    It depends on what `save` returns in `scheduling/bands.py` and `scheduling/deficit.py`.
+    """
+    next_slot, turns_by_band = world.queue._store.schedule._turns.save()  # type: ignore[attr-defined]  # noqa: SLF001
+
+    credit = Counter[str]()
+    for turns in turns_by_band.values():
+        if isinstance(turns, tuple):  # only deficit round robin saves a pair
+            _, credit_by_tenant = turns
+            credit.update(credit_by_tenant)
+    return _SchedulerState(next_slot, tuple(sorted(credit.items())))

@@ -1,18 +1,18 @@
-"""What moves on the stage: what happened in a world so far, as plain records that a page can draw."""
+"""Converts what happens in a simulation into *moves*: the JSON objects that the board's stage animates.
 
-from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
-from typing import Any, Protocol
+    {"kind": "lease", "job": "J1", "worker": "A", "token": "J1:1", "until": 30000, "attempt": 1}
+
+Most moves come from an event of the queue, or from a `Note` of what the queue can't see. `beats.py` groups
+them, and adds the kinds "due", "age" and "empty", for which there is no event. Both `scene.py` and the
+JavaScript in `webui/static/js/stage/` apply moves, so a new kind or key has to be handled in both.
+"""
+
+from typing import Any
 
 from jobqueue.events import Event, EventKind
 from jobqueue.ids import token_of
 from jobqueue.model import band_of
-from jobqueue.scheduling import StrictPriority
-from jobqueue.scheduling.bands import band_at
 from jobqueue.simulation.chronicle import EmptyPolls, Entry, Note
-from jobqueue.simulation.guarantees.checker import Violation
-from jobqueue.simulation.narration import Sentence, narrate
-from jobqueue.simulation.world import World
 
 Move = dict[str, Any]
 """One thing for the stage to animate, as a JSON object. `kind` says what happens; no value is None."""
@@ -57,14 +57,22 @@ def move_of(entry: Entry) -> Move:
     kind = _KINDS[entry.kind]
     if isinstance(entry, Note):
         # An outage's note has the job type in place of a worker.
-        who = {"type": entry.worker} if kind in {"down", "up"} else {"worker": entry.worker}
-        return _without_none(kind=kind, **who, job=entry.job_id, times=entry.times if entry.times > 1 else None)
-    return _without_none(kind=kind, job=entry.job_id, worker=entry.worker_id, **_details(kind, entry))
+        subject = "type" if kind in {"down", "up"} else "worker"
+        repeats = entry.times if entry.times > 1 else None
+        move = {"kind": kind, subject: entry.worker, "job": entry.job_id, "times": repeats}
+    else:
+        move = {"kind": kind, "job": entry.job_id, "worker": entry.worker_id, **_details(kind, entry)}
+    return {key: value for key, value in move.items() if value is not None}
 
 
 def empty_move(polls: EmptyPolls) -> Move:
     """Convert a worker's series of polls that got no job into a single move of the animation."""
     return {"kind": "empty", "worker": polls.worker, "every": polls.every, "until": polls.until}
+
+
+def comparable(move: Move) -> Move:
+    """Return a move in a form for comparing two runs, in which it doesn't matter how long polls stay empty."""
+    return move | {"until": None} if move["kind"] == "empty" else move
 
 
 def _details(kind: str, event: Event) -> Move:  # noqa: PLR0911 - one return for each kind of move
@@ -112,105 +120,3 @@ def _details(kind: str, event: Event) -> Move:  # noqa: PLR0911 - one return for
 def _if_later(at: int | None, event: Event) -> int | None:
     """Return an instant if it's after the event, so that the job has to wait for it; else None."""
     return at if at is not None and at > event.at else None
-
-
-def _without_none(**values: Any) -> Move:
-    return {name: value for name, value in values.items() if value is not None}
-
-
-MOST_IN_LINE = 120
-"""The most ready jobs that a beat lists in hand-out order. A simulation has fewer jobs than this."""
-
-
-class Source(Protocol):
-    """What a `BeatWriter` reads from a running simulation, such as a world or a mission."""
-
-    def now(self) -> int:
-        """Return the present instant."""
-        ...
-
-    def since(self, number: int) -> Sequence[Entry]:
-        """Return the events and notes after the first `number`, in the order in which they were recorded."""
-        ...
-
-    def empty_polls(self) -> Sequence[EmptyPolls]:
-        """Return each series of consecutive polls that got no job."""
-        ...
-
-    def violations(self) -> Sequence[Violation]:
-        """Return all violations of guarantees so far."""
-        ...
-
-    def sentence(self, entry: Entry) -> Sentence:
-        """Return the sentence that narrates an event or a note."""
-        ...
-
-    def work_millis(self, worker: str, job_id: str, generation: int) -> int | None:
-        """Return how long an attempt takes; None if that isn't known."""
-        ...
-
-    def next_up(self) -> list[str]:
-        """Return the first ready jobs in the order of hand-out."""
-        ...
-
-    def bands(self) -> Iterable[tuple[str, str, int]]:
-        """Return (id, effective band, milliseconds ready) for each ready job; nothing without aging."""
-        ...
-
-    def aged(self, job_id: str) -> str | None:
-        """Return the band that aging has moved a job to; None if the job is in its original band."""
-        ...
-
-
-@dataclass(frozen=True, slots=True)
-class WorldSource:
-    """Adapts a simulated `World` to `Source`, so that a `BeatWriter` can animate it."""
-
-    world: World
-
-    def now(self) -> int:
-        """Return the present instant."""
-        return self.world.now()
-
-    def since(self, number: int) -> Sequence[Entry]:
-        """Return the events and notes after the first `number`."""
-        return self.world.chronicle.since(number)
-
-    def empty_polls(self) -> Sequence[EmptyPolls]:
-        """Return each series of consecutive polls that got no job."""
-        return self.world.chronicle.empty_polls
-
-    def violations(self) -> Sequence[Violation]:
-        """Return all violations of guarantees so far."""
-        return self.world.watch.violations
-
-    def sentence(self, entry: Entry) -> Sentence:
-        """Return the sentence that narrates an event or a note."""
-        return narrate(entry, self.world.scenario.policy.max_attempts, self.world.scenario.flaw)
-
-    def work_millis(self, worker: str, job_id: str, generation: int) -> int | None:
-        """Return how long an attempt takes in this world."""
-        known = self.world.workers.get(worker)
-        if known is None:
-            return None
-        return known.work_millis(job_id, self.world.queue.view(job_id).type, generation)
-
-    def next_up(self) -> list[str]:
-        """Return the first ready jobs in the order of hand-out, as the queue says."""
-        return self.world.queue.next_up(MOST_IN_LINE)
-
-    def bands(self) -> Iterable[tuple[str, str, int]]:
-        """Yield (id, effective band, milliseconds ready) for each ready job; nothing without aging."""
-        scheduler = self.world.scenario.options.scheduler
-        now = self.world.now()
-        if isinstance(scheduler, StrictPriority) or scheduler.aging_millis is None:
-            return
-        for job in self.world.watch.ledger.ready(now):
-            yield job.id, band_at(job.band, job.ready_since, now, scheduler.aging_millis), now - job.ready_since
-
-    def aged(self, job_id: str) -> str | None:
-        """Return the band that aging has moved a job to by now; None if the job is in its original band."""
-        job = self.world.watch.ledger.jobs[job_id]
-        aging = self.world.scenario.options.scheduler.aging_millis
-        band = band_at(job.band, job.ready_since, self.world.now(), aging)
-        return band if band != job.band else None

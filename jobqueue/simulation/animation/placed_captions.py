@@ -1,6 +1,9 @@
 """Locates a story's captions in its animation, and computes the answer to its question.
 
-A moment is a position (how many steps have been played) and an instant. Several can share a position.
+A story's `Guide` ties each caption to an event, such as "J1's lease expires". The board needs the *moment* at
+which to show it: a position (how many steps have been played) and an instant. Several moments can share a
+position, since time passes between steps. The captions are true only for the story as it was written, so a run
+that the user has changed gets none.
 
 >>> placed = place_guide(animation.animation_of(Recipe("zombie")))
 >>> placed.pins[2].moment, placed.pins[2].caption.claim, placed.pins[2].about
@@ -13,14 +16,16 @@ from dataclasses import dataclass
 from functools import cache
 
 from jobqueue.simulation.animation import animation
+from jobqueue.simulation.animation.moves import Move, comparable
 from jobqueue.simulation.captions.measures import Happening, Millis, Run
 from jobqueue.simulation.captions.model import Caption, Guide
 from jobqueue.simulation.saved_runs.recipe import Recipe
 from jobqueue.simulation.scenarios import find_scenario
 
 Moment = tuple[int, int]
+"""A position and an instant. Moments compare in the order in which the board plays them."""
 
-_OF_A_WORKER = frozenset({"freeze", "wake", "crash", "restart", "expire", "refuse", "empty"})
+_ABOUT_THE_WORKER = frozenset({"freeze", "wake", "crash", "restart", "expire", "refuse", "empty"})
 """The kinds of move whose caption is mainly about the worker, not the job."""
 
 
@@ -67,29 +72,35 @@ def place_guide(story: animation.Animation) -> PlacedGuide | None:
         return None
     name = story.scenario.name
     original = animation.animation_of(Recipe(name))
-    return placed_guide_of(name) if _seen(story) == _seen(original) else None
+    return placed_guide_of(name) if _comparable_events(story) == _comparable_events(original) else None
 
 
 @cache
 def placed_guide_of(name: str) -> PlacedGuide:
     """Return the `PlacedGuide` of a scenario or of a knob's variant, played without interventions."""
-    guide = _guide(name)
+    guide = guide_of(name)
     run = original_run(name)
     story = animation.animation_of(Recipe(name))
     pins = tuple(_pin(name, caption) for caption in guide.captions)
-    # At least 1 ms after the last caption, so that the answer has a moment of its own.
-    end = max((len(story.steps), story.end), (pins[-1].position, pins[-1].at + 1))
-    value = guide.answer.number.of(run)
-    return PlacedGuide(guide, pins, end, as_read(value), _right_option(guide, run))
+    run_end = (len(story.steps), story.end)
+    after_last_caption = (pins[-1].position, pins[-1].at + 1)  # so that the answer has a moment of its own
+    return PlacedGuide(
+        guide=guide,
+        pins=pins,
+        end=max(run_end, after_last_caption),
+        number=as_read(guide.answer.number.of(run)),
+        right=_right_option(guide, run),
+    )
 
 
 def _right_option(guide: Guide, run: Run) -> int:
     """Return the index of the option that the run bears out; -1 if there are no options."""
     if not guide.options:
         return -1
-    results = tuple(measure.of(run) for measure in guide.answer.decided_by or (guide.answer.number,))
-    values = [option.value for option in guide.options]
-    return values.index(results if len(results) > 1 else results[0])
+    deciding = guide.answer.decided_by or (guide.answer.number,)
+    results = tuple(measure.of(run) for measure in deciding)
+    right_value = results if len(results) > 1 else results[0]
+    return [option.value for option in guide.options].index(right_value)
 
 
 def as_read(value: int | str) -> str:
@@ -102,10 +113,13 @@ def _pin(name: str, caption: Caption) -> Pin:
     found = caption.on.one(original_run(name))
     at = found.beat.at - caption.before_millis
 
-    # A twin that plays below a story adds no steps to it; the right queue below a flawed one does.
-    steps = _paired(name).steps[: found.position]
-    beats = [step[0] if _guide(name).beside else step[0] or step[1] for step in steps]
-    position = sum(beat is not None and beat.at <= at for beat in beats)
+    # `found.position` counts the steps of both queues. A scenario that plays `beside` a story adds no steps to
+    # the story's own animation, but the right queue below a flawed one does.
+    steps = _animation_with_twin(name).steps[: found.position]
+    counts_both = not guide_of(name).beside
+    beats = [(step[0] or step[1]) if counts_both else step[0] for step in steps]
+    # A caption that appears before its event leaves out the steps in between.
+    position = len([beat for beat in beats if beat is not None and beat.at <= at])
 
     about = tuple(caption.about.split()) or _subjects(found, original_run(name))
     return Pin(caption, position, at, about)
@@ -116,8 +130,9 @@ def _subjects(found: Happening, run: Run) -> tuple[str, ...]:
 
     "outside", the receiver, is added if the job's work takes effect or fails at the same instant.
     """
-    job, worker = found.move.get("job", ""), found.move.get("worker", "")
-    names = (worker, job) if found.move["kind"] in _OF_A_WORKER else (job, worker)
+    job = found.move.get("job", "")
+    worker = found.move.get("worker", "")
+    names = (worker, job) if found.move["kind"] in _ABOUT_THE_WORKER else (job, worker)
     subjects = [name for name in names if name]
 
     at_once = (happening.move for happening in run.own if happening.beat.at == found.beat.at)
@@ -129,26 +144,23 @@ def _subjects(found: Happening, run: Run) -> tuple[str, ...]:
 @cache
 def original_run(name: str) -> Run:
     """Return the events of a story without any user's changes, and those of its comparison queue."""
-    return Run(_paired(name).steps)
+    return Run(_animation_with_twin(name).steps)
 
 
-def _paired(name: str) -> animation.Animation:
+def _animation_with_twin(name: str) -> animation.Animation:
     """Return a story's animation with its twin as the second queue, if it has one."""
-    beside = _guide(name).beside
+    beside = guide_of(name).beside
     return animation.animation_of(Recipe(name), Recipe(beside) if beside else None)
 
 
-def _guide(name: str) -> Guide:
+def guide_of(name: str) -> Guide:
+    """Return the guide of a scenario that is known to have one."""
     guide = find_scenario(name).guide
     assert guide is not None, "only a story has a guide to place"  # noqa: S101 - for the type checker
     return guide
 
 
-def _seen(story: animation.Animation) -> list[tuple[int, dict[str, object]]]:
-    """Return (instant, move) pairs for comparing two runs, without the end times of empty polls."""
+def _comparable_events(story: animation.Animation) -> list[tuple[int, Move]]:
+    """Return the instant and the move of each event, for comparing two runs."""
     run = Run(story.steps)
-    seen = []
-    for happening in run.own + run.twin:
-        move = happening.move
-        seen.append((happening.beat.at, move | {"until": None} if move["kind"] == "empty" else move))
-    return seen
+    return [(event.beat.at, comparable(event.move)) for event in run.own + run.twin]

@@ -1,20 +1,73 @@
-"""Generates a story's prediction questions; each is asked right before the beat that answers it.
+"""Generates the prediction questions of an animation, such as "A polls. Which job does it get?".
 
-Only what can be reasoned out is asked. No question repeats, and `_MOST` limits how many of each kind there are.
+The board asks each right before the beat (see `beats.py`) that answers it. Only what can be reasoned out is
+asked. No question repeats, and `_MOST_BY_TOPIC` limits how many there are.
 """
 
 from collections import Counter
-from collections.abc import Sequence
-from dataclasses import dataclass, field
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from typing import NamedTuple
 
 from jobqueue.simulation.animation.beats import Beat
 from jobqueue.simulation.animation.moves import Move
 from jobqueue.simulation.animation.scene import READY, Scene, StagedJob
+from jobqueue.simulation.scenario import Scenario
 from jobqueue.simulation.units import seconds
 
-_MOST = {"pick": 4, "token": 2, "retry": 2, "fate": 1, "again": 1}
+_MOST_BY_TOPIC = {"next job": 4, "late report": 2, "retry": 2, "last attempt": 1, "repeated work": 1}
 _MOST_OPTIONS = 4
+
+
+@dataclass(frozen=True, slots=True)
+class Question:
+    """One question; `right` is the index of the right option."""
+
+    text: str
+    options: tuple[str, ...]
+    right: int
+
+
+class _Candidate(NamedTuple):
+    beat_index: int
+    topic: str
+    question: Question
+
+
+def questions_about(scenario: Scenario, beats: Sequence[Beat]) -> dict[int, Question]:
+    """Return the questions about one queue's beats, by the index of the beat that answers each."""
+    questions: dict[int, Question] = {}
+    asked = Counter[str]()
+    for beat_index, topic, question in _candidates(scenario, beats):
+        if question not in questions.values() and asked[topic] < _MOST_BY_TOPIC[topic]:
+            asked[topic] += 1
+            questions[beat_index] = question
+    return questions
+
+
+def _candidates(scenario: Scenario, beats: Sequence[Beat]) -> Iterator[_Candidate]:
+    """Yield every question that could be asked, in order."""
+    scene = Scene.after([worker.name for worker in scenario.workers], beats=())
+    choices = _JobChoices()
+    has_jitter = scenario.options.jitter is not None  # then nobody can predict when a retry is due
+
+    for index, beat in enumerate(beats):
+        if beat.moves:
+            # After a failure, the beat's last move says what becomes of the job.
+            move, last = beat.moves[0], beat.moves[-1]
+            match move["kind"]:
+                case "lease" if choices.note_and_judge(scene, move["job"]):
+                    yield _Candidate(index, "next job", _ask_which_job(scene, move))
+                case "done" | "refuse" if _is_late_report(scene, move, beat.at):
+                    yield _Candidate(index, "late report", _ask_if_accepted(move))
+                case "expire" | "fail" if last["kind"] == "rest" and "until" in last and not has_jitter:
+                    yield _Candidate(index, "retry", _ask_when_retried(beat, later=beats[index + 1 :]))
+                case "expire" | "fail" if last["kind"] == "dead":
+                    job = scene.jobs[move["job"]]
+                    yield _Candidate(index, "last attempt", _ask_if_retried(job, scenario.policy.max_attempts))
+                case "effect" if "times" in move:
+                    yield _Candidate(index, "repeated work", _ask_how_often(move))
+        scene.play(beat)
 
 
 class _JobClass(NamedTuple):
@@ -25,141 +78,103 @@ class _JobClass(NamedTuple):
     is_retry: bool
 
 
-@dataclass(frozen=True, slots=True)
-class Question:
-    """One question; `right` is the number of the right option."""
+class _JobChoices:
+    """Remembers the scheduler's earlier choices, to tell which hand-outs are worth a question."""
 
-    text: str
-    options: tuple[str, ...]
-    right: int
+    def __init__(self) -> None:
+        self._last_chosen: _JobClass | None = None
+        self._asked_about: set[frozenset[_JobClass]] = set()  # the classes that were ready at each question
 
-
-@dataclass(slots=True)
-class Asker:
-    """Goes through a story's beats in order, and generates prediction questions about them.
-
-    Args:
-        scene: the stage before the first beat.
-        most_attempts: how many attempts the policy allows.
-        asks_when: whether to ask when a retry is due; with jitter that can't be predicted.
-    """
-
-    scene: Scene
-    most_attempts: int
-    asks_when: bool = True
-    _asked: Counter[str] = field(default_factory=Counter)  # by kind of question
-    _known: set[Question] = field(default_factory=set)
-    # For "Which job?": the class of the last job handed out, and the sets of ready classes asked about so far.
-    _last_picked: _JobClass | None = None
-    _asked_mixes: set[frozenset[_JobClass]] = field(default_factory=set)
-
-    def questions(self, beats: Sequence[Beat]) -> dict[int, Question]:
-        """Return the questions by the number of the beat that answers each."""
-        found = dict[int, Question]()
-        for number, beat in enumerate(beats):
-            kind, question = self._question(beats, number) if beat.moves else ("", None)
-            if question is not None and question not in self._known and self._asked[kind] < _MOST[kind]:
-                self._asked[kind] += 1
-                self._known.add(question)
-                found[number] = question
-            self.scene.play(beat)
-        return found
-
-    def _question(self, beats: Sequence[Beat], number: int) -> tuple[str, Question | None]:
-        """Return the kind of question that a beat answers, and the question; None if it answers none."""
-        beat = beats[number]
-        move, last = beat.moves[0], beat.moves[-1]
-        match move["kind"]:
-            case "lease":
-                return "pick", self._ask_which_job(move)
-            case "done" | "refuse" if self._is_late(move, beat.at):
-                return "token", _ask_token(move)
-            case "expire" | "fail" if last["kind"] == "rest" and "until" in last and self.asks_when:
-                return "retry", _ask_retry(beats, number, last["until"])
-            case "expire" | "fail" if last["kind"] == "dead":
-                return "fate", self._ask_fate(move)
-            case "effect" if "times" in move:
-                return "again", _ask_how_often(move)
-        return "", None
-
-    def _is_late(self, move: Move, at: int) -> bool:
-        """Return whether a move is a worker's report after its lease ended, whether accepted or refused."""
-        worker = self.scene.workers.get(move.get("worker", ""))
-        job = self.scene.jobs.get(move.get("job", ""))
-        if worker is None or job is None or worker.task.job != job.id:
+    def note_and_judge(self, scene: Scene, job_id: str) -> bool:
+        """Note that a job is handed out. Return False if there was no choice, or the same one as before."""
+        classes = {job.id: _JobClass(job.band, job.tenant, is_retry=job.attempts > 0) for job in _ready(scene)}
+        if job_id not in classes:  # only a flawed queue does that
             return False
-        return worker.task.lost or at >= job.lease_until
 
-    def _ask_which_job(self, move: Move) -> Question | None:
-        """Return a "Which job does it get?" question; None if the choice is trivial or repeats the last."""
-        ready = {job.id: job for job in self.scene.jobs.values() if job.state == READY}
-        if move["job"] not in ready:
-            return None
-        ids = list(ready)
+        chosen = classes[job_id]
+        oldest = next(iter(classes.values()))
+        expected = self._last_chosen or oldest
+        self._last_chosen = chosen
 
-        mix = frozenset(_class_of(job) for job in ready.values())
-        picked = _class_of(ready[move["job"]])
-        picked_before = self._last_picked or _class_of(ready[ids[0]])
-        self._last_picked = picked
-        is_repeat = picked == picked_before and mix in self._asked_mixes
-        if len(mix) == 1 or is_repeat:
-            return None
-        self._asked_mixes.add(mix)
-
-        # The most tempting wrong answers: the oldest job, the next ones in line, and the newest.
-        tempting = [job_id for job_id in (ids[0], *self.scene.line[1:3], ids[-1], *ids) if job_id in ready]
-        distinct = list(dict.fromkeys((move["job"], *tempting)))
-        options = sorted(distinct[:_MOST_OPTIONS], key=ids.index)
-        text = f"{move['worker']} polls. Which job does it get?"
-        return Question(
-            text, tuple(_option_text(ready[job_id]) for job_id in options), options.index(move["job"])
-        )
-
-    def _ask_fate(self, move: Move) -> Question | None:
-        job = self.scene.jobs[move["job"]]
-        text = f"Attempt {job.attempts} of {self.most_attempts} on {job.id} has failed. What happens to it?"
-        return Question(text, ("It is retried", "It becomes a dead letter"), right=1)
+        available = frozenset(classes.values())
+        is_repeat = chosen == expected and available in self._asked_about
+        if len(available) == 1 or is_repeat:
+            return False
+        self._asked_about.add(available)
+        return True
 
 
-def _class_of(job: StagedJob) -> _JobClass:
-    return _JobClass(job.band, job.tenant, is_retry=job.attempts > 0)
+def _ready(scene: Scene) -> list[StagedJob]:
+    """Return the ready jobs, oldest first."""
+    return [job for job in scene.jobs.values() if job.state == READY]
+
+
+def _ask_which_job(scene: Scene, hand_out: Move) -> Question:
+    ready = [job.id for job in _ready(scene)]
+    # After the right answer come the most tempting: the oldest job, the next two in line, and the newest.
+    by_appeal = dict.fromkeys([hand_out["job"], ready[0], *scene.line[1:3], ready[-1], *ready])
+    offered = [job_id for job_id in by_appeal if job_id in ready][:_MOST_OPTIONS]
+    offered.sort(key=ready.index)
+
+    options = tuple(_option_text(scene.jobs[job_id]) for job_id in offered)
+    return Question(
+        f"{hand_out['worker']} polls. Which job does it get?", options, offered.index(hand_out["job"])
+    )
 
 
 def _option_text(job: StagedJob) -> str:
     """Return a job's id with what matters to a scheduler, such as "J3 (high, acme, retry)"."""
-    words = [{"H": "high", "L": "low"}.get(job.band, ""), job.tenant, "retry" if job.attempts else ""]
-    known = ", ".join(word for word in words if word)
-    return f"{job.id} ({known})" if known else job.id
+    traits = [{"H": "high", "L": "low"}.get(job.band, ""), job.tenant, "retry" if job.attempts else ""]
+    listed = ", ".join(trait for trait in traits if trait)
+    return f"{job.id} ({listed})" if listed else job.id
 
 
-def _ask_token(move: Move) -> Question:
-    tries = f"{move['worker']} tries to {move.get('asked', 'complete')} {move['job']}"
-    text = f"{tries} with token {move.get('token', '')}. What does the queue do?"
-    return Question(text, ("It accepts", "It refuses"), right=1 if move["kind"] == "refuse" else 0)
+def _is_late_report(scene: Scene, report: Move, at: int) -> bool:
+    """Return whether a worker reports on its job after its lease has ended."""
+    worker = scene.workers.get(report.get("worker", ""))
+    job = scene.jobs.get(report.get("job", ""))
+    if worker is None or job is None or worker.task.job != job.id:
+        return False
+    return worker.task.lost or at >= job.lease_until
 
 
-def _ask_retry(beats: Sequence[Beat], number: int, until: int) -> Question:
-    """Return a question on when a backoff ends; wrong options start it at another instant, or omit it."""
-    beat = beats[number]
-    move = beat.moves[0]
-    job = move["job"]
-    rest = until - beat.at
-
-    doubled = beat.at + 2 * rest
-    next_hand_out = next((later.at for later in beats[number + 1 :] if _hands_out(later, job)), doubled)
-    instants = dict.fromkeys((until, beat.at, next_hand_out, next_hand_out + rest, doubled))
-    options = sorted(list(instants)[:_MOST_OPTIONS])
-    what = f"{move['worker']}'s lease on {job} expires" if move["kind"] == "expire" else f"{job} fails"
-    text = f"{what} at {seconds(beat.at)}, and the backoff is {seconds(rest)}. When can {job} be retried?"
-    return Question(text, tuple(map(seconds, options)), options.index(until))
+def _ask_if_accepted(report: Move) -> Question:
+    tries = f"{report['worker']} tries to {report.get('asked', 'complete')} {report['job']}"
+    text = f"{tries} with token {report.get('token', '')}. What does the queue do?"
+    return Question(text, ("It accepts", "It refuses"), right=1 if report["kind"] == "refuse" else 0)
 
 
-def _hands_out(beat: Beat, job: str) -> bool:
-    return any(move["kind"] == "lease" and move["job"] == job for move in beat.moves)
+def _ask_when_retried(beat: Beat, later: Sequence[Beat]) -> Question:
+    """Return a question on when a backoff ends. The beat has an attempt's end, and then the backoff."""
+    ending = beat.moves[0]
+    job_id = ending["job"]
+    due_at = beat.moves[-1]["until"]
+    backoff = due_at - beat.at
+
+    # The wrong options leave the backoff out, start it at the next hand-out, or double it.
+    doubled = beat.at + 2 * backoff
+    next_hand_out = next((other.at for other in later if _hands_out(other, job_id)), doubled)
+    distinct = list(dict.fromkeys([due_at, beat.at, next_hand_out, next_hand_out + backoff, doubled]))
+    instants = sorted(distinct[:_MOST_OPTIONS])
+
+    what = (
+        f"{ending['worker']}'s lease on {job_id} expires" if ending["kind"] == "expire" else f"{job_id} fails"
+    )
+    text = f"{what} at {seconds(beat.at)}, and the backoff is {seconds(backoff)}. When can {job_id} be retried?"
+    return Question(text, tuple(seconds(at) for at in instants), instants.index(due_at))
 
 
-def _ask_how_often(move: Move) -> Question:
-    first = max(1, move["times"] - 1)
-    text = f"{move['worker']} finishes the work of {move['job']}. How many times has it been done by then?"
-    options = tuple(f"{times} time{'s' if times > 1 else ''}" for times in range(first, first + 3))
-    return Question(text, options, move["times"] - first)
+def _hands_out(beat: Beat, job_id: str) -> bool:
+    return any(move["kind"] == "lease" and move["job"] == job_id for move in beat.moves)
+
+
+def _ask_if_retried(job: StagedJob, max_attempts: int) -> Question:
+    text = f"Attempt {job.attempts} of {max_attempts} on {job.id} has failed. What happens to it?"
+    return Question(text, ("It is retried", "It becomes a dead letter"), right=1)
+
+
+def _ask_how_often(effect: Move) -> Question:
+    """Return a question on how often a job's work was done. A move has "times" from the second time on."""
+    counts = (effect["times"] - 1, effect["times"], effect["times"] + 1)
+    text = f"{effect['worker']} finishes the work of {effect['job']}. How many times has it been done by then?"
+    return Question(text, tuple("1 time" if count == 1 else f"{count} times" for count in counts), right=1)

@@ -1,7 +1,7 @@
 """The state of each job and worker on the stage, computed by applying the moves of beats in order.
 
-The page's JavaScript applies the same moves to draw them. This version serves pages without JavaScript, the
-text for screen readers, and the questions.
+`moves.py` describes the moves. The JavaScript in `webui/static/js/stage/` must apply them in the same way,
+to draw them. This version serves pages without JavaScript, the text for screen readers, and the questions.
 """
 
 from collections.abc import Iterable
@@ -19,7 +19,6 @@ RUNNING = "running"
 SUCCEEDED = "succeeded"
 DEAD = "dead"
 CANCELLED = "cancelled"
-_STATE_AFTER = {"due": READY, "done": SUCCEEDED, "dead": DEAD, "cancel": CANCELLED}
 
 # The states of a worker.
 IDLE = "idle"
@@ -91,7 +90,7 @@ class Scene:
     jobs: dict[str, StagedJob] = field(default_factory=dict)
     workers: dict[str, StagedWorker] = field(default_factory=dict)
     effects: dict[str, int] = field(default_factory=dict)
-    line: tuple[str, ...] = ()
+    line: tuple[str, ...] = ()  # the ready jobs that polls would get, in that order
 
     @classmethod
     def after(cls, workers: Iterable[str], beats: Iterable[Beat]) -> "Scene":
@@ -104,8 +103,8 @@ class Scene:
     def play(self, beat: Beat) -> None:
         """Apply one beat's moves to the scene."""
         for move in beat.moves:
-            self._move_workers(move)
-            self._move_jobs(move, beat.at)
+            self._update_workers(move)  # first, since it needs the jobs as they were before the move
+            self._update_job(move, beat.at)
             if move["kind"] == "effect":
                 self.effects[move["job"]] = self.effects.get(move["job"], 0) + 1
         self.line = beat.line
@@ -116,111 +115,122 @@ class Scene:
         if state != READY:
             return jobs
         places = {job_id: place for place, job_id in enumerate(self.line)}
+        # Jobs that are held back aren't in the line. They come last, by band and then by age.
         return sorted(jobs, key=lambda job: (places.get(job.id, len(places)), BANDS.index(job.band), job.due))
 
     def words(self) -> str:
         """Return the scene as text: what the queue says of its jobs, and what the workers believe."""
-        leased = ", ".join(f"{job.id} on {job.worker}" for job in self.in_state(RUNNING)) or "none"
-        waiting, ready, done, dead = (_ids(self.in_state(state)) for state in (WAITING, READY, SUCCEEDED, DEAD))
-        parts = [f"Waiting: {waiting}. Ready: {ready}. Running: {leased}."]
-        for worker in self.workers.values():
-            jobs = " and ".join(task.job for task in worker.tasks)
-            state = "a zombie" if worker.state == ZOMBIE else worker.state
-            parts.append(f"{worker.name} is {state}{' with ' if jobs else ''}{jobs}.")
-        parts.append(f"Done: {done}. Dead letters: {dead}.")
-        return " ".join([*parts, f"Work done in the outside world: {sum(self.effects.values())}."])
+        running = ", ".join(f"{job.id} on {job.worker}" for job in self.in_state(RUNNING)) or "none"
+        sentences = [
+            f"Waiting: {_ids(self.in_state(WAITING))}.",
+            f"Ready: {_ids(self.in_state(READY))}.",
+            f"Running: {running}.",
+            *(_worker_sentence(worker) for worker in self.workers.values()),
+            f"Done: {_ids(self.in_state(SUCCEEDED))}.",
+            f"Dead letters: {_ids(self.in_state(DEAD))}.",
+            f"Work done in the outside world: {sum(self.effects.values())}.",
+        ]
+        return " ".join(sentences)
 
-    # -- what the queue knows ----------------------------------------------------------------------------
+    def _update_job(self, move: Move, at: int) -> None:
+        """Apply a move to its job, if it has one."""
+        job_id = move.get("job", "")
+        if move["kind"] == "submit":
+            job = StagedJob(job_id, move["type"], move["band"], move.get("tenant", ""))
+            self.jobs[job_id] = _pending(job, move, at)
+        elif move["kind"] == "drop":
+            self.jobs.pop(job_id, None)
+        elif job_id in self.jobs:
+            self.jobs[job_id] = _job_after(self.jobs[job_id], move, at)
 
-    def _move_jobs(self, move: Move, at: int) -> None:
-        """Apply a move to its job."""
-        job = move.get("job", "")
-        due = move.get("until", at)
-        pending = WAITING if due > at else READY
-        match move["kind"]:
-            case "submit":
-                self.jobs[job] = StagedJob(
-                    job, move["type"], move["band"], move.get("tenant", ""), pending, due
-                )
-            case "lease":
-                self._run(move, attempts=move["attempt"])
-            case "renew":
-                self._run(move)
-            case "age":
-                self.jobs[job] = replace(self.jobs[job], band=move["band"])
-            case "rest":
-                self._put(job, pending, due=due, worker="", token="")
-            case "redrive":
-                self._put(job, pending, due=due, worker="", token="", attempts=move.get("attempt", 0))
-            case "release":
-                self._put(job, READY, attempts=self.jobs[job].attempts - 1, worker="", token="")
-            case "drop":
-                self.jobs.pop(job, None)
-            case kind if kind in _STATE_AFTER:
-                self._put(job, _STATE_AFTER[kind], worker="", token="")
+    def _update_workers(self, move: Move) -> None:
+        """Apply a move to its worker, if it has one, and to all workers that lose their job through it."""
+        if self._ends_other_leases(move):
+            for name, worker in self.workers.items():
+                self.workers[name] = _with_lost(worker, move["job"], lost=True)
 
-    def _run(self, lease: Move, **changes: object) -> None:
-        """Record who holds a job, with which token, and until when."""
-        held = {"worker": lease["worker"], "token": lease["token"], "lease_until": lease["until"]}
-        self._put(lease["job"], RUNNING, **held, **changes)
-
-    def _put(self, job: str, state: str, **changes: object) -> None:
-        """Set a job's state and other fields. A job that isn't on the stage is ignored."""
-        if job in self.jobs:
-            self.jobs[job] = replace(self.jobs[job], state=state, **changes)  # type: ignore[arg-type]
-
-    # -- what the workers believe ------------------------------------------------------------------------
-
-    def _move_workers(self, move: Move) -> None:
-        """Apply a move to the workers. The jobs must still be as they were before it."""
-        job, name = move.get("job", ""), move.get("worker", "")
-        match move["kind"]:
-            case "lease":
-                self._take(job, name, move["token"])
-            case "renew":
-                self._mark(job, name, lost=False)
-            case "expire":
-                self._lose(job)
-            case "done":
-                self._drop(job, name)
-                self._lose(job)
-            case "release" | "fail" | "lost":
-                self._drop(job, name)
-            case "refuse" if any(task.job == job for task in self._tasks(name)):
-                self._drop(job, name)
-                self._worker(name, refused=move.get("token", ""))
-            case "freeze" | "wake":
-                self._worker(name, frozen=move["kind"] == "freeze")
-            case "crash" | "restart":
-                self._worker(name, crashed=move["kind"] == "crash", frozen=False, tasks=())
-
-    def _take(self, job: str, name: str, token: str) -> None:
-        """Add a job to a worker's tasks."""
-        before = self.jobs[job]
-        if before.state == RUNNING and before.worker != name:
-            self._lose(job)  # a flawed queue gives one job to two workers
-        self._worker(name, tasks=(*self._tasks(name), StagedTask(job, token)), refused="")
-
-    def _lose(self, job: str) -> None:
-        """Mark a job as lost for every worker that still works on it, which makes those workers zombies."""
-        for name in self.workers:
-            self._mark(job, name, lost=True)
-
-    def _mark(self, job: str, name: str, *, lost: bool) -> None:
-        tasks = (replace(task, lost=lost) if task.job == job else task for task in self._tasks(name))
-        self._worker(name, tasks=tuple(tasks))
-
-    def _drop(self, job: str, name: str) -> None:
-        """Remove a job from a worker's tasks."""
-        self._worker(name, tasks=tuple(task for task in self._tasks(name) if task.job != job))
-
-    def _tasks(self, name: str) -> tuple[StagedTask, ...]:
-        return self.workers[name].tasks if name in self.workers else ()
-
-    def _worker(self, name: str, **changes: object) -> None:
-        """Change a worker's fields. A name that is no worker's, as in a move without one, is ignored."""
+        name = move.get("worker", "")
         if name in self.workers:
-            self.workers[name] = replace(self.workers[name], **changes)  # type: ignore[arg-type]
+            self.workers[name] = _worker_after(self.workers[name], move)
+
+    def _ends_other_leases(self, move: Move) -> bool:
+        """Return whether a move turns every worker that still works on its job into a zombie."""
+        if move["kind"] == "lease":  # a flawed queue gives one job to two workers
+            job = self.jobs[move["job"]]
+            return job.state == RUNNING and job.worker != move.get("worker")
+        return move["kind"] in {"expire", "done"}
+
+
+# -- what the queue knows --------------------------------------------------------------------------------
+
+_STATE_AFTER = {"due": READY, "done": SUCCEEDED, "dead": DEAD, "cancel": CANCELLED}
+
+
+def _job_after(job: StagedJob, move: Move, at: int) -> StagedJob:
+    """Return a job after a move at the instant `at`."""
+    unheld = replace(job, worker="", token="")
+    match move["kind"]:
+        case "lease":
+            job = replace(_running(job, move), attempts=move["attempt"])
+        case "renew":
+            job = _running(job, move)
+        case "age":
+            job = replace(job, band=move["band"])
+        case "rest":
+            job = _pending(unheld, move, at)
+        case "redrive":
+            job = replace(_pending(unheld, move, at), attempts=move.get("attempt", 0))
+        case "release":
+            job = replace(unheld, state=READY, attempts=job.attempts - 1)
+        case kind if kind in _STATE_AFTER:
+            job = replace(unheld, state=_STATE_AFTER[kind])
+    return job
+
+
+def _running(job: StagedJob, lease: Move) -> StagedJob:
+    return replace(job, state=RUNNING, worker=lease["worker"], token=lease["token"], lease_until=lease["until"])
+
+
+def _pending(job: StagedJob, move: Move, at: int) -> StagedJob:
+    due = move.get("until", at)
+    return replace(job, state=WAITING if due > at else READY, due=due)
+
+
+# -- what the workers believe ----------------------------------------------------------------------------
+
+
+def _worker_after(worker: StagedWorker, move: Move) -> StagedWorker:
+    """Return a worker after a move of its own."""
+    job_id = move.get("job", "")
+    other_tasks = tuple(task for task in worker.tasks if task.job != job_id)
+    match move["kind"]:
+        case "lease":
+            worker = replace(worker, tasks=(*worker.tasks, StagedTask(job_id, move["token"])), refused="")
+        case "renew":
+            worker = _with_lost(worker, job_id, lost=False)
+        case "done" | "release" | "fail" | "lost":
+            worker = replace(worker, tasks=other_tasks)
+        case "refuse" if any(task.job == job_id for task in worker.tasks):
+            worker = replace(worker, tasks=other_tasks, refused=move.get("token", ""))
+        case "freeze" | "wake":
+            worker = replace(worker, frozen=move["kind"] == "freeze")
+        case "crash" | "restart":
+            worker = replace(worker, crashed=move["kind"] == "crash", frozen=False, tasks=())
+    return worker
+
+
+def _with_lost(worker: StagedWorker, job_id: str, *, lost: bool) -> StagedWorker:
+    tasks = tuple(replace(task, lost=lost) if task.job == job_id else task for task in worker.tasks)
+    return replace(worker, tasks=tasks)
+
+
+# -- words -----------------------------------------------------------------------------------------------
+
+
+def _worker_sentence(worker: StagedWorker) -> str:
+    state = "a zombie" if worker.state == ZOMBIE else worker.state
+    jobs = " and ".join(task.job for task in worker.tasks)
+    return f"{worker.name} is {state} with {jobs}." if jobs else f"{worker.name} is {state}."
 
 
 def _ids(jobs: Iterable[StagedJob]) -> str:
@@ -229,10 +239,9 @@ def _ids(jobs: Iterable[StagedJob]) -> str:
 
 def where(job: StagedJob, now: int) -> str:
     """Return a short label for a job's state, such as "due at 5.0 s" or "A, lease 2.0 s left"."""
-    match job.state:
-        case "waiting":
-            return f"due at {seconds(job.due)}"
-        case "running":
-            left = max(0, job.lease_until - now)
-            return f"{job.worker}, lease {seconds(left)} left"
+    if job.state == WAITING:
+        return f"due at {seconds(job.due)}"
+    if job.state == RUNNING:
+        left = max(0, job.lease_until - now)
+        return f"{job.worker}, lease {seconds(left)} left"
     return job.state

@@ -1,220 +1,158 @@
-"""The lanes of a story's last picture, before the answer is marked in them.
+"""Builds the lanes of a story's last picture, before `whole_run.py` marks the answer in them.
 
-`whole_run.py` makes a `StoryRow` and adds the marks. A *bar* is one attempt, the *crowd* is the jobs that the
-story doesn't follow, and a *cap* is a job's band or tenant label. `drawing/rows.py` explains lanes, spans and
-pins.
+The story's guide decides the layout. Either each job that it follows has a lane, or all jobs share lanes:
+one for each band, tenant or worker. Below them is the lane of what the queue can't see, if there is any.
+
+A `Bar` is one attempt, the *crowd* is the jobs that the story doesn't follow, and a `Cap` is a job's band or
+tenant label. `drawing/rows.py` shows what lanes, spans and pins are.
 """
 
-from collections.abc import Iterator
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from itertools import pairwise
+from typing import NamedTuple
 
-from jobqueue.events import EventKind
-from jobqueue.lifecycle import DEADLINE
-from jobqueue.simulation.captions import measures
 from jobqueue.simulation.captions.model import WORKERS, Guide, Subject
 from jobqueue.simulation.drawing.icons import kind_of
-from jobqueue.simulation.drawing.lanes import (
-    bar_words,
-    cap_lanes,
-    job_lanes,
-    outside_lanes,
-    places_of,
-    worker_lanes,
-)
-from jobqueue.simulation.drawing.rows import FAILED, Lane, Line, Pin, Row, Span
-from jobqueue.simulation.timeline import Bar, Cap, Life, caps_of
-from jobqueue.simulation.units import brief
+from jobqueue.simulation.drawing.lanes import bar_words, cap_lanes, job_lanes, places_of, worker_lanes
+from jobqueue.simulation.drawing.outside_lane import outside_lanes
+from jobqueue.simulation.drawing.rows import FAILED, Lane, Pin, Row, Span
+from jobqueue.simulation.timeline import Bar, Cap, Life, Timeline, caps_of
 from jobqueue.simulation.world import World
 
-_CAPS = {Subject.TENANTS: "tenant", Subject.BANDS: "band"}
-_CROWD_LANE = 14
-"""The height of a lane with the attempts of the jobs that a story doesn't follow."""
+_SHARED_BY = {Subject.TENANTS: "tenant", Subject.BANDS: "band"}
+"""The subjects whose stories have shared lanes by default, each with what labels their bars."""
+_CROWD_LANE_HEIGHT = 14
+_CROWD_GAP = 4
+_SLIVERS_IN_A_RUN = 150
 
 
+@dataclass(frozen=True, slots=True)
 class StoryRow:
-    """One queue's run as a row: with a lane for each job, for each tenant or band, or for each worker.
+    """One queue's picture, with what is needed to add marks to it.
 
-    Attributes:
+    Args:
+        guide: the story's question and answer.
         timeline: the run.
-        row: its picture.
-        by_job: the lane of each job, by its id; empty unless jobs have lanes of their own.
-        lane_of: the lane of each attempt that is drawn.
+        row: the picture.
+        lane_by_job: each shown job's lane, by its id; empty if the jobs share lanes.
+        lane_by_bar: the lane of each attempt that is drawn, apart from the crowd's.
     """
 
-    def __init__(self, world: World, guide: Guide) -> None:
-        self._world = world
-        self._guide = guide
-        self.timeline = world.timeline()
-        self.by_job: dict[str, Lane] = {}
-        self.lane_of: dict[Bar, Lane] = {}
-        self._crowd = self._crowd_lanes()
+    guide: Guide
+    timeline: Timeline
+    row: Row
+    lane_by_job: dict[str, Lane]
+    lane_by_bar: dict[Bar, Lane]
 
-        if guide.lanes == WORKERS or (not guide.lanes and guide.subject in _CAPS):
-            lanes = self._shared_lanes()
-        else:
-            lanes = [*self._crowd, *self._job_lanes()]
+    def shown_jobs(self) -> list[Life]:
+        """Return the jobs that have a lane of their own."""
+        return [job for job in self.timeline.jobs if job.job_id in self.lane_by_job]
 
-        outside = outside_lanes(self.timeline, self.by_job.keys(), has_effects=guide.subject is Subject.EFFECTS)
-        # A lone job needs no name, so its lane is named in contrast to the outside lane, "really happens".
-        if len(self.by_job) == 1 and outside:
-            lanes[0].name = ("queue knows", "")
-            if isinstance(guide.answer.number, measures.When):
-                outside[0].pins += self._late_polls()
+    def end_of(self, bar: Bar) -> int:
+        """Return when an attempt ends; the run's end if it never does."""
+        return bar.end or self.timeline.now
 
-        self.row = Row([*lanes, *outside], lines=list(self._lines()), outages=list(self._outages()))
-        self.row.stretches = True
-        self._explain_early_deaths()
-        self._explain_bare_effects()
-        self._show_spare_leases()
+    def is_sliver(self, bar: Bar) -> bool:
+        """Return whether an attempt is so short, beside the whole run, that its bar is hard to see."""
+        return (self.end_of(bar) - bar.start) * _SLIVERS_IN_A_RUN < self.timeline.now
 
-    def name_job_lanes_at_once(self) -> None:
-        """Replace the names of the jobs' lanes with one shared name, such as "8 new payments"."""
-        lanes = list(self.by_job.values())
+    def share_one_job_name(self) -> None:
+        """Replace the names of the jobs' lanes with one name in their middle, such as "8 new payments"."""
+        lanes = list(self.lane_by_job.values())
+        if not lanes:
+            return
         for lane in lanes:
             lane.name = ()
-        if lanes:
-            lanes[len(lanes) // 2].name = (_group_name(self._shown_jobs(), self._guide.follow_as),)
+        lanes[len(lanes) // 2].name = (_group_name(self.shown_jobs(), self.guide.follow_as),)
 
-    def squeeze_crowd(self) -> None:
-        """Make the lanes of the jobs that aren't followed half as high, for a picture with many rows."""
-        for lane in self._crowd:
-            lane.height //= 2
-            lane.pins.clear()
 
-    def _shown_jobs(self) -> list[Life]:
-        return [job for job in self.timeline.jobs if job.job_id in self.by_job]
+class _Lanes(NamedTuple):
+    """The lanes of what the queue knows, from top to bottom, and the two indexes of a `StoryRow`."""
 
-    # -- lanes -------------------------------------------------------------------------------------------
+    lanes: list[Lane]
+    by_job: dict[str, Lane]
+    by_bar: dict[Bar, Lane]
 
-    def _job_lanes(self) -> list[Lane]:
-        shown = self._guide.lanes or self._guide.follow
-        self.by_job = job_lanes(self.timeline, [job for job in self.timeline.jobs if job.job_id in shown])
-        self.lane_of = {bar: self.by_job[bar.job_id] for bar in self.timeline.bars if bar.job_id in shown}
 
+def story_row(world: World, guide: Guide, *, is_cramped: bool) -> StoryRow:
+    """Return the picture of a world that has played a story. If it `is_cramped`, the crowd gets less room."""
+    timeline = world.timeline()
+    is_shared = guide.lanes == WORKERS if guide.lanes else guide.subject in _SHARED_BY
+    if is_shared:
+        lanes, by_job, by_bar = _shared_lanes(timeline, _caps(world, guide))
+    else:
+        lanes, by_job, by_bar = _job_lanes(timeline, guide)
+        if guide.crowd_as:
+            lanes = _crowd_lanes(timeline, guide, is_cramped=is_cramped) + lanes
+
+    outside = outside_lanes(timeline, by_job.keys(), has_effects=guide.subject is Subject.EFFECTS)
+    # A lone job needs no name, so its lane is named in contrast to the outside lane, "really happens".
+    if len(by_job) == 1 and outside:
+        lanes[0].name = ("queue knows", "")
+
+    return StoryRow(guide, timeline, Row([*lanes, *outside], stretches=True), by_job, by_bar)
+
+
+def _job_lanes(timeline: Timeline, guide: Guide) -> _Lanes:
+    """Return a lane for each job that the guide wants shown."""
+    shown = guide.lanes or guide.follow
+    jobs = [job for job in timeline.jobs if job.job_id in shown]
+    by_job = job_lanes(timeline, jobs)
+    by_bar = {bar: by_job[bar.job_id] for bar in timeline.bars if bar.job_id in shown}
+
+    for job in jobs:
+        noun = kind_of(job.type).noun
         # On a phone, "J3" wouldn't say which of the story's jobs it is. A job that is alone needs no name.
-        for job in self._shown_jobs():
-            _, noun, _ = kind_of(job.type)
-            self.by_job[job.job_id].name = (f"{noun} {job.job_id}", noun if len(shown) > 1 else "")
-        return list(self.by_job.values())
+        short_name = noun if len(shown) > 1 else ""
+        by_job[job.job_id].name = (f"{noun} {job.job_id}", short_name)
+    return _Lanes(list(by_job.values()), by_job, by_bar)
 
-    def _crowd_lanes(self) -> list[Lane]:
-        """Return the attempts of the jobs that the story doesn't follow, on a thin lane for each worker."""
-        if not self._guide.crowd_as:
-            return []
 
-        lanes = {worker: Lane(height=_CROWD_LANE) for worker in self.timeline.workers}
-        for bar in self.timeline.bars:
-            if bar.job_id in self._guide.follow:
-                continue
-            lane, end = lanes[bar.worker], bar.end or self.timeline.now
-            has_failed = bar.outcome == "failed"
-            lane.spans.append(Span("dead" if has_failed else "run", bar.start, end, title=bar_words(bar)))
-            if has_failed:
-                lane.pins.append(Pin((bar.start + end) // 2, "dead", FAILED))
+def _crowd_lanes(timeline: Timeline, guide: Guide, *, is_cramped: bool) -> list[Lane]:
+    """Return a thin lane for each worker with the crowd's attempts, and an empty one that sets them apart."""
+    shrink = 2 if is_cramped else 1
+    lanes = {worker: Lane(height=_CROWD_LANE_HEIGHT // shrink) for worker in timeline.workers}
+    for bar in timeline.bars:
+        if bar.job_id in guide.follow:
+            continue
+        lane = lanes[bar.worker]
+        end = bar.end or timeline.now
+        has_failed = bar.outcome == "failed"
+        lane.spans.append(Span("dead" if has_failed else "run", bar.start, end, title=bar_words(bar)))
+        if has_failed and not is_cramped:
+            lane.pins.append(Pin((bar.start + end) // 2, "dead", FAILED))
 
-        crowd = [job for job in self.timeline.jobs if job.job_id not in self._guide.follow]
-        lanes[self.timeline.workers[-1]].name = (_group_name(crowd, self._guide.crowd_as),)
-        return [*lanes.values(), Lane(height=4)]  # the last sets them apart
+    crowd = [job for job in timeline.jobs if job.job_id not in guide.follow]
+    lanes[timeline.workers[-1]].name = (_group_name(crowd, guide.crowd_as),)
+    return [*lanes.values(), Lane(height=_CROWD_GAP // shrink)]
 
-    def _shared_lanes(self) -> list[Lane]:
-        """Return a lane for each tenant or band; for each worker if there are none, or attempts overlap."""
-        timeline, caps = self.timeline, self._caps()
-        overlap = any(later.start < (bar.end or timeline.now) for bar, later in pairwise(timeline.bars))
-        if caps and not overlap:
-            by_cap = cap_lanes(timeline, caps)
-            self.lane_of = {bar: by_cap[caps[bar.job_id].word] for bar in timeline.bars}
-            return list(by_cap.values())
 
-        by_worker = worker_lanes(timeline, caps)
-        self.lane_of = {bar: by_worker[place] for bar, place in places_of(timeline)}
-        return list(by_worker.values())
+def _shared_lanes(timeline: Timeline, caps: dict[str, Cap]) -> _Lanes:
+    """Return a lane for each tenant or band; for each worker if there are none, or if attempts overlap."""
+    has_overlap = any(later.start < (bar.end or timeline.now) for bar, later in pairwise(timeline.bars))
+    if caps and not has_overlap:
+        by_cap = cap_lanes(timeline, caps)
+        by_bar = {bar: by_cap[caps[bar.job_id].word] for bar in timeline.bars}
+        return _Lanes(list(by_cap.values()), by_job={}, by_bar=by_bar)
 
-    def _caps(self) -> dict[str, Cap]:
-        """Return the label of each job's bars: its band, or its tenant (with the band, if bands differ)."""
-        if self._guide.subject not in _CAPS:
-            return {}
-        bands = caps_of(self._world.log, "band")
-        caps = caps_of(self._world.log, _CAPS[self._guide.subject], self._guide.follow)
-        if caps == bands or len(set(bands.values())) == 1:
-            return caps
-        return {job: replace(cap, word=f"{cap.word}, {bands[job].word}") for job, cap in caps.items()}
+    by_worker = worker_lanes(timeline, caps)
+    by_bar = {bar: by_worker[place] for bar, place in places_of(timeline)}
+    return _Lanes(list(by_worker.values()), by_job={}, by_bar=by_bar)
 
-    # -- what explains the run ---------------------------------------------------------------------------
 
-    def _lines(self) -> Iterator[Line]:
-        """Yield a vertical line at each deadline and at each redrive."""
-        jobs = self._shown_jobs()
-        for at in sorted({job.deadline for job in jobs if job.deadline is not None}):
-            yield Line(at, (f"deadline at {brief(at)}", "deadline"))
-        for job in jobs:
-            yield from (
-                Line(gap.end, ("an operator redrives it", "redrive")) for gap in job.gaps if gap.kind == "dead"
-            )
-
-    def _outages(self) -> Iterator[Span]:
-        """Yield a labelled span for each outage.
-
-        If an attempt starts during an outage and still succeeds, the label explains that only the attempts that
-        end during it fail.
-        """
-        types = {job.job_id: job.type for job in self.timeline.jobs}
-        succeeded = [bar for bar in self.lane_of if bar.outcome == "succeeded"]
-        for outage in self._world.scenario.outages:
-            is_down = f"{self._guide.outside} is down"
-            words = [is_down, "down"]
-            if any(outage.is_on(bar.start) and types[bar.job_id] == outage.type for bar in succeeded):
-                when = "in this time" if outage.begins_at else f"before {brief(outage.ends_at)}"
-                words.insert(0, f"{is_down}: attempts that end {when} fail")
-            yield Span("down", outage.begins_at, outage.ends_at, tuple(words))
-
-    def _late_polls(self) -> Iterator[Pin]:
-        """Yield the first poll of each worker that starts late."""
-        hand_outs = {(bar.worker, bar.start) for bar in self.timeline.bars}
-        for habits in self._world.scenario.workers:
-            at, polls = habits.first_poll_at, f"{habits.name} polls"
-            if not at:
-                continue
-            if (habits.name, at) in hand_outs:
-                yield Pin(at, "run", "face-working", (polls,))
-            else:
-                yield Pin(at, "wait", "face-idle", (f"{polls}, gets nothing", polls))
-
-    def _explain_early_deaths(self) -> None:
-        """Label each job that died before its deadline because its retry would have started too late."""
-        deaths = (event for event in self._world.log if event.kind is EventKind.DEAD_LETTERED)
-        of_deadline = {event.job_id for event in deaths if event.detail["reason"] == DEADLINE}
-        words = ("its retry would start after the deadline", "retry too late")
-        for job in self._shown_jobs():
-            if job.job_id in of_deadline and job.ended_at < (job.deadline or 0):
-                pins = self.by_job[job.job_id].pins
-                # `job_lanes` adds the pin of a job's end last.
-                pins[-1] = replace(pins[-1], words=words)
-
-    def _explain_bare_effects(self) -> None:
-        """Say what a worker did where no report followed, which would have labelled the effect."""
-        types = {job.job_id: job.type for job in self.timeline.jobs}
-        effects = {effect.at: effect for effect in self.timeline.effects}
-        pins = self.row.lanes[-1].pins
-        for index, pin in enumerate(pins):
-            if pin.look == "plain" and not pin.words and pin.at in effects:
-                effect = effects[pin.at]
-                _, _, deed = kind_of(types[effect.job_id])
-                pins[index] = replace(pin, words=(f"{effect.worker} {deed}".replace(" the ", "\nthe "),))
-
-    def _show_spare_leases(self) -> None:
-        """Outline the rest of each lease that outlasted a freeze: that margin is why the job succeeded."""
-        freezes = [rest for rest in self.timeline.rests if rest.kind == "frozen"]
-        for bar, lane in self.lane_of.items():
-            if bar.outcome != "succeeded" or bar.end is None or bar.lease_until <= bar.end:
-                continue
-            if any(rest.worker == bar.worker and bar.start <= rest.start < bar.end for rest in freezes):
-                spare = brief(bar.lease_until - bar.end)
-                lane.spans.append(Span("ahead", bar.end, bar.lease_until, (f"{spare} to spare", f"+{spare}")))
+def _caps(world: World, guide: Guide) -> dict[str, Cap]:
+    """Return the label of each job's bars: its band, or its tenant (with the band, if bands differ)."""
+    if guide.subject not in _SHARED_BY:
+        return {}
+    bands = caps_of(world.log, "band")
+    caps = caps_of(world.log, _SHARED_BY[guide.subject], guide.follow)
+    if caps == bands or len(set(bands.values())) == 1:
+        return caps
+    return {job_id: replace(cap, word=f"{cap.word}, {bands[job_id].word}") for job_id, cap in caps.items()}
 
 
 def _group_name(jobs: list[Life], adjective: str) -> str:
-    """Return a name for several jobs, such as "8 new payments"."""
+    """Return a name for several jobs, such as "8 new payments". The adjective can be empty."""
     types = {job.type for job in jobs}
-    _, noun, _ = kind_of(types.pop() if len(types) == 1 else "job")
-    return " ".join(filter(None, [str(len(jobs)), adjective, f"{noun}s"]))
+    noun = kind_of(jobs[0].type if len(types) == 1 else "job").noun
+    return f"{len(jobs)} {adjective} {noun}s" if adjective else f"{len(jobs)} {noun}s"

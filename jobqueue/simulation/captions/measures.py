@@ -3,6 +3,9 @@
 A story's guide uses these in place of fixed numbers. `On("lease", "J2")` selects J2's first hand-out, and
 `When(On("lease", "J2")).of(run)` is its instant. A *move* is one thing that happens, as `animation/moves.py`
 writes it, and a *beat* is the moves that are shown together.
+
+A measure is any class with a method `of(run)`. For one to be a story's answer, `animation/answer_marks.py` must
+know how to draw it.
 """
 
 from collections import Counter, defaultdict
@@ -62,19 +65,21 @@ class Run:
 
 def _happenings(beats: Sequence[Beat | None]) -> Iterator[Happening]:
     """Yield the moves of one queue's beats, each with its job's band and tenant, and its attempt."""
-    labels: dict[str, Move] = {}  # by job
+    labels: dict[str, Move] = {}  # by job: its band and its tenant
     hand_outs = Counter[str]()  # by job
-    held: dict[tuple[str, str], int] = {}  # by job and worker: a zombie's move belongs to its own attempt
+    held: dict[tuple[str, str], int] = {}  # by job and worker: the attempt that this worker got last
     for position, beat in enumerate(beats, 1):
         if beat is None:
             continue
         for move in beat.moves or ({"kind": "broken"},):  # a beat without moves reports a broken guarantee
-            job, worker = move.get("job", ""), move.get("worker", "")
+            job = move.get("job", "")
+            worker = move.get("worker", "")
             if move["kind"] == "submit":
                 labels[job] = {"band": move["band"], "tenant": move.get("tenant", "")}
             elif move["kind"] == "lease":
                 hand_outs[job] += 1
                 held[job, worker] = hand_outs[job]
+            # A zombie's move belongs to its own attempt, and any other to the job's latest.
             attempt = held.get((job, worker), hand_outs[job])
             yield Happening(position, beat, labels.get(job, {}) | move | {"attempt": attempt})
 
@@ -123,7 +128,8 @@ class On:
         found = self.all(run)
         if len(found) < abs(self.nth):
             raise LookupError(f"{self} doesn't happen in this run")
-        return found[self.nth - 1 if self.nth > 0 else self.nth]
+        index = self.nth - 1 if self.nth > 0 else self.nth  # a negative one counts from the end
+        return found[index]
 
 
 class Measure(Protocol):
@@ -242,10 +248,14 @@ class Polls:
 
     on: On
 
+    def instants(self, run: Run) -> range:
+        """Return the instant of each poll in the matching series."""
+        series = self.on.one(run)
+        return range(series.beat.at, series.move["until"] + 1, series.move["every"])
+
     def of(self, run: Run) -> int:
-        """Return how many polls the matching series of empty polls has in this run."""
-        found = self.on.one(run)
-        return len(range(found.beat.at, found.move["until"] + 1, found.move["every"]))
+        """Return how many polls the matching series has in this run."""
+        return len(self.instants(run))
 
 
 @dataclass(frozen=True, slots=True)

@@ -2,12 +2,17 @@
 
 svg.py            one element; the frame and the palette of all pictures
 icons.py          the icons of jobs and the faces of workers
+
 rows.py           what a picture on a time axis is made of: lanes, spans, pins, flags
+lanes.py          a timeline as such lanes; outside_lane.py has what the queue can't see
 time_axis.py      the one renderer of such rows; time_axis_style.py has its looks
-labels.py         where a row's words go at one width; signs.py has their SVG
-lanes.py          a timeline as such lanes
+labels.py         a row's texts at one width; header_labels.py has those above the lanes
+pin_labels.py     a lane's pins with their texts; pin_layout.py keeps the pins apart
+canvas.py         the coordinates that labels use; room.py has the free pixels, signs.py the SVG
 timeline_svg.py   a timeline with its description, for lessons and files
-state_diagram.py  a job's states, and its path through them
+thumbnail.py      a timeline as a tiny picture without words
+
+state_diagram.py  a job's states, and its path through them; state_layout.py has the geometry
 plot.py           the one renderer of bars and curves on a scale; plot_style.py has its looks
 bar_chart.py      shares and ages
 columns.py        as HTML: the steps of several workers, side by side

@@ -4,8 +4,15 @@ from dataclasses import dataclass
 
 from jobqueue.simulation.drawing.svg import frame, style_sheet, tag
 
-_WIDTH, _ROW, _BAR, _LEFT, _RIGHT = 440, 30, 14, 76, 144
-"""In pixels: the chart's width, the heights of a row and of its bar, and the margins for labels and values."""
+# In pixels. From left to right, a row has its label, a rail with the bar on it, and its value.
+_LABEL_WIDTH = 76
+_RAIL_WIDTH = 220
+_VALUE_WIDTH = 144
+_WIDTH = _LABEL_WIDTH + _RAIL_WIDTH + _VALUE_WIDTH
+_ROW_HEIGHT = 30
+_BAR_HEIGHT = 14
+
+_LONGEST_LABEL = 9  # the letters that fit into `_LABEL_WIDTH`
 
 STYLE = style_sheet("""
 .ch-rail{fill:var(--sunk)}.ch-bar{fill:var(--ready)}.ch-promise{stroke:var(--ink);stroke-width:2}
@@ -46,30 +53,42 @@ class BarChart:
 
     def svg(self) -> str:
         """Return the picture."""
-        height = _ROW * max(1, len(self._rows))
-        parts = [self._row(row, place) for place, row in enumerate(self._rows)]
+        height = _ROW_HEIGHT * max(1, len(self._rows))
+        parts = [self._row(row, index) for index, row in enumerate(self._rows)]
         return frame(parts, _WIDTH, height, self.summary(), STYLE if self._standalone else "")
 
     def summary(self) -> str:
         """Return what the picture shows, in words."""
-        return f"{self._title}: " + (
-            "; ".join(f"{row.label} {row.words}" for row in self._rows) or "nothing yet"
-        )
+        values = "; ".join(f"{row.label} {row.words}" for row in self._rows)
+        return f"{self._title}: {values or 'nothing yet'}"
 
-    def _row(self, row: Row, place: int) -> str:
-        y = _ROW * place + (_ROW - _BAR) // 2
-        label = row.label if len(row.label) <= 9 else row.label[:8] + "…"  # noqa: PLR2004 - what the margin holds
-        parts = [tag("title", f"{row.label} {row.words}")]
-        parts.append(tag("text", label, cls="tl-text tl-name", x=0, y=y + _BAR - 3))
-        parts.append(tag("rect", cls="ch-rail", x=_LEFT, y=y, width=_WIDTH - _LEFT - _RIGHT, height=_BAR, rx=4))
-        width = self._x(row.value) - _LEFT
-        if width > 0:
-            parts.append(tag("rect", cls="ch-bar", x=_LEFT, y=y, width=width, height=_BAR, rx=4))
+    def _row(self, row: Row, index: int) -> str:
+        top = _ROW_HEIGHT * index + (_ROW_HEIGHT - _BAR_HEIGHT) // 2
+        bottom = top + _BAR_HEIGHT
+        baseline = bottom - 3
+
+        parts = [
+            tag("title", f"{row.label} {row.words}"),
+            tag("text", _shortened(row.label), cls="tl-text tl-name", x=0, y=baseline),
+            _rect("ch-rail", top, _RAIL_WIDTH),
+        ]
+        bar_width = self._x(row.value) - _LABEL_WIDTH
+        if bar_width > 0:
+            parts.append(_rect("ch-bar", top, bar_width))
         if row.promised is not None:
             x = self._x(row.promised)
-            parts.append(tag("line", cls="ch-promise", x1=x, x2=x, y1=y - 4, y2=y + _BAR + 4))
-        parts.append(tag("text", row.words, cls="tl-text", x=_WIDTH - _RIGHT + 8, y=y + _BAR - 3))
+            parts.append(tag("line", cls="ch-promise", x1=x, x2=x, y1=top - 4, y2=bottom + 4))
+        parts.append(tag("text", row.words, cls="tl-text", x=_LABEL_WIDTH + _RAIL_WIDTH + 8, y=baseline))
         return tag("g", raw="".join(parts))
 
     def _x(self, value: float) -> float:
-        return round(_LEFT + (_WIDTH - _LEFT - _RIGHT) * min(1.0, value / self._most), 1)
+        """Return the pixel at which a bar of this value ends; at most the rail's end."""
+        return round(_LABEL_WIDTH + _RAIL_WIDTH * min(1.0, value / self._most), 1)
+
+
+def _rect(cls: str, top: int, width: float) -> str:
+    return tag("rect", cls=cls, x=_LABEL_WIDTH, y=top, width=width, height=_BAR_HEIGHT, rx=4)
+
+
+def _shortened(label: str) -> str:
+    return label if len(label) <= _LONGEST_LABEL else label[: _LONGEST_LABEL - 1] + "…"

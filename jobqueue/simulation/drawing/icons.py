@@ -1,4 +1,10 @@
-"""The icons of jobs and the faces of workers: one set for stories, missions, lessons and the live pages."""
+"""The icons of jobs and the faces of workers: one set for stories, missions, lessons and the live pages.
+
+Each is SVG shapes without colours, drawn around the point (0, 0) unless `_VIEW_BOXES` says otherwise. To give a
+job type an icon of its own, add its shapes to `_ICONS` and a row to `_JOB_KINDS`.
+"""
+
+from typing import NamedTuple
 
 from jobqueue.simulation.drawing.svg import tag
 
@@ -42,33 +48,54 @@ _FACES = {
     "crashed": '<path d="M-16-11l10 10m0-10-10 10M6-11l10 10m0-10L6-1M-10 15l5-3 5 3 5-3 5 3" />',
     "starting": '<path d="M-13 0h.1M0 0h.1M13 0h.1" stroke-width="7" />',
 }
-_BOXES = {"heart": "-12 -12 24 24", "purse": "-12 -12 24 24", "server": "0 0 120 52", "bank": "0 0 120 52"}
+_VIEW_BOXES = {"heart": "-12 -12 24 24", "purse": "-12 -12 24 24", "server": "0 0 120 52", "bank": "0 0 120 52"}
 """The view boxes of the icons that aren't 48 units square."""
 
-SYMBOLS = {f"icon-{name}": (_BOXES.get(name, "-24 -24 48 48"), shapes) for name, shapes in _ICONS.items()} | {
-    f"face-{name}": ("-40 -40 80 80", shapes) for name, shapes in _FACES.items()
+
+class Symbol(NamedTuple):
+    """An icon or a face: its SVG `viewBox`, and its shapes."""
+
+    view_box: str
+    shapes: str
+
+
+SYMBOLS = {
+    **{
+        f"icon-{name}": Symbol(_VIEW_BOXES.get(name, "-24 -24 48 48"), shapes)
+        for name, shapes in _ICONS.items()
+    },
+    **{f"face-{name}": Symbol("-40 -40 80 80", shapes) for name, shapes in _FACES.items()},
 }
-"""The view box and the shapes of each symbol, by the id that it has in a page."""
+"""All symbols, by the id that each has in a page, such as "icon-mail" or "face-frozen"."""
 
-_TYPES = {
-    "mail": ("mail", "mail", "sends the mail"),
-    "email": ("mail", "email", "sends the email"),
-    "invoice": ("invoice", "invoice", "sends the invoice"),
-    "charge": ("card", "charge", "charges the card"),
-    "payment": ("card", "payment", "makes the payment"),
-    "resize": ("photo", "picture", "stores the picture"),
-    "thumb": ("photo", "thumbnail", "stores the thumbnail"),
-    "film": ("film", "film", "stores the film"),
-    "report": ("report", "report", "sends the report"),
-    "export": ("report", "export", "stores the export"),
-    "code": ("code", "code", "sends the code"),
-    "parcel": ("parcel", "parcel", "ships the parcel"),
+
+class JobKind(NamedTuple):
+    """How pictures show a job type: a key of `_ICONS`, what to call such a job, and what its worker does."""
+
+    icon: str
+    noun: str
+    action: str
+
+
+_JOB_KINDS = {
+    "mail": JobKind("mail", "mail", "sends the mail"),
+    "email": JobKind("mail", "email", "sends the email"),
+    "invoice": JobKind("invoice", "invoice", "sends the invoice"),
+    "charge": JobKind("card", "charge", "charges the card"),
+    "payment": JobKind("card", "payment", "makes the payment"),
+    "resize": JobKind("photo", "picture", "stores the picture"),
+    "thumb": JobKind("photo", "thumbnail", "stores the thumbnail"),
+    "film": JobKind("film", "film", "stores the film"),
+    "report": JobKind("report", "report", "sends the report"),
+    "export": JobKind("report", "export", "stores the export"),
+    "code": JobKind("code", "code", "sends the code"),
+    "parcel": JobKind("parcel", "parcel", "ships the parcel"),
 }
 
 
-def kind_of(job_type: str) -> tuple[str, str, str]:
-    """Return a job type's icon, its noun, and what its worker does in the world outside."""
-    return _TYPES.get(job_type, ("job", job_type, "does the work"))
+def kind_of(job_type: str) -> JobKind:
+    """Return how to show a job type; an unknown one gets a generic icon."""
+    return _JOB_KINDS.get(job_type, JobKind("job", job_type, "does the work"))
 
 
 def symbol(name: str, cls: str = "", **attributes: object) -> str:

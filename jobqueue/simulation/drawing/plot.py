@@ -1,7 +1,13 @@
-"""The one renderer of numbers on a vertical scale, as bars or curves, for the lessons and the load lab.
+"""Draws numbers on a vertical scale, as bars or curves, for the lessons and the load lab.
 
-Places are percentages and the SVG has no view box, so a plot fits any width and its words keep their size.
-`plot_style.py` has the looks.
+Each function returns a piece of markup, and the caller puts the pieces together:
+
+    top = round_top(max(numbers))
+    html = plot([curve(numbers, top, "good")], top, str, "Jobs done") + axis([label("60 s", 0.5)])
+
+`top` is the number at the plot's upper edge. A `look` names a class of `plot_style.py`, such as "good" for
+`ch-good`. A *share* is a horizontal position from 0 to 1. Positions are written as percentages and the SVG has
+no view box, so a plot fits any width and its words keep their size.
 """
 
 import math
@@ -10,11 +16,12 @@ from collections.abc import Callable, Iterable, Sequence
 from jobqueue.simulation.drawing.svg import tag
 
 _WIDTHS = {"ch-narrow": 240, "ch-medium": 420, "ch-wide": 620}
-"""Labels are chosen once for each of these least widths, in pixels. The style sheet shows one choice."""
+"""Labels are chosen once for each of these least widths, in pixels. `plot_style.py` has the same numbers."""
 _LETTER_PIXELS = 8
 _GAP_PIXELS = 6
+_ROUND_TOPS = (2, 4, 10, 16, 20, 30, 40, 60, 80, 100)
 _ROUND_STEPS = (1, 2, 5, 10, 20, 30, 50, 100, 200, 500)
-_BAR_SHARE = 0.8
+_BAR_SHARE = 0.8  # of the width that each bar has; the rest is the gap to its neighbours
 _WIDEST_BAR_PERCENT = 16
 
 
@@ -25,8 +32,9 @@ def round_top(highest: float) -> int:
     [2, 2, 4, 60, 80, 2000]
     """
     # The power of ten that leaves `highest` two digits: 100 for 1700.
-    unit: int = 10 ** max(0, len(str(math.ceil(highest))) - 2)
-    return next(top * unit for top in (2, 4, 10, 16, 20, 30, 40, 60, 80, 100) if top * unit >= highest)
+    digits = len(str(math.ceil(highest)))
+    unit: int = 10 ** max(0, digits - 2)
+    return next(top * unit for top in _ROUND_TOPS if top * unit >= highest)
 
 
 def plot(marks: Iterable[str], top: int, words: Callable[[int], str], summary: str) -> str:
@@ -50,14 +58,14 @@ def plot(marks: Iterable[str], top: int, words: Callable[[int], str], summary: s
 def bars(numbers: Sequence[int], top: int, looks: Sequence[str], tooltips: Sequence[str]) -> str:
     """Return a bar for each number that isn't 0, with its look and its tooltip."""
     shapes = []
-    for place, number in enumerate(numbers):
+    for index, number in enumerate(numbers):
         if number:
             width = min(_BAR_SHARE * 100 / len(numbers), _WIDEST_BAR_PERCENT)
             shape = tag(
                 "rect",
-                raw=tag("title", tooltips[place]),
-                cls=f"ch-column ch-{looks[place]}",
-                x=_percent(_middle(place, len(numbers)) - width / 2),
+                raw=tag("title", tooltips[index]),
+                cls=f"ch-column ch-{looks[index]}",
+                x=_percent(_bar_middle(index, len(numbers)) - width / 2),
                 y=_y(number, top),
                 width=_percent(width),
                 height=_percent(100 * number / top),
@@ -71,21 +79,22 @@ def numbers_on_bars(numbers: Sequence[int], top: int, words: Callable[[int], str
     if not any(numbers):
         return tag("text", "none", cls="ch-label", x="50%", y="100%", dy=-6)
     texts = [
-        tag("text", words(number), cls="ch-number", x=_x(place, len(numbers)), y=_y(number, top), dy=-5)
-        for place, number in enumerate(numbers)
+        tag("text", words(number), cls="ch-number", x=_x(index, len(numbers)), y=_y(number, top), dy=-5)
+        for index, number in enumerate(numbers)
     ]
     highest = texts[numbers.index(max(numbers))]
     choices = []
-    for size, pixels in _WIDTHS.items():
-        all_fit = _step([words(number) for number in numbers], pixels) == 1
-        choices.append(tag("g", raw="".join(texts) if all_fit else highest, cls=size))
+    for width_class, pixels in _WIDTHS.items():
+        all_fit = _label_step([words(number) for number in numbers], pixels) == 1
+        choices.append(tag("g", raw="".join(texts) if all_fit else highest, cls=width_class))
     return "".join(choices)
 
 
 def curve(numbers: Sequence[float], top: int, look: str) -> str:
     """Return a curve from the left edge to the right one, and the area below it."""
+    # A path can't have percentages, so it's drawn in a box of 1000 by 100 that is stretched over the plot.
     step = 1000 / (len(numbers) - 1)
-    points = (f"{place * step:.1f},{100 - 100 * number / top:.1f}" for place, number in enumerate(numbers))
+    points = (f"{index * step:.1f},{100 - 100 * number / top:.1f}" for index, number in enumerate(numbers))
     path = "M" + " ".join(points)
     area = tag("path", cls=f"ch-area ch-{look}", d=f"{path}V100H0Z")
     line = tag("path", cls=f"ch-curve ch-{look}", d=path)
@@ -131,10 +140,12 @@ def label(words: str, share: float) -> str:
 
 def axis_of_bars(labels: Sequence[str]) -> str:
     """Return the strip below bars. Where the labels would touch, it has every second one, or fewer."""
-    texts = [label(words, _middle(place, len(labels)) / 100) for place, words in enumerate(labels)]
-    return axis(
-        tag("g", raw="".join(texts[:: _step(labels, pixels)]), cls=size) for size, pixels in _WIDTHS.items()
-    )
+    texts = [label(words, _bar_middle(index, len(labels)) / 100) for index, words in enumerate(labels)]
+    choices = []
+    for width_class, pixels in _WIDTHS.items():
+        shown = texts[:: _label_step(labels, pixels)]
+        choices.append(tag("g", raw="".join(shown), cls=width_class))
+    return axis(choices)
 
 
 def names_of_bars(names: Sequence[str]) -> str:
@@ -142,18 +153,19 @@ def names_of_bars(names: Sequence[str]) -> str:
     return tag("div", raw="".join(tag("span", name) for name in names), cls="ch-names")
 
 
-def _step(labels: Sequence[str], pixels: int) -> int:
+def _label_step(labels: Sequence[str], pixels: int) -> int:
     """Return the smallest round n for which every n-th label fits into this width."""
     needed = len(labels) * (_LETTER_PIXELS * max(map(len, labels), default=0) + _GAP_PIXELS)
     return next((step for step in _ROUND_STEPS if needed <= step * pixels), len(labels))
 
 
-def _middle(place: int, count: int) -> float:
-    return 100 * (place + 0.5) / count
+def _bar_middle(index: int, count: int) -> float:
+    """Return the middle of one of `count` bars, in percent of the width."""
+    return 100 * (index + 0.5) / count
 
 
-def _x(place: int, count: int) -> str:
-    return _percent(_middle(place, count))
+def _x(index: int, count: int) -> str:
+    return _percent(_bar_middle(index, count))
 
 
 def _y(number: float, top: int) -> str:

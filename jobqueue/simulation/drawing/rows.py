@@ -1,7 +1,13 @@
-"""What a picture on a time axis is made of: rows of lanes, with their spans, pins, flags and lines.
+"""The records that describe a picture on a time axis. `lanes.py` builds them, and `time_axis.py` draws them.
+
+A `Row` is the picture of one run:
+
+                    (ready at 6 s)     | deadline      a `Flag` and a `Line`; their texts are in the *band*
+    mail J1    [A's lease]····[B's lease] ✓            a `Lane`, with three `Span`s and a `Pin`
+    really       ☹ A crashes                           the *outside* lane: what the queue can't see
 
 Instants are in milliseconds, and sizes in pixels. A `look` names a class of `time_axis_style.py`, such as "run"
-for `tl-run`. `lanes.py` builds these records from a timeline, and `time_axis.py` draws them.
+for `tl-run`.
 """
 
 from dataclasses import dataclass, field
@@ -26,11 +32,23 @@ RIGHT_MARGIN = 48
 """The room right of the axis, for the signs at a run's end."""
 FAILED = "✕"
 """The sign at the end of an attempt whose worker reports a failure."""
+ICON_SIZE = 24
+"""The width and height of an icon or a face."""
+PILE_ROWS = 4
+"""How many squares one column of a pile has; see `Pin.pile`."""
+PILE_PITCH = 6
+"""The distance from one square of a pile to the next."""
 
-PILE_ROWS, PILE_PITCH = 4, 6
-"""How many squares a column of a pile has, and the distance from one square to the next."""
+# A pin's `side`: where it's drawn, seen from its instant.
+BEFORE = -1
+CENTRED = 0
+AFTER = 1
 
-_THINNEST, _THICKEST = 6, 56
+_THINNEST_LANE = 6
+_THICKEST_LANE = 56
+_LANES_PADDING = 2  # above and below the queue's lanes
+_TALL_LANE_PINS_Y = 23  # a tall lane's pins are in its upper part, above their words
+_DISC_SIZE = 19  # a number or a single letter is drawn on a disc
 _LINE_LOOKS = {"ready", "wait", "frozen", "zombie", "marked"}
 _NARROW_LETTERS = " .,:;'!|()ijlftrIJ"
 _WIDE_LETTERS = "mwMW…✓✕♥↻"
@@ -74,9 +92,9 @@ class Pin:
         at: the instant.
         look: its colour.
         sign: a symbol such as "face-frozen", or a word for a badge; empty for only the number.
-        words: the label beside it, in variants from longest to shortest. In the strip, one can have two lines.
+        words: the label beside it, in variants from longest to shortest. A line break makes two lines.
         number: its place among the events that the answer counts; 0 if it isn't counted.
-        side: -1 before the instant, 0 on it, 1 after it.
+        side: `BEFORE` the instant, `CENTRED` on it, or `AFTER` it.
         is_minor: whether it's left out where it touches a later pin. Other pins move aside.
         pile: how many small squares it shows in place of a sign: one for each attempt too short to draw.
         scale: how much its number and its sign are enlarged.
@@ -87,7 +105,7 @@ class Pin:
     sign: str = ""
     words: Words = ()
     number: int = 0
-    side: int = 0
+    side: int = CENTRED
     is_minor: bool = False
     pile: int = 0
     scale: float = 1
@@ -95,7 +113,7 @@ class Pin:
     @property
     def disc_width(self) -> float:
         """The width of the disc that shows its number; 0 if it has no number."""
-        return max(19, width_of(str(self.number)) + 6) if self.number else 0
+        return max(_DISC_SIZE, width_of(str(self.number)) + 6) if self.number else 0
 
     @property
     def sign_width(self) -> float:
@@ -103,10 +121,10 @@ class Pin:
         if self.pile:
             return ceil(self.pile / PILE_ROWS) * PILE_PITCH
         if self.sign in SYMBOLS:
-            return 24
+            return ICON_SIZE
         if self.is_minor or not self.sign:
             return width_of(self.sign)
-        return width_of(self.sign) + 8 if len(self.sign) > 1 else 19
+        return width_of(self.sign) + 8 if len(self.sign) > 1 else _DISC_SIZE
 
     @property
     def width(self) -> float:
@@ -116,10 +134,13 @@ class Pin:
     @property
     def reach(self) -> int:
         """The instant that the axis has to reach, so that the sign and the words fit."""
-        # The axis' scale isn't known yet, so the extra room is a share of the instant: 30, 12 or 8 percent.
-        if self.side > 0 and self.sign_width > RIGHT_MARGIN:
-            return self.at * (130 if self.pile else 112) // 100
-        return self.at * 108 // 100 if self.words else self.at
+        # The axis' scale isn't known yet, so the extra room is a percentage of the instant.
+        extra_percent = 0
+        if self.side == AFTER and self.sign_width > RIGHT_MARGIN:
+            extra_percent = 30 if self.pile else 12
+        elif self.words:
+            extra_percent = 8
+        return self.at * (100 + extra_percent) // 100
 
 
 @dataclass(slots=True)
@@ -183,15 +204,21 @@ class Row:
         return self.guess_top + STRIP if has_guesses else self.guess_top
 
     @property
+    def band_middle(self) -> float:
+        """The height at which the band's texts and brackets are drawn."""
+        return self.band_top + BAND / 2 + 1
+
+    @property
     def top(self) -> int:
         """Where the lanes begin."""
         has_band = self.flags or any(line.words for line in self.lines if line.guess is None)
-        return self.band_top + (BAND if has_band else 0) + 2
+        return self.band_top + (BAND if has_band else 0) + _LANES_PADDING
 
     @property
     def bottom(self) -> int:
         """Where the queue's lanes end, and the lane of outside events begins."""
-        return self.top + sum(self.height_of(lane) for lane in self.lanes if not lane.is_outside) + 2
+        heights = [self.height_of(lane) for lane in self.lanes if not lane.is_outside]
+        return self.top + sum(heights) + _LANES_PADDING
 
     @property
     def height(self) -> int:
@@ -222,14 +249,13 @@ class Row:
         y = self.top
         for lane in self.lanes:
             top = self.bottom if lane.is_outside else y
-            # A tall lane's pins are in its upper part, above their words.
-            middle = 23 if lane.height == TALL_OUTSIDE else self.height_of(lane) / 2
+            middle = _TALL_LANE_PINS_Y if lane.height == TALL_OUTSIDE else self.height_of(lane) / 2
             middles.append((lane, top + middle))
             y += self.height_of(lane)
         return middles
 
-    def fit(self, height: int, thinnest: int = _THINNEST) -> None:
+    def fit(self, height: int, thinnest: int = _THINNEST_LANE) -> None:
         """Make the lanes of the usual height thinner or thicker, so that the row is about this high."""
         lanes = [lane for lane in self.lanes if not lane.is_outside and not lane.height]
         change = (height - self.height) // max(1, len(lanes))
-        self.lane_height = max(thinnest, min(_THICKEST, self.lane_height + change))
+        self.lane_height = max(thinnest, min(_THICKEST_LANE, self.lane_height + change))

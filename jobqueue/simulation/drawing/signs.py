@@ -1,23 +1,42 @@
-"""The small pieces of a picture on a time axis, as SVG: texts, badges, icons, and the signs of pins."""
+"""The small pieces of a picture on a time axis, as SVG: texts, badges, icons, and the signs of pins.
+
+Positions are in pixels. The height 0 is a lane's centre line, because the callers wrap each piece in an `<svg>`
+whose origin is there (`Canvas.anchored`). The `tl-` classes are in `time_axis_style.py`.
+"""
 
 from dataclasses import replace
 
 from jobqueue.simulation.drawing.icons import SYMBOLS, symbol
-from jobqueue.simulation.drawing.rows import FAILED, PILE_PITCH, PILE_ROWS, Line, Pin, width_of
+from jobqueue.simulation.drawing.rows import (
+    CENTRED,
+    FAILED,
+    ICON_SIZE,
+    PILE_PITCH,
+    PILE_ROWS,
+    Line,
+    Pin,
+    width_of,
+)
 from jobqueue.simulation.drawing.svg import tag
 
+UPPER_LINE_Y = -7
+"""The height of the first line of a text that has two."""
+_LINE_HEIGHT = 13
+_BASELINE = 4  # SVG places a text by its baseline, which is so far below its middle
+_BADGE_HEIGHT = 18
 
-def text(words: str, cls: str, x: object, y: float | str, anchor: str = "middle") -> str:
+
+def text(words: str, cls: str, x: float | str, y: float | str, anchor: str = "middle") -> str:
     """Return one line of text, centred on the height `y`: in pixels, or as a percentage."""
-    if isinstance(y, str):
-        return tag("text", words, cls=cls, x=x, y=y, dy=4, **{"text-anchor": anchor})
-    return tag("text", words, cls=cls, x=x, y=y + 4, **{"text-anchor": anchor})
+    if isinstance(y, str):  # pixels can't be added to a percentage
+        return tag("text", words, cls=cls, x=x, y=y, dy=_BASELINE, **{"text-anchor": anchor})
+    return tag("text", words, cls=cls, x=x, y=y + _BASELINE, **{"text-anchor": anchor})
 
 
 def stacked(words: str, cls: str, x: float, top: float, anchor: str = "middle") -> str:
     """Return the lines of a label below each other, the first centred on the height `top`."""
     lines = enumerate(words.split("\n"))
-    return "".join(text(line, cls, round(x), top + 13 * number, anchor) for number, line in lines)
+    return "".join(text(line, cls, round(x), top + _LINE_HEIGHT * number, anchor) for number, line in lines)
 
 
 def label(words: str, cls: str, x: int, anchor: str) -> str:
@@ -26,11 +45,13 @@ def label(words: str, cls: str, x: int, anchor: str) -> str:
     if not lower:
         return text(words, cls, x, 0, anchor)
 
-    # The lane's own line would run between the two.
+    # The lane's own line would run between the two lines, so a rectangle covers it.
     width = round(label_width(words))
     left = x - width if anchor == "end" else x
     cover = tag("rect", cls="tl-outside", x=left, y=-2, width=width, height=4)
-    return cover + text(upper, f"{cls} tl-pair", x, -7, anchor) + text(lower, f"{cls} tl-pair", x, 6, anchor)
+    first = text(upper, f"{cls} tl-pair", x, UPPER_LINE_Y, anchor)
+    second = text(lower, f"{cls} tl-pair", x, UPPER_LINE_Y + _LINE_HEIGHT, anchor)
+    return cover + first + second
 
 
 def label_width(words: str) -> float:
@@ -38,7 +59,7 @@ def label_width(words: str) -> float:
     return max(width_of(line) for line in words.split("\n"))
 
 
-def upright(x: str, top: object, bottom: object, cls: str) -> str:
+def upright(x: str, top: float | str, bottom: float | str, cls: str) -> str:
     """Return a vertical line."""
     return tag("line", cls=cls, x1=x, x2=x, y1=top, y2=bottom)
 
@@ -46,13 +67,23 @@ def upright(x: str, top: object, bottom: object, cls: str) -> str:
 def icon(name: str, cls: str, middle: float) -> str:
     """Return a symbol such as "face-frozen", centred on the pixel `middle`."""
     family, _, _ = name.partition("-")
-    return symbol(name, f"tl-{family} {cls}", x=middle - 12, y=-12, width=24, height=24)
+    half = ICON_SIZE // 2
+    return symbol(name, f"tl-{family} {cls}", x=middle - half, y=-half, width=ICON_SIZE, height=ICON_SIZE)
 
 
 def badge(words: str, look: str, middle: float, width: float) -> str:
     """Return words on a coloured pill."""
     left = round(middle - width / 2)
-    pill = tag("rect", cls=f"tl-badge tl-{look}", x=left, y=-9, width=round(width), height=18, rx=9)
+    radius = _BADGE_HEIGHT // 2
+    pill = tag(
+        "rect",
+        cls=f"tl-badge tl-{look}",
+        x=left,
+        y=-radius,
+        width=round(width),
+        height=_BADGE_HEIGHT,
+        rx=radius,
+    )
     return pill + text(words, f"tl-on tl-{look}", round(middle), 0)
 
 
@@ -62,21 +93,30 @@ def sign_of(pin: Pin, left: float) -> str:
         usual = sign_of(replace(pin, scale=1), 0)
         return tag("g", raw=usual, transform=f"translate({round(left)}) scale({pin.scale})")
 
-    disc = badge(str(pin.number), "mark", left + pin.disc_width / 2, pin.disc_width) if pin.number else ""
-    middle = round(left + (pin.disc_width + pin.width) / 2)
-    cls = f"tl-{pin.look}"
-
     if pin.pile:
         return _pile(pin, left)
-    if pin.sign in SYMBOLS:
-        corner = 12 if pin.sign.startswith("face") else 6
-        behind = tag("rect", cls=f"tl-sign {cls}", x=middle - 11.5, y=-11.5, width=23, height=23, rx=corner)
-        return disc + behind + icon(pin.sign, cls, middle)
+
+    disc = badge(str(pin.number), "mark", left + pin.disc_width / 2, pin.disc_width) if pin.number else ""
     if not pin.sign:
         return disc
+
+    middle = round(left + (pin.disc_width + pin.width) / 2)  # of the sign, which follows the disc
+    cls = f"tl-{pin.look}"
+    if pin.sign in SYMBOLS:
+        return disc + _framed_icon(pin.sign, cls, middle)
     if pin.is_minor:
         return disc + text(pin.sign, cls, middle, 0)
     return disc + badge(pin.sign, pin.look, middle, pin.sign_width)
+
+
+def _framed_icon(name: str, cls: str, middle: int) -> str:
+    """Return a worker's face in a circle, or a job's icon in a rounded square."""
+    size = ICON_SIZE - 1
+    radius = ICON_SIZE // 2 if name.startswith("face") else 6
+    frame = tag(
+        "rect", cls=f"tl-sign {cls}", x=middle - size / 2, y=-size / 2, width=size, height=size, rx=radius
+    )
+    return frame + icon(name, cls, middle)
 
 
 def _pile(pin: Pin, left: float) -> str:
@@ -86,7 +126,9 @@ def _pile(pin: Pin, left: float) -> str:
     squares = []
     for number in range(pin.pile):
         column, row = divmod(number, PILE_ROWS)
-        squares.append(f"M{column * PILE_PITCH} {top + row * PILE_PITCH}h{side}v{side}h-{side}z")
+        x = column * PILE_PITCH
+        y = top + row * PILE_PITCH
+        squares.append(f"M{x} {y}h{side}v{side}h-{side}z")
 
     # The lane's own line would show between the squares.
     cover = tag("rect", cls="tl-queue", x=-1, y=-4, width=pin.width + 4, height=8)
@@ -97,13 +139,16 @@ def _pile(pin: Pin, left: float) -> str:
 def small_sign_of(pin: Pin) -> str:
     """Return a pin's sign for a thin lane: a cross for a failure, and otherwise a dot."""
     if pin.sign == FAILED:
-        left = 2 if pin.side else -3
+        left = -3 if pin.side == CENTRED else 2
         return tag("path", cls=f"tl-rule tl-{pin.look}", d=f"M{left} -3l6 6m0 -6l-6 6")
     return tag("circle", cls=f"tl-badge tl-{pin.look}", cx=5, r=3)
 
 
 def for_guess(line: Line, shapes: str) -> str:
-    """Return a line's shapes; hidden, if the line stands for a guess. The page shows the reader's."""
+    """Return a line's shapes, hidden if the line is a possible guess.
+
+    `webui/static/js/stage/page.js` finds the reader's own guess by `data-guessed`, and shows it.
+    """
     if line.guess is None:
         return shapes
     return tag("g", raw=shapes, hidden="", **{"data-guessed": str(line.guess)})

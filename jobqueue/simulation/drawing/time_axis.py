@@ -1,27 +1,22 @@
 """Draws rows of lanes on a linear time axis. Stories, lessons and downloads all use this one renderer.
 
-Places are percentages and letters keep their size, so a picture fills any width. Words are laid out once for
-each of `WIDTHS`, and the style sheet shows the layout that fits. Looks are classes, because the board's
-content security policy forbids inline styles.
+    axis = TimeAxis([row])
+    html = axis.axis_html() + axis.row_html(row)
+
+`rows.py` shows what a row is made of. Its bars and lines are drawn here, with positions in percent, so they
+fill any width. Letters keep their size, so `labels.py` lays out the texts once for each of `WIDTHS`, and
+`time_axis_style.py` shows the layout that fits. All styling is by class, because the board's content security
+policy forbids inline styles.
 """
 
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from jobqueue.simulation.drawing import signs
-from jobqueue.simulation.drawing.labels import NAME_GAP, WIDEST_GUTTER, Labels, Room
-from jobqueue.simulation.drawing.rows import (
-    BAND,
-    RIGHT_MARGIN,
-    Flag,
-    Lane,
-    Line,
-    Pin,
-    Row,
-    Span,
-    Words,
-    width_of,
-)
+from jobqueue.simulation.drawing.canvas import Canvas
+from jobqueue.simulation.drawing.labels import NAME_GAP, WIDEST_GUTTER, labels_of
+from jobqueue.simulation.drawing.room import Room
+from jobqueue.simulation.drawing.rows import RIGHT_MARGIN, Flag, Lane, Line, Pin, Row, Span, Words, width_of
 from jobqueue.simulation.drawing.svg import frame, percent, tag
 from jobqueue.simulation.drawing.time_axis_style import STYLE
 from jobqueue.simulation.units import brief
@@ -29,11 +24,17 @@ from jobqueue.simulation.units import brief
 __all__ = ["WIDTHS", "Flag", "Lane", "Line", "Pin", "Row", "Span", "TimeAxis", "Words", "width_of"]
 
 WIDTHS = (300, 360, 520, 740, 940, 1120)
-"""The picture widths in pixels at which the labels' layout changes, as in the style sheet."""
+"""The picture widths in pixels for which labels are laid out. `time_axis_style.py` has the same numbers."""
 _NARROW_BELOW = 520
-_NO_GUTTER, _SHORT_GUTTER, _WORD_GUTTER = 20, 48, 96  # left of the axis; each has a class in the style sheet
+
+# The widths of the *gutter*, which has the lanes' names, left of the axis. Each has a class in the style sheet.
+_NO_GUTTER = 20
+_SHORT_GUTTER = 48
+_WORD_GUTTER = 96
+
 _AXIS_HEIGHT = 22
-_TICK_DISTANCE = 58  # the fewest pixels from one round instant to the next
+_TICK_DISTANCE = 58  # the fewest pixels from one tick to the next
+_THINNEST_RECT = 0.001  # as a fraction of the axis, so that even an instant can be seen
 
 
 class TimeAxis:
@@ -59,12 +60,15 @@ class TimeAxis:
 
     def axis_html(self) -> str:
         """Return the axis for a page that has `STYLE`."""
-        return self._html("", self._tick_labels, _AXIS_HEIGHT, {})
+        return tag("div", raw=self._plot_html(_for_all_widths(self._tick_labels), _AXIS_HEIGHT), cls="tl")
 
     def row_html(self, row: Row, description: str = "") -> str:
         """Return a row for a page that has `STYLE`; `description` is for screen readers."""
-        named = {"role": "img", "aria-label": description} if description else {}
-        return self._html(self._shapes(row), lambda width: self._labels(row, width), row.height, named)
+        labels = _for_all_widths(lambda width: self._labels(row, width))
+        plot = self._plot_html(self._shapes(row) + labels, row.height)
+        if not description:
+            return tag("div", raw=plot, cls="tl")
+        return tag("div", raw=plot, cls="tl", role="img", **{"aria-label": description})
 
     def svg(self, row: Row, description: str, width: int, *, standalone: bool) -> str:
         """Return the axis and a row as one SVG of a fixed width; a `standalone` one brings its style sheet."""
@@ -76,61 +80,49 @@ class TimeAxis:
         whole = tag("g", raw=upper + lower, cls="tl")
         return frame([whole], width, _AXIS_HEIGHT + row.height, description, STYLE if standalone else "")
 
-    def _html(
-        self, shapes: str, labels_at: Callable[[int], Iterable[str]], height: int, named: dict[str, str]
-    ) -> str:
-        """Return shapes with the labels of every width. A label that several widths share is written once."""
-        # For each label's SVG, the widths that show it: the class `tl-0` stands for `WIDTHS[0]`.
-        classes_of = defaultdict[str, list[str]](list)
-        for number, width in enumerate(WIDTHS):
-            for label in dict.fromkeys(labels_at(width)):
-                classes_of[label].append(f"tl-{number}")
-
-        groups = defaultdict[str, str](str)
-        for label, classes in classes_of.items():
-            groups[" ".join(classes)] += label
-        inside = shapes + "".join(tag("g", raw=labels, cls=f"tl-some {cls}") for cls, labels in groups.items())
-
+    def _plot_html(self, shapes: str, height: int) -> str:
+        """Wrap shapes in an `<svg>` that fills the width right of the gutter."""
         namespace = "http://www.w3.org/2000/svg"
-        plot = tag("svg", raw=inside, cls="tl-plot", xmlns=namespace, width="100%", height=height)
+        plot = tag("svg", raw=shapes, cls="tl-plot", xmlns=namespace, width="100%", height=height)
         gutters = f"tl-wide-{self._wide_gutter} tl-narrow-{self._narrow_gutter}"
-        padded = tag("div", raw=plot, cls=gutters, **{"aria-hidden": "true"})
-        return tag("div", "", raw=padded, cls="tl", **named)
+        return tag("div", raw=plot, cls=gutters, **{"aria-hidden": "true"})
 
     def _layout(self, width: int) -> tuple[int, int]:
         """Return the widths in pixels of the left gutter and of the plot, for a picture of this width."""
         gutter = self._narrow_gutter if width < _NARROW_BELOW else self._wide_gutter
         return gutter, width - gutter - RIGHT_MARGIN
 
-    def _part(self, at: int) -> float:
+    def _fraction_of(self, at: int) -> float:
         """Return where an instant is, from 0 to 1; one outside of the axis is at its edge."""
         return min(max((at - self._begin) / (self._end - self._begin), 0), 1)
 
     def _x(self, at: int) -> str:
-        return percent(self._part(at))
+        return percent(self._fraction_of(at))
 
     # -- words, laid out for one width -------------------------------------------------------------------
 
-    def _labels(self, row: Row, width: int) -> Labels:
-        return Labels(row, self._part, *self._layout(width))
+    def _labels(self, row: Row, width: int) -> Iterator[str]:
+        gutter, plot = self._layout(width)
+        return labels_of(Canvas(row, self._fraction_of, gutter, plot))
 
     def _tick_labels(self, width: int) -> Iterator[str]:
+        """Yield the text and the stroke of each tick that has room."""
         gutter, plot = self._layout(width)
         room = Room(-gutter, plot + RIGHT_MARGIN)
         for tick in self._ticks or self._round_ticks(plot):
             words = tick.words[0]
-            x = self._part(tick.at) * plot
+            x = self._fraction_of(tick.at) * plot
             needed = width_of(words) + 2
-            middle = room.find(needed, x - needed * 0.8, x + needed * 0.8, x)
+            reach = needed * 0.8  # a label can be off centre, but stays over its tick
+            middle = room.take_nearest(needed, near=x, left=x - reach, right=x + reach)
             if middle is not None:
                 yield signs.text(words, f"tl-{tick.look}", percent(middle / plot), 10)
                 yield signs.upright(self._x(tick.at), _AXIS_HEIGHT - 4, _AXIS_HEIGHT, "tl-tick")
 
     def _round_ticks(self, plot: int) -> list[Line]:
-        """Return a tick at every multiple of 1, 2, 5, 10, 20, ... ms: the smallest step that leaves room."""
-        steps = (digit * 10**power for power in range(19) for digit in (1, 2, 5))
-        step = next(step for step in steps if step * plot >= _TICK_DISTANCE * (self._end - self._begin))
-        first = self._begin + -self._begin % step  # the first multiple of `step` from the beginning on
+        """Return evenly spaced ticks at round instants, as many as an axis of `plot` pixels has room for."""
+        step = _round_step(self._end - self._begin, plot)
+        first = (self._begin + step - 1) // step * step  # rounded up to a multiple of `step`
         return [Line(at, (brief(at),), "quiet") for at in range(first, self._end + 1, step)]
 
     # -- shapes, which are the same at every width -------------------------------------------------------
@@ -146,10 +138,10 @@ class TimeAxis:
 
         for lane, y in row.middles():
             parts += [self._span(row, lane, span, y) for span in lane.spans]
-        parts += [self._rule(row, line) for line in row.lines]
+        parts += [self._vertical_line(row, line) for line in row.lines]
         return "".join(parts)
 
-    def _rule(self, row: Row, line: Line) -> str:
+    def _vertical_line(self, row: Row, line: Line) -> str:
         """Return a vertical line, from the strip that has its words down through the queue's lanes."""
         top = row.top
         if line.guess is not None:
@@ -160,12 +152,15 @@ class TimeAxis:
         return signs.for_guess(line, rule)
 
     def _bracket(self, row: Row, flag: Flag) -> str:
+        """Return a flag's two sides and the line between them. For one instant, the sides coincide."""
         left, right = self._x(flag.start), self._x(flag.end)
-        middle = row.band_top + BAND / 2 + 1
+        middle = row.band_middle
         # Its sides end at the wait that it measures, if a lane has that marked.
         measured = Span("marked", flag.start, flag.end)
         depth = next((y for lane, y in row.middles() if measured in lane.spans), row.bottom)
-        top, y, bottom = row.y(middle - 6), row.y(middle), row.y(depth)
+        top = row.y(middle - 6)
+        y = row.y(middle)
+        bottom = row.y(depth)
         sides = [signs.upright(x, top, bottom, "tl-rule tl-mark") for x in (left, right)]
         return "".join(sides) + tag("line", cls="tl-line tl-mark", x1=left, x2=right, y1=y, y2=y)
 
@@ -173,13 +168,40 @@ class TimeAxis:
         if span.is_line:
             left, right, y = self._x(span.start), self._x(span.end), row.y(middle)
             return tag("line", cls=f"tl-line tl-{span.look}", y1=y, y2=y, x1=left, x2=right)
-        height = row.height_of(lane) - max(2, row.height_of(lane) // 5)
+        gap = max(2, row.height_of(lane) // 5)  # between the bars of two lanes
+        height = row.height_of(lane) - gap
         return self._rect(span, f"tl-bar tl-{span.look}", row.y(middle - height / 2), row.y(height))
 
     def _rect(self, span: Span, cls: str, y: float | str, height: float | str) -> str:
-        width = percent(max(0.001, self._part(span.end) - self._part(span.start)))
+        width = percent(max(_THINNEST_RECT, self._fraction_of(span.end) - self._fraction_of(span.start)))
         title = tag("title", span.title) if span.title else ""
         return tag("rect", raw=title, cls=cls, x=self._x(span.start), y=y, width=width, height=height, rx=4)
+
+
+def _for_all_widths(labels_at: Callable[[int], Iterable[str]]) -> str:
+    """Return the labels for each of `WIDTHS`, in groups whose classes say which widths show them.
+
+    A label that is the same at the first two widths is written once, in `<g class="tl-some tl-0 tl-1">`.
+    """
+    classes_by_label = defaultdict[str, list[str]](list)
+    for index, width in enumerate(WIDTHS):
+        for label in dict.fromkeys(labels_at(width)):  # each only once
+            classes_by_label[label].append(f"tl-{index}")
+
+    groups = defaultdict[str, str](str)
+    for label, classes in classes_by_label.items():
+        groups[" ".join(classes)] += label
+    return "".join(tag("g", raw=labels, cls=f"tl-some {cls}") for cls, labels in groups.items())
+
+
+def _round_step(duration: int, pixels: int) -> int:
+    """Return the smallest of 1, 2, 5, 10, 20, ... ms that is at least `_TICK_DISTANCE` long on this axis."""
+    magnitude = 1
+    while True:
+        for step in (magnitude, 2 * magnitude, 5 * magnitude):
+            if step * pixels >= _TICK_DISTANCE * duration:
+                return step
+        magnitude *= 10
 
 
 def _is_short(name: str) -> bool:
@@ -194,7 +216,10 @@ def _wide_gutter(named: Sequence[Lane]) -> int:
 
 
 def _narrow_gutter(named: Sequence[Lane], *, keeps_words: bool) -> int:
-    """Return the room for the lanes' names in a narrow picture: for short ones, unless it `keeps_words`."""
+    """Return the room for the lanes' names in a narrow picture, which shows their shortest wordings.
+
+    There is room only for a name as short as "J1", unless the picture `keeps_words`, as a story's does.
+    """
     shortest = [lane.name[-1] for lane in named if not lane.is_outside and lane.name[-1]]
     if keeps_words and not all(_is_short(name) for name in shortest):
         return _WORD_GUTTER

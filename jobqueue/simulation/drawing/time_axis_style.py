@@ -1,4 +1,12 @@
-"""The style sheet of `time_axis`. Each colour class sets --tl-c for lines and text, --tl-b for fills."""
+"""The style sheet of `time_axis.py`. Its three paragraphs have the layout, the looks and the shapes.
+
+A look, such as `tl-run`, sets two variables that the shapes use: --tl-c is the colour of lines and text, and
+--tl-b that of fills.
+
+The layout repeats numbers of the Python code, and must change with them. `tl-0` to `tl-5` show the labels for
+one of `time_axis.WIDTHS`. `tl-wide-N` and `tl-narrow-N` leave N pixels for the lanes' names, as `time_axis.py`
+chooses. The padding on the right is `rows.RIGHT_MARGIN`.
+"""
 
 from jobqueue.simulation.drawing.svg import themed
 

@@ -1,16 +1,23 @@
-"""A timeline as a picture with its description, for lessons and files; and as a thumbnail without words."""
+"""Draws a timeline as a picture with a description for screen readers, for lessons and downloads.
+
+    TimelinePicture(world.timeline()).html()
+
+`lanes.py` and `outside_lane.py` turn the timeline into lanes, and `time_axis.py` draws them.
+"""
 
 from collections.abc import Mapping, Sequence
 
-from jobqueue.simulation.drawing.lanes import bar_words, job_lanes, outside_lanes, worker_lanes
+from jobqueue.simulation.drawing.lanes import bar_words, job_lanes, worker_lanes
+from jobqueue.simulation.drawing.outside_lane import outside_lanes
 from jobqueue.simulation.drawing.rows import Flag, Row
 from jobqueue.simulation.drawing.svg import tag
 from jobqueue.simulation.drawing.time_axis import TimeAxis
 from jobqueue.simulation.drawing.time_axis_style import STYLE
-from jobqueue.simulation.timeline import Bar, Cap, Timeline, Wait
+from jobqueue.simulation.timeline import Cap, Timeline, Wait
 from jobqueue.simulation.units import seconds
 
-_MARKED = {"refused": "is refused", "believed": "is accepted"}
+_REPORT_VERBS = {"refused": "is refused", "believed": "is accepted"}
+"""The kinds of `Mark` that the description mentions, each with its verb."""
 _MOST_JOB_LANES = 6
 
 
@@ -45,23 +52,23 @@ class TimelinePicture:
 
     def svg(self) -> str:
         """Return the picture as one SVG."""
-        axis, row = self._laid_out()
+        axis, row = self._axis_and_row()
         return axis.svg(row, self.summary(), self._width, standalone=self._standalone)
 
     def html(self) -> str:
         """Return the picture for a notebook."""
-        axis, row = self._laid_out()
+        axis, row = self._axis_and_row()
         inside = tag("style", raw=STYLE) + axis.axis_html() + axis.row_html(row, self.summary())
         return tag("div", raw=inside, cls="tl-alone")
 
-    _repr_html_ = html
+    _repr_html_ = html  # what Jupyter calls to show an object
 
     def summary(self) -> str:
         """Return what the picture shows, in words."""
         timeline = self._timeline
         parts = [bar_words(bar) for bar in timeline.bars] or ["no job was handed out yet"]
-        reports = [mark for mark in timeline.marks if mark.kind in _MARKED]
-        parts += [f"{mark.worker} {_MARKED[mark.kind]} at {seconds(mark.at)}" for mark in reports]
+        reports = [mark for mark in timeline.marks if mark.kind in _REPORT_VERBS]
+        parts += [f"{mark.worker} {_REPORT_VERBS[mark.kind]} at {seconds(mark.at)}" for mark in reports]
         parts += [self.wait_words(wait) for wait in self._waits]
 
         if timeline.begin == 0 and timeline.end >= timeline.now:
@@ -82,16 +89,16 @@ class TimelinePicture:
         end = self._timeline.now if wait.end is None else wait.end
         return end - wait.start
 
-    def _laid_out(self) -> tuple[TimeAxis, Row]:
+    def _axis_and_row(self) -> tuple[TimeAxis, Row]:
         timeline = self._timeline
         outside = outside_lanes(timeline)
         if not self._caps and 0 < len(timeline.jobs) <= _MOST_JOB_LANES:
             lanes = list(job_lanes(timeline, timeline.jobs, has_tokens=True).values())
             if len(lanes) == 1 and outside:
-                lanes[0].name = ("queue knows",)
+                lanes[0].name = ("queue knows",)  # in contrast to the outside lane, "really happens"
         else:
             lanes = list(worker_lanes(timeline, self._caps).values())
-        row = Row([*lanes, *outside], list(self._flags))
+        row = Row([*lanes, *outside], flags=list(self._flags))
 
         if self._waits:
             longest = max(reversed(self._waits), key=self._length)  # the last, if several are as long
@@ -99,48 +106,3 @@ class TimelinePicture:
             words = (self.wait_words(longest), f"waits {seconds(length)}")
             row.flags.append(Flag(longest.start, longest.start + length, words))
         return TimeAxis([row], timeline.end, timeline.begin), row
-
-
-# -- the thumbnail ---------------------------------------------------------------------------------------
-
-WIDTH, HEIGHT = 150, 40
-_GAP = 3
-_LOOKS = {"succeeded": "#3f9a68", "failed": "#98938a", "expired": "#98938a"}
-_RUNNING, _GHOST = "#c08a3a", "#9a78cf"
-"""Mid-tone colours that are visible on both light and dark backgrounds."""
-
-
-def strip_of(timeline: Timeline) -> str:
-    """Return a timeline as a small SVG picture.
-
-    >>> strip_of(Timeline(("A",), (), (), (), now=0, begin=0, end=1000)).count("<rect")
-    1
-    """
-    lanes = {name: number for number, name in enumerate(timeline.workers)}
-    height = HEIGHT / max(1, len(lanes)) - _GAP
-    span = max(1, timeline.end - timeline.begin)
-
-    def rect(begin: int, end: int, lane: int, fill: str, opacity: float = 1) -> str:
-        x = (begin - timeline.begin) / span * WIDTH
-        width = max(1.5, (end - begin) / span * WIDTH - 1)
-        y = lane * (height + _GAP) + _GAP / 2
-        return tag(
-            "rect",
-            x=round(x, 1),
-            y=round(y, 1),
-            width=round(width, 1),
-            height=round(height, 1),
-            rx=2,
-            fill=fill,
-            opacity=opacity,
-        )
-
-    def bar_of(bar: Bar) -> str:
-        end = timeline.now if bar.end is None else bar.end
-        held = rect(bar.start, end, lanes[bar.worker], _LOOKS.get(bar.outcome, _RUNNING))
-        return held if bar.ghost_until is None else held + rect(end, bar.ghost_until, lanes[bar.worker], _GHOST)
-
-    rails = [rect(timeline.begin, timeline.end, lane, _LOOKS["failed"], 0.18) for lane in lanes.values()]
-    bars = [bar_of(bar) for bar in timeline.bars if bar.worker in lanes]
-    view_box = f"0 0 {WIDTH} {HEIGHT}"
-    return tag("svg", raw="".join([*rails, *bars]), xmlns="http://www.w3.org/2000/svg", viewBox=view_box)

@@ -10,9 +10,9 @@ from dataclasses import dataclass, replace
 from jobqueue.model import JobStatus
 from jobqueue.simulation.animation.animation import Animation
 from jobqueue.simulation.animation.beats import Beat, BeatWriter
-from jobqueue.simulation.animation.moves import MOST_IN_LINE
 from jobqueue.simulation.animation.moves import Move as Motion
 from jobqueue.simulation.animation.scene import RUNNING, Scene
+from jobqueue.simulation.animation.source import MOST_IN_LINE
 from jobqueue.simulation.chronicle import EmptyPolls, Entry
 from jobqueue.simulation.guarantees.checker import Violation
 from jobqueue.simulation.missions.mission import POLLING_VERBS, Mission, Move
@@ -44,39 +44,54 @@ def staged(mission: Mission, moves: Iterable[Move], *, right: bool = False) -> S
     """
     play = Play(mission, right=right)
     writer = BeatWriter(_PlaySource(play))
-    # Each `look` appends beats for what has happened since the last one. The first shows the starting jobs.
-    writer.look()
-    begins = 0
+    writer.update()  # the jobs that are there before the first move
+    last_move_begins = 0
     for number, move in enumerate(moves, 1):
-        begins = len(writer.beats)
-        step = play.make(move)
-        if move.verb == "restarts":
-            writer.beats.append(_restart(play, writer.beats, number, step.remark))
-        writer.look(number)
-        if len(writer.beats) == begins:
-            writer.beats.append(_uneventful(play, number, step))
-        elif step.remark and move.verb != "restarts":
-            last = writer.beats[-1]
-            writer.beats[-1] = replace(last, text=f"{last.text} {step.remark}")
+        last_move_begins = len(writer.beats)
+        _add_beats(writer, play, play.make(move), number)
 
-    # A step has one beat for each queue on the stage, and a mission shows one queue.
-    steps = tuple((_judged(beat),) for beat in writer.beats)
-    broken = next((number for number, (beat,) in enumerate(steps, 1) if beat.broken), None)
-    steps = steps[:broken]  # end on the beat that breaks the guarantee; None keeps all
-    name = "The right queue" if right else mission.title
-    ending = "" if steps else "Nothing has happened yet, and the queue is empty. Choose a move."
-    return StagedPlay(play, Animation(mission.scenario(), (name,), steps, None, {}, ending, play.log), begins)
+    beats = _up_to_the_violation(writer.beats)
+    animation = Animation(
+        scenario=mission.scenario(),
+        names=("The right queue" if right else mission.title,),
+        steps=tuple((beat,) for beat in beats),  # a step has one beat for each queue on the stage
+        parts=None,
+        questions={},
+        ending="" if beats else "Nothing has happened yet, and the queue is empty. Choose a move.",
+        log=play.log,
+    )
+    return StagedPlay(play, animation, last_move_begins)
 
 
-def _judged(beat: Beat) -> Beat:
-    """Return the beat, with its text replaced by the violation's message if it breaks the guarantee."""
-    why = "".join(as_sentence(phrase) for _, phrase in beat.broken)
-    return replace(beat, text=why) if why else beat
+def _add_beats(writer: BeatWriter, play: Play, step: Step, number: int) -> None:
+    """Add at least one beat for the move that was just made, which is the play's `number`-th."""
+    if step.move.verb == "restarts":
+        writer.beats.append(_restart(play, writer.beats, number, step.remark))
+        writer.update(number)
+        return
+
+    beats_before = len(writer.beats)
+    writer.update(number)
+    if len(writer.beats) == beats_before:
+        writer.beats.append(_uneventful(play, number, step))
+    elif step.remark:
+        last = writer.beats[-1]
+        writer.beats[-1] = replace(last, text=f"{last.text} {step.remark}")
+
+
+def _up_to_the_violation(beats: Sequence[Beat]) -> list[Beat]:
+    """End the beats with the one that breaks the guarantee, if any does. Its text then says what is broken."""
+    for index, beat in enumerate(beats):
+        if beat.broken:
+            text = "".join(as_sentence(phrase) for _, phrase in beat.broken)
+            return [*beats[:index], replace(beat, text=text)]
+    return list(beats)
 
 
 def _beat(play: Play, number: int, motions: Iterable[Motion], text: str) -> Beat:
     """Return a beat at the play's current instant, for a move that caused no queue event."""
-    return Beat(play.now(), number, tuple(motions), text, line=tuple(play.queue.next_up(MOST_IN_LINE)))
+    line = tuple(play.queue.next_up(MOST_IN_LINE))
+    return Beat(at=play.now(), applied=number, moves=tuple(motions), text=text, line=line)
 
 
 def _uneventful(play: Play, number: int, step: Step) -> Beat:
@@ -102,7 +117,11 @@ def _restart(play: Play, beats: Sequence[Beat], number: int, text: str) -> Beat:
 
 @dataclass(frozen=True, slots=True)
 class _PlaySource:
-    """Adapts a mission in play to `Source`, so that a `BeatWriter` can animate it."""
+    """Adapts a mission in play to `Source`, so that a `BeatWriter` can animate it.
+
+    `animation/source.py` describes the methods. A mission has no polling loops and shows no aging, so those
+    answers are empty.
+    """
 
     play: Play
 

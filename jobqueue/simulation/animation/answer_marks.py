@@ -1,0 +1,162 @@
+"""Marks a story's answer in its last picture, with flags, brackets and vertical lines.
+
+`whole_run.py` calls it once for each queue's row. The answer is computed by a *measure* (see
+`captions/measures.py`), whose class decides the mark:
+
+    When       a flag at the instant, and a hidden line for each wrong guess
+    Between    a bracket over the duration
+    Polls      a lane with a numbered disc for each poll
+    Which      no mark; all events of that kind get numbers, which shows their order
+    the rest   a line at each instant at which they count; the counted events get numbers
+
+`numbering.py` draws those numbers later. The *twin* is the queue that the story's own is compared with.
+"""
+
+from dataclasses import dataclass, fields, replace
+from typing import Any, NamedTuple
+
+from jobqueue.simulation.animation.numbering import add_disc_lane
+from jobqueue.simulation.animation.placed_captions import as_read
+from jobqueue.simulation.animation.story_row import StoryRow
+from jobqueue.simulation.captions import measures
+from jobqueue.simulation.captions.measures import Happening, Measure, On, Run
+from jobqueue.simulation.captions.model import filled
+from jobqueue.simulation.drawing.rows import Flag, Line, Span, Words
+from jobqueue.simulation.units import brief
+
+
+class MarkedAnswer(NamedTuple):
+    """The mark's words, such as "3 crashes", and the events that are still to be numbered."""
+
+    words: str
+    counted: list[Happening]
+
+
+@dataclass(frozen=True, slots=True)
+class AnswerMarker:
+    """Adds the marks to `story.row`. `run` has both queues' events, and `is_twin` says whose row it is."""
+
+    story: StoryRow
+    run: Run
+    is_twin: bool
+
+    def mark(self) -> MarkedAnswer:
+        """Draw the answer's flags and lines. The result is empty if this row doesn't show the answer."""
+        self._add_reference_line()
+
+        answer = self.story.guide.answer
+        measure = answer.number
+        if self.is_twin and isinstance(measure, measures.Between) and measure.first.twin:
+            # The answer is the time from an event here to one in the other row, which has the bracket.
+            self._add_line(self._instant(measure.first))
+            return MarkedAnswer("", [])
+
+        measure = self._for_this_queue(measure)
+        try:
+            value = as_read(measure.of(self.run))
+        except LookupError:  # the measured event doesn't happen in this queue
+            return MarkedAnswer("", [])
+        words = filled(answer.mark, value)
+        counted = self._draw(measure, (words, value))
+
+        self._mark_compared_values()
+        return MarkedAnswer(words, counted)
+
+    def _add_reference_line(self) -> None:
+        if reference := self.story.guide.reference:
+            at = self._instant(reference.after) + reference.millis
+            short, _, _ = reference.words.partition(":")
+            self.story.row.lines.append(Line(at, (reference.words, short)))
+
+    def _mark_compared_values(self) -> None:
+        """If the question compares the answer with another value, mark that one too."""
+        answer = self.story.guide.answer
+        for measure in answer.decided_by:
+            if isinstance(measure, measures.Compared) and answer.compared_mark:
+                other = self._for_this_queue(measure.other)
+                value = as_read(other.of(self.run))
+                self._draw(other, (filled(answer.compared_mark, value), value))
+
+    def _draw(self, measure: Measure, label: Words) -> list[Happening]:
+        """Draw one measure's mark, and return the events that are still to be numbered."""
+        match measure:
+            case measures.When(on):
+                self._add_flag(self._instant(on), label)
+            case measures.Between():
+                self._add_bracket(measure, label)
+            case measures.Polls():
+                add_disc_lane(self.story.row, measure.instants(self.run), "empty polls")
+            case measures.Which(on=on):
+                return replace(on, attempt=0).all(self.run)  # 0 matches every attempt
+            case measures.Count() | measures.InLine() | measures.AtOnce() | measures.Overlap():
+                for at in self._counting_instants(measure):
+                    self._add_line(at)
+                return measure.events(self.run)
+            case _:
+                raise TypeError(f"an answer's number can't be drawn as {type(measure).__name__}")
+        return []
+
+    def _add_flag(self, at: int, label: Words) -> None:
+        """Mark an instant. In the story's own row, also add a line for each wrong guess of it."""
+        row = self.story.row
+        row.flags.append(Flag(at, at, label))
+        for lane in row.lanes:  # no bar repeats the flag's text
+            lane.spans = [_without_wording(span, label[0]) for span in lane.spans]
+
+        if self.is_twin:
+            return
+        for index, option in enumerate(self.story.guide.options):
+            if isinstance(option.value, int) and option.value != at:
+                wordings = (f"your guess: {brief(option.value)}", "your guess")
+                row.lines.append(Line(option.value, wordings, look="quiet", guess=index))
+
+    def _add_bracket(self, between: measures.Between, label: Words) -> None:
+        """Mark a duration, and highlight it on the job's lane if both of its ends belong to one job."""
+        start = self._instant(between.first)
+        end = self._instant(between.second)
+        self.story.row.flags.append(Flag(start, end, label))
+
+        lane = self.story.lane_by_job.get(str(between.first.job))
+        if lane and between.first.job == between.second.job:
+            lane.spans.append(Span("marked", start, end))
+
+    def _add_line(self, at: int) -> None:
+        """Add a vertical line, unless the instant has one."""
+        lines = self.story.row.lines
+        if not any(line.at == at for line in lines):
+            text = self.story.guide.answer.line
+            lines.append(Line(at, (text,) if text else (), look="mark"))
+
+    def _counting_instants(
+        self, measure: measures.Count | measures.InLine | measures.AtOnce | measures.Overlap
+    ) -> list[int]:
+        """Return the instants at which, or between which, a measure counts."""
+        if isinstance(measure, measures.Count):
+            return [self._instant(bound) for bound in (measure.after, measure.by) if bound]
+        if isinstance(measure, measures.InLine):
+            return [self._instant(measure.on)]
+
+        events = measure.events(self.run)
+        last_start = max(event.beat.at for event in events)
+        if isinstance(measure, measures.AtOnce):
+            return [last_start]
+        # The middle of the overlap, where no other attempt ends.
+        first_end = min(event.beat.at + event.move["work"] for event in events)
+        return [(last_start + first_end) // 2]
+
+    def _instant(self, on: On) -> int:
+        return on.one(self.run).beat.at
+
+    def _for_this_queue(self, measure: Measure) -> Measure:
+        return _for_twin(measure) if self.is_twin else measure
+
+
+def _for_twin(measure: Any) -> Any:
+    """Return a copy of a measure, which is a dataclass, whose `On` filters select the twin's events."""
+    values = {field.name: getattr(measure, field.name) for field in fields(measure)}
+    filters = {name: replace(value, twin=True) for name, value in values.items() if isinstance(value, On)}
+    return replace(measure, **filters)
+
+
+def _without_wording(span: Span, unwanted: str) -> Span:
+    return replace(span, words=tuple(wording for wording in span.words if wording != unwanted))

@@ -1,0 +1,100 @@
+"""The texts of an animation's beats: what the board's stage says about each move, and its short label.
+
+`narration.py` has a sentence for each event. The stage says it with its subject first and with plain words for
+a job's status. The other texts here are for beats that have several events, or none. `beats.py` uses them all.
+"""
+
+import re
+from collections.abc import Sequence
+
+from jobqueue.simulation.animation.moves import Move
+from jobqueue.simulation.chronicle import EmptyPolls
+from jobqueue.simulation.narration import OPERATOR, PRODUCER, QUEUE, Sentence, listed
+from jobqueue.simulation.units import seconds
+
+_STATES = {
+    "PENDING": "in line",
+    "RUNNING": "running",
+    "SUCCEEDED": "done",
+    "DEAD": "a dead letter",
+    "CANCELLED": "cancelled",
+}
+_STATE = re.compile(rf"(?<=\b[ia]s )({'|'.join(_STATES)})\b")
+"""Matches a status after "is" or "as", as in "it is PENDING" or "shows as RUNNING"."""
+
+
+def in_stage_words(text: str) -> str:
+    """Return a sentence of the queue with the stage's words for a job's status.
+
+    >>> in_stage_words("no worker holds it: it is PENDING")
+    'no worker held it: it was in line'
+    """
+    text = _STATE.sub(lambda found: _STATES[found[0]], text).replace("is done: done at", "is done, since")
+    # The stage already shows what came after that report.
+    return text.replace("no worker holds it: it is", "no worker held it: it was")
+
+
+def move_text(move: Move, sentence: Sentence) -> str:
+    """Return the stage's text for a move, given the narration of its event."""
+    text = sentence.text
+    if move["kind"] == "expire" and "at" in move:  # it's noticed late; the words are `narration.py`'s
+        text = text.replace(" expires:", f" expired at {seconds(move['at'])}:")
+    text = in_stage_words(text)
+
+    if sentence.who == QUEUE:  # such a text has its own subject
+        text = capitalised(text)
+    else:
+        article = {PRODUCER: "The ", OPERATOR: "An "}.get(sentence.who, "")
+        text = f"{article}{sentence.who} {text}"
+    return text if text.endswith((".", "!", "?", '."')) else f"{text}."
+
+
+def submits_text(submits: Sequence[Move]) -> str:
+    """Return several submits in one sentence, which names the first and the last job."""
+    types = ", ".join(dict.fromkeys(move["type"] for move in submits))
+    return f"The producer submits {len(submits)} jobs, {submits[0]['job']} to {submits[-1]['job']} ({types})."
+
+
+def empty_polls_text(polls: Sequence[EmptyPolls], why: str) -> str:
+    """Return the empty polls of one or several workers in a sentence or two."""
+    is_one = len(polls) == 1
+    workers = listed([series.worker for series in polls])
+    text = f"{workers} {'polls and gets' if is_one else 'poll and get'} nothing: {why}."
+
+    intervals = {series.every for series in polls}
+    if len(intervals) == 1:
+        text += f" {'It polls' if is_one else 'They poll'} again every {seconds(intervals.pop())}."
+    return text
+
+
+def aging_text(job_id: str, band: str, ready_millis: int) -> str:
+    """Return the sentence for a job that has moved up a band."""
+    return f"{job_id} has been ready for {seconds(ready_millis)}, so it now counts in band {band}."
+
+
+_MARKS = {
+    "freeze": "{worker} freezes",
+    "wake": "{worker} wakes up",
+    "crash": "{worker} crashes",
+    "expire": "lease expires",
+    "refuse": "refused",
+    "dead": "dead letter",
+    "redrive": "redrive",
+    "lost": "report lost",
+    "down": "outage",
+    "up": "outage ends",
+}
+
+
+def mark_of(move: Move) -> str:
+    """Return the label of a move that is worth finding again; "" for any other."""
+    if move["kind"] == "effect" and "times" in move:
+        return "done again"
+    if move["kind"] == "expire" and "at" in move:
+        return "lease has expired"
+    return _MARKS.get(move["kind"], "").format(worker=move.get("worker", ""))
+
+
+def capitalised(text: str) -> str:
+    """Return a text with a capital first letter. Unlike `str.capitalize`, it leaves the rest alone."""
+    return text[:1].upper() + text[1:]

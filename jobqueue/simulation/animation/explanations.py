@@ -1,0 +1,108 @@
+"""Adds to a story's last picture what explains its run: deadlines, outages, and what would look like a mistake.
+
+`whole_run.py` calls `add_explanations` on the lanes from `story_row.py`. Each function below adds one kind of
+explanation, and does nothing if the run has no use for it. A label is a tuple of wordings, longest first;
+`drawing/rows.py` shows what lines, spans and pins are.
+"""
+
+from dataclasses import replace
+
+from jobqueue.events import EventKind
+from jobqueue.lifecycle import DEADLINE
+from jobqueue.simulation.animation.story_row import StoryRow
+from jobqueue.simulation.captions.measures import When
+from jobqueue.simulation.drawing.icons import kind_of
+from jobqueue.simulation.drawing.rows import Line, Pin, Span
+from jobqueue.simulation.units import brief
+from jobqueue.simulation.world import World
+
+
+def add_explanations(story: StoryRow, world: World) -> None:
+    """Add every explanation that applies to the run of this world."""
+    _add_late_polls(story, world)
+    _add_deadlines_and_redrives(story)
+    _add_outages(story, world)
+    _explain_early_deaths(story, world)
+    _explain_effects_without_report(story)
+    _show_spare_leases(story)
+
+
+def _add_late_polls(story: StoryRow, world: World) -> None:
+    """If the answer is an instant in one job's life, show the first poll of each worker that starts late."""
+    outside = story.row.lanes[-1]
+    is_about_one_instant = len(story.lane_by_job) == 1 and isinstance(story.guide.answer.number, When)
+    if not is_about_one_instant or not outside.is_outside:
+        return
+
+    hand_outs = {(bar.worker, bar.start) for bar in story.timeline.bars}
+    for worker in world.scenario.workers:
+        at = worker.first_poll_at
+        if at == 0:
+            continue
+        polls = f"{worker.name} polls"
+        if (worker.name, at) in hand_outs:
+            outside.pins.append(Pin(at, "run", "face-working", (polls,)))
+        else:
+            outside.pins.append(Pin(at, "wait", "face-idle", (f"{polls}, gets nothing", polls)))
+
+
+def _add_deadlines_and_redrives(story: StoryRow) -> None:
+    """Add a vertical line at each deadline and at each redrive of a job that has a lane."""
+    jobs = story.shown_jobs()
+    for at in sorted({job.deadline for job in jobs if job.deadline is not None}):
+        story.row.lines.append(Line(at, (f"deadline at {brief(at)}", "deadline")))
+    for job in jobs:
+        for gap in job.gaps:
+            if gap.kind == "dead":  # such a gap ends with a redrive
+                story.row.lines.append(Line(gap.end, ("an operator redrives it", "redrive")))
+
+
+def _add_outages(story: StoryRow, world: World) -> None:
+    """Shade each outage. If an attempt starts during one and still succeeds, the label says why."""
+    job_types = {job.job_id: job.type for job in story.timeline.jobs}
+    succeeded = [bar for bar in story.lane_by_bar if bar.outcome == "succeeded"]
+    is_down = f"{story.guide.outside} is down"
+    for outage in world.scenario.outages:
+        wordings = [is_down, "down"]
+        if any(outage.is_on(bar.start) and job_types[bar.job_id] == outage.type for bar in succeeded):
+            when = "in this time" if outage.begins_at else f"before {brief(outage.ends_at)}"
+            wordings.insert(0, f"{is_down}: attempts that end {when} fail")
+        story.row.outages.append(Span("down", outage.begins_at, outage.ends_at, tuple(wordings)))
+
+
+def _explain_early_deaths(story: StoryRow, world: World) -> None:
+    """Label each job that died before its deadline because its retry would have started too late."""
+    deaths = [event for event in world.log if event.kind is EventKind.DEAD_LETTERED]
+    killed_by_deadline = {event.job_id for event in deaths if event.detail["reason"] == DEADLINE}
+    for job in story.shown_jobs():
+        if job.job_id in killed_by_deadline and job.deadline is not None and job.ended_at < job.deadline:
+            pins = story.lane_by_job[job.job_id].pins
+            # `drawing/lanes.py` adds the pin of a job's end last.
+            pins[-1] = replace(pins[-1], words=("its retry would start after the deadline", "retry too late"))
+
+
+def _explain_effects_without_report(story: StoryRow) -> None:
+    """Label a side effect with what the worker did, such as "A sends the mail", if it has no label yet.
+
+    `drawing/outside_lane.py` labels an effect with its report, and leaves it "plain" if none arrived.
+    """
+    job_types = {job.job_id: job.type for job in story.timeline.jobs}
+    effect_at = {effect.at: effect for effect in story.timeline.effects}
+    pins = story.row.lanes[-1].pins
+    for index, pin in enumerate(pins):
+        if pin.look == "plain" and not pin.words and pin.at in effect_at:
+            effect = effect_at[pin.at]
+            text = f"{effect.worker} {kind_of(job_types[effect.job_id]).action}"
+            two_lines = text.replace(" the ", "\nthe ")
+            pins[index] = replace(pin, words=(two_lines,))
+
+
+def _show_spare_leases(story: StoryRow) -> None:
+    """Outline the rest of each lease that outlasted a freeze: that margin is why the job succeeded."""
+    freezes = [rest for rest in story.timeline.rests if rest.kind == "frozen"]
+    for bar, lane in story.lane_by_bar.items():
+        if bar.outcome != "succeeded" or bar.end is None or bar.lease_until <= bar.end:
+            continue
+        if any(freeze.worker == bar.worker and bar.start <= freeze.start < bar.end for freeze in freezes):
+            spare = brief(bar.lease_until - bar.end)
+            lane.spans.append(Span("ahead", bar.end, bar.lease_until, (f"{spare} to spare", f"+{spare}")))

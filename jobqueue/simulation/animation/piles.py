@@ -1,0 +1,52 @@
+"""Shows how many attempts there are in a story's last picture, where their bars are too thin to count.
+
+Forty thumbnails of 10 ms beside a film of 30 s would be one smudge. So a series of such attempts gets a badge
+with its count, and if they are too short even for that, a pile of squares replaces their bars. `whole_run.py`
+calls this last, for pictures whose lanes are workers, bands or tenants.
+"""
+
+from collections.abc import Collection
+from itertools import groupby
+from typing import NamedTuple
+
+from jobqueue.simulation.animation.story_row import StoryRow
+from jobqueue.simulation.drawing.rows import AFTER, Pin
+from jobqueue.simulation.timeline import Bar
+
+_MOST_BARS_IN_A_RUN = 1000
+"""Attempts become a pile if more than this many of their average length would fit into the whole run."""
+
+
+class _Series(NamedTuple):
+    """What consecutive attempts must share to be counted together."""
+
+    job_type: str
+    is_coloured: bool
+    is_sliver: bool
+
+
+def add_piles(story: StoryRow, coloured: Collection[Bar]) -> None:
+    """Add the badges and the piles. `coloured` has the attempts that the answer counts, but doesn't number."""
+    job_types = {job.job_id: job.type for job in story.timeline.jobs}
+
+    def series_of(bar: Bar) -> _Series:
+        return _Series(job_types[bar.job_id], is_coloured=bar in coloured, is_sliver=story.is_sliver(bar))
+
+    for series, bars in groupby(story.timeline.bars, series_of):
+        _show_count(story, series, list(bars))
+
+
+def _show_count(story: StoryRow, series: _Series, bars: list[Bar]) -> None:
+    lane = story.lane_by_bar[bars[0]]
+    start = bars[0].start
+    end = story.end_of(bars[-1])
+    look = "mark" if series.is_coloured else "run"
+    count = f"\N{MULTIPLICATION SIGN}{len(bars)}"
+
+    average_millis = (end - start) / len(bars)
+    if average_millis < story.timeline.now / _MOST_BARS_IN_A_RUN:
+        lane.pins.append(Pin(start, look, words=(count,), side=AFTER, pile=len(bars)))
+        replaced = {bar.start for bar in bars}
+        lane.spans = [span for span in lane.spans if span.is_line or span.start not in replaced]
+    elif series.is_coloured or (series.is_sliver and len(bars) > 1):
+        lane.pins.append(Pin((start + end) // 2, look, sign=count))

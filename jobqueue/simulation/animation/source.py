@@ -1,0 +1,113 @@
+"""What a `BeatWriter` needs to know about a run in order to animate it.
+
+`WorldSource` answers for a simulated world. `missions/staged.py` and `webui/answers/recording.py` have the
+other two sources.
+"""
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from typing import Protocol
+
+from jobqueue.scheduling import StrictPriority
+from jobqueue.scheduling.bands import band_at
+from jobqueue.simulation.chronicle import EmptyPolls, Entry
+from jobqueue.simulation.guarantees.checker import Violation
+from jobqueue.simulation.narration import Sentence, narrate
+from jobqueue.simulation.world import World
+
+MOST_IN_LINE = 120
+"""The most ready jobs that a beat lists in hand-out order. A simulation has fewer jobs than this."""
+
+
+class Source(Protocol):
+    """What a `BeatWriter` reads from a running simulation, such as a world or a mission."""
+
+    def now(self) -> int:
+        """Return the present instant."""
+        ...
+
+    def since(self, number: int) -> Sequence[Entry]:
+        """Return the events and notes after the first `number`, in the order in which they were recorded."""
+        ...
+
+    def empty_polls(self) -> Sequence[EmptyPolls]:
+        """Return each series of consecutive polls that got no job."""
+        ...
+
+    def violations(self) -> Sequence[Violation]:
+        """Return all violations of guarantees so far."""
+        ...
+
+    def sentence(self, entry: Entry) -> Sentence:
+        """Return the sentence that narrates an event or a note."""
+        ...
+
+    def work_millis(self, worker: str, job_id: str, generation: int) -> int | None:
+        """Return how long an attempt takes; None if that isn't known."""
+        ...
+
+    def next_up(self) -> list[str]:
+        """Return the first ready jobs in the order of hand-out."""
+        ...
+
+    def bands(self) -> Iterable[tuple[str, str, int]]:
+        """Return (id, effective band, milliseconds ready) for each ready job; nothing without aging."""
+        ...
+
+    def aged(self, job_id: str) -> str | None:
+        """Return the band that aging has moved a job to; None if the job is in its original band."""
+        ...
+
+
+@dataclass(frozen=True, slots=True)
+class WorldSource:
+    """Adapts a simulated `World` to `Source`, so that a `BeatWriter` can animate it."""
+
+    world: World
+
+    def now(self) -> int:
+        """Return the present instant."""
+        return self.world.now()
+
+    def since(self, number: int) -> Sequence[Entry]:
+        """Return the events and notes after the first `number`."""
+        return self.world.chronicle.since(number)
+
+    def empty_polls(self) -> Sequence[EmptyPolls]:
+        """Return each series of consecutive polls that got no job."""
+        return self.world.chronicle.empty_polls
+
+    def violations(self) -> Sequence[Violation]:
+        """Return all violations of guarantees so far."""
+        return self.world.watch.violations
+
+    def sentence(self, entry: Entry) -> Sentence:
+        """Return the sentence that narrates an event or a note."""
+        return narrate(entry, self.world.scenario.policy.max_attempts, self.world.scenario.flaw)
+
+    def work_millis(self, worker: str, job_id: str, generation: int) -> int | None:
+        """Return how long an attempt takes in this world."""
+        known = self.world.workers.get(worker)
+        if known is None:
+            return None
+        return known.work_millis(job_id, self.world.queue.view(job_id).type, generation)
+
+    def next_up(self) -> list[str]:
+        """Return the first ready jobs in the order of hand-out, as the queue says."""
+        return self.world.queue.next_up(MOST_IN_LINE)
+
+    def bands(self) -> Iterable[tuple[str, str, int]]:
+        """Yield (id, effective band, milliseconds ready) for each ready job; nothing without aging."""
+        scheduler = self.world.scenario.options.scheduler
+        now = self.world.now()
+        if isinstance(scheduler, StrictPriority) or scheduler.aging_millis is None:
+            return
+        for job in self.world.watch.ledger.ready(now):
+            yield job.id, band_at(job.band, job.ready_since, now, scheduler.aging_millis), now - job.ready_since
+
+    def aged(self, job_id: str) -> str | None:
+        """Return the band that aging has moved a job to by now; None if the job is in its original band."""
+        job = self.world.watch.ledger.jobs[job_id]
+        aging = self.world.scenario.options.scheduler.aging_millis
+        band = band_at(job.band, job.ready_since, self.world.now(), aging)
+        return band if band != job.band else None

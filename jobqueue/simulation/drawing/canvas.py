@@ -1,0 +1,83 @@
+"""The coordinates of one row at one picture width, for the modules that place its labels.
+
+    |<- gutter ->|<----------- width ----------->|<- RIGHT_MARGIN ->|
+      lane names 0         the time axis
+
+Pixels count from the left end of the axis, so those of the gutter are negative. The SVG itself has percentages,
+because a page stretches the axis beyond the width for which the labels were placed.
+"""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from jobqueue.simulation.drawing import signs
+from jobqueue.simulation.drawing.room import Room
+from jobqueue.simulation.drawing.rows import RIGHT_MARGIN, Row, Words
+from jobqueue.simulation.drawing.svg import percent, tag
+
+EDGE_GAP = 2
+"""The pixels that stay empty at the picture's left and right edge."""
+LANE_LEFT = -9
+"""The leftmost pixel for anything on a lane, which has to stay clear of the lane's name."""
+
+_TEXT_GAP = 4  # between a text and the thing that it labels
+
+
+@dataclass(frozen=True, slots=True)
+class Canvas:
+    """A row, and the space that it's drawn in.
+
+    Args:
+        row: what is drawn.
+        fraction_of: returns where an instant is on the axis, from 0 to 1.
+        gutter: the pixels left of the axis.
+        width: the length of the axis in pixels.
+    """
+
+    row: Row
+    fraction_of: Callable[[int], float]
+    gutter: int
+    width: int
+
+    @property
+    def left(self) -> int:
+        """The pixel of the picture's left edge."""
+        return -self.gutter
+
+    @property
+    def right(self) -> int:
+        """The pixel of the picture's right edge."""
+        return self.width + RIGHT_MARGIN
+
+    def x(self, at: int) -> float:
+        """Return the pixel of an instant."""
+        return self.fraction_of(at) * self.width
+
+    def lane_room(self) -> Room:
+        """Return an empty line as wide as a lane."""
+        return Room(LANE_LEFT, self.right - EDGE_GAP)
+
+    def anchored(self, at: int, y: float, shapes: str) -> str:
+        """Wrap shapes in an `<svg>` whose origin is at the instant `at` and the height `y`."""
+        return tag("svg", raw=shapes, x=percent(self.fraction_of(at)), y=self.row.y(y))
+
+    def centred_text(self, text: str, cls: str, x: float, y: float) -> str:
+        """Return one line of text whose middle is at the pixel `x` and the height `y`."""
+        return signs.text(text, cls, percent(x / self.width), self.row.y(y))
+
+
+def text_beside(wordings: Words, cls: str, room: Room, *, left: float, right: float, origin: float) -> str:
+    """Return the first wording that fits beside something as SVG, and take its room; "" if none fits.
+
+    That thing covers the pixels from `left` to `right`, and its right side is tried first. The text's position
+    is relative to the pixel `origin`, as `Canvas.anchored` needs it.
+    """
+    for wording in wordings:
+        width = signs.label_width(wording) + (_TEXT_GAP + 1)  # and one pixel on its far side
+        if room.is_free(right, right + width):
+            room.take(right, right + width)
+            return signs.label(wording, cls, round(right + _TEXT_GAP - origin), "start")
+        if room.is_free(left - width, left):
+            room.take(left - width, left)
+            return signs.label(wording, cls, round(left - _TEXT_GAP - origin), "end")
+    return ""

@@ -1,0 +1,108 @@
+"""Draws the texts above a row's lanes, as SVG. They have up to three strips.
+
+    the bank is down                   the outages
+            | your guess: 4 s          the reader's guess
+    (ready at 6 s)    | deadline       the band: flags as badges, and the names of vertical lines
+
+Each label has several wordings, longest first. The first that fits is drawn, or none.
+"""
+
+from collections.abc import Iterator
+
+from jobqueue.simulation.drawing import signs
+from jobqueue.simulation.drawing.canvas import EDGE_GAP, Canvas, text_beside
+from jobqueue.simulation.drawing.room import Room
+from jobqueue.simulation.drawing.rows import STRIP, Flag, Line, width_of
+
+# In pixels.
+_STRIP_TEXT_Y = STRIP / 2 + 2  # from a strip's top to the middle of its text
+_BAND_RIGHT_GAP = 8  # from the band's end to the picture's edge
+_BADGE_PADDING = 16  # a badge is so much wider than its text
+_BRACKET_ENDS = 16  # so much of a bracket has to show around a badge that lies on it
+_BADGE_GAP = 3  # from a bracket to a badge beside it
+_FARTHEST_BADGE_GAP = 4  # any further away, and a badge no longer seems to belong to its flag
+
+
+def header_labels(canvas: Canvas) -> Iterator[str]:
+    """Yield each label above the lanes."""
+    yield from _band_labels(canvas)
+    yield from _guess_labels(canvas)
+    yield from _outage_labels(canvas)
+
+
+def _band_labels(canvas: Canvas) -> Iterator[str]:
+    """Yield the flags' badges, and then the lines' names in the room that is left."""
+    row = canvas.row
+    room = Room(canvas.left + EDGE_GAP, canvas.right - _BAND_RIGHT_GAP)
+    for flag in row.flags:
+        if badge := _flag_badge(canvas, flag, room):
+            yield badge
+        room.take(canvas.x(flag.start), canvas.x(flag.end))
+
+    lines = [line for line in row.lines if line.guess is None]
+    for line in lines:  # no name may cross a line
+        room.take(canvas.x(line.at) - 1, canvas.x(line.at) + 1)
+    for line in lines:
+        if name := _line_name(canvas, line, room):
+            yield canvas.anchored(line.at, row.band_middle, name)
+
+
+def _flag_badge(canvas: Canvas, flag: Flag, room: Room) -> str:
+    """Return the badge of a flag or a bracket, and take its room; "" if no wording fits."""
+    left = canvas.x(flag.start)
+    right = canvas.x(flag.end)
+    # A badge over an earlier bracket would seem to be that bracket's.
+    earlier_brackets = [other for other in canvas.row.flags if other.start < other.end < flag.start]
+    left_limits = [canvas.x(bracket.end) + 2 for bracket in earlier_brackets]
+
+    for wording in flag.words:
+        width = width_of(wording) + _BADGE_PADDING
+        would_hide_bracket = 0 < right - left < width + _BRACKET_ENDS
+        if not would_hide_bracket:  # on it
+            anchor = (flag.start + flag.end) // 2
+            near = (left + right) / 2
+        elif room.is_free(right, right + width + _BADGE_GAP):  # right of it
+            anchor = flag.end
+            near = right + width / 2 + _BADGE_GAP
+        else:  # left of it
+            anchor = flag.start
+            near = left - width / 2 - _BADGE_GAP
+
+        middle = room.take_nearest(
+            width,
+            near=near,
+            left=max([left - width - _FARTHEST_BADGE_GAP, *left_limits]),
+            right=right + width + _FARTHEST_BADGE_GAP,
+        )
+        if middle is not None:
+            badge = signs.badge(wording, "mark", middle - canvas.x(anchor), width)
+            return canvas.anchored(anchor, canvas.row.band_middle, badge)
+    return ""
+
+
+def _line_name(canvas: Canvas, line: Line, room: Room) -> str:
+    """Return the text beside a vertical line, and take its room; "" if no wording fits."""
+    x = canvas.x(line.at)
+    return text_beside(line.words, f"tl-{line.look}", room, left=x - 1, right=x + 1, origin=x)
+
+
+def _guess_labels(canvas: Canvas) -> Iterator[str]:
+    """Yield the text of each possible guess. A page shows only one, so each has the whole strip."""
+    y = canvas.row.guess_top + _STRIP_TEXT_Y
+    for line in canvas.row.lines:
+        if line.guess is not None:
+            name = _line_name(canvas, line, canvas.lane_room())
+            yield signs.for_guess(line, canvas.anchored(line.at, y, name))
+
+
+def _outage_labels(canvas: Canvas) -> Iterator[str]:
+    """Yield the text above each outage. It can be wider than the outage."""
+    room = Room(canvas.left + EDGE_GAP, canvas.right - EDGE_GAP)
+    for outage in canvas.row.outages:
+        centre = (canvas.x(outage.start) + canvas.x(outage.end)) / 2
+        for wording in outage.words:
+            width = width_of(wording)
+            middle = room.take_nearest(width, near=max(centre, width / 2))  # out of the gutter, if it can
+            if middle is not None:
+                yield canvas.centred_text(wording, "tl-down", middle, _STRIP_TEXT_Y)
+                break

@@ -1,0 +1,111 @@
+"""Draws the pins of one lane with their texts, as SVG. `labels.py` picks a form by the lane's height.
+
+A pin is a marker for an event, such as a frozen face with the text "A is frozen" (see `rows.Pin`).
+`pin_layout.py` places the markers. Their texts get the room that is left, the most important pin's first.
+"""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from jobqueue.simulation.drawing import signs
+from jobqueue.simulation.drawing.canvas import Canvas, text_beside
+from jobqueue.simulation.drawing.pin_layout import PlacedPin, at_its_instant, place_pins
+from jobqueue.simulation.drawing.room import Room
+from jobqueue.simulation.drawing.rows import AFTER, BEFORE, CENTRED, FAILED, ICON_SIZE, Lane, Pin
+
+# On an axis of at least so many pixels, a tall lane's pins are enlarged by this factor.
+_WIDE_AXIS = 500
+_ENLARGED = 1.5
+# In pixels, for the texts below pins.
+_BETWEEN_TEXTS = 14  # any closer, and two texts read as one sentence
+_TO_THE_EDGE = 4
+_BELOW_ICON = 10  # from an icon's lower edge to the middle of the first line
+
+
+def small_pins(canvas: Canvas, lane: Lane, y: float) -> Iterator[str]:
+    """Yield the pins of a thin lane: without texts, and only those that show how a job or an attempt ends."""
+    for pin in lane.pins:
+        if pin.side == AFTER or pin.sign == FAILED:
+            yield canvas.anchored(pin.at, y, signs.small_sign_of(pin))
+
+
+def pins_with_text_beside(canvas: Canvas, lane: Lane, room: Room, y: float) -> Iterator[str]:
+    """Yield the pins of an ordinary lane, and take the room of each pin and its text."""
+    halo = "tl-halo tl-light" if lane.is_outside else "tl-halo"
+    pins = [_centred_on_a_short_bar(canvas, pin, lane) for pin in lane.pins]
+    for place in place_pins(canvas, pins, room):
+        pin = place.pin
+        x = canvas.x(pin.at)
+        text = text_beside(
+            pin.words, f"{halo} tl-{pin.look}", room, left=place.left, right=place.right, origin=x
+        )
+        yield canvas.anchored(pin.at, y, signs.sign_of(pin, place.left - x) + text)
+
+
+def _centred_on_a_short_bar(canvas: Canvas, pin: Pin, lane: Lane) -> Pin:
+    """If a pin is inside the end of a bar that is too short to hold it, return it centred on that bar."""
+    if pin.side != BEFORE:
+        return pin
+    for span in lane.spans:
+        is_its_bar = not span.is_line and span.end == pin.at
+        if is_its_bar and at_its_instant(canvas, pin).left < canvas.x(span.start):
+            return replace(pin, at=(span.start + span.end) // 2, side=CENTRED)
+    return pin
+
+
+def pins_with_text_below(canvas: Canvas, lane: Lane, room: Room, y: float) -> Iterator[str]:
+    """Yield the pins of a tall lane, and take their room. The texts have a line of their own below them."""
+    scale = _ENLARGED if canvas.width >= _WIDE_AXIS else 1
+    placed = place_pins(canvas, [replace(pin, scale=scale) for pin in lane.pins], room)
+
+    # Each text takes half of `_BETWEEN_TEXTS` on either side, which is more than the picture's edge needs.
+    overhang = _BETWEEN_TEXTS / 2 - _TO_THE_EDGE
+    text_room = Room(canvas.left - overhang, canvas.right + overhang)
+    for index, place in enumerate(placed):
+        pin = place.pin
+        x = canvas.x(pin.at)
+        text = _text_below(place, text_room, origin=x, unlabelled=placed[index + 1 :])
+        yield canvas.anchored(pin.at, y, signs.sign_of(pin, place.left - x) + text)
+
+
+def _text_below(place: PlacedPin, room: Room, *, origin: float, unlabelled: Sequence[PlacedPin]) -> str:
+    """Return the first of a pin's wordings that fits below it, relative to `origin`; "" if none fits.
+
+    It leaves room for the texts of the `unlabelled` pins, which come after it.
+    """
+    pin = place.pin
+    sign_x = _sign_middle(place)
+    neighbour_xs = [_sign_middle(other) for other in unlabelled if other.pin.words]
+    # The icons of side effects matter most, so the room right below them stays free.
+    effect_xs = [_sign_middle(other) for other in unlabelled if other.pin.sign.startswith("icon")]
+    left_limits = [x + _BETWEEN_TEXTS / 2 for x in effect_xs if x < sign_x]
+    right_limits = [x - _BETWEEN_TEXTS / 2 for x in effect_xs if x > sign_x]
+
+    for wording in pin.words:
+        width = signs.label_width(wording) + _BETWEEN_TEXTS
+        # The text can slide aside, as long as some of it stays below the sign.
+        middle = room.take_nearest(
+            width,
+            near=_away_from(neighbour_xs, sign_x, width),
+            left=max([sign_x - width, *left_limits]),
+            right=min([sign_x + width, *right_limits]),
+        )
+        if middle is not None:
+            top = ICON_SIZE // 2 * pin.scale + _BELOW_ICON
+            return signs.stacked(wording, f"tl-{pin.look}", middle - origin, top)
+    return ""
+
+
+def _sign_middle(place: PlacedPin) -> float:
+    """Return the middle of a pin's sign, which is at the pin's right end, after its number."""
+    return place.right - place.pin.sign_width * place.pin.scale / 2
+
+
+def _away_from(neighbour_xs: Sequence[float], sign_x: float, width: float) -> float:
+    """Return the best middle for a text below a sign: there it reaches at most halfway to a neighbour."""
+    middle = sign_x
+    for neighbour_x in neighbour_xs:
+        halfway = (sign_x + neighbour_x) / 2
+        is_on_the_right = neighbour_x > sign_x
+        middle = min(middle, halfway - width / 2) if is_on_the_right else max(middle, halfway + width / 2)
+    return middle

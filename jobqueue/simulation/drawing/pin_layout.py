@@ -1,0 +1,94 @@
+"""Decides where the pins of one lane go, so that none covers another. `pin_labels.py` then draws them.
+
+A pin is a marker for an event, such as a failure's cross (see `rows.Pin`). It belongs at the event's instant.
+Where ordinary pins would overlap, they are pushed apart. A minor pin never moves: it's left out if its place is
+taken.
+"""
+
+from collections.abc import Sequence
+from math import inf
+from typing import NamedTuple
+
+from jobqueue.simulation.drawing.canvas import EDGE_GAP, LANE_LEFT, Canvas
+from jobqueue.simulation.drawing.room import Room
+from jobqueue.simulation.drawing.rows import AFTER, BEFORE, CENTRED, Pin
+
+_PIN_GAP = 1  # the pixels between two pins that were pushed apart
+
+
+class PlacedPin(NamedTuple):
+    """A pin, and the pixel of its left edge."""
+
+    pin: Pin
+    left: float
+
+    @property
+    def right(self) -> float:
+        """The pixel of its right edge."""
+        return self.left + self.pin.width
+
+
+def place_pins(canvas: Canvas, pins: Sequence[Pin], room: Room) -> list[PlacedPin]:
+    """Return the pins that fit, and take their room.
+
+    The most important come first: numbered pins before the others, and within each group from right to left.
+    """
+    placed = _spread(canvas, [pin for pin in pins if not pin.is_minor])
+    for ordinary in placed:
+        room.take(ordinary.left, ordinary.right)
+
+    minor_pins = [pin for pin in pins if pin.is_minor]
+    for pin in sorted(minor_pins, key=lambda pin: (not pin.number, -pin.at)):
+        minor = at_its_instant(canvas, pin)
+        if room.is_free(minor.left, minor.right):
+            room.take(minor.left, minor.right)
+            placed.append(minor)
+    return sorted(placed, key=lambda place: (not place.pin.number, -place.left))
+
+
+def at_its_instant(canvas: Canvas, pin: Pin) -> PlacedPin:
+    """Return where a pin goes if no other is in its way."""
+    x = canvas.x(pin.at)
+    if pin.side == AFTER:
+        return PlacedPin(pin, x + 2)
+    if pin.side == BEFORE:
+        return PlacedPin(pin, x - pin.width - 1)
+    if pin.sign:  # the sign is centred on the instant, and its number comes before it
+        return PlacedPin(pin, x - (pin.width + pin.disc_width * pin.scale) / 2)
+    return PlacedPin(pin, x - pin.width / 2)
+
+
+def _spread(canvas: Canvas, pins: Sequence[Pin]) -> list[PlacedPin]:
+    """Push overlapping pins apart. If the lane is too short for all, the earliest are left out."""
+    placed = [at_its_instant(canvas, pin) for pin in sorted(pins, key=lambda pin: pin.at)]
+
+    # Bare numbers move to both sides, so that each stays near what it counts.
+    if all(not pin.sign and pin.side == CENTRED for pin in pins):
+        extremes = zip(_pushed_right(placed, edge=-inf), _pushed_left(placed, edge=inf), strict=True)
+        placed = [
+            PlacedPin(rightmost.pin, (rightmost.left + leftmost.left) / 2) for rightmost, leftmost in extremes
+        ]
+
+    placed = _pushed_right(placed, edge=LANE_LEFT)
+    placed = _pushed_left(placed, edge=canvas.right - EDGE_GAP)
+    return [place for place in placed if place.left >= LANE_LEFT]
+
+
+def _pushed_right(placed: Sequence[PlacedPin], edge: float) -> list[PlacedPin]:
+    """Move each pin right until it's clear of the pixel `edge` and of the pin before it."""
+    pushed = []
+    for pin, left in placed:
+        moved = PlacedPin(pin, max(edge, left))
+        pushed.append(moved)
+        edge = moved.right + _PIN_GAP
+    return pushed
+
+
+def _pushed_left(placed: Sequence[PlacedPin], edge: float) -> list[PlacedPin]:
+    """Move each pin left until it's clear of the pixel `edge` and of the pin after it."""
+    pushed: list[PlacedPin] = []
+    for pin, left in reversed(placed):
+        moved = PlacedPin(pin, min(left, edge - pin.width - _PIN_GAP))
+        pushed.insert(0, moved)
+        edge = moved.left
+    return pushed

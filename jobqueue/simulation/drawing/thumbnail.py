@@ -1,0 +1,62 @@
+"""Draws a timeline as a tiny picture without words: a lane for each worker, and a bar for each attempt.
+
+`webui/site/preview.py` reads the `<rect>` elements back to make a PNG, so draw nothing but those.
+"""
+
+from jobqueue.simulation.drawing.svg import tag
+from jobqueue.simulation.timeline import Timeline
+
+# In pixels.
+WIDTH = 150
+HEIGHT = 40
+_LANE_GAP = 3
+_BAR_GAP = 1
+_THINNEST_BAR = 1.5
+
+# Mid-tone colours, which are visible on both light and dark backgrounds.
+_GREY = "#98938a"
+_RUNNING = "#c08a3a"
+_ZOMBIE = "#9a78cf"
+_COLOUR_BY_OUTCOME = {"succeeded": "#3f9a68", "failed": _GREY, "expired": _GREY}
+
+
+def strip_of(timeline: Timeline) -> str:
+    """Return a timeline as a small SVG picture.
+
+    >>> strip_of(Timeline(("A",), (), (), (), now=0, begin=0, end=1000)).count("<rect")
+    1
+    """
+    # Each lane's faint background comes first, so that the bars lie on top of it.
+    rects = [
+        _rect(timeline, worker, timeline.begin, timeline.end, _GREY, opacity=0.18)
+        for worker in timeline.workers
+    ]
+    for bar in timeline.bars:
+        if bar.worker not in timeline.workers:
+            continue
+        end = timeline.now if bar.end is None else bar.end
+        colour = _COLOUR_BY_OUTCOME.get(bar.outcome, _RUNNING)
+        rects.append(_rect(timeline, bar.worker, bar.start, end, colour))
+        if bar.ghost_until is not None:
+            rects.append(_rect(timeline, bar.worker, end, bar.ghost_until, _ZOMBIE))
+    return tag("svg", raw="".join(rects), xmlns="http://www.w3.org/2000/svg", viewBox=f"0 0 {WIDTH} {HEIGHT}")
+
+
+def _rect(timeline: Timeline, worker: str, start: int, end: int, colour: str, *, opacity: float = 1) -> str:
+    """Return a rectangle on a worker's lane, from one instant to another."""
+    duration = max(1, timeline.end - timeline.begin)
+    x = (start - timeline.begin) / duration * WIDTH
+    width = max(_THINNEST_BAR, (end - start) / duration * WIDTH - _BAR_GAP)
+
+    height = HEIGHT / len(timeline.workers) - _LANE_GAP
+    y = timeline.workers.index(worker) * (height + _LANE_GAP) + _LANE_GAP / 2
+    return tag(
+        "rect",
+        x=round(x, 1),
+        y=round(y, 1),
+        width=round(width, 1),
+        height=round(height, 1),
+        rx=2,
+        fill=colour,
+        opacity=opacity,
+    )
