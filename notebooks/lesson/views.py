@@ -215,7 +215,7 @@ def _title_of(file: str) -> str:
     if IN_BROWSER or not file.startswith("docs/"):
         return file
     from webui.reading.manual import manual_folder  # noqa: PLC0415 - Python in a browser has no board
-    from webui.reading.prose import sections  # noqa: PLC0415 - see above
+    from webui.reading.sections import sections  # noqa: PLC0415 - see above
 
     name, _, anchor = file.partition("#")
     folder = manual_folder()

@@ -15,8 +15,8 @@ from tests.benchmarks.front_page import largest_size, size_of
 from tests.webui.pages import HTMX, Parsed, fields, words
 from webui import create_app
 from webui.front import visitors, world
-from webui.front.discoveries import TROUBLES
 from webui.front.listings import SHOWN, listings
+from webui.front.troubles import TROUBLES
 from webui.front.workers import TICK, Cure
 from webui.front.world import World
 
@@ -53,7 +53,7 @@ class Visitor:
         self.post("tick")
         played = self.world
         for _ in range(seconds * 1000 // TICK - 1):
-            played.discoveries.spotlight = ""  # as "Carry on" does
+            played.caption.spotlight = ""  # as "Carry on" does
             played.tick()
         self.post("tick")
 

@@ -1,4 +1,8 @@
-"""Loads and saves the current learner's progress: in a file, or in cookies if the board is shared."""
+"""Loads and saves the current learner's progress: `progress` reads it, and `changing` changes it.
+
+A learner's own board keeps it in the progress file of its work folder. A shared board keeps it in two cookies:
+"won" for the missions, and "course" for everything else.
+"""
 
 import json
 import re
@@ -17,9 +21,10 @@ from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
 from jobqueue.simulation.missions import MISSIONS
 
-WINS_COOKIE, COURSE_COOKIE = "won", "course"
+WINS_COOKIE = "won"
+COURSE_COOKIE = "course"
 _A_YEAR = 365 * 86_400
-_MOVES = re.compile(r"[1-9][0-9]{0,2}")
+_MOVE_COUNT = re.compile(r"[1-9][0-9]{0,2}")
 _MOST_BYTES = 20_000
 """How far the course's cookie is decompressed. Anybody can send one, and a small one could expand hugely."""
 _writing = Lock()
@@ -38,36 +43,42 @@ def progress() -> Progress:
 
 
 @contextmanager
-def changing(announced: str = "") -> Iterator[Progress]:
+def changing(requested_change: str = "") -> Iterator[Progress]:
     """Yield the current learner's progress, and save it afterwards if the block has changed it.
 
     Args:
-        announced: the change in a few words, such as "Your path", if the learner asked for it. If that can't be
-            saved, the request fails and says so. Other changes, such as a guess, are then only logged.
+        requested_change: the change in a few words, such as "Your path", if the learner asked for it. If it
+            can't be saved, the request fails and says so. For a guess and the like, that is only logged.
     """
     with _writing:  # a page reports a guess and the story's end at nearly the same time
-        reached = progress()
-        before = json.dumps(reached.packed())
-        yield reached
-        if json.dumps(reached.packed()) == before:
+        current = progress()
+        before = json.dumps(current.packed())
+        yield current
+        if json.dumps(current.packed()) == before:
             return
         if is_shared():
-            _set_cookies(reached)
-            return
-        try:
-            reached.write()
-        except (ExerciseError, OSError) as problem:
-            current_app.logger.warning("progress was not saved: %s", problem)
-            if announced:
-                why = getattr(problem, "strerror", None) or str(problem).rstrip(".")
-                abort(503, f"{announced} couldn't be saved in your progress: {why}. Fix that, and try again.")
+            _set_cookies(current)
+        else:
+            _write_file(current, requested_change)
 
 
-def _set_cookies(reached: Progress) -> None:
+def _write_file(current: Progress, requested_change: str) -> None:
+    try:
+        current.write()
+    except (ExerciseError, OSError) as error:
+        current_app.logger.warning("progress was not saved: %s", error)
+        if requested_change:
+            why = getattr(error, "strerror", None) or str(error).rstrip(".")
+            abort(
+                503, f"{requested_change} couldn't be saved in your progress: {why}. Fix that, and try again."
+            )
+
+
+def _set_cookies(current: Progress) -> None:
     # Compressed, since a browser drops a cookie of more than 4 KB.
-    course = urlsafe_b64encode(zlib.compress(json.dumps(asdict(reached.course)).encode())).decode()
+    course = urlsafe_b64encode(zlib.compress(json.dumps(asdict(current.course)).encode())).decode()
     # As in "zombie-4.no_cap-7": each mission that was won, with its number of moves.
-    wins = ".".join(f"{name}-{moves}" for name, moves in reached.missions.items())
+    wins = ".".join(f"{name}-{moves}" for name, moves in current.missions.items())
 
     @after_this_request
     def set_them(response: Response) -> Response:
@@ -82,7 +93,7 @@ def _cookie_wins() -> dict[str, int]:
     won: dict[str, int] = {}
     for part in request.cookies.get(WINS_COOKIE, "").split("."):
         name, _, moves = part.partition("-")
-        if name in MISSIONS and _MOVES.fullmatch(moves):
+        if name in MISSIONS and _MOVE_COUNT.fullmatch(moves):
             won[name] = int(moves)
     return won
 
@@ -91,5 +102,7 @@ def _cookie_course() -> Standing:
     """Return the learner's standing in the course, from the cookie; a new one if that's missing or damaged."""
     with suppress(ValueError, zlib.error, RecursionError):
         packed = urlsafe_b64decode(request.cookies.get(COURSE_COOKIE, ""))
-        return Standing.read(json.loads(zlib.decompressobj().decompress(packed, _MOST_BYTES)))[0]
+        text = zlib.decompressobj().decompress(packed, _MOST_BYTES)
+        standing, _ = Standing.read(json.loads(text))
+        return standing
     return Standing()

@@ -1,7 +1,7 @@
 """The course's map for one learner: a row for each idea, with a link and a completion state per item.
 
 An idea is one topic of the course: a lesson, with its stories, missions and exercises (`exercises/course/`).
-Throughout, `reached` is the learner's progress. `pages.py` renders the rows.
+`pages.py` renders the rows.
 """
 
 from dataclasses import dataclass
@@ -59,36 +59,45 @@ def exercises() -> dict[str, Exercise]:
     return {exercise.short: exercise for exercise in catalogue()}
 
 
-def row_of(idea: Idea, reached: Progress) -> Row:
+def row_of(idea: Idea, progress: Progress) -> Row:
     """Return an idea's row of the course's map, with the learner's progress on each item."""
-    course = reached.course
-    stories = [
-        Item(
-            SCENARIOS[name].title, url_for("pages.scenario", name=name), DONE if name in course.watched else NEW
-        )
-        for name in idea.stories
-    ]
-    missions = [
-        Item(
-            MISSIONS[name].title,
-            url_for("missions.mission", name=name),
-            DONE if name in reached.missions else NEW,
-        )
-        for name in idea.missions
-    ]
+    columns = {
+        "watch": [_story_item(name, progress) for name in idea.stories],
+        "learn": [lesson_item(idea, progress)],
+        "break": [_mission_item(name, progress) for name in idea.missions],
+        "build": [exercise_item(exercise, progress) for exercise in _exercises_on_path(idea, progress)],
+    }
     if idea.load_preset:
-        missions.append(Item("The load lab", url_for("load.lab", preset=idea.load_preset), NEW))
-
-    state = _state(is_done=idea.number in course.finished, is_begun=idea.number in course.begun)
-    lesson = Item(idea.title, url_for("texts.lesson", name=idea.lesson), state, f"{idea.minutes} min")
-
-    names = [name for name in idea.exercises if name in exercises()]
-    if course.chosen.one_exercise:
-        names = [name for name in names if name == course.chosen.ends_with]
-    built = [exercise_item(exercises()[name], reached) for name in names]
-    columns = {"watch": stories, "learn": [lesson], "break": missions, "build": built}
-    missed = [name for name in course.missed_in(idea) if find_question(name)]
+        columns["break"].append(Item("The load lab", url_for("load.lab", preset=idea.load_preset), NEW))
+    missed = [name for name in progress.course.missed_in(idea) if find_question(name)]
     return Row(idea, columns, len(missed))
+
+
+def _story_item(name: str, progress: Progress) -> Item:
+    state = DONE if name in progress.course.watched else NEW
+    return Item(SCENARIOS[name].title, url_for("pages.scenario", name=name), state)
+
+
+def lesson_item(idea: Idea, progress: Progress) -> Item:
+    """Return a lesson's item on the map."""
+    state = _state(
+        is_done=idea.number in progress.course.finished, is_begun=idea.number in progress.course.begun
+    )
+    return Item(idea.title, url_for("texts.lesson", name=idea.lesson), state, f"{idea.minutes} min")
+
+
+def _mission_item(name: str, progress: Progress) -> Item:
+    state = DONE if name in progress.missions else NEW
+    return Item(MISSIONS[name].title, url_for("missions.mission", name=name), state)
+
+
+def _exercises_on_path(idea: Idea, progress: Progress) -> list[Exercise]:
+    """Return an idea's exercises. Some paths have only the one exercise that they end with."""
+    path = progress.course.chosen
+    names = [name for name in idea.exercises if name in exercises()]
+    if path.one_exercise:
+        names = [name for name in names if name == path.ends_with]
+    return [exercises()[name] for name in names]
 
 
 def _state(*, is_done: bool, is_begun: bool) -> str:
@@ -97,12 +106,12 @@ def _state(*, is_done: bool, is_begun: bool) -> str:
     return BEGUN if is_begun else NEW
 
 
-def exercise_item(exercise: Exercise, reached: Progress) -> Item:
+def exercise_item(exercise: Exercise, progress: Progress) -> Item:
     """Return an exercise's item on the map. Its note is the minutes, or the points if the exercise is begun."""
-    tried = reached.exercises.get(exercise.id)
-    state = _state(is_done=tried is not None and tried.has_passed, is_begun=tried is not None)
-    if tried and state == BEGUN:
-        note = f"{tried.best} of {exercise.points} pts"
+    record = progress.exercises.get(exercise.id)
+    state = _state(is_done=record is not None and record.has_passed, is_begun=record is not None)
+    if record and state == BEGUN:
+        note = f"{record.best} of {exercise.points} pts"
     else:
         note = f"{_minutes(exercise.short)} min"
     return Item(exercise.title, url_for("texts.exercise", name=exercise.short), state, note)

@@ -1,4 +1,8 @@
-"""The course's pages: the map, the lists, the review, and the posts that record progress."""
+"""The course's routes: the map, the lists, the review of missed questions, and the posts that record progress.
+
+An `Idea` is a lesson's entry in the course, and a *path* is a list of them (`exercises/course/`). A `Standing`
+is the part of a learner's progress that is about the course. `learner.py` loads and saves it.
+"""
 
 from flask import Blueprint, Response, abort, redirect, render_template, request, url_for
 from werkzeug.wrappers import Response as BaseResponse
@@ -10,7 +14,7 @@ from exercises.grader.progress.standing import STORY
 from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.missions import MISSIONS
 from webui.course import learner
-from webui.course.map import exercise_item, exercises, row_of
+from webui.course.map import exercise_item, exercises, lesson_item, row_of
 from webui.course.questions import Question, find_question, missed_questions
 from webui.reading.prose import prose
 
@@ -31,17 +35,17 @@ def home() -> str:
     return render_map(learner.progress())
 
 
-def render_map(reached: Progress) -> str:
+def render_map(progress: Progress) -> str:
     """Render the course's map for a learner's progress, as HTML."""
-    standing = reached.course
-    rows = [row_of(idea, reached) for idea in standing.chosen.ideas]
+    standing = progress.course
+    rows = [row_of(idea, progress) for idea in standing.chosen.ideas]
     return render_template(
         "course/home.html",
         standing=standing,
         paths=PATHS,
         rows=rows,
         following=standing.next_idea(),
-        ahead=outlook(reached),
+        ahead=outlook(progress),
         missed=len(missed_questions(standing)),
         few=FEW_GUESSES,
         is_shared=learner.is_shared(),
@@ -53,10 +57,9 @@ def render_map(reached: Progress) -> str:
 @course.get("/lessons", strict_slashes=False)
 def lessons() -> str:
     """List all lessons."""
-    reached = learner.progress()
+    progress = learner.progress()
     entries = [
-        (idea.number, row_of(idea, reached).columns["learn"][0], f"{idea.teaser} {idea.question}")
-        for idea in IDEAS.values()
+        (idea.number, lesson_item(idea, progress), f"{idea.teaser} {idea.question}") for idea in IDEAS.values()
     ]
     return render_template("course/list.html", column="learn", entries=entries)
 
@@ -64,26 +67,26 @@ def lessons() -> str:
 @course.get("/exercises", strict_slashes=False)
 def all_exercises() -> str:
     """List all exercises, each with the lesson that comes before it."""
-    reached = learner.progress()
-    after = {
-        name: f"After lesson {idea.number}, {idea.title}" for name in exercises() if (idea := idea_of(name))
-    }
-    entries = [
-        (name, exercise_item(exercise, reached), after.get(name, "")) for name, exercise in exercises().items()
-    ]
+    progress = learner.progress()
+    entries = []
+    for name, exercise in exercises().items():
+        idea = idea_of(name)
+        remark = f"After lesson {idea.number}, {idea.title}" if idea else ""
+        entries.append((name, exercise_item(exercise, progress), remark))
     return render_template("course/list.html", column="build", entries=entries)
 
 
 @course.get("/review")
 def review() -> str:
     """Ask the oldest missed question again. The query parameter `lesson` limits the review to one lesson."""
-    return _review_page(None, "")
+    return _review_page(answered=None, option="")
 
 
 @course.post("/review/answer")
 def answer() -> str:
     """Judge an answer in the review."""
-    return _review_page(*_note_guess())
+    question, option = _record_guess()
+    return _review_page(question, option)
 
 
 def _review_page(answered: Question | None, option: str) -> str:
@@ -121,19 +124,19 @@ def _address_of(question: Question) -> str:
 @course.post("/progress/guess")
 def guess() -> Response:
     """Record the learner's guess on a story's or a lesson's page."""
-    _note_guess()
+    _record_guess()
     return Response(status=204)
 
 
-def _note_guess() -> tuple[Question, str]:
+def _record_guess() -> tuple[Question, str]:
     """Record the form's guess, whose `option` is an index. Return the question and that option's text."""
     question = find_question(request.form.get("question", ""))
-    options = dict(enumerate(question.options if question else ()))
-    option = options.get(request.form.get("option", -1, type=int))
-    if question is None or option is None:
+    index = request.form.get("option", type=int)
+    if question is None or index is None or not 0 <= index < len(question.options):
         abort(422, "There is no such question or option. Load the page again.")
-    with learner.changing() as reached:
-        reached.course.note_guess(question.name, is_right=option == question.answer)
+    option = question.options[index]
+    with learner.changing() as progress:
+        progress.course.note_guess(question.name, is_right=option == question.answer)
     return question, option
 
 
@@ -143,8 +146,8 @@ def watched() -> Response:
     story = request.form.get("story", "")
     if story not in SCENARIOS:
         abort(422, "There is no such story.")
-    with learner.changing() as reached:
-        reached.course.note_watched(story)
+    with learner.changing() as progress:
+        progress.course.note_watched(story)
     return Response(status=204)
 
 
@@ -154,8 +157,8 @@ def finished() -> BaseResponse:
     idea = IDEAS.get(request.form.get("lesson", ""))
     if idea is None:
         abort(422, "There is no such lesson.")
-    with learner.changing(f"Lesson {idea.number}") as reached:
-        reached.course.note_finished(idea.number)
+    with learner.changing(f"Lesson {idea.number}") as progress:
+        progress.course.note_finished(idea.number)
     return redirect(url_for("course.home"), 303)
 
 
@@ -165,6 +168,6 @@ def choose_path() -> BaseResponse:
     name = request.form.get("path", "")
     if name not in PATHS:
         abort(422, f"There is no such path. The course has {', '.join(PATHS)}.")
-    with learner.changing("Your path") as reached:
-        reached.course.path = name
+    with learner.changing("Your path") as progress:
+        progress.course.path = name
     return redirect(url_for("course.home"), 303)

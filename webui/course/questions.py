@@ -1,4 +1,8 @@
-"""The questions of lessons and stories in one form, so that a missed guess can be asked again."""
+"""The questions of lessons and stories in one form, for a lesson's page and for the review of missed ones.
+
+A story's question comes from its guide. A lesson's come from its file in `notebooks/feedback/`, and the text
+that sets each one up is cut from the lesson's notebook.
+"""
 
 import json
 import re
@@ -49,16 +53,16 @@ class Question:
         """Return the feedback for a learner who chose this option, as Markdown."""
         if option == self.answer:
             return f"**Right: {option}.**\n\n{self.because}".strip()
-        said = f"**Not quite.** {self.why_not.get(option, '')}".strip()
-        return f"{said}\n\nThe answer is **{self.answer}**.\n\n{self.because}".strip()
+        correction = f"**Not quite.** {self.why_not.get(option, '')}".strip()
+        return f"{correction}\n\nThe answer is **{self.answer}**.\n\n{self.because}".strip()
 
 
 def find_question(name: str) -> Question | None:
     """Return a question by its name, or None if this version of the kit has none of that name."""
-    kind, _, rest = name.partition("/")
-    if kind == STORY:
-        return _story_question(rest) if rest in SCENARIOS else None
-    return _lesson_questions(kind).get(name) if kind in IDEAS else None
+    prefix, _, key = name.partition("/")  # the prefix is "story", or a lesson's number
+    if prefix == STORY:
+        return _story_question(key) if key in SCENARIOS else None
+    return _lesson_questions(prefix).get(name) if prefix in IDEAS else None
 
 
 def missed_questions(standing: Standing) -> list[Question]:

@@ -12,7 +12,9 @@ Read these three, in this order:
 The others:
 
     bank.py         the bank that invoices are paid to
-    discoveries.py  notices the six things that can go wrong, and the cures that worked; holds the clock once
+    troubles.py     the six things that can go wrong, and their cures
+    discoveries.py  notices them, and the cures that worked
+    caption.py      the news below the picture; it holds the clock once
     picture.py      sorts the queue's jobs into their places on the page
     visitors.py     keeps a bounded number of worlds by name
     listings.py     the functions behind "Show the code"

@@ -16,7 +16,8 @@ from webui.front.workers import Cure, Worker
 from webui.front.world import SwitchableQueue, World
 from webui.reading.prose import coloured
 
-# For the worker and for each cure: the functions, and a pattern for the lines that matter.
+# For the worker and for each cure: the functions to show, and a regular expression for the lines to mark.
+# After a change to one of those functions, see that its pattern still matches.
 SHOWN: dict[str, tuple[list[Callable[..., object]], str]] = {
     "worker": (
         [Worker.step, Worker.poll, Worker.carry_on, Worker.work, Worker.handle],
@@ -39,26 +40,35 @@ SHOWN: dict[str, tuple[list[Callable[..., object]], str]] = {
 }
 
 
+class Line(NamedTuple):
+    """A highlighted line of code. It's marked if it matters for the listing's topic."""
+
+    number: int
+    html: Markup
+    is_marked: bool
+
+
 class Listing(NamedTuple):
-    """A function's file, and its lines: each with its number, its HTML, and whether it's marked."""
+    """One function's source."""
 
     file: str
-    lines: list[tuple[int, Markup, bool]]
+    lines: list[Line]
 
 
 @cache
 def listings() -> dict[str, list[Listing]]:
     """Return the listings for the worker and for each cure."""
-    found = {}
+    by_topic = {}
     for topic, (functions, marked) in SHOWN.items():
-        found[topic] = [_listing(function, marked) for function in functions]
-    return found
+        by_topic[topic] = [_listing(function, marked) for function in functions]
+    return by_topic
 
 
 def _listing(function: Callable[..., object], marked: str) -> Listing:
-    lines, first = inspect.getsourcelines(function)
-    html = coloured(textwrap.dedent("".join(lines))).splitlines()
-    return Listing(
-        f"{function.__module__.replace('.', '/')}.py",
-        [(first + index, html[index], bool(re.search(marked, line))) for index, line in enumerate(lines)],
-    )
+    source_lines, first_number = inspect.getsourcelines(function)
+    html_lines = coloured(textwrap.dedent("".join(source_lines))).splitlines()
+    lines = [
+        Line(first_number + index, html_lines[index], is_marked=bool(re.search(marked, source)))
+        for index, source in enumerate(source_lines)
+    ]
+    return Listing(f"{function.__module__.replace('.', '/')}.py", lines)

@@ -11,7 +11,8 @@ from contextlib import suppress
 from typing import Any, NamedTuple
 
 from jobqueue import EventKind, JobQueue, JobStatus, JobView, UnknownJobError
-from webui.front.discoveries import BACKLOG_JOBS, TROUBLES, YOURS
+from webui.front.discoveries import BACKLOG_JOBS, YOURS
+from webui.front.troubles import TROUBLES
 from webui.front.workers import LEASE, TICK, WORK, Worker
 from webui.front.world import FULL_LINE, MOST_PENDING, MOST_REDRIVES, World
 
@@ -21,6 +22,7 @@ ON_SHELF = 4
 IN_DONE = 7
 IN_DEAD = 5
 
+# A hue is the CSS class of a colour; `static/picture.css` defines them.
 PLACE_HUES = {
     "line": "ready", "crowd": "ready", "far": "ready", "shelf": "wait",
     "lease": "run", "done": "ok", "dead": "dead",
@@ -77,7 +79,7 @@ class Row:
     def lost_job(self) -> JobView | None:
         """The job of a zombie or a refused worker, as the queue has it now. None if it's deleted."""
         lease = self.worker.lease or self.worker.refused
-        found = views(self.worker.queue, [lease.job_id]) if lease else []
+        found = existing_jobs(self.worker.queue, [lease.job_id]) if lease else []
         return found[0] if found else None
 
     @property
@@ -94,21 +96,22 @@ def picture_of(world: World) -> dict[str, Any]:
     """Return the variables of `templates/front/world.html`."""
     queue = world.queue
     stats = queue.stats()
-    records = {job.worker_id: job for job in queue.list_jobs(status="RUNNING")}
-    rows = [Row(worker, records.get(name)) for name, worker in world.workers.items()]
+    running_by_worker = {job.worker_id: job for job in queue.list_jobs(status="RUNNING")}
+    rows = [Row(worker, running_by_worker.get(name)) for name, worker in world.workers.items()]
 
-    ready = views(queue, queue.next_up(FULL_LINE + 2 * CROWD_ROW))
+    ready = existing_jobs(queue, queue.next_up(FULL_LINE + 2 * CROWD_ROW))
+    behind_line = ready[FULL_LINE:]
     held_back = not_ready(world)
-    done = views(queue, world.latest[EventKind.COMPLETED])[:IN_DONE]
     places: dict[str, Iterable[JobView | None]] = {
         "line": ready[:FULL_LINE],
-        "crowd": ready[FULL_LINE:][:CROWD_ROW],
-        "far": ready[FULL_LINE + CROWD_ROW :],
+        "crowd": behind_line[:CROWD_ROW],
+        "far": behind_line[CROWD_ROW:],
         "shelf": held_back[:ON_SHELF],
         "lease": [row.record for row in rows],
-        "done": done,
+        "done": existing_jobs(queue, world.latest[EventKind.COMPLETED])[:IN_DONE],
         "dead": latest_dead(world),
     }
+    is_line_growing = world.jobs_a_second > 1 and not world.turns_jobs_away()
 
     return {
         "world": world,
@@ -120,8 +123,8 @@ def picture_of(world: World) -> dict[str, Any]:
             "dead": stats.by_status["DEAD"],
         },
         "held_back": len(held_back),
-        "has_crowd": len(ready) > FULL_LINE,
-        "is_flooded": len(ready) >= BACKLOG_JOBS and world.jobs_a_second > 1 and not world.turns_jobs_away(),
+        "has_crowd": bool(behind_line),
+        "is_flooded": len(ready) >= BACKLOG_JOBS and is_line_growing,
         "rows": rows,
         "chips": chips_of(queue, places, rows),
         "troubles": TROUBLES,
@@ -156,7 +159,7 @@ def chips_of(queue: JobQueue, places: dict[str, Iterable[JobView | None]], rows:
 
 def not_ready(world: World) -> list[JobView]:
     """Return the pending jobs that no worker can get: they back off, or their type is paused."""
-    retried = views(world.queue, world.latest[EventKind.RETRY_SCHEDULED])
+    retried = existing_jobs(world.queue, world.latest[EventKind.RETRY_SCHEDULED])
     jobs = [job for job in retried if job.status is JobStatus.PENDING and job.next_run_at > world.clock.now()]
     for type in world.queue.paused():
         jobs += world.queue.list_jobs(status="PENDING", type=type, limit=2 * MOST_PENDING)
@@ -165,14 +168,14 @@ def not_ready(world: World) -> list[JobView]:
 
 def latest_dead(world: World) -> list[JobView]:
     """Return the dead letters to show: the most recent ones, filled up with older ones."""
-    jobs = views(world.queue, world.latest[EventKind.DEAD_LETTERED])
+    jobs = existing_jobs(world.queue, world.latest[EventKind.DEAD_LETTERED])
     dead = [job for job in jobs if job.status is JobStatus.DEAD]
     if len(dead) < IN_DEAD:
         dead += [job for job in world.queue.list_jobs(status="DEAD", limit=IN_DEAD) if job not in dead]
     return dead[:IN_DEAD]
 
 
-def views(queue: JobQueue, job_ids: Iterable[str]) -> list[JobView]:
+def existing_jobs(queue: JobQueue, job_ids: Iterable[str]) -> list[JobView]:
     """Return these jobs, each once, without those that the queue has deleted."""
     found = []
     for job_id in dict.fromkeys(job_ids):

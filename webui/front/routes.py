@@ -15,6 +15,7 @@ from werkzeug.wrappers import Response
 
 from webui.course import learner
 from webui.failures import is_fragment_wanted
+from webui.front.caption import News
 from webui.front.listings import listings
 from webui.front.picture import picture_of
 from webui.front.visitors import Visitors
@@ -33,15 +34,15 @@ def page() -> str:
 
     A lesson frames the bare page, which always shows a new world. So does the address `?world=new`.
     """
-    asked = request.args.get("world", "")
+    requested = request.args.get("world", "")
     is_bare = request.endpoint == "front.bare_page"
-    cookie = "" if is_bare or asked == "new" else request.cookies.get(COOKIE, "")
+    cookie = "" if is_bare or requested == "new" else request.cookies.get(COOKIE, "")
     last_played, _, cards = cookie.partition(":")
 
-    name = world_name(asked or last_played)
-    known = visitors().find(name)
-    world = known or World(cards)  # a new one isn't kept: a GET creates nothing
-    if not known and not asked:  # only the cookie remembers it, so the visitor just starts afresh
+    name = world_name(requested or last_played)
+    existing = visitors().find(name)
+    world = existing or World(cards)  # a new one isn't kept: a GET creates nothing
+    if not existing and not requested:  # only the cookie remembers it, so the visitor just starts afresh
         name = ""
 
     with world.lock:
@@ -49,7 +50,7 @@ def page() -> str:
             "front/page.html",
             name=name,
             is_bare=is_bare,
-            is_forgotten=name and not known,
+            is_forgotten=name and not existing,
             standing=learner.progress().course,
             listings=listings(),
             **picture_of(world),
@@ -59,27 +60,27 @@ def page() -> str:
 @front.post("/play/moves")
 def move() -> Response:
     """Make a move in the visitor's world, and return the new picture. The first move creates the world."""
-    asked = world_name(request.form.get("world", ""))
+    requested = world_name(request.form.get("world", ""))
     is_bare = "bare" in request.form
-    name = asked or token_hex(8)
-    known = visitors().find(asked)
-    world = known or World(request.form.get("cards", ""))
+    name = requested or token_hex(8)
+    existing = visitors().find(requested)
+    world = existing or World(request.form.get("cards", ""))
     address = url_for("front.bare_page" if is_bare else "front.page", world=name)
 
     with world.lock:
         play(world, request.form.get("move", ""))
-        if asked and not known:
-            world.discoveries.tell("forgotten")
+        if requested and not existing:
+            world.caption.show(News("forgotten"))
         visitors().keep(name, world)
 
         if is_fragment_wanted():
             picture = render_template("front/world.html", name=name, is_bare=is_bare, **picture_of(world))
             response = Response(picture, mimetype="text/html")
-            if not asked:  # the address names the new world, so that Reload and Back find it
+            if not requested:  # the address names the new world, so that Reload and Back find it
                 response.headers["HX-Replace-Url"] = address
         else:
             response = redirect(address, 303)
-        cookie = f"{name}:{world.discoveries.cards}"
+        cookie = f"{name}:{world.discoveries.cards}"  # `page` reads it
 
     if not is_bare and cookie != request.cookies.get(COOKIE):
         response.set_cookie(
@@ -95,9 +96,9 @@ def play(world: World, move: str) -> None:
             world.play(move)
         except UnknownMoveError:
             abort(422, "The front page has no such button. Load the page again.")
-    elif not world.stands_still:
+    elif not world.is_stopped:
         if "reading" in request.form:  # the keyboard's focus is in the caption
-            world.discoveries.keep_news()
+            world.caption.extend()
         world.catch_up(visitors().real_time.now())
 
 

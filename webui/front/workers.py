@@ -8,14 +8,15 @@ from typing import Literal
 from jobqueue import JobQueue, JobQueueError, Lease, ManualClock, StaleTokenError, UnknownJobError
 from webui.front.bank import Bank, BankDownError
 
-# All times are milliseconds on the world's own clock.
+# All times are milliseconds on the world's own clock. A worker compares its progress with some of them by `==`,
+# so those must be multiples of `TICK`.
 TICK = 200
 LEASE = 5000
 SHORT_LEASE = 1600  # with heartbeats
 HEARTBEAT = 400
-WORK = {"mail": 1800, "photo": 2800, "invoice": 2800}
-FAILS_AFTER = 600  # of work, a broken payload or a bank that is down shows
-PAYS_AFTER = 2200  # of work, an invoice is paid
+WORK = {"mail": 1800, "photo": 2800, "invoice": 2800}  # how long a job of each type takes
+FAILS_AFTER = 600  # after this much work, a job fails if its payload is broken or the bank is down
+PAYS_AFTER = 2200  # after this much work, an invoice is paid
 
 Mood = Literal["idle", "failed", "refused", "starting"]
 

@@ -1,4 +1,8 @@
-"""One visitor's world: a queue, a producer, three workers and a bank, and what each button does to them."""
+"""One visitor's world: a queue, a producer, three workers and a bank, and what each button does to them.
+
+`routes.py` calls `catch_up` five times a second, which advances the world tick by tick, and `play` for each
+button. The page's "Show the code" displays some of these methods: `listings.py` names them.
+"""
 
 from collections import defaultdict, deque
 from contextlib import suppress
@@ -10,7 +14,9 @@ from jobqueue import AdmissionError, EventKind, JobQueue, JobQueueError, Limits,
 from jobqueue.lifecycle import Lifecycle
 from jobqueue.simulation.flawed import BelievesAnybody
 from webui.front.bank import Bank
-from webui.front.discoveries import TROUBLES, YOURS, Discoveries
+from webui.front.caption import Caption, News
+from webui.front.discoveries import YOURS, Discoveries
+from webui.front.troubles import TROUBLES
 from webui.front.workers import TICK, Cure, Worker
 
 POLICY = RetryPolicy(max_attempts=3, base_backoff_millis=800, max_backoff_millis=5000)
@@ -50,9 +56,10 @@ class World:
         )
 
         self.cures = {Cure.TOKEN}
+        self.caption = Caption(self.clock)
         # Filled below: `Discoveries` needs this table, and each worker needs `Discoveries` and the bank.
         self.workers: dict[str, Worker] = {}
-        self.discoveries = Discoveries(self.queue, self.clock, self.workers)
+        self.discoveries = Discoveries(self.queue, self.clock, self.workers, self.caption)
         self.discoveries.unlock(cards)
         self.queue.subscribe(self.discoveries.on_event)
 
@@ -71,16 +78,16 @@ class World:
         self.jobs_due = 4.0  # grows by a fraction with each tick; each whole job is submitted
         self.turned_away = 0
         self.is_paused = False
-        self.caught_up_at: int | None = None  # in real time
+        self.caught_up_at: int | None = None  # the real time up to which it has ticked; None after a pause
         while self.clock.now() < OPENS_AT:  # the visitor walks in on a busy day
             self.tick()
 
     # -- time --------------------------------------------------------------------------------------------
 
     @property
-    def stands_still(self) -> bool:
+    def is_stopped(self) -> bool:
         """Whether the simulation is paused: by the visitor, or automatically at the first double payment."""
-        return self.is_paused or bool(self.discoveries.spotlight)
+        return self.is_paused or bool(self.caption.spotlight)
 
     def catch_up(self, real_time: int) -> None:
         """Tick once for each 200 ms of real time since the last call.
@@ -98,7 +105,7 @@ class World:
         """Advance by `ticks` ticks, or until a double payment pauses the simulation."""
         for _ in range(ticks):
             self.tick()
-            if self.discoveries.spotlight:
+            if self.caption.spotlight:
                 self.caught_up_at = None
                 return
 
@@ -116,7 +123,8 @@ class World:
     def produce(self) -> None:
         """Submit the jobs that are due. They come in waves."""
         if self.jobs_a_second:
-            self.jobs_due += (self.jobs_a_second + sin(self.clock.now() / 3000)) * TICK / 1000
+            wave = sin(self.clock.now() / 3000)  # up to one job a second more or less
+            self.jobs_due += (self.jobs_a_second + wave) * TICK / 1000
         while self.jobs_due >= 1:
             self.jobs_due -= 1
             type, payload = next(self.arrivals)
@@ -156,10 +164,10 @@ class World:
 
     def play(self, move: str) -> None:
         """Make a move, such as "freeze A". It's the value of the button that was pressed."""
-        self.discoveries.spotlight = ""
+        self.caption.spotlight = ""
         match move.split():
             case ["freeze" | "crash" as verb, name] if name in self.workers:
-                self.stop(self.workers[name], verb)
+                self.stop_worker(self.workers[name], verb)
             case ["wake" | "restart", name] if name in self.workers:
                 self.wake(self.workers[name])
             case ["submit", "fine" | "broken" as payload]:
@@ -175,7 +183,7 @@ class World:
                 self.cancel_pending()
             case ["cure", trouble, "on" | "off" as state] if trouble in TROUBLES:
                 self.switch(TROUBLES[trouble].cure, is_on=state == "on")
-                self.discoveries.tell("switched", trouble=trouble)
+                self.caption.show(News("switched", trouble=trouble))
             case ["pause" | "play" | "step" as verb]:
                 self.control_clock(verb)
             case _:
@@ -193,9 +201,9 @@ class World:
         """Submit a fine invoice or a broken photo, ahead of the producer's jobs."""
         has_room = self.submit("invoice" if payload == "fine" else "photo", payload, YOURS)
         if not has_room:
-            self.discoveries.tell("full", jobs=MOST_PENDING)
+            self.caption.show(News("full", jobs=MOST_PENDING))
         elif payload == "broken":
-            self.discoveries.tell("broken")
+            self.caption.show(News("broken"))
 
     def switch_bank(self, *, is_up: bool) -> None:
         """Switch the bank on or off, and count failed calls from zero again."""
@@ -208,7 +216,7 @@ class World:
         for job in self.queue.list_jobs(status="PENDING", limit=1000):
             self.queue.cancel(job.id)
 
-    def stop(self, worker: Worker, verb: str) -> None:
+    def stop_worker(self, worker: Worker, verb: str) -> None:
         """Freeze or crash a worker."""
         if worker.state == "crashed":
             return
@@ -223,7 +231,7 @@ class World:
         else:
             worker.crash()
             self.discoveries.stuck.pop(worker.name, None)
-        self.discoveries.tell(worker.state, worker=worker.name, lease=lease)
+        self.caption.show(News(worker.state, worker=worker.name, lease=lease))
 
     def hand_an_invoice(self, worker: Worker) -> None:
         """Make a worker finish its current job at once, then submit an invoice and let the worker poll."""
@@ -235,7 +243,7 @@ class World:
     def wake(self, worker: Worker) -> None:
         """Let a frozen worker carry on, or restart a crashed one."""
         if worker.state == "frozen" and worker.lease:
-            self.discoveries.tell("woke", lease=worker.lease)
+            self.caption.show(News("woke", lease=worker.lease))
         worker.state = "awake"
 
     def redrive(self, job_id: str) -> None:
@@ -243,7 +251,7 @@ class World:
         with suppress(JobQueueError):  # a second click finds the job alive
             if len(self.queue.redrives(job_id)) < MOST_REDRIVES:
                 self.queue.redrive(job_id, actor="visitor", note="fixed by hand", payload="fine")
-                self.discoveries.tell("redriven", job_id=job_id)
+                self.caption.show(News("redriven", job_id=job_id))
 
     def switch(self, cure: Cure, *, is_on: bool) -> None:
         """Switch a cure on or off."""

@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
+from itertools import chain
 from typing import Any
 from urllib.parse import urlencode
 
@@ -40,16 +41,17 @@ class Control:
             return "on" if value else "off"
         return f"{value / self.divisor:g}{self.note}"
 
-    def read(self, text: str) -> int | bool:
+    def parse(self, text: str) -> int | bool:
         """Parse this control's value from a URL parameter. Raise `ValueError` if it isn't allowed."""
-        allowed: dict[str, int] = {"0": False, "1": True}
-        expected = "0 or 1"
         if bounds := self.bounds:
-            allowed = {str(value): value for value in bounds}
+            if text in map(str, bounds):
+                return int(text)
             expected = f"{bounds[0]}, {bounds[1]} and so on up to {bounds[-1]}"
-        if text not in allowed:
-            raise ValueError(f"The address sets {self.name} to {text[:20]!r}. It can be {expected}.")
-        return allowed[text]
+        else:
+            if text in {"0", "1"}:
+                return text == "1"
+            expected = "0 or 1"
+        raise ValueError(f"The address sets {self.name} to {text[:20]!r}. It can be {expected}.")
 
 
 SWITCHES = (
@@ -67,13 +69,13 @@ SLIDERS = {
     ),
     "Retries": (Control("attempts", "Attempts"), Control("backoff_millis", "Backoff", " s, doubling")),
 }
-CONTROLS = (*SWITCHES, *(control for group in SLIDERS.values() for control in group))
+CONTROLS = (*SWITCHES, *chain.from_iterable(SLIDERS.values()))
 
 
 def settings_of(preset: str, query: Mapping[str, str]) -> LoadSettings:
     """Return a preset's settings with a URL query's overrides. Raise `ValueError` for an invalid value."""
     changes: dict[str, Any] = {
-        control.name: control.read(query[control.name]) for control in CONTROLS if control.name in query
+        control.name: control.parse(query[control.name]) for control in CONTROLS if control.name in query
     }
     return replace(PRESETS[preset].settings, **changes)
 

@@ -1,8 +1,10 @@
 """What the load lab draws: three charts of a run, and a frame of numbers and shapes for each second.
 
 The page plays a run by copying one frame after another into `templates/load.html`. A frame's keys are the
-names in that template's `data-text` and `data-set` attributes. The bank is the service that every job calls,
-and the shelf shows the jobs that are backing off.
+names in that template's `data-text` and `data-set` attributes, so rename them in both places.
+
+The bank is the service that every job calls, and the shelf shows the jobs that are backing off. In a run with
+two tenants, acme submits a burst, and bo is the small tenant that suffers from it.
 """
 
 import math
@@ -17,8 +19,10 @@ from jobqueue.simulation.load.settings import BANK_CAPACITY, SECONDS, TIMEOUT_MI
 from jobqueue.simulation.load.verdict import STUCK, UNFAIR
 from jobqueue.wording import plural
 
-COLUMNS, READY_ROWS, SHELF_ROWS = 70, 18, 5
-"""The sizes of the dot grids: their columns, and the rows for ready jobs and for jobs that back off."""
+# The sizes of the grids: of dots for ready jobs and for those on the shelf, and of squares for workers.
+COLUMNS = 70
+READY_ROWS = 18
+SHELF_ROWS = 5
 WORKER_ROWS = 10
 
 
@@ -28,13 +32,15 @@ def charts_of(run: LoadRun, ghost: LoadRun | None, second: int) -> dict[str, Mar
     `ghost` is an earlier run, which is drawn on the same scales.
     """
     # Each chart is a dict of curves by name. The ghost adds one curve to each.
-    backlog, work, wait = curves.backlog(run), curves.attempts(run), curves.waits(run)
+    backlog = curves.backlog(run)
+    work = curves.attempts(run)
+    wait = curves.waits(run)
     if ghost:
         backlog["before"] = curves.backlog(ghost)["plain"]
         work["before"] = curves.attempts(ghost)["wasted" if is_stuck(ghost) else "good"]
         wait["before"] = curves.waits(ghost)["slowest"]
-    follows = {"x": _playhead(second), "data-set": "x playhead"}  # each frame's "playhead" becomes its x
-    playhead = tag("rect", cls="playhead", width=2, y="-8%", height="116%", **follows)
+    attributes = {"x": _playhead(second), "data-set": "x playhead"}  # each frame's "playhead" becomes its x
+    playhead = tag("rect", cls="playhead", width=2, y="-8%", height="116%", **attributes)
     draw = partial(curves.draw, run, front=playhead)
     last = run.samples[-1]
     charts = {
@@ -88,23 +94,26 @@ def _counts(run: LoadRun, second: int) -> dict[str, str]:
         "busy": f"{sample.running} of {run.settings.workers} busy",
         "done": f"{sample.done:,}",
         "dead": f"{sample.dead:,}",
-        "typical": _wait(sample.typical_wait_millis),
-        "slowest": _wait(sample.slowest_wait_millis),
+        "typical": _format_wait(sample.typical_wait_millis),
+        "slowest": _format_wait(sample.slowest_wait_millis),
     }
 
 
 def _rates(run: LoadRun, second: int) -> dict[str, str]:
-    useful, wasted, dying = (round(run.rate(total, second)) for total in ("done", "wasted", "dead"))
+    """Return the attempts per second by their outcome, as numbers and as the widths of arrows."""
+    useful = round(run.rate("done", second))
+    wasted = round(run.rate("wasted", second))
+    dying = round(run.rate("dead", second))
     return {
         "useful": str(useful),
         "wasted": str(wasted),
         "dying": str(dying),
         "failing": f"{wasted}/s time out" if wasted else "no call times out",
-        "arrival_flow": _flow(run.settings.arrivals),
-        "attempt_flow": _flow(useful + wasted),
-        "retry_flow": _flow(wasted - dying),
-        "done_flow": _flow(useful),
-        "dead_flow": _flow(dying),
+        "arrival_flow": _arrow_width(run.settings.arrivals),
+        "attempt_flow": _arrow_width(useful + wasted),
+        "retry_flow": _arrow_width(wasted - dying),
+        "done_flow": _arrow_width(useful),
+        "dead_flow": _arrow_width(dying),
     }
 
 
@@ -117,13 +126,14 @@ def _bank(run: LoadRun, second: int) -> dict[str, str]:
         "calls": f"{plural(calls, 'call')} at once",
         "needs": "none is answered" if is_down else f"each needs {needs_millis / 1000:.1f} s",
         # The page marks the capacity at a fifth of its gauge, and the timeout at the half.
-        "calls_bar": _bar(calls / BANK_CAPACITY / 5),
-        "needs_bar": _bar(1 if is_down else needs_millis / TIMEOUT_MILLIS / 2),
+        "calls_bar": _bar_width(calls / BANK_CAPACITY / 5),
+        "needs_bar": _bar_width(1 if is_down else needs_millis / TIMEOUT_MILLIS / 2),
     }
 
 
 def _dots(run: LoadRun, second: int, per_dot: int) -> dict[str, str]:
     sample = run.samples[second]
+    # The grid of ready jobs has the retries first, and then the new jobs.
     ready = math.ceil((sample.new + sample.retries) / per_dot)
     retries = math.ceil(sample.retries / per_dot)
     bo_dots = ""
@@ -138,16 +148,16 @@ def _dots(run: LoadRun, second: int, per_dot: int) -> dict[str, str]:
     }
 
 
-def _bo_dots(sample: Sample, new: range, per_dot: int, *, takes_turns: bool) -> str:
-    """Return the SVG outline of the dots that stand for tenant bo's ready jobs.
+def _bo_dots(sample: Sample, new_dots: range, per_dot: int, *, takes_turns: bool) -> str:
+    """Return the SVG outline of those dots of new jobs that stand for tenant bo's.
 
-    They're before and after acme's burst, or all at the front if tenants take turns.
+    Bo's jobs are ahead of acme's burst and behind it, or all ahead if tenants take turns.
     """
-    # `new` is the dots of all new jobs. Bo gets some at its start (`ahead`), and some at its end (`behind`).
-    ends = (sample.bo_early + sample.bo_late, 0) if takes_turns else (sample.bo_early, sample.bo_late)
-    ahead, behind = (min(len(new), math.ceil(jobs / per_dot)) for jobs in ends)
-    parts = (new[:ahead], new[len(new) - behind :])
-    return "".join(cells(part.start, part.stop, READY_ROWS) for part in parts if part)
+    jobs_ahead = sample.bo_early + sample.bo_late if takes_turns else sample.bo_early
+    jobs_behind = 0 if takes_turns else sample.bo_late
+    ahead = new_dots[: math.ceil(jobs_ahead / per_dot)]
+    behind = new_dots[max(0, len(new_dots) - math.ceil(jobs_behind / per_dot)) :]
+    return "".join(cells(dots.start, dots.stop, READY_ROWS) for dots in (ahead, behind) if dots)
 
 
 def cells(start: int, stop: int, rows: int) -> str:
@@ -164,15 +174,15 @@ def cells(start: int, stop: int, rows: int) -> str:
     return f"M{first} {top}V{rows}H{last}V{bottom}H{last + 1}V0H{first + 1}V{top}Z"
 
 
-def _wait(millis: int) -> str:
+def _format_wait(millis: int) -> str:
     decimals = 0 if millis >= 9950 else 1  # noqa: PLR2004 - from here on, it rounds to 10 s
     return f"{millis / 1000:.{decimals}f} s"
 
 
-def _bar(share: float) -> str:
+def _bar_width(share: float) -> str:
     return f"{min(1, share):.0%}"
 
 
-def _flow(per_second: int) -> str:
+def _arrow_width(per_second: int) -> str:
     """Return the stroke width of the arrow for a flow of jobs per second; "0" if there is no flow."""
     return f"{min(10, 1 + math.sqrt(per_second)):.1f}" if per_second > 0 else "0"

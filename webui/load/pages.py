@@ -1,4 +1,8 @@
-"""The load lab's page. The URL holds a run's settings, and its `before` those of the run to compare with."""
+"""The load lab's routes. The URL holds a run's settings: a preset, and what differs from it.
+
+`/load?preset=storm&jitter=1&before=preset%3Dstorm` shows the storm with jitter. `before` is a query of the same
+form, for the earlier run (the *ghost*) that is drawn behind it.
+"""
 
 from urllib.parse import parse_qsl, urlencode
 
@@ -28,6 +32,8 @@ def lab() -> Response | str:
         earlier = settings_of(preset, dict(parse_qsl(before))) if before else chosen
     except ValueError as error:
         abort(422, str(error))
+
+    # `create_app` sets up this `Background`, with the functions of `runs.py`.
     runs: list[LoadRun] | None = current_app.extensions["runs"].find(chosen, earlier)
     if runs is None:
         response = make_response(render_template("waiting.html", what="This run is being computed"), 202)
@@ -46,13 +52,7 @@ def plot_sheet() -> Response:
 
 def _page(preset: str, run: LoadRun, ghost: LoadRun | None, second: int) -> str:
     """Render a run, with the playhead at `second`. `ghost` is the earlier run that is drawn behind it."""
-
-    def address(shown: LoadSettings, before: LoadSettings | None) -> str:
-        query = query_of(preset, shown)
-        if before:
-            query += "&" + urlencode({"before": query_of(preset, before)})
-        return f"?{query}"
-
+    has_two_tenants = run.settings.neighbour
     return render_template(
         "load.html",
         presets=PRESETS,
@@ -60,15 +60,22 @@ def _page(preset: str, run: LoadRun, ghost: LoadRun | None, second: int) -> str:
         run=run,
         ghost=ghost,
         changed=differing(run.settings, ghost.settings) if ghost else [],
-        switches=[switch for switch in SWITCHES if switch.name != "turns" or run.settings.neighbour],
+        switches=[switch for switch in SWITCHES if switch.name != "turns" or has_two_tenants],
         sliders=SLIDERS,
         verdict=verdict_of(run),
         charts=drawing.charts_of(run, ghost, second),
         frames=drawing.frames_of(run),
         second=second,
         query=query_of(preset, run.settings),
-        address=address(run.settings, ghost.settings if ghost else None),
-        swapped=address(ghost.settings, run.settings) if ghost else "",
-        drawing=drawing,
-        fixed=settings,
+        address=_address(preset, run.settings, ghost.settings if ghost else None),
+        swapped=_address(preset, ghost.settings, run.settings) if ghost else "",
+        drawing=drawing,  # the template reads the grids' sizes from this module,
+        fixed=settings,  # and from this one the constants that no control changes
     )
+
+
+def _address(preset: str, shown: LoadSettings, before: LoadSettings | None) -> str:
+    query = query_of(preset, shown)
+    if before:
+        query += "&" + urlencode({"before": query_of(preset, before)})
+    return f"?{query}"

@@ -54,57 +54,60 @@ class _Position:
 
     @classmethod
     def of(cls, play: Play) -> "_Position":
-        return cls(
-            (play.mission.name, fingerprint(play)), play.mission, tuple(step.move for step in play.steps)
-        )
+        made = tuple(step.move for step in play.steps)
+        return cls(key=(play.mission.name, fingerprint(play)), mission=play.mission, made=made)
 
 
 class Hints:
     """A cache of hint searches: each position is searched once, however many learners ask."""
 
     def __init__(self) -> None:
-        # One pool for the kit's missions and one for learners' own, so a long search can't hold up the others.
-        self._ours, self._learners = (
-            Background(self._search, at_once=1, most_cached=MOST_CACHED) for _ in range(2)
-        )
-        self._proven = dict(proofs())  # the recorded shortest wins that aren't in the cache yet
+        # Two pools, so that a long search in a learner's own mission can't hold up the kit's missions.
+        self._built_in = Background(self._search, at_once=1, most_cached=MOST_CACHED)
+        self._custom = Background(self._search, at_once=1, most_cached=MOST_CACHED)
+        self._recorded_wins = dict(proofs())  # those that aren't in the cache yet
         self._lock = Lock()
 
     def find(self, play: Play) -> Hint:
         """Return the hint for a position, starting a search if needed; `NOT_YET` until that finishes."""
-        self._keep_proof(play.mission)
-        (hint,) = self._searches(play.mission).find(_Position.of(play)) or [NOT_YET]
-        return hint
+        self._cache_recorded_win(play.mission)
+        finished = self._pool(play.mission).find(_Position.of(play))
+        return finished[0] if finished else NOT_YET
 
     def known(self, play: Play) -> Hint:
         """Return the cached hint for a position, or `NOT_YET`. No search is started."""
-        self._keep_proof(play.mission)
-        return self._searches(play.mission).known(_Position.of(play)) or NOT_YET
+        self._cache_recorded_win(play.mission)
+        return self._pool(play.mission).known(_Position.of(play)) or NOT_YET
 
-    def _searches(self, mission: Mission) -> Background[_Position, Hint]:
-        return self._ours if mission.name in MISSIONS else self._learners
+    def _pool(self, mission: Mission) -> Background[_Position, Hint]:
+        return self._built_in if mission.name in MISSIONS else self._custom
 
-    def _keep_proof(self, mission: Mission) -> None:
+    def _cache_recorded_win(self, mission: Mission) -> None:
         """Put a mission's recorded shortest win into the cache, the first time that the mission is played."""
         with self._lock:
-            if (proof := self._proven.pop(mission.name, None)) is not None:
-                known = {move.text: move for move in mission.moves}
-                self._keep(mission, (), tuple(known[text] for text in proof.way))
+            if (proof := self._recorded_wins.pop(mission.name, None)) is not None:
+                moves_by_text = {move.text: move for move in mission.moves}
+                self._cache_win(mission, (), tuple(moves_by_text[text] for text in proof.way))
 
     def _search(self, position: _Position) -> Hint:
+        """Run a search, in a thread of the pool, which caches the result."""
         hint = searched(position.mission, position.made)
-        self._keep(position.mission, position.made, hint.way or ())
-        if not hint.is_complete and hint.way is None and not IN_BROWSER:  # later, asking starts a new search
-            later = Timer(_GAVE_UP_SECONDS, self._searches(position.mission).forget, [position])
-            later.daemon = True
-            later.start()
+        self._cache_win(position.mission, position.made, hint.way or ())
+        if hint == GAVE_UP and not IN_BROWSER:  # Python in a browser has no threads for a timer
+            self._forget_later(position)
         return hint
 
-    def _keep(self, mission: Mission, made: tuple[Move, ...], way: tuple[Move, ...]) -> None:
+    def _forget_later(self, position: _Position) -> None:
+        """Drop a position from the cache after a while, so that asking again starts a new search."""
+        timer = Timer(_GAVE_UP_SECONDS, self._pool(position.mission).forget, [position])
+        timer.daemon = True
+        timer.start()
+
+    def _cache_win(self, mission: Mission, made: tuple[Move, ...], way: tuple[Move, ...]) -> None:
         """Cache the remaining moves of a shortest win as the hint for each position along it."""
         for number in range(len(way)):
             position = _Position.of(played(mission, (*made, *way[:number])))
-            self._searches(mission).keep(position, Hint(way[number:]))
+            self._pool(mission).keep(position, Hint(way[number:]))
 
 
 def hint_of(play: Play, *, search: bool = True) -> Hint | None:
@@ -112,21 +115,20 @@ def hint_of(play: Play, *, search: bool = True) -> Hint | None:
 
     Args:
         play: the position.
-        search: begin a search if nobody has asked for this position.
+        search: begin a search if nobody has arguments for this position.
     """
     if play.is_won or play.right:
         return None
-    hints = current_app.extensions["hints"]
-    assert isinstance(hints, Hints), "create_app puts it there"  # noqa: S101 - for the type checker
+    hints: Hints = current_app.extensions["hints"]  # `create_app` puts it there
     return hints.find(play) if search else hints.known(play)
 
 
 def searched(mission: Mission, made: tuple[Move, ...]) -> Hint:
     """Search in a subprocess for a shortest win after the moves `made`; return `GAVE_UP` after a timeout."""
     module = "jobqueue.simulation.missions.hint"
-    asked = [mission.name, codes_of(made), str(mission.bound), str(SEARCH_SECONDS)]
+    arguments = [mission.name, codes_of(made), str(mission.bound), str(SEARCH_SECONDS)]
     try:
-        printed = output_of(module, *asked, seconds=SEARCH_SECONDS + _START_SECONDS)
+        printed = output_of(module, *arguments, seconds=SEARCH_SECONDS + _START_SECONDS)
     except (subprocess.SubprocessError, OSError):
         return GAVE_UP
     answer = json.loads(printed)

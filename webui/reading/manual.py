@@ -1,10 +1,14 @@
-"""The manual as pages: the README, the Markdown files that docs/README.md lists, and their search index."""
+"""The manual's routes: the README, the Markdown files that docs/README.md lists, and their search index.
+
+A page's name is its file's path without ".md", so `/manual/docs/glossary` shows `docs/glossary.md`. The files
+are written for GitHub, and their relative links are turned into the board's URLs here.
+"""
 
 import posixpath
 import re
 from functools import cache, partial
 from importlib.metadata import PackageNotFoundError, files
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 
 from flask import Blueprint, Response, abort, jsonify, render_template, url_for
 from markupsafe import Markup
@@ -13,19 +17,22 @@ from jobqueue.simulation.drawing.state_diagram import LifeDiagram
 from webui.jupyter.copies import NOTEBOOKS
 from webui.reading.contents import Entry, entries
 from webui.reading.pages import resolve_link
-from webui.reading.prose import first_words, prose, sections, split_title
+from webui.reading.prose import first_words, prose, split_title
 from webui.reading.search import passages
+from webui.reading.sections import sections
 from webui.reading.source import source_files
 
 manual = Blueprint("manual", __name__)
 
 _COMMENT = re.compile(r"^<!--.*-->\n", re.MULTILINE)
-_STATES = re.compile(r'<pre tabindex="0"><code class="language-mermaid">stateDiagram.*?</pre>', re.DOTALL)
+_MERMAID_STATE_DIAGRAM = re.compile(
+    r'<pre tabindex="0"><code class="language-mermaid">stateDiagram.*?</pre>', re.DOTALL
+)
 """GitHub draws a job's states from Mermaid. Here the kit's own diagram takes its place."""
 
-_LISTED_LEVELS = (2, 3)
-_FILES = ("README.md", "CHANGELOG.md", "CONTRIBUTING.md", "docs/**/*.*")
-_PICTURES = {".gif": "image/gif", ".webp": "image/webp"}
+_LISTED_LEVELS = (2, 3)  # the headings in a page's table of contents
+_SERVED_FILES = ("README.md", "CHANGELOG.md", "CONTRIBUTING.md", "docs/**/*.*")
+_PICTURE_MIMETYPES = {".gif": "image/gif", ".webp": "image/webp"}
 
 
 @cache
@@ -48,7 +55,7 @@ def _file(name: str) -> Path:
     if folder is None:
         abort(404, "This installation has no manual. A clone has it, in README.md and docs/.")
     known: dict[str, Path] = {}
-    for pattern in _FILES:
+    for pattern in _SERVED_FILES:
         known |= {path.relative_to(folder).as_posix(): path for path in folder.glob(pattern)}
     if name not in known:
         abort(404, "The manual has no such page.")
@@ -74,8 +81,8 @@ def search_index() -> Response:
 @manual.get("/manual/<path:name>")
 def page(name: str) -> Response | str:
     """Show a page of the manual, or one of its pictures."""
-    if kind := _PICTURES.get(posixpath.splitext(name)[1]):
-        return Response(_file(name).read_bytes(), mimetype=kind)
+    if mimetype := _PICTURE_MIMETYPES.get(PurePosixPath(name).suffix):
+        return Response(_file(name).read_bytes(), mimetype=mimetype)
     return _render(name.removesuffix(".md"))
 
 
@@ -91,16 +98,20 @@ def _read(name: str) -> tuple[str, str]:
 def _render(name: str) -> str:
     title, text = _read(name)
     html = prose(text, partial(_resolve, posixpath.dirname(name)), has_anchors=True)
-    drawn = _STATES.sub(lambda _: f'<div class="machine scroll" tabindex="0">{LifeDiagram().svg()}</div>', html)
+    with_diagram = _MERMAID_STATE_DIAGRAM.sub(_draw_state_diagram, html)
     return render_template(
         "manual.html",
         name=name,
         title=title,
-        text=Markup(drawn),  # noqa: S704 - both parts are escaped
+        text=Markup(with_diagram),  # noqa: S704 - both parts are escaped
         about=first_words(html),
         entries=_entries(),
         headings=[part for part in sections(text) if part.level in _LISTED_LEVELS],
     )
+
+
+def _draw_state_diagram(_mermaid: re.Match[str]) -> str:
+    return f'<div class="machine scroll" tabindex="0">{LifeDiagram().svg()}</div>'
 
 
 def _resolve(folder: str, address: str) -> str | None:
@@ -109,7 +120,7 @@ def _resolve(folder: str, address: str) -> str | None:
     if not path:
         return address
     name = posixpath.normpath(posixpath.join(folder, path))
-    if "://" not in path and path.endswith((".md", *_PICTURES)):
+    if "://" not in path and path.endswith((".md", *_PICTURE_MIMETYPES)):
         return url_for("manual.page", name=name.removesuffix(".md"), _anchor=anchor or None)
     if name.startswith("jobqueue/") and name.removeprefix("jobqueue/") in source_files():
         return url_for("pages.code", name=name.removeprefix("jobqueue/"), _anchor=anchor or None)

@@ -1,4 +1,8 @@
-"""A lesson's outputs for its page: the kit's own notebook is run in another process, and cached on disk."""
+"""Runs a lesson's notebook in another process, and caches its outputs on disk for the lesson's page.
+
+The cache has one JSON file for each lesson, in the user's own folder. Its name holds a hash of the kit's code,
+so a changed kit runs the lesson again.
+"""
 
 import json
 import os
@@ -22,7 +26,7 @@ Outputs = dict[str, list[Any]]
 """Maps each code cell's id to its outputs, as `notebooks/lesson/runner.py` writes them."""
 
 BOARD = "http://board.invalid/"
-"""Stands for the board's address in cached outputs, since that can change."""
+"""A placeholder for the board's address in cached outputs, since that can change."""
 
 _LONGEST_SECONDS = 600
 
@@ -32,35 +36,50 @@ class LessonFailedError(Exception):
 
 
 def run_lesson(name: str) -> Outputs:
-    """Run a lesson in a subprocess, and cache and return its outputs. Other queues' runs are replayed."""
-    environment = os.environ | {ADDRESS_VARIABLE: BOARD, "JOBKIT_WIDGETS": "0", "JOBKIT_COMPARE": "recorded"}
-    environment["PYTHONPATH"] = os.pathsep.join(filter(None, [str(NOTEBOOKS), os.environ.get("PYTHONPATH")]))
+    """Run a lesson, and cache and return its outputs. Raise `LessonFailedError` if a cell fails."""
+    text = _without_install_commands(_run_notebook(name))
+    with suppress(OSError):  # then it runs again at the next start
+        _write_cache(name, text)
+    outputs: Outputs = json.loads(text)
+    return outputs
+
+
+def _run_notebook(name: str) -> str:
+    """Run a lesson in a subprocess and an empty folder, and return its outputs as JSON."""
+    environment = os.environ | {
+        ADDRESS_VARIABLE: BOARD,
+        "JOBKIT_WIDGETS": "0",
+        "JOBKIT_COMPARE": "recorded",  # replay other queues' runs, even where those queues are installed
+        "PYTHONPATH": os.pathsep.join(filter(None, [str(NOTEBOOKS), os.environ.get("PYTHONPATH")])),
+    }
     with tempfile.TemporaryDirectory(prefix="jobkit-lesson-", ignore_cleanup_errors=True) as folder:
-        written = Path(folder, "outputs.json")
-        command = module_command("lesson.runner", str(NOTEBOOKS / f"{name}.ipynb"), str(written))
+        result = Path(folder, "outputs.json")
+        command = module_command("lesson.runner", str(NOTEBOOKS / f"{name}.ipynb"), str(result))
         try:
             subprocess.run(  # noqa: S603 - our own program
                 command, cwd=folder, env=environment, capture_output=True, timeout=_LONGEST_SECONDS, check=True
             )
-        except subprocess.SubprocessError as error:
-            said = (getattr(error, "stderr", None) or b"").decode(errors="replace").strip()
-            raise LessonFailedError(said.rpartition("\n")[2] or "it took too long") from error
-        text = _without_install_commands(written.read_text(encoding="utf-8"))
-    with suppress(OSError):  # then it runs again at the next start
-        file = _file_of(name)
-        write_whole(file, text)
-        for outdated in set(file.parent.glob(f"{name}-*.json")) - {file}:
-            outdated.unlink()
-    outputs: Outputs = json.loads(text)
-    return outputs
+        except (subprocess.CalledProcessError, subprocess.TimeoutExpired) as error:
+            stderr = (error.stderr or b"").decode(errors="replace").strip()
+            _, _, last_line = stderr.rpartition("\n")
+            raise LessonFailedError(last_line or "it took too long") from error
+        return result.read_text(encoding="utf-8")
+
+
+def _write_cache(name: str, text: str) -> None:
+    """Write a lesson's cache file, and delete those of other versions of the kit."""
+    file = _cache_file(name)
+    write_whole(file, text)
+    for outdated in set(file.parent.glob(f"{name}-*.json")) - {file}:
+        outdated.unlink()
 
 
 def _without_install_commands(text: str) -> str:
     """Reword the install commands in the outputs' JSON: they name local folders, and pages get published."""
     for extra in ("postgres", "compare", "django"):
         command = install_command(extra)
-        for written in (command, escape(command)):
-            in_json = json.dumps(written).removeprefix('"').removesuffix('"')
+        for spelling in (command, escape(command)):
+            in_json = json.dumps(spelling).removeprefix('"').removesuffix('"')
             text = text.replace(in_json, f"install the kit with its {extra} extra.")
     return text
 
@@ -68,13 +87,13 @@ def _without_install_commands(text: str) -> str:
 def cached_outputs(name: str) -> Outputs | None:
     """Return a lesson's outputs if this version of the kit has run it before."""
     try:
-        outputs: Outputs = json.loads(_file_of(name).read_text(encoding="utf-8"))
+        outputs: Outputs = json.loads(_cache_file(name).read_text(encoding="utf-8"))
     except (OSError, ValueError):
         return None
     return outputs
 
 
-def _file_of(name: str) -> Path:
+def _cache_file(name: str) -> Path:
     return own_folder(sys.platform, os.environ, Path.home()) / "lesson-outputs" / f"{name}-{_version()}.json"
 
 

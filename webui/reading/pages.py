@@ -1,4 +1,9 @@
-"""Lessons and exercises to read. A lesson's page has its outputs, and guesses that can be clicked."""
+"""The routes of a lesson's page and of an exercise's task.
+
+A lesson's page shows the lesson's notebook with its outputs, and guesses that can be clicked. The first request
+runs the notebook in the background (`outputs.py`); until it has ended, the page has only the text, and reloads
+itself. An `Idea` is a lesson's entry in the course.
+"""
 
 import json
 from dataclasses import dataclass
@@ -15,8 +20,9 @@ from webui.course import learner
 from webui.jupyter.copies import NOTEBOOKS
 from webui.jupyter.proxy import running_lesson
 from webui.jupyter.terms import as_link, with_terms_marked
-from webui.reading.essay import blocks, without_jupyter
-from webui.reading.outputs import LessonFailedError
+from webui.reading.essay import blocks_of_lesson
+from webui.reading.notebook_cleanup import without_jupyter
+from webui.reading.outputs import LessonFailedError, Outputs
 from webui.reading.prose import first_words, prose, split_title
 from webui.security import content_policy
 
@@ -33,14 +39,24 @@ class Further:
     exercise: str
 
 
+@dataclass(frozen=True, slots=True)
+class LessonRun:
+    """The state of a lesson's run. It has no outputs while it's running, or if it has failed."""
+
+    outputs: Outputs
+    is_running: bool = False
+    failure: str = ""
+
+
 def further_of(scenario: Scenario) -> Further:
     """Return the lesson and the exercise of a scenario, by the names that their pages have."""
     lesson = scenario.lesson if scenario.lesson in _LESSONS else ""
-    return Further(lesson, scenario.exercise if scenario.exercise in _exercises() else "")
+    return Further(lesson, scenario.exercise if scenario.exercise in _task_files() else "")
 
 
 @cache
-def _exercises() -> dict[str, Path]:
+def _task_files() -> dict[str, Path]:
+    """Return each exercise's task.md by its short name, such as "ex03"."""
     return {folder.name.partition("_")[0]: folder / "task.md" for folder in folders()}
 
 
@@ -51,28 +67,22 @@ def lesson(name: str) -> Response:
         abort(404, "There is no such lesson.")
     idea = _LESSONS[name]
     standing = learner.progress().course
-    failure = ""
-    try:
-        results = current_app.extensions["lesson_outputs"].find(name)
-        outputs = results[0] if results else None  # None while the lesson is still running
-    except LessonFailedError as error:
-        outputs = {}
-        failure = str(error)
+    run = _run_of(name)
 
     cells = json.loads((NOTEBOOKS / f"{name}.ipynb").read_text(encoding="utf-8"))["cells"]
-    written = with_terms_marked(cells, idea.number, as_link)
+    title_cell, *body = with_terms_marked(cells, idea.number, as_link)
     # A lesson's first cell has its title, then a paragraph of facts about it, then its opening.
-    title, first = split_title(without_jupyter("".join(written[0]["source"])))
-    facts, _, opening = first.strip().partition("\n\n")
+    title, below_title = split_title(without_jupyter("".join(title_cell["source"])))
+    facts, _, opening = below_title.strip().partition("\n\n")
     page = render_template(
         "lesson.html",
         idea=idea,
         title=title,
         facts=prose(facts, resolve_link),
         opening=prose(opening, resolve_link),
-        blocks=list(blocks(written[1:], outputs or {}, resolve_link)),
-        is_running=outputs is None,
-        failure=failure,
+        blocks=list(blocks_of_lesson(body, run.outputs, resolve_link)),
+        is_running=run.is_running,
+        failure=run.failure,
         jupyter=running_lesson(name),
         is_finished=idea.number in standing.finished,
         path=standing.path,
@@ -83,15 +93,24 @@ def lesson(name: str) -> Response:
     response = make_response(page)
     # The outputs are made for notebooks, so their styles are inline. They're the kit's own, so that's safe.
     response.headers["Content-Security-Policy"] = content_policy(inline_styles=True)
-    if outputs is None:
+    if run.is_running:
         response.headers["Refresh"] = "1"
     return response
+
+
+def _run_of(name: str) -> LessonRun:
+    """Start a lesson's run if needed, and wait a moment for it. `create_app` sets up this `Background`."""
+    try:
+        finished = current_app.extensions["lesson_outputs"].find(name)
+    except LessonFailedError as error:
+        return LessonRun({}, failure=str(error))
+    return LessonRun(finished[0]) if finished else LessonRun({}, is_running=True)
 
 
 @texts.get("/exercises/<name>")
 def exercise(name: str) -> str:
     """Show the task of an exercise."""
-    path = _exercises().get(name)
+    path = _task_files().get(name)
     if path is None:
         abort(404, "There is no such exercise.")
     title, task = split_title(path.read_text(encoding="utf-8"))
@@ -116,4 +135,4 @@ def resolve_link(address: str) -> str | None:
         return url_for("manual.page", name="docs/glossary", _anchor=name.partition("#")[2])
     if name in _LESSONS:
         return url_for("texts.lesson", name=name)
-    return url_for("texts.exercise", name=name) if name in _exercises() else None
+    return url_for("texts.exercise", name=name) if name in _task_files() else None

@@ -6,6 +6,7 @@ The search itself runs in the browser, in `static/js/manual.js`, so a site of pl
 import json
 import re
 from collections.abc import Iterable, Iterator
+from pathlib import Path
 from typing import TypedDict
 
 from flask import url_for
@@ -15,10 +16,12 @@ from exercises.grader.judging.catalogue import folders
 from jobqueue.simulation import SCENARIOS
 from webui.jupyter.copies import NOTEBOOKS
 from webui.reading.contents import Entry
-from webui.reading.essay import without_jupyter
-from webui.reading.prose import sections, split_title
+from webui.reading.notebook_cleanup import without_jupyter
+from webui.reading.prose import split_title
+from webui.reading.sections import sections
 
 _TAG = re.compile(r"</?(?:details|summary|small|sup)>")
+"""Matches the HTML tags that lessons use in their Markdown."""
 
 
 class Passage(TypedDict):
@@ -32,22 +35,31 @@ class Passage(TypedDict):
 
 def passages(manual: Iterable[tuple[Entry, str]]) -> Iterator[Passage]:
     """Yield everything that can be found. `manual` has each page with its Markdown, without the title."""
-    for entry, text in manual:
-        for part in sections(text):
-            href = url_for("manual.page", name=entry.name, _anchor=part.anchor or None)
-            yield Passage(page=entry.title, heading=part.heading, text=part.text or entry.about, href=href)
+    for entry, markdown in manual:
+        yield from _manual_passages(entry, markdown)
     for idea in IDEAS.values():
         yield from _lesson_passages(idea)
     for name, story in SCENARIOS.items():
         href = url_for("pages.scenario", name=name)
-        text = f"{story.story} {story.question}"
-        yield Passage(page=f"Story: {story.title}", heading="", text=text, href=href)
+        yield Passage(
+            page=f"Story: {story.title}", heading="", text=f"{story.story} {story.question}", href=href
+        )
     for folder in folders():
-        name = folder.name.partition("_")[0]
-        title, task = split_title((folder / "task.md").read_text(encoding="utf-8"))
-        for part in sections(task):
-            href = url_for("texts.exercise", name=name, _anchor=part.anchor or None)
-            yield Passage(page=f"Exercise {title}", heading=part.heading, text=part.text, href=href)
+        yield from _exercise_passages(folder)
+
+
+def _manual_passages(entry: Entry, markdown: str) -> Iterator[Passage]:
+    for section in sections(markdown):
+        href = url_for("manual.page", name=entry.name, _anchor=section.anchor or None)
+        yield Passage(page=entry.title, heading=section.heading, text=section.text or entry.about, href=href)
+
+
+def _exercise_passages(folder: Path) -> Iterator[Passage]:
+    short_name, _, _ = folder.name.partition("_")  # such as "ex03"
+    title, task = split_title((folder / "task.md").read_text(encoding="utf-8"))
+    for section in sections(task):
+        href = url_for("texts.exercise", name=short_name, _anchor=section.anchor or None)
+        yield Passage(page=f"Exercise {title}", heading=section.heading, text=section.text, href=href)
 
 
 def _lesson_passages(idea: Idea) -> Iterator[Passage]:
@@ -64,7 +76,7 @@ def _lesson_passages(idea: Idea) -> Iterator[Passage]:
             href = url_for("texts.lesson", name=idea.lesson)
         else:
             href = url_for("texts.lesson", name=idea.lesson, _anchor=f"at-{cell['id']}")
-        for part in sections(text):
-            heading = part.heading or heading  # a cell without a heading goes on with the one above it
-            if part.text:
-                yield Passage(page=page, heading=heading, text=part.text, href=href)
+        for section in sections(text):
+            heading = section.heading or heading  # a cell without a heading goes on with the one above it
+            if section.text:
+                yield Passage(page=page, heading=heading, text=section.text, href=href)

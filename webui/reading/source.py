@@ -3,14 +3,23 @@
 import ast
 from functools import cache
 from pathlib import Path
+from typing import NamedTuple
 
 from markupsafe import Markup
 
 import jobqueue
 from webui.reading.prose import coloured
 
+# The folders below `jobqueue/` whose files are shown; "" is a folder's own top level.
 _SIMULATION = ("", "animation/", "drawing/", "flawed/", "guarantees/", "load/", "saved_runs/")
 _FOLDERS = ("", "scheduling/", *(f"simulation/{folder}" for folder in _SIMULATION))
+
+
+class Line(NamedTuple):
+    """A highlighted line of source code."""
+
+    number: int
+    html: Markup
 
 
 @cache
@@ -25,21 +34,25 @@ def source_files() -> dict[str, Path]:
 
 
 @cache
-def blocks_of(name: str) -> list[list[tuple[int, Markup]]]:
-    """Return a file's numbered lines in blocks. Each function is a block, and so is each other line."""
+def blocks_of(name: str) -> list[list[Line]]:
+    """Return a file's lines in blocks. A whole function is one block, and so is each other line."""
     text = source_files()[name].read_text(encoding="utf-8")
-    # Each function's last line, by its first line, which can be a decorator's.
-    function_ends: dict[int, int] = {}
-    for node in ast.walk(ast.parse(text)):
-        if isinstance(node, ast.FunctionDef):
-            first = node.decorator_list[0] if node.decorator_list else node
-            function_ends[first.lineno] = node.end_lineno or 0
-
-    blocks: list[list[tuple[int, Markup]]] = []
+    function_ends = _function_ends(text)
+    blocks: list[list[Line]] = []
     block_end = 0
-    for number, line in enumerate(coloured(text).split("\n"), start=1):
+    for number, html in enumerate(coloured(text).split("\n"), start=1):
         if number > block_end:
             blocks.append([])
             block_end = function_ends.get(number, number)
-        blocks[-1].append((number, line))
+        blocks[-1].append(Line(number, html))
     return blocks
+
+
+def _function_ends(source: str) -> dict[int, int]:
+    """Return each function's last line number by its first, which can be a decorator's."""
+    ends = {}
+    for node in ast.walk(ast.parse(source)):
+        if isinstance(node, ast.FunctionDef):
+            first = node.decorator_list[0] if node.decorator_list else node
+            ends[first.lineno] = node.end_lineno or 0
+    return ends

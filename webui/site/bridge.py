@@ -1,4 +1,9 @@
-"""Runs in a visitor's browser: hands a page's request to the Flask application, as a server would."""
+"""Runs in a visitor's browser: hands a page's request to the Flask application, as a server would.
+
+The service worker, `static/js/site/worker.js`, calls `answer` under Pyodide. A request names a file of the
+static site, such as "missions/zombie.html". It's translated to the board's URL, and the URLs in the response
+are translated back (`addresses.py`).
+"""
 
 from functools import cache
 from urllib.parse import urlsplit
@@ -13,7 +18,8 @@ from webui.site.pages import Site, static_board
 
 @cache
 def _application() -> Flask:
-    app = static_board(Site(has_lite=True, is_running=True), {})
+    app = static_board(Site(has_lite=True, is_running=True), outputs={})
+    # The site can be on any host, and an error should become an error page.
     app.config.update(ALLOWED_HOSTS=None, PROPAGATE_EXCEPTIONS=False)
     return app
 
@@ -23,8 +29,8 @@ def answer(
 ) -> tuple[int, list[list[str]], bytes]:
     """Return the status, headers and body of the answer to a request. `top` is the site's own address."""
     site = urlsplit(top)
-    asked = urlsplit(url)
-    address = address_of(asked.path.removeprefix(site.path), asked.query)
+    requested = urlsplit(url)
+    address = address_of(requested.path.removeprefix(site.path), requested.query)
     request = EnvironBuilder(
         address, f"{site.scheme}://{site.netloc}", method=method, headers=headers.items(), data=body
     )
@@ -33,5 +39,8 @@ def answer(
     def on_the_site(text: str) -> str:
         return relocated(text, lambda file: site.path + file)
 
-    kept = [[name, on_the_site(value)] for name, value in response.headers if name != "Content-Length"]
-    return response.status_code, kept, on_the_site(response.get_data(as_text=True)).encode()
+    # Content-Length is dropped, because the body changes.
+    response_headers = [
+        [name, on_the_site(value)] for name, value in response.headers if name != "Content-Length"
+    ]
+    return response.status_code, response_headers, on_the_site(response.get_data(as_text=True)).encode()

@@ -40,13 +40,7 @@ def build(out: Path, site: Site, report: Callable[[str], None]) -> int:
         fresh.mkdir()
         old.mkdir()
         if site.has_lite:  # first: it needs npm and the network, so it is the likeliest part to fail
-            report("Making the lessons that run in the browser; this takes a minute or two ...")
-            try:
-                lite.build(fresh / LITE_FOLDER)
-            except lite.LiteFailedError as error:
-                raise SiteError(str(error)) from error
-            report("Packing the pages that run in the browser ...")
-            write_bundle(fresh)
+            _write_python_for_browsers(fresh, report)
 
         writer = Writer(static_board(site, _lesson_outputs(report)), site, fresh)
         pages = _write_pages(writer, ["/", "/404"] if site.has_lite else ["/"], report)
@@ -75,7 +69,18 @@ def _contents(folder: Path) -> list[str]:
     return sorted(path.relative_to(folder).as_posix() for path in folder.rglob("*"))
 
 
+def _write_python_for_browsers(folder: Path, report: Callable[[str], None]) -> None:
+    report("Making the lessons that run in the browser; this takes a minute or two ...")
+    try:
+        lite.build(folder / LITE_FOLDER)
+    except lite.LiteFailedError as error:
+        raise SiteError(str(error)) from error
+    report("Packing the pages that run in the browser ...")
+    write_bundle(folder)
+
+
 def _lesson_outputs(report: Callable[[str], None]) -> dict[str, Outputs]:
+    """Return every lesson's outputs by its name, from the cache or else from a run."""
     outputs = {}
     for number, idea in enumerate(IDEAS.values(), 1):
         found = cached_outputs(idea.lesson)
@@ -109,15 +114,15 @@ def _replace(out: Path, former: list[Path], fresh: Path, old: Path) -> None:
     moves = [(path, old / path.name) for path in former]
     moves += [(path, out / path.name) for path in fresh.iterdir()]
     out.mkdir(exist_ok=True)
-    made: list[tuple[Path, Path]] = []
+    completed: list[tuple[Path, Path]] = []
     try:
         for source, target in moves:
             if target.exists():
                 raise SiteError(f"{target} is in the way, and jobkit didn't write it. Move it, then try again.")  # noqa: TRY301
             source.rename(target)
-            made.append((source, target))
+            completed.append((source, target))
     except BaseException:
         # The last move first: a new file has to leave before the former one of that name can return.
-        for source, target in reversed(made):
+        for source, target in reversed(completed):
             target.rename(source)
         raise

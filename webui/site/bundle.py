@@ -1,4 +1,8 @@
-"""Packs the kit and the libraries that its pages need into one zip file, for Python in a browser."""
+"""Packs the kit and the libraries that its pages need into one zip file, for Python in a browser (Pyodide).
+
+`build.py` calls `write_bundle` for `--lite`. `compile.mjs` then compiles the zip file's modules under Pyodide.
+The service worker `python.js` loads them, and passes each request to `bridge.py`.
+"""
 
 import json
 import shutil
@@ -40,22 +44,29 @@ def write_bundle(site: Path) -> None:
     with zipfile.ZipFile(site / _BUNDLE, "w", zipfile.ZIP_DEFLATED) as bundle:
         for path, name in sorted(_files()):
             bundle.write(path, name)
-    command: list[str | Path] = [
-        shutil.which("node") or "node",
-        Path(__file__).with_name("compile.mjs"),
-        site / _PYODIDE,
-        site / _BUNDLE,
-    ]
-    done = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)  # noqa: S603 - ours
-    if done.returncode:
-        raise SiteError(f"The pages don't run under Pyodide: {done.stderr.strip()[-500:]}")
+    _compile(site)
+
     size = sum((site / name).stat().st_size for name in _DOWNLOADS)
     worker = _WORKER.format(pyodide=_PYODIDE, bundle=json.dumps(_BUNDLE), size=size)
     (site / "python.js").write_text(worker, encoding="utf-8")
 
 
+def _compile(site: Path) -> None:
+    node = shutil.which("node") or "node"
+    script = Path(__file__).with_name("compile.mjs")
+    done = subprocess.run(  # noqa: S603 - our own script
+        [node, script, site / _PYODIDE, site / _BUNDLE],
+        capture_output=True,
+        text=True,
+        errors="replace",
+        check=False,
+    )
+    if done.returncode:
+        raise SiteError(f"The pages don't run under Pyodide: {done.stderr.strip()[-500:]}")
+
+
 def _files() -> Iterator[tuple[Path, str]]:
-    """Yield each file to bundle, with its name in the zip file. Exercises' solutions are left out."""
+    """Yield each file to bundle, with its name in the zip file."""
     packages = [KIT / name for name in ("jobqueue", "webui", "exercises")]
     for library in _LIBRARIES.split():
         spec = find_spec(library)
@@ -64,12 +75,15 @@ def _files() -> Iterator[tuple[Path, str]]:
 
     for package in packages:
         for path in package.rglob("*"):
-            name = path.relative_to(package.parent).as_posix()
-            # From an exercise's folder, only the task. A module right in `exercises/` can have that prefix too.
-            if name.startswith("exercises/ex"):
-                is_needed = path.name == "task.md" or path.parent == package
-            else:
-                is_needed = path.suffix in {".py", ".html", ".json", ".toml"}
-            is_unused_lexer = path.parent.name == "lexers" and path.name not in _LEXERS
-            if is_needed and path.is_file() and not is_unused_lexer:
-                yield path, name
+            name = path.relative_to(package.parent)
+            if path.is_file() and _is_needed(name):
+                yield path, name.as_posix()
+
+
+def _is_needed(name: Path) -> bool:
+    if name.parent.name == "lexers" and name.name not in _LEXERS:
+        return False
+    if name.as_posix().startswith("exercises/ex"):
+        # Of an exercise, only the task. A module right in `exercises/` can have that prefix too.
+        return name.name == "task.md" or name.parent == Path("exercises")
+    return name.suffix in {".py", ".html", ".json", ".toml"}

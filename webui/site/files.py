@@ -7,7 +7,9 @@
 import posixpath
 import re
 import shutil
+from functools import partial
 from html import unescape
+from http import HTTPStatus
 from pathlib import Path
 
 from flask import Flask, render_template
@@ -19,11 +21,14 @@ from webui.site.pages import LITE_FOLDER, Site
 _TITLE = re.compile(r"<title>(.*?)(?: - jobkit)?</title>", re.DOTALL)
 _DESCRIPTION = re.compile(r'<meta name="description"\s+content="([^"]*)"')
 _HAS_NO_FILE = re.compile(r"/(play/moves|missions/[^/]+/.*|free/.*|boards|b/.*)")
-"""Matches the addresses that only a running Python can answer, such as a mission's moves. They get no file."""
+"""Matches the addresses that only a running Python can answer, such as a mission's moves."""
 _LINK_TO_PYTHON = re.compile(
-    rf'(<a\s[^>]*href="{ROOT}/(?:missions|free|open)\b[^>]*>.*?)(\s*(?:</span>\s*)?</a>)', re.DOTALL
+    rf"""
+    (<a\s[^>]*href="{ROOT}/(?:missions|free|open)\b[^>]*>.*?)  # a link to a mission or a lab, and its text
+    (\s*(?:</span>\s*)?</a>)                                   # its closing tags: the note goes before them
+    """,
+    re.DOTALL | re.VERBOSE,
 )
-"""Matches a link to a mission or a lab. Group 2 is its closing tags, so that a note can go before them."""
 
 
 class SiteError(Exception):
@@ -49,26 +54,27 @@ class Writer:
             SiteError: the board has no such page.
         """
         file = file_of(address)
-        answer = self._app.test_client().get(address)
-        if answer.status_code != 200:  # noqa: PLR2004 - a whole page
+        response = self._app.test_client().get(address)
+        if response.status_code != HTTPStatus.OK:
             raise SiteError(f"A page links to {address}, which doesn't exist. Correct that link.")
-        if answer.mimetype in {"image/gif", "image/webp"}:
-            self._write_file(file, answer.data)
+        if response.mimetype in {"image/gif", "image/webp"}:
+            self._write_file(file, response.data)
             return []
 
-        text = self._with_preview(answer.text, file) if answer.mimetype == "text/html" else answer.text
+        text = response.text
+        if response.mimetype == "text/html":
+            text = self._with_preview(text, file)
         if not self._site.has_lite:
             text = _LINK_TO_PYTHON.sub(r'\1 <small class="needs">needs Python</small>\2', text)
+        self._write_file(file, relocated(text, partial(self._link, file)).encode())
+        return [link for link in addresses_in(text) if _is_page_to_write(link)]
 
-        def link_to(target: str) -> str:
-            # A host shows its page for missing files in any folder, so relative links wouldn't work there.
-            if address == "/404" and self._site.base_url:
-                return self._site.base_url + target
-            return posixpath.relpath(f"/{target}", posixpath.dirname(f"/{file}"))
-
-        self._write_file(file, relocated(text, link_to).encode())
-        pages = [link for link in addresses_in(text) if not link.startswith(("/static/", f"/{LITE_FOLDER}/"))]
-        return [page for page in pages if not _HAS_NO_FILE.fullmatch(page)]
+    def _link(self, source: str, target: str) -> str:
+        """Return the URL by which the file `source` links to the file `target`."""
+        # A host shows its page for missing files in any folder, so relative links wouldn't work there.
+        if source == "404.html" and self._site.base_url:
+            return self._site.base_url + target
+        return posixpath.relpath(f"/{target}", posixpath.dirname(f"/{source}"))
 
     def _with_preview(self, page: str, file: str) -> str:
         """Draw a page's preview picture, and return the page with the meta tags for link previews."""
@@ -99,3 +105,8 @@ class Writer:
         path = self._folder / file
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_bytes(content)
+
+
+def _is_page_to_write(address: str) -> bool:
+    is_copied_whole = address.startswith(("/static/", f"/{LITE_FOLDER}/"))
+    return not is_copied_whole and not _HAS_NO_FILE.fullmatch(address)

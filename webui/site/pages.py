@@ -1,8 +1,14 @@
-"""Adapts the board for the static site: stories come whole, and pages that need a server point to the kit."""
+"""Adapts the board for the static site: stories come whole, and pages that need a server point to the kit.
+
+`static_board` makes an ordinary board, and swaps some of its views for those at the end of this file.
+`files.py` then requests each page from it. With `--lite`, `bridge.py` runs the same application in the
+visitor's browser, so the interactive pages keep their own views.
+"""
 
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
+from typing import NamedTuple
 
 from flask import Blueprint, Flask, render_template, request, url_for
 
@@ -47,6 +53,13 @@ _INTERACTIVE = {
 """The interactive pages' endpoints. With `--lite`, each is written in its initial state, until Python loads."""
 
 site_pages = Blueprint("site", __name__)
+
+
+class NextStep(NamedTuple):
+    """A lesson that comes next, or None at a path's end, with the learning paths on which it does."""
+
+    following: Idea | None
+    paths: dict[str, CoursePath]
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,19 +109,16 @@ class Site:
             return ""
         return f"{ROOT}/{LITE_FOLDER}/lab/index.html?path={idea.lesson}.ipynb"
 
-    def next_steps(self, idea: Idea) -> list[tuple[Idea | None, dict[str, CoursePath]]]:
-        """Return each idea that can follow this one, with the learning paths on which it does.
-
-        None stands for the end of a path. A static page can't know the reader's path, so it lists them all.
-        """
-        # By the following idea's number; "" is the end of a path.
-        steps: dict[str, tuple[Idea | None, dict[str, CoursePath]]] = {}
+    def next_steps(self, idea: Idea) -> list[NextStep]:
+        """Return each lesson that can follow this one. A static page can't know the reader's path."""
+        steps: dict[str | None, NextStep] = {}  # by the following lesson's number
         for name, path in PATHS.items():
-            if idea in path.ideas:
-                rest = path.ideas[path.ideas.index(idea) + 1 :]
-                following = rest[0] if rest else None
-                _, its_paths = steps.setdefault(following.number if following else "", (following, {}))
-                its_paths[name] = path
+            if idea not in path.ideas:
+                continue
+            later = path.ideas[path.ideas.index(idea) + 1 :]
+            following = later[0] if later else None
+            number = following.number if following else None
+            steps.setdefault(number, NextStep(following, {})).paths[name] = path
         return list(steps.values())
 
 
@@ -151,6 +161,9 @@ def no_file() -> str:
     return render_template("site/no_file.html")
 
 
+# -- the views that replace the board's own ---------------------------------------------------------------
+
+
 def _front_page() -> str:
     return render_template(
         "site/front.html", standing=Standing(), is_bare=request.endpoint == "front.bare_page"
@@ -173,13 +186,7 @@ def _story(name: str) -> str:
     """Render a story's page with all its steps and side panels, since no server can send them later."""
     board = Board.start((Recipe(name),))
     base = url_for("pages.scenario", name=name)
-    written = {drawer: render_drawer(board, drawer, base=base) for drawer in _DRAWERS}
-    return render_story(
-        "site/story.html",
-        board.story,
-        base,
-        is_whole=True,
-        written=written,
-        drawers={drawer: TITLES[drawer] for drawer in _DRAWERS}
-        | {"change": "Change the story", "share": "Share"},
-    )
+    panels = {drawer: render_drawer(board, drawer, base=base) for drawer in _DRAWERS}
+    titles = {drawer: TITLES[drawer] for drawer in _DRAWERS}
+    titles |= {"change": "Change the story", "share": "Share"}  # the template has these two itself
+    return render_story("site/story.html", board.story, base, is_whole=True, written=panels, drawers=titles)

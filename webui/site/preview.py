@@ -1,15 +1,25 @@
-"""A page's preview picture: its title and description above a story's timeline. Drawn with Pillow."""
+"""Draws a page's preview picture, which chat programs show with a link: its title, description and a timeline.
+
+`files.py` calls `draw` for each page. Pillow is optional, so it's imported only then. All sizes are pixels.
+"""
 
 import re
 import textwrap
 from importlib.util import find_spec
 from io import BytesIO
+from typing import TYPE_CHECKING, NamedTuple
 
 from jobqueue.simulation.drawing.thumbnail import HEIGHT, WIDTH
+
+if TYPE_CHECKING:
+    from PIL.ImageDraw import ImageDraw as Pen
 
 SIZE = (1200, 630)
 
 _MARGIN = 70
+_TEXT_TOP = 50
+_LINE_SPACING = 1.25
+_PARAGRAPH_GAP = 18
 _STRIP_TOP = 460
 _STRIP_HEIGHT = 110
 _PAPER = "#f5f2ea"
@@ -18,42 +28,57 @@ _FAINT = "#565b63"
 _ATTRIBUTE = re.compile(r'([\w-]+)="([^"]*)"')
 
 
+class TextStyle(NamedTuple):
+    """How a paragraph is set. A longer text is cut off."""
+
+    font_size: int
+    colour: str
+    line_length: int  # in characters
+    most_lines: int
+
+
+_BRAND = TextStyle(font_size=34, colour=_FAINT, line_length=10, most_lines=1)
+_TITLE = TextStyle(font_size=64, colour=_INK, line_length=32, most_lines=2)
+_DESCRIPTION = TextStyle(font_size=34, colour=_FAINT, line_length=62, most_lines=3)
+
+
 def can_draw() -> bool:
     """Return whether Pillow is installed."""
     return find_spec("PIL") is not None
 
 
 def draw(title: str, description: str, strip: str) -> bytes:
-    """Return a PNG; `strip` is a timeline as `strip_of` draws it."""
-    from PIL import Image, ImageColor, ImageDraw, ImageFont  # noqa: PLC0415 - comes with an extra
+    """Return a PNG. `strip` is a story's timeline, as the SVG that `strip_of` draws."""
+    from PIL import Image, ImageDraw, ImageFont  # noqa: PLC0415 - comes with an extra
 
     image = Image.new("RGB", SIZE, _PAPER)
     pen = ImageDraw.Draw(image, "RGBA")
+    top = _TEXT_TOP
+    for text, style in (("jobkit", _BRAND), (title, _TITLE), (description, _DESCRIPTION)):
+        for line in textwrap.wrap(text, style.line_length, max_lines=style.most_lines, placeholder=" ..."):
+            pen.text((_MARGIN, top), line, style.colour, ImageFont.load_default(style.font_size))
+            top += round(style.font_size * _LINE_SPACING)
+        top += _PARAGRAPH_GAP
+    _draw_strip(pen, strip)
 
-    top = 50
-    # `size` is the font's in pixels, and `letters` is how many fit on a line.
-    for text, size, colour, letters, most_lines in (
-        ("jobkit", 34, _FAINT, 10, 1),
-        (title, 64, _INK, 32, 2),
-        (description, 34, _FAINT, 62, 3),
-    ):
-        for line in textwrap.wrap(text, letters, max_lines=most_lines, placeholder=" ..."):
-            pen.text((_MARGIN, top), line, colour, ImageFont.load_default(size))
-            top += round(size * 1.25)
-        top += 18
+    png = BytesIO()
+    image.save(png, "PNG")
+    return png.getvalue()
 
-    # Pillow reads no SVG, so the strip's rectangles are drawn one by one.
-    x_scale = (image.width - 2 * _MARGIN) / WIDTH
+
+def _draw_strip(pen: "Pen", svg: str) -> None:
+    """Draw an SVG's rectangles one by one, since Pillow can't read SVG."""
+    from PIL import ImageColor  # noqa: PLC0415 - comes with an extra
+
+    image_width, _ = SIZE
+    x_scale = (image_width - 2 * _MARGIN) / WIDTH
     y_scale = _STRIP_HEIGHT / HEIGHT
-    for rect in re.findall(r"<rect [^>]*>", strip):
-        bar = dict(_ATTRIBUTE.findall(rect))
-        x = _MARGIN + float(bar["x"]) * x_scale
-        y = _STRIP_TOP + float(bar["y"]) * y_scale
-        width = float(bar["width"]) * x_scale
-        height = max(1, float(bar["height"]) * y_scale)
-        red, green, blue = ImageColor.getrgb(bar["fill"])[:3]
-        pen.rectangle((x, y, x + width, y + height), (red, green, blue, round(255 * float(bar["opacity"]))))
-
-    written = BytesIO()
-    image.save(written, "PNG")
-    return written.getvalue()
+    for rect in re.findall(r"<rect [^>]*>", svg):
+        attributes = dict(_ATTRIBUTE.findall(rect))
+        x = _MARGIN + float(attributes["x"]) * x_scale
+        y = _STRIP_TOP + float(attributes["y"]) * y_scale
+        width = float(attributes["width"]) * x_scale
+        height = max(1, float(attributes["height"]) * y_scale)
+        red, green, blue, *_ = ImageColor.getrgb(attributes["fill"])
+        alpha = round(255 * float(attributes["opacity"]))
+        pen.rectangle((x, y, x + width, y + height), (red, green, blue, alpha))

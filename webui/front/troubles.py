@@ -1,0 +1,80 @@
+"""The six things that a visitor can make go wrong on the front page, each with its cure.
+
+`discoveries.py` notices them, and `templates/front/cards.html` shows a card for each. The keys are saved in the
+visitor's cookie, and name messages in `caption.html`.
+"""
+
+from dataclasses import dataclass
+
+from webui.front.workers import Cure
+
+
+@dataclass(frozen=True, slots=True)
+class Trouble:
+    """A card on the page."""
+
+    title: str
+    hue: str  # the CSS class of its colour
+    how: str  # how to cause it
+    story: str | None  # the story that explains it; None for the load lab
+    cure: Cure
+    cure_title: str
+    cure_does: str  # what the cure does, and what it doesn't
+
+
+TROUBLES = {
+    "zombie": Trouble(
+        title="A zombie",
+        hue="ghost",
+        how="Freeze a worker, and wake it after its lease expires.",
+        story="zombie",
+        cure=Cure.TOKEN,
+        cure_title="Token check",
+        cure_does="Refuses a zombie's report. It can't stop its work.",
+    ),
+    "twice": Trouble(
+        title="Paid twice",
+        hue="dead",
+        how="Make a zombie that holds an invoice, and wake it.",
+        story="zombie",
+        cure=Cure.KEY,
+        cure_title="Idempotency key",
+        cure_does="The job still runs twice, but the bank pays once.",
+    ),
+    "crash": Trouble(
+        title="A stuck job",
+        hue="run",
+        how="Crash a busy worker.",
+        story="late_poll",
+        cure=Cure.HEARTBEATS,
+        cure_title="Heartbeats",
+        cure_does="Leases can be short, so the job is back sooner.",
+    ),
+    "dead": Trouble(
+        title="A dead letter",
+        hue="dead",
+        how="Submit a broken job.",
+        story="redrive",
+        cure=Cure.FAIL_FAST,
+        cure_title="Fail fast",
+        cure_does="The job still dies, but wastes no retries.",
+    ),
+    "storm": Trouble(
+        title="A retry storm",
+        hue="run",
+        how="Switch the bank off.",
+        story="retry_storm",
+        cure=Cure.BREAKER,
+        cure_title="Circuit breaker",
+        cure_does="Invoices wait until the bank is up again.",
+    ),
+    "backlog": Trouble(
+        title="A backlog",
+        hue="ready",
+        how="Let 5 jobs a second arrive.",
+        story=None,
+        cure=Cure.BACKPRESSURE,
+        cure_title="Backpressure",
+        cure_does="The line stops growing, but jobs are turned away.",
+    ),
+}

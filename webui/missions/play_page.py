@@ -1,0 +1,167 @@
+"""Renders a mission's page: `templates/missions/play.html`, and the hint inside it, `outlook.html`.
+
+A `Play` is a mission after some moves, on the flawed queue or, if `play.right`, on the correct one. The
+*hint level* is how much help the learner has asked for: 0 for none, 1 for a nudge and the number of moves that
+are needed, 2 for the next move.
+"""
+
+import re
+from collections.abc import Sequence
+from functools import lru_cache, partial
+from typing import NamedTuple
+
+from flask import render_template, url_for
+
+from jobqueue.simulation.missions import MISSIONS, Mission, Move, Play, find_mission
+from jobqueue.simulation.missions.mission import codes_of
+from jobqueue.simulation.missions.proofs import proofs
+from jobqueue.simulation.missions.rules import Line, rule_of
+from jobqueue.simulation.missions.staged import StagedPlay
+from jobqueue.simulation.missions.words import (
+    Refusal,
+    code_of,
+    job_words,
+    refusal,
+    words_of,
+    worker_words,
+)
+from jobqueue.simulation.units import seconds
+from webui.course import learner
+from webui.course.onward import next_mission
+from webui.missions.hints import hint_of
+from webui.missions.stage import stage_payload
+
+_WIDEST_RULE = 31  # letters that fit at the full font size
+_KEYWORD = re.compile(r"\b(def|if|else|for|in|not|with|return)\b")
+
+
+class OnRightQueue(NamedTuple):
+    """The learner's moves on the correct queue: those that it allows, and where it first acts differently."""
+
+    allowed: tuple[Move, ...] = ()
+    refusal: Refusal | None = None
+
+
+def address_of(mission: Mission, moves: Sequence[Move], *, right: bool, hint: int = 0) -> str:
+    """Return the URL of a mission after these moves."""
+    return url_for(
+        "missions.mission",
+        name=mission.name,
+        made=codes_of(moves) or None,
+        queue="right" if right else None,
+        hint=hint or None,
+    )
+
+
+def moves_made(play: Play) -> tuple[Move, ...]:
+    """Return the moves that have led to a position."""
+    return tuple(step.move for step in play.steps)
+
+
+def render_play(staged_play: StagedPlay, hint_level: int) -> str:
+    """Render a mission's whole page."""
+    play = staged_play.play
+    rule = rule_of(staged_play)
+    return render_template(
+        "missions/play.html",
+        mission=play.mission,
+        play=play,
+        words=words_of(play.mission),
+        rule=[(line, _split_at_keywords(line.text)) for line in rule],
+        is_long=any(len(line.text) > _WIDEST_RULE for line in rule),
+        **_stage_variables(staged_play, rule),
+        **_move_variables(play, hint_level),
+        **_result_variables(play),
+        **_hint_variables(play, hint_level, search=hint_level > 0),
+    )
+
+
+def render_outlook(play: Play) -> str:
+    """Render the note on whether the mission can still be won, and start the search for that if needed."""
+    return render_template(
+        "missions/outlook.html", mission=play.mission, **_hint_variables(play, 0, search=True)
+    )
+
+
+def _split_at_keywords(line: str) -> list[str]:
+    """Split a line of code so that its keywords have the odd indexes. A line with a comment stays whole."""
+    return [line] if "#" in line else _KEYWORD.split(line)
+
+
+def _stage_variables(staged_play: StagedPlay, rule: Sequence[Line]) -> dict[str, object]:
+    """Return the variables for the picture, its caption, and the list that replaces it without JavaScript."""
+    play = staged_play.play
+    story = staged_play.story
+    summary = {job.id: job_words(play, job) for job in play.jobs()}
+    summary |= {f"Worker {worker}": worker_words(play, worker) for worker in play.hands}
+    last_beat = story.steps[-1][0] if play.steps else None
+    return {
+        "story": story,
+        "scene": story.scene(len(story.steps)),
+        "begins": staged_play.begins,
+        "payload": stage_payload(staged_play, rule, summary),
+        "summary": summary,
+        "now": seconds(play.now()),
+        "said": last_beat.text if last_beat else play.mission.story,
+    }
+
+
+def _move_variables(play: Play, hint_level: int) -> dict[str, object]:
+    """Return the variables for the buttons, and the URLs of the other positions that the page links to."""
+    mission = play.mission
+    made = moves_made(play)
+    on_same_queue = partial(address_of, mission, right=play.right)
+    return {
+        "made": codes_of(made),
+        "offered": play.moves(),
+        "steps": [
+            {"text": move.text, "url": on_same_queue(made[:count])} for count, move in enumerate(made, 1)
+        ],
+        "undo": on_same_queue(made[:-1]) if made else None,
+        "again": on_same_queue(()),
+        "ask": on_same_queue(made, hint=hint_level + 1),
+        "outlook": url_for("missions.outlook", name=mission.name, made=codes_of(made)),
+        "against_right": address_of(mission, (), right=True),
+        "against_flawed": address_of(mission, (), right=False),
+    }
+
+
+def _result_variables(play: Play) -> dict[str, object]:
+    """Return the variables that compare the flawed queue with the correct one, and the mission that is next."""
+    mission = play.mission
+    on_right = _on_right_queue(mission.name, moves_made(play)) if play.is_won or play.right else OnRightQueue()
+    variables: dict[str, object] = {"refusal": on_right.refusal, "following": _next_mission(mission)}
+    if play.is_won:
+        variables["same_on_right"] = address_of(mission, on_right.allowed, right=True)
+        variables["codes"] = [("Wrong", code_of(mission.flaw.wrong)), ("Right", code_of(mission.flaw.right))]
+    return variables
+
+
+def _hint_variables(play: Play, level: int, *, search: bool) -> dict[str, object]:
+    return {
+        "hint": hint_of(play, search=search),
+        "level": level,
+        "proof": proofs().get(play.mission.name),  # the recorded shortest win
+        "steps_made": len(play.steps),
+    }
+
+
+@lru_cache(maxsize=1000)
+def _on_right_queue(name: str, moves: tuple[Move, ...]) -> OnRightQueue:
+    mission = find_mission(name)
+    play = Play(mission, right=True)
+    allowed = []
+    for move in moves:
+        if move not in play.moves():
+            break
+        play.make(move)
+        allowed.append(move)
+    return OnRightQueue(tuple(allowed), refusal(mission, moves))
+
+
+def _next_mission(mission: Mission) -> Mission | None:
+    """Return the next mission on the learner's path; None after the last, and after a learner's own."""
+    if mission.name not in MISSIONS:
+        return None
+    name = next_mission(mission, learner.progress().course.chosen)
+    return MISSIONS[name] if name else None

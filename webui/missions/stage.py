@@ -1,0 +1,55 @@
+"""A mission's animation as JSON, for `static/js/stage/mission.js`.
+
+It is a story's payload (`board/payload.py`) with one difference. A story's layout is planned from everything
+that happens in it. In a mission the future depends on the learner, so the layout is planned from the moves that
+are on offer. `board/plan.py` explains the plan's keys.
+"""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import Any
+
+from jobqueue.simulation.missions.rules import Line, is_about_tokens
+from jobqueue.simulation.missions.staged import StagedPlay
+from webui.board.payload import payload_of
+
+_SECOND = 1000
+
+
+def stage_payload(staged_play: StagedPlay, rule: Sequence[Line], summary: Mapping[str, str]) -> dict[str, Any]:
+    """Return a play's animation as JSON values.
+
+    Args:
+        staged_play: the play, with its animation.
+        rule: the lines of the queue's rule, as the page shows them.
+        summary: a sentence on each job and each worker.
+    """
+    mission = staged_play.play.mission
+    story = staged_play.story
+    # As planned tasks, the jobs that a move can submit get their rows before they exist.
+    tasks = (*mission.jobs, *(move.task for move in mission.moves if move.task))
+    payload = payload_of(replace(story, scenario=replace(story.scenario, tasks=tasks)))
+
+    leases_matter = any(move.millis >= _SECOND or move.verb == "renews" for move in mission.moves)
+    can_succeed = any(move.verb == "succeeds" for move in mission.moves)
+    payload["plan"] |= {
+        "isMission": True,
+        "check": _token_check(rule) if is_about_tokens(mission) else "",
+        "leases": leases_matter,
+        "tokens": leases_matter or (can_succeed and not mission.options.limits),
+        "shelf": payload["plan"]["shelf"] or mission.policy.base_backoff_millis,
+        "receiver": "the customer" if mission.part == "receiver" else "",
+    }
+    payload["lamps"] = [{"name": mission.invariant.name, "title": mission.invariant.title}]
+    payload["summary"] = summary
+    payload["setup"] = "" if staged_play.play.steps else mission.story  # the caption before the first move
+    return payload
+
+
+def _token_check(rule: Sequence[Line]) -> str:
+    """Return when the stage shows two tokens being compared: "always", "if wrong", or never ("")."""
+    token_lines = [line for line in rule if "token" in line.text and not line.text.startswith("def ")]
+    if any(line.change != "missing" for line in token_lines):
+        return "always"
+    # A rule that lacks the comparison shows it only at the win, when its missing lines are in `rule`.
+    return "if wrong" if token_lines else ""

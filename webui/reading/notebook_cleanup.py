@@ -1,0 +1,72 @@
+"""Adapts the parts of a notebook for a web page, where no cell can be run. `essay.py` calls it for each cell.
+
+Text loses its sentences about Jupyter, code loses its set-up, and an output gets this board's URLs.
+"""
+
+import ast
+import re
+
+from flask import request
+from markupsafe import Markup
+
+from webui.reading.outputs import BOARD
+from webui.reading.prose import LinkResolver
+
+_FOR_JUPYTER = re.compile(r' ?<span class="jupyter">.*?</span>', re.DOTALL)
+
+_PLUMBING = re.compile(
+    r"""
+    \blesson\. | \bdisplay\(                        # lesson.scene(log): it asks or draws
+    | ^(from|import)\s                              # import lesson
+    | =\ (ManualClock|EventLog)\(\)\s*(\#.*)?$      # clock = ManualClock()
+    | ^questions$ | ^interview\.                    # widgets, such as lesson 13's interview
+    | ^shop\.(place_order|crash_test)\(             # lesson 01b's pictures
+    | ^sessions\.(table|source|begin)\(             # lesson 09's pictures and set-up
+    """,
+    re.VERBOSE,
+)
+"""Matches the statements of a code cell that a lesson's page leaves out."""
+
+
+def without_jupyter(text: str) -> str:
+    """Return a text without the sentences that are marked as being for Jupyter alone.
+
+    >>> without_jupyter('A polls. <span class="jupyter">Run the next cell.</span>')
+    'A polls.'
+    """
+    return _FOR_JUPYTER.sub("", text).strip()
+
+
+def without_plumbing(source: str) -> str:
+    r"""Return what a lesson's page shows of a code cell: the statements that the lesson is about.
+
+    >>> without_plumbing('clock = ManualClock()\nprint(queue.cancel(job))  # too late\nlesson.scene(log)')
+    'print(queue.cancel(job))  # too late'
+    """
+    if source.startswith("%%"):  # a whole file, such as "%%writefile tasks.py"
+        magic, _, file_text = source.partition("\n")
+        return f"# {magic.split()[-1]}\n{file_text}"
+
+    source = source.replace("(lesson.TinyQueue)", "(TinyQueue)")  # or a subclass would count as plumbing
+    lines = source.splitlines()
+    kept = []
+    previous_end: int | None = 0
+    for statement in ast.parse(source).body:
+        own_lines = lines[statement.lineno - 1 : statement.end_lineno]
+        if not _PLUMBING.search("\n".join(own_lines)):
+            kept += lines[previous_end : statement.end_lineno]  # with the comments and decorators above it
+        previous_end = statement.end_lineno
+    return "\n".join(kept).strip()
+
+
+def output_html(html: str, resolve: LinkResolver) -> Markup:
+    """Return a cell's HTML output with this board's URLs, and without the scripts that only a notebook runs."""
+    html = html.replace(BOARD, str(Markup.escape(f"{request.script_root}/")))
+    # A link to another lesson's notebook leads to that lesson's page.
+    html = re.sub(r'href="(\w+\.ipynb)"', lambda link: f'href="{resolve(link[1])}"', html)
+    html = re.sub(r"\bcell:(\d+)", r"line \1", html)  # a crash test's report names the lines that ran
+    html = re.sub(r'<style onload="[^"]*">', "<style>", html)
+    html = html.replace("<iframe ", '<iframe loading="lazy" ')
+    # What scrolls has to take the focus, or a keyboard can't scroll it.
+    html = re.sub(r'<(div|pre) style="([^"]*overflow-x:auto)', r'<\1 tabindex="0" style="\2', html)
+    return Markup(html)  # noqa: S704 - made by the kit's own lessons, which escape their texts

@@ -1,0 +1,89 @@
+"""Splits Markdown into sections of plain text, for the search index and for a page's table of contents."""
+
+import re
+from collections.abc import Iterator, Sequence
+from functools import lru_cache
+from itertools import pairwise
+from typing import NamedTuple
+
+from markdown_it.token import Token
+
+from webui.reading.prose import add_anchors, markdown_parser
+
+_CELL_SEPARATOR = " · "
+_TEXT_AFTER = {
+    "paragraph_close": "\n",
+    "tr_close": "\n",
+    "td_close": _CELL_SEPARATOR,
+    "th_close": _CELL_SEPARATOR,
+}
+"""What these tokens add to the plain text, in which a paragraph or a table's row is one line."""
+
+_NEGATION = re.compile(r"\bnot\b|n't", re.IGNORECASE)
+
+
+class Section(NamedTuple):
+    """A heading, and the plain text up to the next one. The text before the first heading has level 0."""
+
+    level: int
+    anchor: str
+    heading: str
+    text: str
+
+
+@lru_cache(maxsize=128)
+def sections(text: str) -> tuple[Section, ...]:
+    r"""Return a text's sections, with the anchors that `prose` gives their headings.
+
+    >>> sections("Read on.\n\n## The `poll`\n\nIt **leases** a job.")[1]
+    Section(level=2, anchor='the-poll', heading='The poll', text='It leases a job.')
+
+    A table's cell gets its column's title if that negates it: a search result shows the row alone.
+
+    >>> sections("| Promised | Not promised |\n|-|-|\n| at least once | exactly once |")[0].text.split("\n")[1]
+    'at least once · Not promised: exactly once'
+    """
+    # The tokens are a flat list: an opening tag, an "inline" token with the text, a closing tag, and so on.
+    tokens = markdown_parser().parse(text)
+    add_anchors(tokens)
+    borders = [index for index, token in enumerate(tokens) if token.type == "heading_open"] + [len(tokens)]
+
+    result = [Section(level=0, anchor="", heading="", text=_plain_text(tokens[: borders[0]]))]
+    for start, end in pairwise(borders):
+        opening, heading, *body = tokens[start:end]
+        level = int(opening.tag.removeprefix("h"))
+        result.append(Section(level, str(opening.attrs["id"]), _inline_text(heading), _plain_text(body)))
+    return tuple(result)
+
+
+def _plain_text(tokens: Sequence[Token]) -> str:
+    text = "".join(_text_pieces(tokens))
+    return text.replace(f"{_CELL_SEPARATOR}\n", "\n").strip()  # a row's last cell needs no separator
+
+
+def _text_pieces(tokens: Sequence[Token]) -> Iterator[str]:
+    """Yield each token's text. Diagrams are left out."""
+    column_titles: list[str] = []  # of the current table
+    column = 0
+    previous_type = ""
+    for token in tokens:
+        text = _inline_text(token)
+        if token.type == "table_open":
+            column_titles = []
+        elif token.type == "tr_open":
+            column = 0
+        elif previous_type == "th_open":
+            column_titles.append(text)
+        elif previous_type == "td_open":
+            if _NEGATION.search(column_titles[column]):
+                text = f"{column_titles[column]}: {text}"
+            column += 1
+
+        if token.info != "mermaid":
+            yield (text or token.content) + _TEXT_AFTER.get(token.type, "")  # a listing has only `content`
+        previous_type = token.type
+
+
+def _inline_text(token: Token) -> str:
+    """Return the text inside an inline token, without its markup and on one line; "" for any other token."""
+    return "".join(" " if child.type == "softbreak" else child.content for child in token.children or [])
