@@ -10,7 +10,7 @@ import pytest
 
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import Exercise, catalogue, find, stories
-from exercises.grader.judging.learner_tests import MOST_TESTS
+from exercises.grader.judging.learner_test_runs import MOST_TESTS
 from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.process.remote_objects import MOST_CALLS
 from exercises.grader.reports import report

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 import pytest
 
-from exercises.grader.judging import runner
+from exercises.grader.judging import answer_session, runner
 from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.process import answer_process
 from exercises.grader.process.answer_process import Limits
@@ -177,7 +177,9 @@ def test_a_large_module_is_let_go_before_the_next_one_comes() -> None:
 
 def test_time_for_all_checks_that_ends_inside_a_call_is_named_as_such(monkeypatch: pytest.MonkeyPatch) -> None:
     """The call had its second left, so its checks are inconclusive and nobody says that it gave no answer."""
-    monkeypatch.setattr(runner, "NET", 300.0)  # only what is computed counts, however busy the machine is
+    monkeypatch.setattr(
+        answer_session, "NET", 300.0
+    )  # only what is computed counts, however busy the machine is
     hasty = replace(EXERCISE, limits=Limits(call_seconds=5.0, total_seconds=1.0))
     result = runner.run(hasty, with_fail("while True:\n    pass").encode(), SHOWN_PATH)
     found = named(result, "failed_and_ready")

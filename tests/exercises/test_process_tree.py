@@ -64,7 +64,7 @@ def test_an_answer_clears_up_when_its_grader_is_gone(tmp_path: Path) -> None:
     with closing(AnswerProcess(tmp_path / "closed", Limits(), folder)) as answer:
         source = "import os, signal\nif not os.fork():\n    signal.pause()"
         answer.ask({"do": "load", "source": source, "path": "answer.py", "threads": False}, 10)
-        mark = f"{process_tree.MARK}={answer._mark}".encode()
+        mark = f"{process_tree.MARK}={answer._tree_mark}".encode()
         assert len(list(process_tree._members(mark, None))) == 2
         close_quietly(answer._process.stdin)
         answer._process.wait(30)

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from exercises.grader.judging import runner
+from exercises.grader.judging import answer_session, runner
 from exercises.grader.judging.case import Case
 from exercises.grader.judging.records import Verdict
 from exercises.grader.process.answer_process import AnswerProcess
@@ -64,7 +64,7 @@ def starts(monkeypatch: pytest.MonkeyPatch) -> list[float]:
             finally:
                 spent.append(time.monotonic() - before)
 
-    monkeypatch.setattr(runner, "AnswerProcess", Timed)
+    monkeypatch.setattr(answer_session, "AnswerProcess", Timed)
     return spent
 
 

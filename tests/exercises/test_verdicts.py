@@ -10,10 +10,10 @@ from pathlib import Path
 import pytest
 
 from exercises.grader.judging.catalogue import Exercise, catalogue
+from exercises.grader.judging.check_loop import COMES_BACK
 from exercises.grader.judging.diagnosis import diagnose
 from exercises.grader.judging.misconceptions import Written, read_verdicts
 from exercises.grader.judging.records import WITHOUT_END, CheckResult, Verdict
-from exercises.grader.judging.runner import COMES_BACK
 from exercises.grader.reports import report
 from exercises.grader.verify.grading_pool import graded
 from exercises.grader.verify.verify import as_text

@@ -2,16 +2,22 @@
 
 catalogue.py          reads the exercises' folders
 answers.py            the learner's files in `answers/`
-provenance.py         is the answer the learner's own work? Decided without running it
-runner.py             runs the checks, one after another
+runner.py             grades one answer: the entry point
+provenance.py         is the answer the learner's own work? Decided without running it; copies.py finds copies
+check_loop.py         runs the checks, one after another
+answer_session.py     keeps the answer loaded in its process, within its time limits
 check.py              a check: a named promise with points
 case.py               what a check sees: passes calls on to the answer, and writes the trace
+replies.py            interprets what comes back; shown_lines.py chooses the learner's line to show
+endings.py            the exceptions that end a check
 race_checks.py        checks with threads; race_search.py searches, and race_failures.py explains a failure
-learner_tests.py      checks of tests that the learner writes; queues_under_test.py has their queues
+learner_tests.py      checks of tests that the learner writes; learner_test_runs.py runs those tests
+queues_under_test.py  the correct and flawed queues for them
+causes.py             the obvious cause of a failure: an exception, or a forgotten return
 misconceptions.py     the known mistakes, from mutants.toml
 diagnosis.py          matches the failures with a known mistake
 repairs.py            mistakes of any exercise, found by repairing them in a copy of the answer
-order_repairs.py      those repairs that are about heaps and sorted lists
+order_repairs.py, time_repairs.py, lock_repairs.py   the repairs for heaps, for rounded times, and for locks
 records.py            the result
 syntax.py             reads Python text as a tree
 """

@@ -9,11 +9,11 @@ import importlib.util
 import os
 import re
 import tomllib
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from itertools import chain, pairwise
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from exercises import OWN_EXERCISES
 from exercises.grader import BadExerciseError, UnknownExerciseError
@@ -64,13 +64,13 @@ class Exercise:
     folder: Path
     title: str
     summary: str
-    kind: str  # "code", or "tests": the learner writes the tests, see `subjects`
-    worked_example: str  # for tests: the one of the solution that every flawed queue passes
-    prerequisites: tuple[str, ...]
-    happy_path: str
-    scenario: str  # of the board, one that shows what the exercise is about
-    scenarios: Mapping[str, str]  # by check, where another one shows better what that is about
-    why: str
+    kind: str  # "code", or "tests": the learner writes the tests, see learner_tests.py
+    worked_example: str  # for the kind "tests": the name of a test that even the flawed queues pass
+    prerequisites: tuple[str, ...]  # the short names of earlier exercises
+    happy_path: str  # the name of a check that even the known mistakes pass
+    scenario: str  # the name of a story on the board that shows what the exercise is about
+    scenarios: Mapping[str, str]  # by a check's name, a story that suits that check better
+    why: str  # why the solution works; shown after a pass
     limits: Limits
     server: bool  # whether it needs a database server, see `postgres_server`
     minutes: int  # for a challenge against the clock; 0 if there is none
@@ -90,7 +90,7 @@ class Exercise:
     @property
     def short(self) -> str:
         """The short name, like ex03."""
-        return self.id.partition("_")[0]
+        return _short_name(self.folder)
 
     @property
     def is_own(self) -> bool:
@@ -104,7 +104,7 @@ class Exercise:
 
     def mistake(self, name: str | None) -> Misconception | None:
         """Return the exercise's known mistake with this id, or None."""
-        return next((wrong for wrong in (*self.misconceptions, *self.repairable) if wrong.id == name), None)
+        return next((known for known in (*self.misconceptions, *self.repairable) if known.id == name), None)
 
     def text(self, name: str) -> str:
         """Read one of the folder's files."""
@@ -113,6 +113,10 @@ class Exercise:
     def alternatives(self) -> list[Path]:
         """Return the paths of the correct answers that are designed differently from solution.py."""
         return sorted((self.folder / "alternatives").glob("*.py"))
+
+
+def _short_name(folder: Path) -> str:
+    return folder.name.partition("_")[0]
 
 
 def own_folder() -> Path | None:
@@ -141,7 +145,7 @@ def folders(root: Path | None = None) -> list[Path]:
         )
     found = sorted([*folders(EXERCISES), *folders(own)], key=lambda folder: folder.name)
     for first, second in pairwise(found):
-        if first.name[:4] == second.name[:4]:  # the short names, like ex03
+        if _short_name(first) == _short_name(second):
             raise BadExerciseError(f"{first} and {second} have the same number. Give yours one from 51 on.")
     return found
 
@@ -157,7 +161,8 @@ def find(name: str, root: Path | None = None) -> Exercise:
     Raises:
         UnknownExerciseError: There is none; the message suggests close names.
     """
-    wanted = re.split(r"[/\\]", name.strip().lower())[-1].removesuffix(".py")
+    file_name = re.split(r"[/\\]", name.strip().lower())[-1]  # it may be the path of an answer
+    wanted = file_name.removesuffix(".py")
     names: dict[str, Path] = {}
     for folder in folders(root):
         short, _, topic = folder.name.partition("_")
@@ -166,8 +171,8 @@ def find(name: str, root: Path | None = None) -> Exercise:
     if wanted in names:
         return load(names[wanted])
     if re.fullmatch(r"(ex)?\d+", wanted):
-        kit = [folder.name[:4] for folder in folders(root) if folder.parent == EXERCISES]
-        own = [folder.name[:4] for folder in folders(root) if folder.parent != EXERCISES]
+        kit = [_short_name(folder) for folder in folders(root) if folder.parent == EXERCISES]
+        own = [_short_name(folder) for folder in folders(root) if folder.parent != EXERCISES]
         there = ", ".join([f"{kit[0]} to {kit[-1]}", *own] if kit else own)
         raise UnknownExerciseError(f"There is no exercise {name!r}. There are {there}.")
     close = difflib.get_close_matches(wanted, names, n=3, cutoff=0.5)
@@ -176,14 +181,19 @@ def find(name: str, root: Path | None = None) -> Exercise:
     raise UnknownExerciseError(f"There is no exercise {name!r}. {advice}")
 
 
-_known: dict[Path, tuple[list[bytes], Exercise]] = {}  # `load`'s cache: the files' contents, and the result
-
-
 def patient(exercise: Exercise, times: int, each_call: int = 1) -> Exercise:
     """Return a copy of the exercise with more time: the total limit x `times`, each call's x `each_call`."""
     total = exercise.limits.total_seconds * times
     call = exercise.limits.call_seconds * each_call
     return replace(exercise, limits=replace(exercise.limits, total_seconds=total, call_seconds=call))
+
+
+class _Loaded(NamedTuple):
+    contents: list[bytes]  # of the files that it was read from
+    exercise: Exercise
+
+
+_loaded: dict[Path, _Loaded] = {}  # by folder
 
 
 def load(folder: Path) -> Exercise:
@@ -194,10 +204,10 @@ def load(folder: Path) -> Exercise:
     """
     try:
         files = [*sorted(folder.glob("*.toml")), *check_files(folder), EXERCISES / SHARED]
-        texts = [path.read_bytes() for path in files]
-        if folder not in _known or _known[folder][0] != texts:
-            _known[folder] = texts, _read(folder)
-        return _known[folder][1]
+        contents = [path.read_bytes() for path in files]
+        if folder not in _loaded or _loaded[folder].contents != contents:
+            _loaded[folder] = _Loaded(contents, _read(folder))
+        return _loaded[folder].exercise
     except (OSError, KeyError, TypeError, ValueError, SyntaxError, ImportError, NameError) as problem:
         raise BadExerciseError(f"{folder.name}: {type(problem).__name__}: {problem}") from problem
 
@@ -209,9 +219,11 @@ def stories(folder: Path) -> dict[int, dict[str, Any]]:
     """
     settings = _toml(folder / SETTINGS)
     found = stories(EXERCISES / settings["builds_on"]) if "builds_on" in settings else {}
-    for key in filter(str.isdecimal, settings):
-        task = found.setdefault(int(key), {})
-        task |= {name: task.get(name, {}) | entry for name, entry in settings[key].items()}
+    for key, tables in settings.items():
+        if key.isdecimal():  # a table like [2.leased_once] defines a check of task 2
+            task = found.setdefault(int(key), {})
+            for name, table in tables.items():
+                task[name] = task.get(name, {}) | table
     return found
 
 
@@ -220,8 +232,8 @@ def _mistakes(settings: Mapping[str, Any], mutants: Mapping[str, Any]) -> list[M
     own = list(mutants.get("mutant", []))
     if "inherited" not in mutants:
         return own
-    theirs = _toml(EXERCISES / settings["builds_on"] / "mutants.toml")["mutant"]
-    return inherited(theirs, own, **mutants["inherited"])
+    base_entries = _toml(EXERCISES / settings["builds_on"] / "mutants.toml")["mutant"]
+    return inherited(base_entries, own, **mutants["inherited"])
 
 
 def _read(folder: Path) -> Exercise:
@@ -253,7 +265,7 @@ def _read(folder: Path) -> Exercise:
         repairable=tuple(read_repairable(name, words) for name, words in shared["repairable"].items()),
         interview=_interview(**settings["interview"]) if "interview" in settings else None,
     )
-    for problem in _contradictions(exercise):  # only the first is reported
+    if problem := next(_contradictions(exercise), None):
         raise BadExerciseError(f"{folder.name}: {problem}")
     return exercise
 
@@ -286,23 +298,31 @@ def _checks(path: Path) -> tuple[Check, ...]:
     return tuple(checks)
 
 
-def _contradictions(exercise: Exercise) -> list[str]:
-    """Return a message for each contradiction among an exercise's settings, checks and known mistakes."""
-    names = [check.name for check in exercise.checks]
-    found = [] if exercise.happy_path in names else [f"the happy path {exercise.happy_path!r} is no check"]
+def _contradictions(exercise: Exercise) -> Iterator[str]:
+    """Yield a message for each contradiction among an exercise's settings, checks and known mistakes."""
+    check_names = [check.name for check in exercise.checks]
+    if exercise.happy_path not in check_names:
+        yield f"the happy path {exercise.happy_path!r} is no check"
     if exercise.kind not in KINDS:
-        found.append(f"its kind is {exercise.kind!r}, not one of {', '.join(KINDS)}")
+        yield f"its kind is {exercise.kind!r}, not one of {', '.join(KINDS)}"
     for task in exercise.tasks:
-        earned = sum(check.points for check in exercise.checks if check.task == task.number)
-        if earned != task.points:
-            found.append(f"task {task.number} promises {task.points} points, its checks give {earned}")
-    found += [f"{name!r} has a scenario and is no check" for name in exercise.scenarios if name not in names]
-    tasks = {task.number for task in exercise.tasks}
-    found += [f"{check.name} belongs to no task" for check in exercise.checks if check.task not in tasks]
-    for place, check in enumerate(exercise.checks):
-        found += [
-            f"{check.name} needs {needed}, no earlier check"
-            for needed in check.needs
-            if needed not in names[:place]
-        ]
-    return found + contradictions(exercise.misconceptions, names)
+        points = sum(check.points for check in exercise.checks if check.task == task.number)
+        if points != task.points:
+            yield f"task {task.number} promises {task.points} points, its checks give {points}"
+    for name in exercise.scenarios:
+        if name not in check_names:
+            yield f"{name!r} has a scenario and is no check"
+    yield from _misplaced_checks(exercise)
+    yield from contradictions(exercise.misconceptions, check_names)
+
+
+def _misplaced_checks(exercise: Exercise) -> Iterator[str]:
+    for check in exercise.checks:
+        if not any(task.number == check.task for task in exercise.tasks):
+            yield f"{check.name} belongs to no task"
+    earlier_names = set()
+    for check in exercise.checks:
+        for needed in check.needs:
+            if needed not in earlier_names:
+                yield f"{check.name} needs {needed}, no earlier check"
+        earlier_names.add(check.name)

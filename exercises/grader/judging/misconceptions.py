@@ -1,12 +1,21 @@
 """Loads an exercise's known mistakes from mutants.toml: the edits that build each, and its hints.
 
-A misconception is recognised by its behaviour: which checks it fails, and how each of them fails. A call that
-is wrongly accepted and one that is refused with the wrong error fail the same check, but not the same way.
+An entry of that file builds a mistake into the solution by replacing text, and says what to tell the learner:
+
+    [[mutant]]
+    id = "late_by_one"
+    old = "now >= job.lease_until"
+    new = "now > job.lease_until"
+    killed_by = "at_the_instant"
+    title = "..."  # and a `sentence`, and three `hints`
+
+Other ways to write the same mistake follow as `[[mutant.form]]`. `jobkit verify --write` runs each form, and
+records in verdicts.toml which checks it fails, and how. `diagnosis.py` recognises the mistake by that record.
 """
 
 import re
 import tomllib
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -14,6 +23,10 @@ from typing import Any
 from exercises.grader import BadExerciseError
 
 FILE = "verdicts.toml"
+SHARED = "misconceptions.toml"  # the texts about mistakes that several exercises share
+HINTS = 3  # every mistake has exactly this many
+
+Table = Mapping[str, Any]  # as read from a TOML file
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,19 +47,15 @@ def read_verdicts(folder: Path) -> dict[str, list[Written]]:
     if not path.is_file():
         return {}
     table = tomllib.loads(path.read_text(encoding="utf-8"))
-    return {name: [_as_read(**form) for form in forms] for name, forms in table.items()}
+    return {name: [_read_written(**form) for form in forms] for name, forms in table.items()}
 
 
-def _as_read(fails: Mapping[str, Sequence[str]] | None = None, report: str = "") -> Written:
+def _read_written(fails: Mapping[str, Sequence[str]] | None = None, report: str = "") -> Written:
     """Build a `Written` from its table. The file lists the checks by how they fail, so this inverts it."""
     how_by_check: dict[str, str] = {}
     for how, checks in (fails or {}).items():
         how_by_check |= dict.fromkeys(checks, how)
     return Written(how_by_check, report)
-
-
-HINTS = 3  # every mistake has exactly this many
-SHARED = "misconceptions.toml"  # the words about ideas that are met in several exercises
 
 
 def edited(text: str, edits: Sequence[tuple[str, str]], name: str) -> str:
@@ -101,7 +110,7 @@ class Misconception:
     sentence: str
     hints: tuple[str, ...]
     forms: tuple[Form, ...]
-    scenario: str = ""  # of the board, one that shows the same mistake; empty if none does
+    scenario: str = ""  # the name of a story on the board that shows the same mistake, if there is one
     code_has: str = ""
     code_lacks: str = ""
 
@@ -123,7 +132,7 @@ class Misconception:
 
 
 def read_misconception(
-    entry: Mapping[str, Any], verdicts: Mapping[str, Sequence[Written]], shared: Mapping[str, Mapping[str, Any]]
+    entry: Table, verdicts: Mapping[str, Sequence[Written]], shared: Mapping[str, Table]
 ) -> Misconception:
     """Build a `Misconception` from an entry of mutants.toml. Its own edit comes first; `form` lists others.
 
@@ -132,43 +141,47 @@ def read_misconception(
         verdicts: The recorded failures of each form, by the mistake's id.
         shared: The texts of mistakes that several exercises share, and single `hints` by name.
     """
-    words = {**shared[entry["words"]], **entry} if "words" in entry else entry
-    forms = [entry, *entry.get("form", [])]
-    written = [*verdicts.get(entry["id"], ()), *[Written({})] * len(forms)]  # a new form has none yet
+    texts = {**shared[entry["words"]], **entry} if "words" in entry else entry
+    # A hint that is a single identifier is the name of a shared one.
+    hints = tuple(shared["hints"][hint] if hint.isidentifier() else hint for hint in texts["hints"])
+
+    recorded = verdicts.get(entry["id"], ())
+    forms = []
+    for index, table in enumerate([entry, *entry.get("form", [])]):
+        edits = tuple(zip(_as_list(table["old"]), _as_list(table["new"]), strict=True))
+        written = recorded[index] if index < len(recorded) else Written({})  # a new form has no record yet
+        forms.append(Form(edits, table.get("killed_by", entry["killed_by"]), written))
+
     return Misconception(
-        entry["id"],
-        words["title"],
-        words["sentence"],
-        # A hint that is a single identifier is the name of a shared one.
-        tuple(shared["hints"][hint] if hint.isidentifier() else hint for hint in words["hints"]),
-        tuple(
-            _form({"killed_by": entry["killed_by"], **form}, found)
-            for form, found in zip(forms, written, strict=False)
-        ),
-        entry.get("scenario", ""),
-        words.get("code_has", ""),
-        words.get("code_lacks", ""),
+        id=entry["id"],
+        title=texts["title"],
+        sentence=texts["sentence"],
+        hints=hints,
+        forms=tuple(forms),
+        scenario=entry.get("scenario", ""),
+        code_has=texts.get("code_has", ""),
+        code_lacks=texts.get("code_lacks", ""),
     )
 
 
-def read_repairable(name: str, words: Mapping[str, Any]) -> Misconception:
+def read_repairable(name: str, texts: Table) -> Misconception:
     """Build a `Misconception` without variants, for a mistake that `repairs` detects in any exercise."""
-    return Misconception(name, words["title"], words["sentence"], tuple(words["hints"]), ())
+    return Misconception(name, texts["title"], texts["sentence"], tuple(texts["hints"]), forms=())
 
 
 def inherited(
-    theirs: Sequence[Mapping[str, Any]],
-    own: Sequence[Mapping[str, Any]],
+    base: Sequence[Table],
+    own: Sequence[Table],
     without: Sequence[str],
     renamed: Mapping[str, str],
-) -> list[Mapping[str, Any]]:
+) -> list[Table]:
     """Merge the mutants.toml entries of a base exercise, first variants only, with this exercise's own.
 
     Args:
-        theirs: The other exercise's entries.
-        own: This exercise's. One with an id of theirs replaces just the keys that it has.
-        without: The ids of theirs that don't apply here.
-        renamed: Texts that differ in this solution, each with what stands here instead.
+        base: The base exercise's entries.
+        own: This exercise's. One with an id from `base` replaces just the keys that it has.
+        without: The ids in `base` that don't apply here.
+        renamed: Texts of the base solution, each with the text that this exercise's solution has instead.
     """
 
     def rename(text: str) -> str:
@@ -177,35 +190,30 @@ def inherited(
         return text
 
     found: dict[str, Mapping[str, Any]] = {}
-    for entry in theirs:
+    for entry in base:
         if entry["id"] not in without:
-            old = [rename(text) for text in _texts(entry["old"])]
-            new = [rename(text) for text in _texts(entry["new"])]
+            old = [rename(text) for text in _as_list(entry["old"])]
+            new = [rename(text) for text in _as_list(entry["new"])]
             found[entry["id"]] = {**entry, "old": old, "new": new, "form": []}
     for entry in own:
         found[entry["id"]] = {**found.get(entry["id"], {}), **entry}
     return list(found.values())
 
 
-def _form(entry: Mapping[str, Any], written: Written) -> Form:
-    edits = zip(_texts(entry["old"]), _texts(entry["new"]), strict=True)
-    return Form(tuple(edits), entry["killed_by"], written)
-
-
-def _texts(value: str | list[str]) -> list[str]:
+def _as_list(value: str | list[str]) -> list[str]:
     return [value] if isinstance(value, str) else value
 
 
-def contradictions(known: Sequence[Misconception], checks: Sequence[str]) -> list[str]:
-    """Return a message for each known mistake with an unknown check, a wrong number of hints or a reused id."""
-    found: list[str] = []
-    for wrong in known:
-        unknown = [form.killed_by for form in wrong.forms if form.killed_by not in checks]
-        found += [f"{wrong.id}: killed_by names {name!r}, which is no check" for name in unknown]
-    found += [
-        f"{wrong.id}: needs {HINTS} hints, has {len(wrong.hints)}"
-        for wrong in known
-        if len(wrong.hints) != HINTS
-    ]
-    ids = [wrong.id for wrong in known]
-    return found + [f"{name}: two misconceptions of this id" for name in sorted({*ids}) if ids.count(name) > 1]
+def contradictions(known: Sequence[Misconception], checks: Sequence[str]) -> Iterator[str]:
+    """Yield a message for each known mistake with an unknown check, a wrong number of hints or a reused id."""
+    for mistake in known:
+        for form in mistake.forms:
+            if form.killed_by not in checks:
+                yield f"{mistake.id}: killed_by names {form.killed_by!r}, which is no check"
+    for mistake in known:
+        if len(mistake.hints) != HINTS:
+            yield f"{mistake.id}: needs {HINTS} hints, has {len(mistake.hints)}"
+    ids = [mistake.id for mistake in known]
+    for name in sorted(set(ids)):
+        if ids.count(name) > 1:
+            yield f"{name}: two misconceptions of this id"

@@ -1,4 +1,11 @@
-"""Repairs for answers that keep jobs or leases in a heap or a sorted list. `repairs` says how they're used."""
+"""Repairs for answers that keep jobs or leases in a heap or a sorted list. `repairs.py` says how they're used.
+
+Each changes a syntax tree in place:
+
+    mend_heaps        heappop(self._ready)          ->  heappop(_mended_heap(self._ready))
+    LoopOverTheFront  if due and due[0] <= now:     ->  while due and due[0] <= now:
+    insert_in_order   self._ready.append(job)       ->  insort(self._ready, job)
+"""
 
 import ast
 import re
@@ -10,7 +17,8 @@ INSERTING = {"insort", "insort_left", "insort_right", "heappush"}
 HEAP_FUNCTIONS = {"heappush", "heappop", "heapify", "heapreplace", "heappushpop"}
 TAKING = {"heappop", "pop", "popleft"}
 ABOUT_LEASES = re.compile(r"lease|expir", re.IGNORECASE)
-# It leaves a sound heap alone: heapify could reorder equal entries, and so hide another mistake.
+# This is added to the answer. It leaves a sound heap alone:
+# heapify could reorder equal entries, and so hide another mistake.
 MEND_HEAP = """
 def _mended_heap(heap):
     if isinstance(heap, list) and any(heap[n] < heap[(n - 1) // 2] for n in range(1, len(heap))):
@@ -30,18 +38,20 @@ def mend_heaps(tree: ast.Module) -> None:
         return
     for node in list(ast.walk(tree)):
         match node:
-            case ast.Call(called, [heap, *_]) if last_name(called) in HEAP_FUNCTIONS:
+            case ast.Call(func=called, args=[heap, *_]) if last_name(called) in HEAP_FUNCTIONS:  # heappop(heap)
                 node.args[0] = _mended(heap)
-            case ast.Call(ast.Attribute(heap, "pop") as method, [ast.Constant(0)]):
+            case ast.Call(
+                func=ast.Attribute(value=heap, attr="pop") as method, args=[ast.Constant(0)]
+            ):  # heap.pop(0)
                 if _without_keys(heap) in heaps:
                     method.value = _mended(heap)
-            case ast.Subscript(heap, ast.Constant(0)) if _without_keys(heap) in heaps:
+            case ast.Subscript(value=heap, slice=ast.Constant(0)) if _without_keys(heap) in heaps:  # heap[0]
                 node.value = _mended(heap)
     tree.body += parse(MEND_HEAP).body
 
 
 def _mended(heap: ast.expr) -> ast.expr:
-    return ast.Call(ast.Name("_mended_heap"), [heap], [])
+    return ast.Call(func=ast.Name("_mended_heap"), args=[heap], keywords=[])
 
 
 def _without_keys(node: ast.expr) -> str:
@@ -66,10 +76,11 @@ class LoopOverTheFront(ast.NodeTransformer):
         is_about_leases = ABOUT_LEASES.search(ast.unparse(node)) is not None
         if node.orelse or is_about_leases != self._of_leases or not _takes_the_front(node):
             return node
-        return ast.While(node.test, node.body, [])
+        return ast.While(test=node.test, body=node.body, orelse=[])
 
 
 def _takes_the_front(branch: ast.If) -> bool:
+    """Return whether an `if` tests a first entry and removes an entry, without leaving the function."""
     if "[0]" not in ast.unparse(branch.test) or isinstance(branch.body[-1], ast.Return | ast.Raise):
         return False
     for node in ast.walk(branch):
@@ -81,35 +92,40 @@ def _takes_the_front(branch: ast.If) -> bool:
 def insert_in_order(tree: ast.Module) -> None:
     """Repair a plain `append` to a list that another function keeps sorted, so that it keeps the order."""
     functions = [node for node in ast.walk(tree) if isinstance(node, FUNCTIONS)]
-    orderings: dict[str, ast.Call] = {}
+    orderings: dict[str, ast.Call] = {}  # by a list's name, a call that keeps it in order
     for function in functions:
         orderings.update(_orderings(function))
 
     for function in functions:
         ordered_here = dict(_orderings(function))
-        for step in [node for node in ast.walk(function) if isinstance(node, ast.Expr)]:
-            match step.value:
-                case ast.Call(ast.Attribute(ast.Attribute() as target, "append"), [_]) as append:
+        for statement in [node for node in ast.walk(function) if isinstance(node, ast.Expr)]:
+            match statement.value:
+                # As in `self._ready.append(job)`.
+                case (
+                    ast.Call(
+                        func=ast.Attribute(value=ast.Attribute() as target, attr="append"), args=[_]
+                    ) as append
+                ):
                     name = ast.unparse(target)
                     if name in orderings and name not in ordered_here:
-                        step.value = _in_order(append, target, orderings[name])
+                        statement.value = _in_order(append, target, orderings[name])
 
 
 def _in_order(append: ast.Call, target: ast.expr, ordering: ast.Call) -> ast.expr:
     """Return what takes the place of `append`: the same kind of call as `ordering`, with the same key."""
     if last_name(ordering.func) in INSERTING:
-        return ast.Call(ordering.func, [target, *append.args], ordering.keywords)
-    sort = ast.Call(ast.Attribute(target, "sort"), [], ordering.keywords)
-    return ast.Tuple([append, sort])
+        return ast.Call(func=ordering.func, args=[target, *append.args], keywords=ordering.keywords)
+    sort = ast.Call(func=ast.Attribute(target, "sort"), args=[], keywords=ordering.keywords)
+    return ast.Tuple([append, sort])  # both calls as one expression
 
 
 def _orderings(function: ast.AST) -> Iterator[tuple[str, ast.Call]]:
     """Yield each list that a function sorts or inserts into in order, with the call that does it."""
     for node in ast.walk(function):
         match node:
-            case ast.Call(ast.Attribute(target, "sort")):
+            case ast.Call(func=ast.Attribute(value=target, attr="sort")):  # target.sort()
                 yield ast.unparse(target), node
-            case ast.Call(called, [target, _]) if last_name(called) in INSERTING:
+            case ast.Call(func=called, args=[target, _]) if last_name(called) in INSERTING:  # insort(target, x)
                 yield ast.unparse(target), node
-            case ast.Assign([target], ast.Call(ast.Name("sorted")) as call):
+            case ast.Assign(targets=[target], value=ast.Call(func=ast.Name("sorted")) as call):
                 yield ast.unparse(target), call

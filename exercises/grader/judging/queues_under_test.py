@@ -1,6 +1,9 @@
 """Loads the queues that a learner's tests run against: correct queues, and copies of one with a deliberate bug.
 
 Only an exercise of the kind `tests` has them. They run in the grader's process; see `remote_objects`.
+
+An entry of flaws.toml describes a bug by `old` and `new` texts in right_queue.py. The learner is told about the
+flaws that have a `description`. The others are hidden, and are grouped into families such as "leases".
 """
 
 import random
@@ -33,8 +36,8 @@ class Flaw:
     family: str
     description: str
     hidden: bool
-    edits: tuple[tuple[str, str], ...]
-    variant_of: str = ""
+    edits: tuple[tuple[str, str], ...]  # each an old text and its replacement
+    variant_of: str = ""  # the id of a hidden flaw for which this one can be drawn
 
     def applied_to(self, right: str) -> str:
         """Return the right queue's text with this flaw built in.
@@ -50,16 +53,13 @@ class Flaw:
 
 @dataclass(frozen=True, slots=True)
 class Subjects:
-    """The correct and flawed queues of one exercise in which the learner writes tests.
-
-    `methods` lists the methods that a test can call on each object that `make_queue` returns, by index.
-    """
+    """The correct and flawed queues of one exercise in which the learner writes tests."""
 
     text: str  # the source of right_queue.py
     rights: Mapping[str, Maker]  # the correct queues by file stem, right_queue.py first
     flaws: tuple[Flaw, ...]
-    families: Mapping[str, str]
-    methods: Mapping[int, tuple[str, ...]]
+    families: Mapping[str, str]  # by name, what tests of that family should look at
+    methods: Mapping[int, tuple[str, ...]]  # those that a test can call, for each object from `make_queue`
 
     def flawed(self, flaw: Flaw) -> Maker:
         """Return the `make_queue` factory of the queue with this flaw."""
@@ -67,14 +67,14 @@ class Subjects:
 
     def hidden(self, family: str | None = None) -> tuple[tuple[Flaw, ...], ...]:
         """Return the hidden flaws of one family, or of all, each together with its variants."""
-        together: dict[str, list[Flaw]] = {}
+        variants: dict[str, list[Flaw]] = {}
         for flaw in self.flaws:
             if flaw.hidden and family in {None, flaw.family}:
-                together.setdefault(flaw.variant_of or flaw.id, []).append(flaw)
-        return tuple(map(tuple, together.values()))
+                variants.setdefault(flaw.variant_of or flaw.id, []).append(flaw)
+        return tuple(map(tuple, variants.values()))
 
     def drawn(self, family: str, chance: random.Random) -> tuple[Flaw, ...]:
-        """Pick the bugs that a learner's tests must catch: a random variant of each hidden one in a group."""
+        """Pick the bugs that a learner's tests must catch: a random variant of each hidden one in a family."""
         return tuple(chance.choice(variants) for variants in self.hidden(family))
 
 
@@ -85,9 +85,9 @@ def subjects(folder: Path) -> Subjects:
     files = [folder / RIGHT, *sorted((folder / OTHERS).glob("*.py"))]
     rights = {path.stem: maker(path.read_text(encoding="utf-8"), path.stem) for path in files}
     table = tomllib.loads((folder / FLAWS).read_text(encoding="utf-8"))
-    flaws = tuple(_flaw(entry) for entry in table["flaw"])
-    made = next(iter(rights.values()))()
-    methods = {place: _public(part) for place, part in enumerate(made)}
+    flaws = tuple(_read_flaw(entry) for entry in table["flaw"])
+    make_queue = rights[Path(RIGHT).stem]
+    methods = {index: _public_methods(target) for index, target in enumerate(make_queue())}
     return Subjects(text, rights, flaws, table["families"], methods)
 
 
@@ -100,16 +100,21 @@ def maker(text: str, name: str) -> Maker:
     return made
 
 
-def _flaw(entry: dict[str, Any]) -> Flaw:
+def _read_flaw(entry: dict[str, Any]) -> Flaw:
     old = entry["old"]
     new = entry["new"]
     edits = [(old, new)] if isinstance(old, str) else zip(old, new, strict=True)
     description = entry.get("description", "")
-    variant_of = entry.get("variant_of", "")
-    # A flaw without a description is hidden.
-    return Flaw(entry["id"], entry["family"], description, not description, tuple(edits), variant_of)
+    return Flaw(
+        id=entry["id"],
+        family=entry["family"],
+        description=description,
+        hidden=not description,
+        edits=tuple(edits),
+        variant_of=entry.get("variant_of", ""),
+    )
 
 
-def _public(made: object) -> tuple[str, ...]:
-    names = (name for name in dir(type(made)) if not name.startswith("_"))
-    return tuple(name for name in names if callable(getattr(made, name)))
+def _public_methods(target: object) -> tuple[str, ...]:
+    names = (name for name in dir(type(target)) if not name.startswith("_"))
+    return tuple(name for name in names if callable(getattr(target, name)))

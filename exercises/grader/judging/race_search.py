@@ -13,8 +13,10 @@ from dataclasses import asdict
 from platform import python_version
 from typing import Any
 
-from exercises.grader.judging.case import Case, Stop, Undecided, problem_of, source_line
+from exercises.grader.judging.case import Case
+from exercises.grader.judging.endings import Stop, Undecided
 from exercises.grader.judging.race_failures import deadlock_failure, label_with_locking, line_to_blame
+from exercises.grader.judging.replies import problem_of, source_line
 from exercises.grader.races.events import Event
 from exercises.grader.races.race_test import Got, Judge, RaceTest, Seen, Wrong
 from exercises.grader.races.schedules import Bounds, Tried

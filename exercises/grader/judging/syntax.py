@@ -1,9 +1,4 @@
-"""Parses Python source under a lock, and finds the lines and statements that a report shows.
-
-CPython 3.11 shares one recursion counter among all threads that build a syntax tree, and garbage collection can
-switch threads midway, which ends in a SystemError (python/cpython issue 106905). The grader checks several
-answers at once, each in a thread that waits for its own process.
-"""
+"""Reads a learner's source as lines and as a syntax tree, without running it."""
 
 import ast
 import re
@@ -12,7 +7,12 @@ import warnings
 from collections.abc import Iterator, Sequence
 from functools import lru_cache
 
-_turn = threading.Lock()
+FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
+UNREADABLE = (SyntaxError, ValueError, RecursionError, MemoryError)  # what `parse` can raise
+
+# The grader checks several answers at once, each in a thread. CPython 3.11 shares one recursion counter among
+# all threads that build a syntax tree, and a thread switch midway raises SystemError (CPython issue 106905).
+_PARSER_LOCK = threading.Lock()
 _LINE_END = re.compile(r"\r\n|\r|\n")
 
 
@@ -24,9 +24,24 @@ def parse(source: str) -> ast.Module:
         ValueError: It has a null character.
         RecursionError, MemoryError: It is nested too deeply.
     """
-    with _turn, warnings.catch_warnings():
+    with _PARSER_LOCK, warnings.catch_warnings():
         warnings.simplefilter("ignore")
         return ast.parse(source)
+
+
+def parse_expression(text: str) -> ast.expr:
+    """Return the syntax tree of one expression."""
+    with _PARSER_LOCK:
+        return ast.parse(text, mode="eval").body
+
+
+def with_inserted(template: str, inner: ast.expr) -> ast.expr:
+    """Return the expression `template`, with `inner` in place of its braces.
+
+    >>> ast.unparse(with_inserted("{} / 1000", parse_expression("now + lease")))
+    '(now + lease) / 1000'
+    """
+    return parse_expression(template.format(f"({ast.unparse(inner)})"))
 
 
 @lru_cache(maxsize=8)
@@ -37,58 +52,7 @@ def lines_of(source: str) -> tuple[str, ...]:
     ('a\u2028b', 'c\x0c')
     """
     lines = tuple(_LINE_END.split(source))
-    return lines if lines[-1] else lines[:-1]
-
-
-LONGEST_TEXT = 90
-FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
-UNREADABLE = (SyntaxError, ValueError, RecursionError, MemoryError)
-
-
-def shown_line(lines: Sequence[str], number: int, before: Sequence[int] = ()) -> int:
-    """Return the most informative line number to show for a call that returned at line `number`.
-
-    A call that comes back from within a `with` was last at the line of the `with`, which gives its lock back;
-    one from within a `try` was last in its `finally`. What says more is the `return` before, and without one
-    the last statement that ran. It's never the head of a function, which says nothing.
-
-    Args:
-        lines: The text.
-        number: The last line that ran, from 1.
-        before: The lines whose code stands before that of the return, the nearest first.
-
-    >>> text = ["def f():", "    with lock:", "        x = 1", "        return x"]
-    >>> [shown_line(text, 2, [4, 3]), shown_line(text[:3], 2, [3, 1]), shown_line(text, 4, [3, 2])]
-    [4, 3, 4]
-    """
-    found = statements(tuple(lines))
-
-    def left_at(line: int) -> list[ast.stmt]:
-        return [statement for statement in found if _is_left_at(statement, line)]
-
-    leaving = left_at(number)
-    last = next((line for line in before if not left_at(line)), 0)  # that is no cleanup
-    if not any(spans(statement, last) for statement in leaving):
-        return _below_the_head(found, number)
-    returns = [statement for statement in found if isinstance(statement, ast.Return) and spans(statement, last)]
-    return returns[0].lineno if returns else last
-
-
-def _below_the_head(found: Sequence[ast.stmt], number: int) -> int:
-    """If a line is in a function's signature or decorators, return its last statement's line; else the line."""
-    for statement in found:
-        if isinstance(statement, FUNCTIONS):
-            first = min(part.lineno for part in (statement, *statement.decorator_list))
-            if first <= number < statement.body[0].lineno:
-                return statement.body[-1].lineno
-    return number
-
-
-def _is_left_at(statement: ast.stmt, number: int) -> bool:
-    """Return whether a line is a statement's cleanup: its `with` line, or a line of its `finally` block."""
-    if isinstance(statement, ast.With | ast.AsyncWith):
-        return statement.lineno == number
-    return isinstance(statement, ast.Try) and any(spans(last, number) for last in statement.finalbody)
+    return lines[:-1] if lines[-1] == "" else lines  # a final newline begins no line
 
 
 def spans(statement: ast.stmt, number: int) -> bool:
@@ -98,36 +62,10 @@ def spans(statement: ast.stmt, number: int) -> bool:
 
 def last_name(node: ast.AST) -> str:
     """Return a variable's name, or the last part of a dotted one; empty for other expressions."""
-    return str(getattr(node, "id", None) or getattr(node, "attr", ""))
-
-
-def statement_text(lines: Sequence[str], number: int) -> str:
-    """The text of a line; if a simple statement goes on over further lines, all of it, cut to a length.
-
-    >>> statement_text(["x = f(", "    1,", ")", "if x:", "    y = 2"], 1)
-    'x = f(1,)'
-    >>> statement_text(["if x:", "    y = 2"], 1)
-    'if x:'
-    """
-    text = lines[number - 1].strip()
-    parts = [
-        statement
-        for statement in statements(tuple(lines))
-        if not hasattr(statement, "body") and spans(statement, number)
-    ]
-    if not parts or parts[-1].lineno == parts[-1].end_lineno:
-        return text
-    whole = _joined([line.strip() for line in lines[parts[-1].lineno - 1 : parts[-1].end_lineno]])
-    return whole if len(whole) <= LONGEST_TEXT else f"{whole[: LONGEST_TEXT - 4]} ..."
-
-
-def _joined(parts: list[str]) -> str:
-    """Join source lines into one, with a space between them except just inside brackets."""
-    whole = parts[0]
-    for part in parts[1:]:
-        is_tight = whole.endswith(("(", "[", "{")) or part.startswith((")", "]", "}"))
-        whole += part if is_tight else f" {part}"
-    return whole
+    match node:
+        case ast.Name(id=name) | ast.Attribute(attr=name):
+            return name
+    return ""
 
 
 def bare_code(source: str) -> str:
@@ -157,6 +95,7 @@ def statements(lines: tuple[str, ...]) -> list[ast.stmt]:
 
 
 def _walk(body: Sequence[ast.stmt]) -> Iterator[ast.stmt]:
+    """Yield the statements of a block, each followed by those in its own blocks."""
     for statement in body:
         yield statement
         for name in ("body", "orelse", "finalbody"):

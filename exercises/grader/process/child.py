@@ -20,28 +20,30 @@ from sys import _getframe, setprofile, setrecursionlimit, settrace
 from typing import Any
 
 import jobqueue
+from exercises.grader.process.closed_folder import FILE_EVENTS, PROGRAM_EVENTS, ClosedFolder
 from exercises.grader.process.loaded_answer import LoadedAnswer
 from exercises.grader.process.process_tree import adopt_orphans, end_process_tree, limit_resources
 from exercises.grader.process.remote_proxies import RemoteProxies
+from exercises.grader.process.remove_tree import remove_tree
 from exercises.grader.process.seeding import seed_randomness
 from exercises.grader.process.stand_ins import stand_ins
-from exercises.grader.process.workspace import remove_tree
 from exercises.grader.wire import CANNOT_REPLY, Channel
 
 # Python's state before any answer has run, which `GuardedAnswer` restores.
 BUILTINS = dict(vars(builtins))
-JOBQUEUE = os.path.join("jobqueue", "__init__.py")  # noqa: PTH118  pathlib loads slowly
-# The folders of the standard library, of the installed packages, and of the kit.
-KNOWN_ROOTS = tuple({os.__file__.removesuffix("os.py"), sys.prefix, jobqueue.__file__.removesuffix(JOBQUEUE)})
 RECURSION_LIMIT = sys.getrecursionlimit()
 QUEUE_INIT = jobqueue.JobQueue.__init__
 
-_OPENING = frozenset({"open", "os.symlink", "os.link", "os.rename"})
-_STARTING = frozenset({"subprocess.Popen", "os.system", "os.exec", "os.posix_spawn", "os.spawn"})
-_MAKING = frozenset({"exec", "compile"})
-"""The audit events for opening a file, starting a program, and compiling or executing source text."""
+# The folders of the standard library, of the installed packages, and of the kit.
+KNOWN_ROOTS = (
+    os.__file__.removesuffix("os.py"),
+    sys.prefix,
+    jobqueue.__file__.removesuffix(f"jobqueue{os.sep}__init__.py"),
+)
+
+CODE_EVENTS = frozenset({"exec", "compile"})  # the audit events for executing and compiling source text
 # The hook drops other events at once: Python also reports each look at a frame, thousands in one check.
-_WATCHED = _OPENING | _STARTING | _MAKING
+WATCHED_EVENTS = FILE_EVENTS | PROGRAM_EVENTS | CODE_EVENTS
 
 
 class GuardedAnswer(LoadedAnswer):
@@ -52,23 +54,22 @@ class GuardedAnswer(LoadedAnswer):
 
     def __init__(self, closed_folder: str, proxies: RemoteProxies) -> None:
         super().__init__(proxies)
-        self._closed_folder = os.path.normcase(os.path.realpath(closed_folder))
-        self._closed_name = os.path.basename(self._closed_folder)  # noqa: PTH119  pathlib loads slowly
-        self._race_control: Any = None  # the race finder's shared state, once a race test needs it
+        self._closed_folder = ClosedFolder(closed_folder)
+        self._race_control: Any = None  # `patched_locks.CONTROL`, in an exercise with threads
         self._has_foreign_code = False  # once True, it stays so: an imported module survives a `load`
-        self._met_breakpoint = False
-        sys.addaudithook(lambda event, args: self._audit(event, args) if event in _WATCHED else None)
+        self._passed_breakpoint = False
+        sys.addaudithook(lambda event, args: self._audit(event, args) if event in WATCHED_EVENTS else None)
         # The class itself is patched, so it doesn't matter how the answer imports it.
         jobqueue.JobQueue.__init__ = self._refuse  # type: ignore[method-assign]
 
     def carry_out(self, command: dict[str, Any]) -> dict[str, Any]:
         """Execute a command. The reply also says whether the answer passed over a breakpoint."""
-        self._met_breakpoint = False
+        self._passed_breakpoint = False
         reply = super().carry_out(command)
-        return reply | {"at_breakpoint": self._met_breakpoint}
+        return reply | {"at_breakpoint": self._passed_breakpoint}
 
     def _pass_over_breakpoint(self, *_: object, **__: object) -> None:
-        self._met_breakpoint = True
+        self._passed_breakpoint = True
 
     def _dispatch(self, command: dict[str, Any]) -> Any:
         """Run a command, then restore the builtins, recursion limit and hooks that the answer may change."""
@@ -90,7 +91,8 @@ class GuardedAnswer(LoadedAnswer):
         for namespace, name, stand_in in stand_ins(source, self._pass_over_breakpoint):
             namespace[name] = stand_in
         if command["threads"]:
-            # Most exercises need none of it.
+            # Imported late, since most exercises need none of it. `service` comes before the patches, so that
+            # the race finder itself gets the real clock.
             from exercises.grader.races import patched_locks, patched_primitives, service  # noqa: F401, PLC0415
 
             patched_primitives.install()
@@ -106,34 +108,23 @@ class GuardedAnswer(LoadedAnswer):
             jobqueue.JobQueue.__init__ = self._refuse  # type: ignore[method-assign]
 
     def _audit(self, event: str, args: tuple[Any, ...]) -> None:
-        """Tell the race finder about code that isn't in the answer's file, and refuse any peeking."""
-        if self._race_control is not None and event in _MAKING:
+        """Handle one of Python's audit events. It comes before the action, so an exception prevents that."""
+        if event not in CODE_EVENTS:
+            if self._closed_folder.is_touched_by(event, args):
+                self._refuse()
+        elif self._race_control is not None:
+            # The race finder can only trace the code in the answer's file, so tell it about any other.
             caller = _getframe(2)  # this method and the hook are below it
-            if caller.f_code.co_filename == self._path:
-                self._race_control.has_untraced_code = True
-            if event == "exec" and self._is_foreign(args[0]):  # a module that the answer has written itself
+            if event == "exec" and self._is_foreign(args[0]):
                 self._has_foreign_code = True
                 self._race_control.has_untraced_code = True
-        if self._is_peeking(event, args):
-            self._refuse()
+            elif caller.f_code.co_filename == self._path:
+                self._race_control.has_untraced_code = True
 
-    def _is_foreign(self, code: Any) -> bool:
+    def _is_foreign(self, code: object) -> bool:
         """Return whether code is from a .py file outside the answer, Python, its packages and the kit."""
-        name = getattr(code, "co_filename", "")
-        return name.endswith(".py") and name != self._path and not name.startswith(KNOWN_ROOTS)
-
-    def _is_peeking(self, event: str, args: tuple[Any, ...]) -> bool:
-        if event in _STARTING:
-            return self._closed_name in repr(args)
-        if event not in _OPENING or not isinstance(args[0], str | bytes):
-            return False
-        named = os.path.normcase(os.fsdecode(args[0]))
-        # Resolve the path: a symbolic link, or a path through /proc, can lead into the folder too.
-        real = os.path.normcase(os.path.realpath(named))
-        if (real + os.sep).startswith(self._closed_folder + os.sep):
-            return True
-        # A relative path may start at any folder that was opened before: see dir_fd of os.open.
-        return not os.path.isabs(named) and self._closed_name in named.split(os.sep)  # noqa: PTH117, PTH206
+        path: str = getattr(code, "co_filename", "")
+        return path.endswith(".py") and path != self._path and not path.startswith(KNOWN_ROOTS)
 
     def _refuse(self, *_: Any, **__: Any) -> None:
         self.peeked = True
@@ -144,18 +135,18 @@ def main() -> None:
     """Serve commands until the grader ends this process or is gone itself."""
     own_process = getpid()
     channel = Channel()
-    opening = channel.opening
-    # Shadow the builtin in that module only, for speed.
+    settings = channel.opening  # from `AnswerProcess.__init__`
+    # Each check executes the answer's file again, and `dataclasses` would compile the same methods each time.
     vars(dataclasses)["exec"] = _execute_generated
-    limit_resources(opening["memory_bytes"], opening["cpu_seconds"])
+    limit_resources(settings["memory_bytes"], settings["cpu_seconds"])
     adopt_orphans()
-    answer = GuardedAnswer(opening["closed_folder"], RemoteProxies(channel.ask_back))
+    answer = GuardedAnswer(settings["closed_folder"], RemoteProxies(channel.ask_back))
 
     def on_grader_gone() -> None:
         """Clean up in place of a grader that has ended."""
         try:
-            end_process_tree(opening["mark"], own_process)
-            remove_tree(opening["working_folder"])
+            end_process_tree(settings["mark"], own_process)
+            remove_tree(settings["working_folder"])
         finally:
             _exit(0)
 
@@ -182,7 +173,7 @@ _compiled = lru_cache(maxsize=256)(partial(compile, filename="<string>", mode="e
 
 
 def _execute_generated(text: str, *names: Any) -> None:
-    """Execute source that `dataclasses` generates, caching its compilation: each check reloads the answer."""
+    """Execute source that `dataclasses` generates, and compile each text only once."""
     exec(_compiled(text), *names)  # noqa: S102  as `dataclasses` does
 
 

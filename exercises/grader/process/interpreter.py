@@ -1,4 +1,4 @@
-"""Starts and signals the Python interpreter in which an answer runs. `answer_process` sends it the calls."""
+"""Starts and kills the Python interpreter in which an answer runs. `answer_process` sends it the calls."""
 
 import os
 import signal
@@ -8,7 +8,7 @@ from contextlib import nullcontext
 from pathlib import Path
 from typing import IO, Any
 
-from exercises.grader.process.process_tree import MARK
+from exercises.grader.process.process_tree import MARK, end_process_tree
 from jobqueue.installation import module_command
 
 PACKAGE_ROOT = Path(__file__).resolve().parents[3]
@@ -20,13 +20,13 @@ def usable_processors() -> int:
 
 
 def spawn(working_folder: Path, mark: str) -> subprocess.Popen[bytes]:
-    """Start Python for an answer, in a process group of its own."""
+    """Start Python for an answer, in a process group of its own. `process_tree.py` explains the mark."""
     command = module_command("exercises.grader.process.child")
     environment = {
         **os.environ,
         "PYTHONPATH": str(PACKAGE_ROOT),
         "PYTHONDONTWRITEBYTECODE": "1",
-        "PYTHONHASHSEED": "0",
+        "PYTHONHASHSEED": "0",  # so that a set has the same order in every run
         "PYTHONUTF8": "1",
         "PYTHONUNBUFFERED": "1",
         "MALLOC_ARENA_MAX": "1",  # glibc would reserve 64 MB more for each thread that has to wait for memory
@@ -74,8 +74,29 @@ def stands_still(process: subprocess.Popen[bytes]) -> bool:
         return False
 
 
-def signal_group(process: subprocess.Popen[bytes], number: int) -> None:
-    """Send a signal to the whole process group."""
+def pipes_of(process: subprocess.Popen[bytes]) -> tuple[IO[bytes], IO[bytes], IO[bytes]]:
+    """Return the stdin, stdout and stderr of a process from `spawn`."""
+    if process.stdin is None or process.stdout is None or process.stderr is None:
+        raise ValueError("the process was started without pipes")
+    return process.stdin, process.stdout, process.stderr
+
+
+def kill_with_descendants(process: subprocess.Popen[bytes], mark: str) -> None:
+    """Kill a process from `spawn` and all that it started. This is safe to call after they have exited."""
+    if process.returncode is not None:  # it's reaped, so its pid may belong to another process by now
+        end_process_tree(mark, None)
+    elif sys.platform == "win32":
+        end_process_tree(mark, process.pid)
+        taskkill = ["taskkill", "/PID", str(process.pid), "/T", "/F"]
+        subprocess.run(taskkill, check=False, capture_output=True)  # noqa: S603  ships with Windows
+        process.kill()  # in case taskkill was refused
+    else:
+        _signal_group(process, signal.SIGSTOP)  # stopped processes can't start new ones
+        end_process_tree(mark, process.pid)
+        _signal_group(process, signal.SIGKILL)
+
+
+def _signal_group(process: subprocess.Popen[bytes], number: int) -> None:
     try:
         os.killpg(process.pid, number)
     except (ProcessLookupError, PermissionError):

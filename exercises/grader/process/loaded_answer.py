@@ -3,14 +3,16 @@
 It never decides whether something is right. An answer may patch any module, so everything that is used after
 its first turn is bound by name at the start.
 
-A command is a dict that `judging.case.Case` or the runner makes. Its "do" is one of:
+A command is a dict that `Case` or `AnswerSession` makes. Its "do" is one of:
 
     load        execute the answer's file afresh
     make        create an object, and keep it under a handle, which is a name
     call        call a method of such an object
-    mark        print a marker, by which the grader divides the output
+    print       print a separator, by which the grader divides the output
     meet        pass a command on to the race finder
     crash_test  crash-test a job
+
+judging/replies.py describes the replies.
 
 `child.py` subclasses `LoadedAnswer` to guard it, and `debugging/local_answer.py` to stop it in a debugger.
 """
@@ -20,22 +22,20 @@ import os
 import sys
 import types
 from _thread import _count as other_threads  # an answer can change what the threading module counts
-from collections.abc import Callable
-from functools import lru_cache, partial
+from collections.abc import Callable, Iterable
+from functools import partial
 from importlib import import_module
 from os import chdir, makedirs, write
 from sys import setprofile
 from typing import Any
 
+from exercises.grader.process.answer_lines import Place, ReturnWatcher, place_of_error
 from exercises.grader.process.remote_proxies import RemoteProxies
 from exercises.grader.wire import LONGEST_NAME, NEVER_RUN, TooLarge, ancestors_of, name_of, pack
 
 LONGEST_MESSAGE = 500
 MOST_NAMES = 100
-MOST_BEFORE = 12  # lines before a return that are reported with it
-
-Place = tuple[Any, ...]
-"""A line's number, the name of its function, and then the numbers of the lines before it, nearest first."""
+STDERR = 2  # its file descriptor
 
 
 class MissingName(Exception):  # noqa: N818  a reply, not a fault
@@ -60,17 +60,16 @@ class LoadedAnswer:
         self._source = ""
         self._path = ""
         self._code: Any = None  # `_source`, compiled
-        self._names: dict[str, Any] = {}  # the answer's globals
+        self._globals: dict[str, Any] = {}  # of the answer's module
         self._objects: dict[str, Any] = {}  # by handle
         self._race_service: Any = None  # the race finder's command handler, created on first use
-        # These three find the line that a call returned from, which a report shows for a wrong result.
-        self._called_method = ""
-        self._last_return: tuple[types.CodeType, int, int] | None = None  # code, bytecode offset and line
-        self._last_line: Place | None = None
+        self._called_method = ""  # in the current command; empty for a constructor
+        self._last_line: Place | None = None  # where the answer's code ended in the current command
         self.peeked = False  # set by `child.GuardedAnswer`
 
     def carry_out(self, command: dict[str, Any]) -> dict[str, Any]:
         """Execute one command from the grader, and return a reply with its result or its exception."""
+        self._called_method = ""
         self._last_line = None
         try:
             result = self._dispatch(command)
@@ -89,14 +88,12 @@ class LoadedAnswer:
             case "load":
                 return self._load(command)
             case "make":
-                from_library = command["from_library"]
-                return self._make(
-                    command["name"], command["handle"], command["args"], from_library=from_library
-                )
+                find = self._library_class if command["from_library"] else self._defined
+                return self._make(find(command["name"]), command["handle"], command["args"])
             case "call":
                 return self._call(command["handle"], command["method"], command["args"], command["options"])
-            case "mark":
-                return write(2, command["text"].encode())
+            case "print":
+                return write(STDERR, command["text"].encode())
             case "meet":
                 return self._meet(command)
             case "crash_test":
@@ -122,7 +119,7 @@ class LoadedAnswer:
         self._execute(self._code)
 
     def _prepare(self, command: dict[str, Any]) -> None:
-        """Called during a `load`, just before the source is compiled and executed."""
+        """A hook for subclasses. It's called during a `load`, just before the source is executed."""
 
     def _forget(self) -> None:
         """Free the previous module and its objects, and restore the working folder and `sys.modules`.
@@ -130,7 +127,7 @@ class LoadedAnswer:
         Two large modules might not fit within the memory limit together.
         """
         self._race_service = None
-        self._names.clear()
+        self._globals.clear()
         self._objects.clear()
         self.peeked = False
         makedirs(self._folder, exist_ok=True)  # noqa: PTH103  the answer may have removed even that
@@ -157,18 +154,16 @@ class LoadedAnswer:
         module = types.ModuleType("answer")
         module.__file__ = self._path
         sys.modules["answer"] = module  # dataclasses look their module up
-        self._names = module.__dict__
-        exec(code, self._names)  # noqa: S102  the whole point
-        return self._names
+        self._globals = module.__dict__
+        exec(code, self._globals)  # noqa: S102  the whole point
+        return self._globals
 
-    def _make(self, name: str, handle: str, args: list[Any], *, from_library: bool) -> Any:
-        """Instantiate a class of the answer, or of the kit if `from_library`, and store it under `handle`.
+    def _make(self, factory: Callable[..., Any], handle: str, args: list[Any]) -> Any:
+        """Call a class or a function, and store the result under `handle`.
 
         Return None, unless the call produced a generator or coroutine. That is returned for the grader to
         report.
         """
-        factory = self._library_class(name) if from_library else self._defined(name)
-        self._called_method = ""
         made = self._run(factory, args, {})
         self._objects[handle] = made
         return made if type(made) in NEVER_RUN else None
@@ -183,16 +178,16 @@ class LoadedAnswer:
 
     def _defined(self, name: str) -> Any:
         """Return a class or a function of the answer."""
-        if name not in self._names:
-            raise MissingName(name, _public(self._names))
-        return self._names[name]
+        if name not in self._globals:
+            raise MissingName(name, _public_names(self._globals))
+        return self._globals[name]
 
     def _call(self, handle: str, method: str, args: list[Any], options: dict[str, Any]) -> Any:
         """Call a method of an object that was made before."""
         target = self._objects[handle]
         function = getattr(target, method, None)
         if function is None:
-            raise MissingName(f"{name_of(type(target))}.{method}", _public(vars(type(target))))
+            raise MissingName(f"{name_of(type(target))}.{method}", _public_names(vars(type(target))))
         self._called_method = method
         return self._run(function, args, options)
 
@@ -200,30 +195,14 @@ class LoadedAnswer:
         """Call a function, and remember the answer's line that it returned from."""
         code = getattr(function, "__code__", None)
         if code and code.co_filename == self._path:
-            self._last_line = (code.co_firstlineno, code.co_name)
-        self._last_return = None
-        setprofile(self._remember_return)
+            self._last_line = (code.co_firstlineno, code.co_name)  # in case it can't even be entered
+        watcher = ReturnWatcher(self._path, self._called_method)
+        setprofile(watcher.on_event)
         try:
             return function(*[self._resolve(arg) for arg in args], **options)
         finally:
             setprofile(None)
-            if self._last_return is not None:
-                self._last_line = _place(*self._last_return)
-
-    def _remember_return(self, frame: types.FrameType, event: str, _: Any) -> None:
-        """Keep the latest return in the answer's file. This is the profile hook during a call.
-
-        The outermost function returns last, and gives the final value. But once the called method has returned,
-        only another return of that method replaces it: a decorator's wrapper merely passes the value on.
-        """
-        code = frame.f_code
-        if event != "return" or code.co_filename != self._path:
-            return
-        if self._last_return is not None and code.co_name != self._called_method:
-            earlier_code, _, _ = self._last_return
-            if earlier_code.co_name == self._called_method:
-                return
-        self._last_return = (code, frame.f_lasti, frame.f_lineno)
+            self._last_line = watcher.place() or self._last_line
 
     def _resolve(self, arg: Any) -> Any:
         """Return the object that an argument stands for, or else the argument itself."""
@@ -241,7 +220,7 @@ class LoadedAnswer:
 
             execute_again = partial(self._execute, self._code)
             self._race_service = RaceService(
-                self._code, self._names, execute_again, _value_reply, self._error_reply
+                self._code, self._globals, execute_again, _value_reply, self._error_reply
             )
         reply: dict[str, Any] = getattr(self._race_service, command["ask"])(*command["args"])
         return reply
@@ -256,7 +235,7 @@ class LoadedAnswer:
 
     def _error_reply(self, error: BaseException) -> dict[str, Any]:
         """Return the reply for an exception, and drop its traceback, whose frames may hold a lot of memory."""
-        line = self._deepest_line(error)
+        line = place_of_error(error, self._path) or self._last_line
         error.__traceback__ = None
         try:
             message = str.__str__(str(error))[:LONGEST_MESSAGE]  # a plain str, whatever a subclass overrides
@@ -270,27 +249,8 @@ class LoadedAnswer:
             "line": line,
         }
 
-    def _deepest_line(self, error: BaseException) -> Place | None:
-        """Find the innermost line of the answer's file that the error passed through."""
-        if isinstance(error, SyntaxError) and error.filename == self._path:
-            return (error.lineno or 1, "")
-        found = self._last_line
-        step = error.__traceback__
-        while step is not None:
-            if step.tb_frame.f_code.co_filename == self._path:
-                found = (step.tb_lineno, step.tb_frame.f_code.co_name)
-            step = step.tb_next
-        return found
 
-
-@lru_cache(maxsize=256)
-def _place(code: types.CodeType, offset: int, line: int) -> Place:
-    """Return the place of a return, which is at this offset in the bytecode."""
-    earlier = [number for start, _, number in code.co_lines() if start < offset and number and number != line]
-    return line, code.co_name, *reversed(earlier[-MOST_BEFORE:])
-
-
-def _public(names: Any) -> list[str]:
+def _public_names(names: Iterable[object]) -> list[str]:
     shown = [name[:LONGEST_NAME] for name in list(names) if type(name) is str and not name.startswith("_")]
     return shown[:MOST_NAMES]
 

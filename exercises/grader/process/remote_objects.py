@@ -4,13 +4,17 @@ This is the grader's side; `remote_proxies` is the answer's. Only plain values a
 pipe, so an answer cannot look inside a queue that it tests.
 
 An exercise in which the learner writes tests uses it: the answer gets a factory, and calls the objects it
-makes. A request has a method's `name`, and as its `value` [the object's number, args, keyword args]. The number
-None stands for the factory. A response has a `value`, an `error`, or under `remote` the new objects.
+makes. A request's `value` is [the object's number, args, keyword args], with None as the factory's number:
+
+    request   {"name": "make_queue", "value": [None, [], {}]}
+    response  {"remote": [[0, ["submit", "poll"]], [1, ["advance", "now"]]]}   each new object and its methods
+    request   {"name": "submit", "value": [0, ["mail"], {}]}
+    response  {"value": "J1"}, or {"error": "ValueError", "message": "..."}
 """
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, NamedTuple
 
 from exercises.grader.process.answer_process import Stopped
 from exercises.grader.wire import Opaque, pack, unpack
@@ -23,11 +27,21 @@ LONGEST_MESSAGE = 500
 class Asked:
     """One call that the answer made, and how it ended: `value` if nothing was raised, else `error`."""
 
-    at: int
+    at: int  # the time of the call on the queue's clock, in milliseconds
     method: str
     args: tuple[Any, ...]
     value: Any = None
     error: str = ""
+
+
+class _Exposed(NamedTuple):
+    target: object
+    methods: tuple[str, ...]  # those that the answer can call
+
+
+class _Exchange(NamedTuple):
+    request: dict[str, Any]
+    response: dict[str, Any]
 
 
 class RemoteObjects:
@@ -42,11 +56,10 @@ class RemoteObjects:
         """
         self._make = make
         self._methods = methods
-        self._objects: list[tuple[Any, tuple[str, ...]]] = []  # by number, each with its methods
+        self._objects: list[_Exposed] = []  # by number
         self._clock: Any = None  # of the objects that were made last; it dates each call
         self.asked: list[Asked] = []
-        # Each request with its response, for `difference`.
-        self._exchanges: list[tuple[dict[str, Any], dict[str, Any]]] = []
+        self._exchanges: list[_Exchange] = []  # for `difference`
 
     def difference(self, make: Callable[..., tuple[Any, ...]]) -> tuple[Asked, ...] | None:
         """Replay the recorded calls on another factory's objects; return the calls up to the first difference.
@@ -55,8 +68,10 @@ class RemoteObjects:
         needn't be run again.
         """
         other = RemoteObjects(make, self._methods)
-        differs = any(other.serve(request) != answer for request, answer in self._exchanges)
-        return tuple(other.asked) if differs else None
+        for exchange in self._exchanges:
+            if other.serve(exchange.request) != exchange.response:
+                return tuple(other.asked)
+        return None
 
     def serve(self, request: dict[str, Any]) -> dict[str, Any]:
         """Execute one call that the answer requests, record it, and return the response to send back.
@@ -66,14 +81,14 @@ class RemoteObjects:
         """
         if len(self._exchanges) >= MOST_CALLS:
             raise Stopped(f"Your code made more than {MOST_CALLS:,} calls and was stopped.")
-        answer = self._respond(request)
-        self._exchanges.append((request, answer))
-        return answer
+        response = self._respond(request)
+        self._exchanges.append(_Exchange(request, response))
+        return response
 
     def _respond(self, request: dict[str, Any]) -> dict[str, Any]:
         try:
             number, args, options = unpack(request["value"])
-            self._demand_plain([*args, *options.values()])
+            _require_plain([*args, *options.values()])
             if number is None:
                 return {"do": "answer", "remote": self._make_objects(args, options)}
             return {"do": "answer", "value": self._call(number, request["name"], args, options)}
@@ -86,28 +101,28 @@ class RemoteObjects:
         made = self._make(*args, **options)
         self._clock = made[-1]
         numbered = []
-        for place, target in enumerate(made):
-            methods = self._methods[place]
+        for index, target in enumerate(made):
+            methods = self._methods[index]
             numbered.append((len(self._objects), methods))
-            self._objects.append((target, methods))
+            self._objects.append(_Exposed(target, methods))
         return numbered
 
     def _call(self, number: int, name: str, args: list[Any], options: dict[str, Any]) -> Any:
-        target, names = self._objects[number]
-        if name not in names:
-            raise AttributeError(f"there is no {name}; there is {', '.join(names)}")
+        target, methods = self._objects[number]
+        if name not in methods:
+            raise AttributeError(f"there is no {name}; there is {', '.join(methods)}")
         at = self._clock.now()
-        given = (*args, *options.values())
+        all_args = (*args, *options.values())
         try:
             value = pack(getattr(target, name)(*args, **options))
         except Exception as error:
-            self.asked.append(Asked(at, name, given, error=type(error).__name__))
+            self.asked.append(Asked(at, name, all_args, error=type(error).__name__))
             raise
-        self.asked.append(Asked(at, name, given, unpack(value)))
+        self.asked.append(Asked(at, name, all_args, unpack(value)))
         return value
 
-    @staticmethod
-    def _demand_plain(values: list[Any]) -> None:
-        for value in values:
-            if isinstance(value, Opaque):
-                raise TypeError(f"only plain values can be passed, not {value}")
+
+def _require_plain(values: list[object]) -> None:
+    for value in values:
+        if isinstance(value, Opaque):
+            raise TypeError(f"only plain values can be passed, not {value}")

@@ -1,12 +1,14 @@
 """Times one call of an answer: how long it computes, and how long it sleeps or blocks.
 
 Time spent waiting for a free processor isn't counted, so a busy machine doesn't make an answer fail.
+`answer_process.py` makes a `Stopwatch` for each command, and calls `count` after each short wait for the reply.
 """
 
 import time
 from pathlib import Path
 
 SLICE_SECONDS = 0.1
+SHORTEST_SLICE_SECONDS = 0.001
 IDLE_SHARE = 0.05  # of a slice: a process that computes more than that isn't idle
 NET = 10.0  # the default wall-clock limit, as a multiple of the time limit
 
@@ -28,10 +30,9 @@ class Stopwatch:
         self._clock = None if pid is None else _processor_clock(pid)
         self.seconds = seconds
         self.counted = 0.0
-        # The wall time and the process's CPU time at the last sample.
-        self._wall = time.monotonic()
-        self._computed = self._cpu_seconds()
-        self._net_at = self._wall + (seconds * NET if net_seconds is None else net_seconds)
+        self._wall_at_sample = time.monotonic()
+        self._cpu_at_sample = self._cpu_seconds()
+        self._wall_deadline = self._wall_at_sample + (seconds * NET if net_seconds is None else net_seconds)
 
     @property
     def left(self) -> float:
@@ -41,28 +42,28 @@ class Stopwatch:
     @property
     def starved(self) -> bool:
         """Whether the wall-clock limit has been reached."""
-        return time.monotonic() >= self._net_at
+        return time.monotonic() >= self._wall_deadline
 
-    def next_look(self, share: float) -> float:
-        """Return the seconds to the next sample: a slice, or less if `share` or all of the limit is near."""
-        until_share = self.seconds * share - self.counted
-        until_next_limit = until_share if until_share > 0 else self.left
-        return min(SLICE_SECONDS, max(until_next_limit, 0.001))
+    def seconds_to_next_sample(self, warning_share: float) -> float:
+        """Return a slice, or less if the count is about to reach `warning_share` of the limit, or the limit."""
+        until_warning = self.seconds * warning_share - self.counted
+        until_deadline = until_warning if until_warning > 0 else self.left
+        return min(SLICE_SECONDS, max(until_deadline, SHORTEST_SLICE_SECONDS))
 
     def count(self, *, waited: bool) -> None:
         """Add the time used since the last sample. `waited` means that no reply came in that whole interval."""
-        passed = time.monotonic() - self._wall
-        computed = self._cpu_seconds()
-        used = passed if computed is None or self._computed is None else computed - self._computed
+        passed = time.monotonic() - self._wall_at_sample
+        cpu_now = self._cpu_seconds()
+        used = passed if cpu_now is None or self._cpu_at_sample is None else cpu_now - self._cpu_at_sample
         # Little CPU time means either sleeping or waiting for a processor. Only the second is runnable.
         idle = waited and used < passed * IDLE_SHARE and not _wants_to_compute(self._pid)
         self.counted += passed if idle else used
-        self.begin_again()
+        self.restart_sample()
 
-    def begin_again(self) -> None:
+    def restart_sample(self) -> None:
         """Start a new sampling interval now, without counting the time since the last sample."""
-        self._wall = time.monotonic()
-        self._computed = self._cpu_seconds()
+        self._wall_at_sample = time.monotonic()
+        self._cpu_at_sample = self._cpu_seconds()
 
     def _cpu_seconds(self) -> float | None:
         """Return the process's CPU time in seconds; None if it has ended or the system doesn't report it."""

@@ -22,7 +22,7 @@ NO_LIMIT = -1.0  # `threading`'s timeout for waiting forever
 LOCK_WRAPPERS = {__name__, f"{__package__}.patched_primitives", "threading", "queue", "contextlib"}
 
 
-# judging/case.py recognises these two errors by their names, and reads the line from the first one's message.
+# judging/case.py knows these two errors by name, and judging/replies.py reads the first one's message.
 class WaitsForEver(BaseException):
     """Raised when the only running thread waits for a lock that will never be released."""
 

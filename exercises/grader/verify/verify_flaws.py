@@ -15,7 +15,8 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.case import Case
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.check import Check
-from exercises.grader.judging.learner_tests import End, Trials
+from exercises.grader.judging.learner_test_runs import End
+from exercises.grader.judging.learner_tests import Trials
 from exercises.grader.judging.queues_under_test import (
     FLAWS,
     OTHERS,

@@ -1,0 +1,194 @@
+"""Keeps an answer loaded in a process while its checks run, and enforces its time limits.
+
+One process serves check after check, and executes the file afresh for each. If it dies, hangs or leaves threads
+behind, the next check gets a new process. So one broken method costs its own checks, and not the others.
+
+There are three time limits: one for each call, one for all checks together, and a generous one on the wall
+clock. The first two leave out waits for a processor; see process/stopwatch.py. `check_loop.py` is the caller.
+"""
+
+import time
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from pathlib import PurePath
+from typing import Any
+
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.endings import Hole
+from exercises.grader.judging.records import SourceLine, Verdict
+from exercises.grader.judging.replies import Reply, problem_of, source_line
+from exercises.grader.judging.syntax import lines_of
+from exercises.grader.process.answer_process import AnswerProcess, NoAnswer, Serve, Starved, Stopped
+from exercises.grader.process.stopwatch import NET
+from exercises.grader.process.workspace import Host
+
+# Further process starts count against the answer's time. An answer that leaves threads behind needs many.
+FREE_STARTS = 30
+SHORTEST_LIMIT_SECONDS = 0.05  # for one command, however little of the total is left
+
+
+@dataclass(frozen=True, slots=True)
+class Answer:
+    """The code to be graded."""
+
+    source: str
+    path: PurePath  # shown in reports, never opened
+    helpers: Mapping[str, str] = field(default_factory=dict)  # the source of the learner's own modules, by path
+
+
+class Unloadable(Exception):  # noqa: N818  a verdict, not a fault
+    """The file cannot even be executed, so all checks get this verdict."""
+
+    def __init__(self, verdict: Verdict, reason: str, line: SourceLine | None = None) -> None:
+        super().__init__(reason)
+        self.verdict = verdict
+        self.reason = reason
+        self.line = line
+
+
+class OutOfTime(Exception):  # noqa: N818  a verdict, not a fault
+    """The time for all checks together has run out, as opposed to one call's limit."""
+
+
+class AnswerSession:
+    """One answer in its process, for one pass through an exercise's checks. Its time starts on creation."""
+
+    def __init__(self, exercise: Exercise, answer: Answer, host: Host, seed: int = 0) -> None:
+        self.exercise = exercise
+        self.answer = answer
+        self.seed = seed
+        self._host = host
+        self._process_starts = 0
+        self.has_stray_threads = False  # whether a call has left threads running in the current process
+
+        self.used_seconds = 0.0
+        self._wall_deadline = time.monotonic() + exercise.limits.total_seconds * NET
+
+        # Each load gets another seed, made of these two: a reload must not draw the same random values again.
+        self._check_name = ""
+        self._loads_in_check = 0
+
+    def begin_check(self, name: str) -> None:
+        """Load the answer afresh, and drop what it has printed so far."""
+        self._check_name = name
+        self._loads_in_check = 0
+        self._load(keep_output=False)
+
+    def reload(self, *, new_process: bool = False) -> None:
+        """Load the answer afresh during a check; in a new process if asked to, or if it has left threads."""
+        if new_process or self.has_stray_threads:
+            self.end_process()
+        self._load(keep_output=True)
+
+    def end_process(self) -> None:
+        """End the answer's process. The next load starts another."""
+        self._host.end()
+        self.has_stray_threads = False
+
+    def ask(self, command: dict[str, Any], serve: Serve | None = None) -> Reply:
+        """Send a check's command to the answer, and return the reply.
+
+        Raises:
+            Stopped: The command broke a limit, or the process ended.
+            OutOfTime: The time for all checks has run out.
+        """
+        reply = self._ask_in_time(command, serve)
+        if reply["threads"] > 1:  # the one is the grader's own listener
+            self.has_stray_threads = True
+        return reply
+
+    def seconds_left(self) -> float:
+        """Return the seconds left for all checks; at most 0 once the wall-clock limit has passed."""
+        left = self.exercise.limits.total_seconds - self.used_seconds
+        return left if time.monotonic() < self._wall_deadline else min(left, 0.0)
+
+    def begin_output(self) -> None:
+        """Make `printed` return only what the answer prints from now on."""
+        if self._host.process is not None:
+            self._host.process.begin_output()
+
+    def printed(self) -> str:
+        """Return what the answer has printed during this check; empty if its process is gone."""
+        try:
+            return self._host.process.printed() if self._host.process is not None else ""
+        except Stopped:
+            self.end_process()
+            return ""
+
+    def line_of(self, stopped: Stopped) -> SourceLine | None:
+        """Return the innermost line of the answer's file that was running; None if the process just ended."""
+        escaped_path = str(self.answer.path).encode("ascii", "backslashreplace").decode()  # as in a stack dump
+        for frame in stopped.frames:
+            if frame.path == escaped_path:
+                return source_line((frame.line, frame.function), lines_of(self.answer.source))
+        return None
+
+    def _load(self, *, keep_output: bool) -> None:
+        """Execute the answer's file, in a new process if there is none. Raise `Unloadable` if that fails."""
+        needs_process = self._host.process is None or self._host.process.ended
+        if needs_process:
+            self._start_process()
+        self._loads_in_check += 1
+        command = {
+            "do": "load",
+            "source": self.answer.source,
+            "path": str(self.answer.path),
+            "helpers": dict(self.answer.helpers),
+            "threads": self.exercise.threads,
+            "seed": f"{self.seed} {self._check_name} {self._loads_in_check}",
+        }
+        try:
+            if needs_process or not keep_output:
+                self.begin_output()
+            reply = self._ask_in_time(command)
+        except Stopped as stopped:
+            reason = f"While the file was being imported: {stopped.reason}"
+            raise Unloadable(Verdict.STOPPED, reason, self.line_of(stopped)) from None
+        _raise_unless_loaded(reply, self.answer.source)
+
+    def _start_process(self) -> None:
+        self.end_process()
+        before = time.monotonic()
+        try:
+            self._host.process = AnswerProcess(self.exercise.folder, self.exercise.limits, self._host.folder)
+        except Stopped as stopped:
+            reason = f"The grader could not start Python: {stopped.reason}"
+            raise Unloadable(Verdict.GRADER_FAULT, reason) from None
+        self._process_starts += 1
+        if self._process_starts > FREE_STARTS:
+            self.used_seconds += time.monotonic() - before
+
+    def _ask_in_time(self, command: dict[str, Any], serve: Serve | None = None) -> Reply:
+        """Send a command with the time limits that apply now, and count the time that it takes."""
+        process = self._host.process
+        assert process is not None  # noqa: S101  for the type checker: each check begins with a load
+        total_left = self.seconds_left()
+        if total_left <= 0:  # a check of many quick calls ends here, too
+            raise OutOfTime
+        call_limit = self.exercise.limits.call_seconds * command.get("patience", 1)
+        limit = max(SHORTEST_LIMIT_SECONDS, min(call_limit, total_left))
+
+        used_before = process.used_seconds
+        try:
+            return process.ask(command, limit, serve, net_seconds=self._wall_deadline - time.monotonic())
+        except NoAnswer:
+            if total_left < call_limit:  # the call didn't get its full time, so it isn't to blame
+                raise OutOfTime from None
+            raise
+        except Starved:
+            raise OutOfTime from None
+        finally:
+            self.used_seconds += process.used_seconds - used_before
+
+
+def _raise_unless_loaded(reply: Reply, source: str) -> None:
+    line = source_line(reply["line"], lines_of(source))
+    problem = problem_of(reply, line)
+    if problem is not None:
+        verdict = Verdict.NOT_ATTEMPTED if isinstance(problem, Hole) else Verdict.STOPPED
+        raise Unloadable(verdict, problem.reason, problem.line)
+    if reply["kind"] == "raised":
+        verb = "read" if "SyntaxError" in reply["ancestors"] else "import"
+        raise Unloadable(
+            Verdict.FAIL, f"Python cannot {verb} the file: {reply['error']}: {reply['message']}", line
+        )

@@ -1,0 +1,78 @@
+"""Finds the obvious cause of a failed check, if it has one: an exception, or a forgotten `return`.
+
+A report starts with such a cause, and not with the check's promise. A learner whose `poll` crashes with a
+NameError needs to hear that, and nothing about leases. `check_loop.py` calls `cause_of` for each failure.
+"""
+
+import ast
+from collections.abc import Iterator, Sequence
+
+from exercises.grader.judging.endings import Broken
+from exercises.grader.judging.records import How
+from exercises.grader.judging.syntax import FUNCTIONS, last_name, spans, statements
+
+
+def cause_of(broken: Broken, lines: Sequence[str], solution: Sequence[str]) -> str:
+    """Return a sentence on a failure's obvious cause, an exception or a forgotten return; else "".
+
+    Args:
+        broken: The failure.
+        lines: The learner's source.
+        solution: The solution's source. A function that returns nothing there needn't return anything here.
+    """
+    line = broken.line
+    if line is None:
+        return ""
+    name = line.function if line.function.isidentifier() else "Your code"
+    if broken.gave_none and never_returns(lines, name) and not never_returns(solution, name):
+        return f"{name} never returns a value, so it returns None."
+    if not broken.how.startswith(How.CRASHED):
+        return ""
+    if "FrozenInstanceError" in broken.got:
+        return (
+            f"{name} changes a frozen record. A view or a lease is a copy for the caller, and can't change. "
+            "Keep each job in a class of your own, and make the view from that."
+        )
+    if "NoneType" in broken.got:
+        for callee in _calls_with_used_results(lines, line.number):
+            if never_returns(lines, callee):
+                return f"{callee} never returns a value, so {name} gets None from it."
+    return f"{name} stops with an error. {broken.got}"
+
+
+def _calls_with_used_results(lines: Sequence[str], number: int) -> Iterator[str]:
+    """Yield the names of the calls whose results are used in the function that contains this line."""
+    functions = [
+        node for node in statements(tuple(lines)) if isinstance(node, FUNCTIONS) and spans(node, number)
+    ]
+    if not functions:
+        return
+    innermost = functions[-1]
+    for node in ast.walk(innermost):
+        # As in `job = find()`, `find().status` and `find()[0]`.
+        if isinstance(node, ast.Assign | ast.Attribute | ast.Subscript) and isinstance(node.value, ast.Call):
+            yield last_name(node.value.func)
+
+
+def never_returns(lines: Sequence[str], name: str) -> bool:
+    """Whether a function of this name is in the text and none of its returns gives a value.
+
+    >>> never_returns(["def f():", "    g()", "def g():", "    return 1"], "f")
+    True
+    >>> never_returns(["def f():", "    return g()"], "f"), never_returns([], "f")
+    (False, False)
+    """
+    functions = [node for node in statements(tuple(lines)) if isinstance(node, FUNCTIONS) and node.name == name]
+    for function in functions:
+        if any(map(_gives_a_value, ast.walk(function))):
+            return False
+    return bool(functions)
+
+
+def _gives_a_value(node: ast.AST) -> bool:
+    match node:
+        case ast.Return(value=None | ast.Constant(value=None)):
+            return False
+        case ast.Return() | ast.Yield() | ast.YieldFrom():
+            return True
+    return False

@@ -1,0 +1,152 @@
+"""Runs an exercise's checks on an answer, one after another, and turns how each ends into its result.
+
+`runner.py` calls `run_checks`. The answer's process and its time limits are the business of `AnswerSession`.
+"""
+
+from collections.abc import Callable, Container, Sequence
+from dataclasses import replace
+from typing import Any
+
+from exercises.grader.judging.answer_session import AnswerSession, OutOfTime, Unloadable
+from exercises.grader.judging.case import Case
+from exercises.grader.judging.causes import cause_of
+from exercises.grader.judging.check import Check
+from exercises.grader.judging.endings import Broken, Hole, Stop, Undecided
+from exercises.grader.judging.records import WITHOUT_END, CheckResult, SourceLine, Verdict
+from exercises.grader.process.answer_process import Stopped
+
+# In an exercise with threads, this replaces the promise of any check in which a call hangs.
+COMES_BACK = "Every call comes back: nobody waits forever."
+
+
+def run_checks(
+    session: AnswerSession,
+    on_check: Callable[[str], None] = lambda _: None,
+    *,
+    stop_after: Container[Verdict] = (),
+    replay: str | None = None,
+) -> list[CheckResult]:
+    """Run the checks of the session's exercise in order, and return their results.
+
+    Args:
+        session: The answer, and the exercise.
+        on_check: Called with each check's name as it begins.
+        stop_after: The verdicts after which no further check is run.
+        replay: The id of the one thread schedule to run; None to search.
+    """
+    checks = session.exercise.checks
+    results: list[CheckResult] = []
+    memory: dict[str, Any] = {}  # shared by all checks
+    for index, check in enumerate(checks):
+        on_check(check.name)
+        case = Case(session.ask, session.answer.source, replay, session.seed)
+        case.begin_again = session.reload
+        case.begin_output = session.begin_output
+        case.seconds_left = session.seconds_left
+        case.memory = memory
+        try:
+            result = _run_check(check, case, session, earlier=results)
+        except Unloadable as problem:
+            # Executing the file fails the same way each time; repeating it would only cost the learner time.
+            return results + unloadable_results(checks[index:], problem)
+        results.append(result)
+        if result.verdict in stop_after:
+            break
+    return results
+
+
+def unloadable_results(checks: Sequence[Check], problem: Unloadable) -> list[CheckResult]:
+    """Return the results of checks that can't run at all."""
+    return [_result(check, problem.verdict, problem.reason, line=problem.line) for check in checks]
+
+
+def _run_check(check: Check, case: Case, session: AnswerSession, earlier: Sequence[CheckResult]) -> CheckResult:
+    """Run one check on a freshly loaded answer, unless a check that it needs has failed or the time is up."""
+    passed = {result.name for result in earlier if result.verdict is Verdict.PASS}
+    if missing := [need for need in check.needs if need not in passed]:
+        return _result(check, Verdict.SKIPPED, f"It waits for {', '.join(missing)}.")
+    if session.seconds_left() <= 0:
+        return _result(check, Verdict.INCONCLUSIVE, _out_of_time_reason(session, earlier))
+
+    try:
+        session.begin_check(check.name)
+        result = _judge(check, case, session)
+    except OutOfTime:
+        session.end_process()
+        return _result(check, Verdict.INCONCLUSIVE, _out_of_time_reason(session, earlier), trace=case.trace)
+    if session.has_stray_threads:
+        session.end_process()  # a thread that goes on could disturb the next check
+    if case.hidden:
+        return _without_hidden_inputs(result, case)
+    return replace(result, schedule=case.schedule, note=case.note)
+
+
+def _judge(check: Check, case: Case, session: AnswerSession) -> CheckResult:
+    """Call a check's function, and turn how it ends into a result."""
+    try:
+        check.run(case)
+    except Broken as broken:
+        return _failure(check, case, session, broken)
+    except Hole as hole:
+        return _result(check, Verdict.NOT_ATTEMPTED, hole.reason, line=hole.line)
+    except Undecided as undecided:
+        return _result(check, Verdict.INCONCLUSIVE, undecided.reason, trace=case.trace, line=undecided.line)
+    except (Stop, Stopped) as stop:  # reported by the answer's process, or enforced by the grader
+        session.end_process()  # it may still hold all the memory that it asked for
+        line = stop.line if isinstance(stop, Stop) else session.line_of(stop)
+        return _result(check, Verdict.STOPPED, stop.reason, trace=case.trace, line=line)
+    except (OutOfTime, Unloadable):  # these concern more than this check
+        raise
+    except Exception as fault:  # a broken check is our fault and must never look like the learner's
+        session.end_process()
+        reason = f"The check itself is broken, your answer is not to blame: {type(fault).__name__}: {fault}"
+        return _result(check, Verdict.GRADER_FAULT, reason, trace=case.trace)
+    return _result(check, Verdict.PASS, trace=case.trace if case.replay else ())
+
+
+def _failure(check: Check, case: Case, session: AnswerSession, broken: Broken) -> CheckResult:
+    hangs = session.exercise.threads and broken.how.startswith(WITHOUT_END)
+    solution = session.exercise.text("solution.py").splitlines()
+    return replace(
+        _result(check, Verdict.FAIL, trace=case.trace, line=broken.line),
+        promise=COMES_BACK if hangs else check.promise,
+        expected=broken.expected,
+        got=broken.got,
+        how=str(broken.how),
+        cause=cause_of(broken, case.source, solution),
+        here=case.here,
+        printed=session.printed(),
+    )
+
+
+def _out_of_time_reason(session: AnswerSession, earlier: Sequence[CheckResult]) -> str:
+    total_seconds = session.exercise.limits.total_seconds
+    if session.used_seconds < total_seconds:  # so it was the wall-clock limit
+        why = "The machine was too busy to run your code"
+    else:
+        why = f"The {total_seconds:.1f} s for all checks together are used up"
+    finished = [result for result in earlier if result.verdict not in {Verdict.SKIPPED, Verdict.INCONCLUSIVE}]
+    return f"{why}: {len(finished)} of {len(session.exercise.checks)} checks were run."
+
+
+def _without_hidden_inputs(result: CheckResult, case: Case) -> CheckResult:
+    """Return a hidden check's result with its inputs removed, so that it shows only verdict and family."""
+    result = replace(result, hidden=True)
+    if result.verdict is Verdict.FAIL:
+        result = replace(result, how=case.hidden_how)
+    if case.shows_hidden or result.verdict in {Verdict.PASS, Verdict.NOT_ATTEMPTED}:
+        return result
+    return replace(result, line=None, trace=(case.hidden,), expected="", got="", printed="", cause="")
+
+
+def _result(
+    check: Check,
+    verdict: Verdict,
+    reason: str = "",
+    *,
+    trace: tuple[str, ...] = (),
+    line: SourceLine | None = None,
+) -> CheckResult:
+    return CheckResult(
+        check.name, check.task, check.points, check.promise, verdict, check.about, reason, trace, line=line
+    )

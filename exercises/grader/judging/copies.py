@@ -1,0 +1,73 @@
+"""Recognises a copy of some Python code, even with other names, comments, docstrings and type hints.
+
+Code is reduced to its *shape*: a dump of its syntax tree, in which names are numbered in order of appearance.
+Two texts with the same shape are copies of each other.
+"""
+
+import ast
+from collections.abc import Iterable
+
+from exercises.grader.judging.syntax import UNREADABLE, parse
+
+NAME_FIELDS = ("name", "id", "arg", "attr")  # where the nodes of a syntax tree keep a name
+TYPE_HINT_FIELDS = ("annotation", "returns")
+
+
+def is_copy(source: str, originals: Iterable[str]) -> bool:
+    """Return whether the source has the shape of one of the originals. All must be valid Python."""
+    # Counting is much quicker than finding a shape, and rules out nearly all.
+    size = _count_statements(parse(source))
+    of_same_size = [original for original in originals if _count_statements(parse(original)) == size]
+    if not of_same_size:
+        return False
+    shape = shape_of(source)
+    return shape is not None and any(shape_of(original) == shape for original in of_same_size)
+
+
+def shape_of(source: str) -> str | None:
+    r"""Return the shape of some source code, or None if it can't be parsed.
+
+    >>> shape = shape_of("def f(x: int) -> int:\n    return x + 1")
+    >>> shape == shape_of("def g(n):  # better\n    'Add one.'\n    return n + 1")
+    True
+    >>> shape == shape_of("def g(n):\n    return n + 2")
+    False
+    """
+    try:
+        return ast.dump(_Normaliser().visit(parse(source)))
+    except UNREADABLE:
+        return None
+
+
+class _Normaliser(ast.NodeTransformer):
+    """Replaces names with numbers, and removes docstrings and type hints."""
+
+    def __init__(self) -> None:
+        self._numbered: dict[str, str] = {}
+
+    def generic_visit(self, node: ast.AST) -> ast.AST:
+        for field, value in ast.iter_fields(node):
+            if field in NAME_FIELDS and isinstance(value, str):
+                setattr(node, field, self._numbered.setdefault(value, f"n{len(self._numbered)}"))
+            elif field in TYPE_HINT_FIELDS:
+                # An annotated assignment can't be without an annotation.
+                setattr(node, field, ast.Constant(None) if isinstance(node, ast.AnnAssign) else None)
+            elif field == "body" and isinstance(value, list):
+                setattr(node, field, [statement for statement in value if not _is_docstring(statement)])
+        return super().generic_visit(node)
+
+
+def _count_statements(tree: ast.Module) -> int:
+    """Count a module's statements, nested ones too, without docstrings and `else` or `except` parts."""
+    count = 0
+    waiting = list(tree.body)
+    while waiting:
+        statement = waiting.pop()
+        if not _is_docstring(statement):
+            count += 1
+            waiting += getattr(statement, "body", [])
+    return count
+
+
+def _is_docstring(statement: ast.AST) -> bool:
+    return isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)

@@ -1,0 +1,56 @@
+"""The exceptions that end a check before its last line. `check_loop.py` turns each into a verdict.
+
+Broken     FAIL
+Hole       NOT_ATTEMPTED
+Stop       STOPPED
+Undecided  INCONCLUSIVE
+"""
+
+from exercises.grader.judging.records import SourceLine
+
+
+class Broken(Exception):  # noqa: N818  a verdict, not a fault
+    """The answer did something other than the check expected. Checks raise it with `Case.broken`.
+
+    Args:
+        expected: What should have happened, in words.
+        got: What did happen.
+        line: The learner's line to show.
+        how: A short label for the kind of failure, by which the diagnosis tells mistakes apart; see `How`.
+        gave_none: Whether the answer's last call returned None, which suggests a forgotten `return`.
+    """
+
+    def __init__(
+        self, expected: str, got: str, line: SourceLine | None, how: str, *, gave_none: bool = False
+    ) -> None:
+        super().__init__(f"expected {expected}, got {got}")
+        self.expected = expected
+        self.got = got
+        self.line = line
+        self.how = how
+        self.gave_none = gave_none
+
+
+class CannotJudge(Exception):  # noqa: N818  a verdict, not a fault
+    """The check can neither pass nor fail the answer. `reason` is a sentence for the learner."""
+
+    def __init__(self, reason: str, line: SourceLine | None = None) -> None:
+        super().__init__(reason)
+        self.reason = reason
+        self.line = line
+
+
+class Hole(CannotJudge):
+    """Something that the check needs is missing from the answer, or isn't the learner's own work."""
+
+
+class Stub(Hole):
+    """The answer raised `NotImplementedError`, as the starter does in each part that is still to write."""
+
+
+class Stop(CannotJudge):
+    """The answer ran out of memory or ended the program."""
+
+
+class Undecided(CannotJudge):
+    """The check hit one of its own limits, such as the time for a search."""

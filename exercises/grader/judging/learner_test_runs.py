@@ -1,0 +1,169 @@
+"""Runs the tests that a learner has written, each on one queue at a time, and remembers what they showed.
+
+The tests run in the answer's process, but their queues run here, so `RemoteObjects` can record each call.
+Replaying those calls on a flawed queue shows whether a test reaches the flaw, without running the test again.
+
+A test is *sound*, and counts, only if it passes on every correct queue, each time. `learner_tests.py` turns
+these findings into verdicts.
+"""
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from enum import Enum, auto
+from functools import lru_cache
+
+from exercises.grader.judging.case import Case
+from exercises.grader.judging.endings import Stop, Stub, Undecided
+from exercises.grader.judging.queues_under_test import Maker, Subjects
+from exercises.grader.judging.records import SourceLine
+from exercises.grader.judging.replies import problem_of, source_line
+from exercises.grader.judging.syntax import FUNCTIONS, parse
+from exercises.grader.process.answer_process import Stopped
+from exercises.grader.process.remote_objects import Asked, RemoteObjects
+from exercises.grader.wire import NEVER_RUN, Opaque, unpack
+
+MOST_TESTS = 60
+# What a test returns if it's a generator or a coroutine, whose body a plain call never runs.
+NOTHING_RAN = tuple(map(Opaque, NEVER_RUN.values()))
+
+
+class End(Enum):
+    """How a test ended on one queue."""
+
+    PASSED = auto()
+    FAILED = auto()
+    STOPPED = auto()
+    HOLE = auto()  # it's still a stub
+
+
+@dataclass(frozen=True, slots=True)
+class Outcome:
+    """The result of one run of a test on one queue."""
+
+    test: str
+    end: End
+    queue: RemoteObjects  # it has recorded the test's calls
+    message: str = ""  # why it didn't pass
+    line: SourceLine | None = None
+    how: str = ""  # the label of a failure
+
+
+@dataclass(slots=True)
+class _Findings:
+    """What is known about the tests so far. All checks of one answer share it."""
+
+    reserved_seconds: float  # for the flawed queues: with less time left, no further test is tried
+    on_correct_queues: dict[str, dict[str, Outcome]] = field(default_factory=dict)  # by test, then by queue
+    repeatable: set[str] = field(default_factory=set)  # the tests whose reruns gave the same results
+    flaky: set[str] = field(default_factory=set)  # those whose reruns didn't
+
+
+class LearnersTests:
+    """The tests in the learner's file. Each is run on the correct queues when it's first needed."""
+
+    def __init__(self, case: Case, subjects: Subjects) -> None:
+        self._case = case
+        self._subjects = subjects
+        self._main_queue = next(iter(subjects.rights))  # the correct queue that the flaws are edits to
+        self._findings: _Findings = case.memory.setdefault("tests", _Findings(case.seconds_left() / 2))
+        self.first_lines = _tests_in(case.source)
+
+    def on_correct_queues(self) -> dict[str, dict[str, Outcome]]:
+        """Return each test's outcome on each correct queue. Tests for which no time was left are missing."""
+        known = self._findings.on_correct_queues
+        for test in self.first_lines:
+            if test in known:
+                continue
+            if self._case.seconds_left() < self._findings.reserved_seconds:
+                break
+            outcomes = {}
+            for queue_name, make in self._subjects.rights.items():
+                outcomes[queue_name] = self.run(test, make)
+                if outcomes[queue_name].end in {End.STOPPED, End.HOLE}:
+                    break
+            known[test] = outcomes  # only now: the check may have been broken off on the way
+        return known
+
+    def sound(self) -> list[str]:
+        """Return the names of the tests that count."""
+        sound = []
+        for test, outcomes in self.on_correct_queues().items():
+            if all(outcome.end is End.PASSED for outcome in outcomes.values()) and not self.is_flaky(test):
+                sound.append(test)
+        return sound
+
+    def is_flaky(self, test: str) -> bool:
+        """Return whether a rerun of this test has given another result."""
+        return test in self._findings.flaky
+
+    def calls_the_queue(self, test: str) -> bool:
+        """Return whether a sound test makes any call to its queue."""
+        return bool(self._recording(test).asked)
+
+    def calls_until_difference(self, test: str, make: Maker) -> tuple[Asked, ...] | None:
+        """Return a sound test's calls up to the first that this queue answers wrongly; None if none is."""
+        if self._case.seconds_left() <= 0:
+            raise Undecided(f"The time was used up before {test} could be tried on this queue.")
+        return self._recording(test).difference(make)
+
+    def _recording(self, test: str) -> RemoteObjects:
+        return self._findings.on_correct_queues[test][self._main_queue].queue
+
+    def failing_on(self, make: Maker) -> Iterator[str]:
+        """Yield the sound tests that fail on this queue. Only those that see a difference are run."""
+        for test in self.sound():
+            if self.calls_until_difference(test, make) and self.run(test, make).end is not End.PASSED:
+                yield test
+
+    def confirm_failure(self, test: str, make: Maker) -> bool:
+        """Return whether a test again passes on the correct queue and fails on this one. If not, it's flaky.
+
+        A test that has proved repeatable once isn't rerun for later flaws.
+        """
+        if test in self._findings.repeatable:
+            return True
+        passes_again = self.run(test, self._subjects.rights[self._main_queue]).end is End.PASSED
+        if passes_again and self.run(test, make).end is not End.PASSED:
+            self._findings.repeatable.add(test)
+            return True
+        self._findings.flaky.add(test)
+        return False
+
+    def run(self, test: str, make: Maker) -> Outcome:
+        """Run one test on one queue, in a freshly loaded copy of the learner's module."""
+        self._case.begin_again()
+        queue = RemoteObjects(make, self._subjects.methods)
+        try:
+            reply = self._case.call_with_objects(test, "make_queue", queue.serve)
+        except Stopped as stopped:
+            return Outcome(test, End.STOPPED, queue, stopped.reason, self.first_line(test))
+
+        line = self._case.line
+        problem = problem_of(reply, line)
+        if isinstance(problem, Stop):
+            self._case.begin_again(new_process=True)
+            return Outcome(test, End.STOPPED, queue, problem.reason, line)
+        if isinstance(problem, Stub):
+            return Outcome(test, End.HOLE, queue, problem.reason, line)
+        if problem is not None:
+            raise problem
+
+        if reply["kind"] == "raised":
+            message = f"{test} fails with {reply['error']}: {reply['message']}".rstrip(": ")
+            return Outcome(test, End.FAILED, queue, message, line, how=f"fails with {reply['error']}")
+        if (returned := unpack(reply["value"])) in NOTHING_RAN:
+            message = f"{test} returns {returned}, so its code never ran"
+            return Outcome(test, End.FAILED, queue, message, line, how="never runs")
+        return Outcome(test, End.PASSED, queue)
+
+    def first_line(self, test: str) -> SourceLine | None:
+        """Return the line that a report shows for a test as a whole."""
+        return source_line((self.first_lines[test], test), self._case.source)
+
+
+@lru_cache(maxsize=8)
+def _tests_in(source: tuple[str, ...]) -> dict[str, int]:
+    """Return the number of the first line of each test at a file's top level, by the test's name."""
+    functions = [node for node in parse("\n".join(source)).body if isinstance(node, FUNCTIONS)]
+    tests = {function.name: function.lineno for function in functions if function.name.startswith("test")}
+    return dict(list(tests.items())[:MOST_TESTS])

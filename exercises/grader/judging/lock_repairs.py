@@ -1,0 +1,52 @@
+"""The repair for a class in which some methods lack the lock that the others take.
+
+A method's *guard* is the text by which it takes its lock: "with self._lock" for a block, or "@locked" for a
+decorator. `repairs.py` says how repairs are used.
+"""
+
+import ast
+from collections import Counter
+
+from exercises.grader.judging.syntax import last_name, parse_expression
+
+NOT_LOCKS = {"property", "cached_property", "setter", "staticmethod", "classmethod"}  # among decorators
+
+
+def lock_every_method(tree: ast.Module) -> None:
+    """Give each public method without a guard the one that most others in its class have."""
+    classes = [node for node in ast.walk(tree) if isinstance(node, ast.ClassDef)]
+    for class_node in classes:
+        _lock_methods([node for node in class_node.body if isinstance(node, ast.FunctionDef)])
+
+
+def _lock_methods(methods: list[ast.FunctionDef]) -> None:
+    public_methods = [method for method in methods if not method.name.startswith("_")]
+    guard_counts = Counter(guard for method in public_methods if (guard := _guard_of(method)))
+    if not guard_counts:
+        return
+    usual_guard, _count = guard_counts.most_common(1)[0]
+    guarded_names = {method.name for method in methods if _guard_of(method)}
+    for method in public_methods:
+        called_names = {last_name(node.func) for node in ast.walk(method) if isinstance(node, ast.Call)}
+        # A method that calls a guarded one is left alone: it might wait for its own lock.
+        if method.name not in guarded_names and guarded_names.isdisjoint(called_names):
+            _add_guard(method, usual_guard)
+
+
+def _guard_of(method: ast.FunctionDef) -> str | None:
+    """Return a method's first decorator or `with`. It may be no lock, but then the repair just won't help."""
+    for decorator in method.decorator_list:
+        if last_name(decorator) not in NOT_LOCKS:
+            return f"@{ast.unparse(decorator)}"
+    for node in ast.walk(method):
+        if isinstance(node, ast.With):
+            return f"with {ast.unparse(node.items[0].context_expr)}"
+    return None
+
+
+def _add_guard(method: ast.FunctionDef, guard: str) -> None:
+    if guard.startswith("@"):
+        method.decorator_list.append(parse_expression(guard.removeprefix("@")))
+    else:
+        lock = ast.withitem(parse_expression(guard.removeprefix("with ")))
+        method.body = [ast.With(items=[lock], body=method.body)]

@@ -1,0 +1,81 @@
+"""Interprets the replies of an answer's process: which line they point to, and what kind of error they report.
+
+process/loaded_answer.py writes a reply as a dict. Its `kind` says which other keys it has:
+
+    "value"    `value`, packed as wire.py describes
+    "raised"   `error`, `message`, and `ancestors`: the names of the error's class and its base classes
+    "missing"  `name`, which the answer lacks, and `present`, the names that it has
+
+Any reply can have a `line`, and `peeked` if the answer has tried to get at the solution.
+"""
+
+import re
+from collections.abc import Sequence
+from functools import lru_cache
+from typing import Any
+
+from exercises.grader.judging.endings import Hole, Stop, Stub
+from exercises.grader.judging.records import SourceLine
+from exercises.grader.judging.shown_lines import shown_line, statement_text
+
+Reply = dict[str, Any]
+
+MOST_PRESENT_NAMES = 6
+# Errors that no answer raises on purpose, so they count as a crash. An error like KeyError can be meant as a
+# refusal, so it counts as a crash only in a call that should have worked.
+SLIPS = {"AttributeError", "ImportError", "NameError", "RecursionError", "TypeError"}
+SLIPS_WHERE_ALL_IS_WELL = SLIPS | {"ArithmeticError", "LookupError"}
+# In the message of `WaitsForEver`, which races/patched_locks.py raises in place of a hang.
+LOCK_NEVER_RELEASED = re.compile(r"taken in line (\d{1,7}) was never given back")
+
+
+def problem_of(reply: Reply, line: SourceLine | None) -> Hole | Stop | None:
+    """Return the `Hole` or `Stop` that a reply calls for; None for a value or an ordinary error."""
+    if reply.get("peeked"):
+        return Hole("The answer opens the exercise's own files, or uses the kit's queue. Write your own.", line)
+    if reply["kind"] == "missing":
+        present = reply["present"][:MOST_PRESENT_NAMES]
+        instead = f" There is {', '.join(present)}." if present else ""
+        return Hole(f"There is no {reply['name']} in the file yet.{instead}")
+    ancestors = reply.get("ancestors", [])
+    if "NotImplementedError" in ancestors:
+        return Stub(f"Still to write: {reply['message'] or 'a part that raises NotImplementedError'}", line)
+    if "MemoryError" in ancestors:
+        return Stop("Your code used more memory than it may and was stopped.", line)
+    if "SystemExit" in ancestors:
+        return Stop("Your code asked Python to exit, with sys.exit or the like.", line)
+    return None
+
+
+def line_that_took_the_lock(message: str) -> int | None:
+    """Return the line that a `WaitsForEver` error blames, if it names one.
+
+    >>> line_that_took_the_lock("a lock that was taken in line 12 was never given back")
+    12
+    """
+    match = LOCK_NEVER_RELEASED.search(message)
+    return int(match[1]) if match else None
+
+
+def source_line(place: Sequence[Any] | None, lines: Sequence[str]) -> SourceLine | None:
+    """Return the learner's source line for a reply's `line`; None if there is no such line.
+
+    `place` has the line's number, its function's name, and perhaps earlier lines; see process/answer_lines.py.
+
+    >>> source_line([2, "poll"], ["def poll():", "    return None"])
+    SourceLine(number=2, function='poll', text='return None')
+    """
+    if not place:
+        return None
+    number, function, *earlier_lines = place
+    if not 1 <= number <= len(lines):
+        return None
+    return _source_line(tuple(lines), number, function, tuple(earlier_lines))
+
+
+@lru_cache(maxsize=1_000)  # most calls return from the same few lines
+def _source_line(
+    lines: tuple[str, ...], number: int, function: str, earlier_lines: tuple[int, ...]
+) -> SourceLine:
+    number = shown_line(lines, number, earlier_lines)
+    return SourceLine(number, function, statement_text(lines, number))

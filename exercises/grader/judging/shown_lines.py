@@ -1,0 +1,93 @@
+"""Chooses which line of the learner's file a report shows for a call, and formats its text.
+
+Python says in which line a call ended, but that line often tells the learner nothing:
+
+    def poll(self):
+        with self._lock:      <- the call ends here, since releasing the lock comes last
+            return self._job  <- this is the line to show
+"""
+
+import ast
+from collections.abc import Sequence
+
+from exercises.grader.judging.syntax import FUNCTIONS, spans, statements
+
+LONGEST_TEXT = 90
+
+
+def shown_line(lines: Sequence[str], number: int, earlier_lines: Sequence[int] = ()) -> int:
+    """Return the number of the line to show for a call that ended in line `number`.
+
+    If that is cleanup code (a `with` line or a `finally` block), show what ran before the cleanup. If it's the
+    head of a function, show the function's last statement.
+
+    Args:
+        lines: The source.
+        number: The last line that ran, from 1.
+        earlier_lines: The lines whose bytecode comes before that of the return, the nearest first.
+
+    >>> text = ["def f():", "    with lock:", "        x = 1", "        return x"]
+    >>> [shown_line(text, 2, [4, 3]), shown_line(text[:3], 2, [3, 1]), shown_line(text, 4, [3, 2])]
+    [4, 3, 4]
+    """
+    all_statements = statements(tuple(lines))
+    before_cleanup = _line_before_cleanup(all_statements, number, earlier_lines)
+    if before_cleanup is not None:
+        # A `return` can have several lines; show its first.
+        for statement in all_statements:
+            if isinstance(statement, ast.Return) and spans(statement, before_cleanup):
+                return statement.lineno
+        return before_cleanup
+
+    for statement in all_statements:
+        if isinstance(statement, FUNCTIONS):
+            head_start = min(part.lineno for part in (statement, *statement.decorator_list))
+            if head_start <= number < statement.body[0].lineno:
+                return statement.body[-1].lineno
+    return number
+
+
+def _line_before_cleanup(
+    all_statements: Sequence[ast.stmt], number: int, earlier_lines: Sequence[int]
+) -> int | None:
+    """If line `number` cleans up after a block, return the last line that ran in that block; else None."""
+    blocks = [statement for statement in all_statements if _is_cleanup_of(statement, number)]
+    for line in earlier_lines:
+        is_cleanup_too = any(_is_cleanup_of(statement, line) for statement in all_statements)
+        if not is_cleanup_too:
+            return line if any(spans(block, line) for block in blocks) else None
+    return None
+
+
+def _is_cleanup_of(statement: ast.stmt, number: int) -> bool:
+    """Return whether a line is a statement's `with` line, or a line of its `finally` block."""
+    if isinstance(statement, ast.With | ast.AsyncWith):
+        return statement.lineno == number
+    return isinstance(statement, ast.Try) and any(spans(cleanup, number) for cleanup in statement.finalbody)
+
+
+def statement_text(lines: Sequence[str], number: int) -> str:
+    """Return the text of a line. For a simple statement of several lines, return all of it, cut to a length.
+
+    >>> statement_text(["x = f(", "    1,", ")", "if x:", "    y = 2"], 1)
+    'x = f(1,)'
+    >>> statement_text(["if x:", "    y = 2"], 1)
+    'if x:'
+    """
+    simple_statements = [statement for statement in statements(tuple(lines)) if not hasattr(statement, "body")]
+    statement = next((statement for statement in reversed(simple_statements) if spans(statement, number)), None)
+    if statement is None or statement.lineno == statement.end_lineno:
+        return lines[number - 1].strip()
+    text = _joined([line.strip() for line in lines[statement.lineno - 1 : statement.end_lineno]])
+    if len(text) > LONGEST_TEXT:
+        return text[: LONGEST_TEXT - len(" ...")] + " ..."
+    return text
+
+
+def _joined(lines: list[str]) -> str:
+    """Join source lines into one, with a space between them except just inside brackets."""
+    text = lines[0]
+    for line in lines[1:]:
+        is_tight = text.endswith(("(", "[", "{")) or line.startswith((")", "]", "}"))
+        text += line if is_tight else f" {line}"
+    return text

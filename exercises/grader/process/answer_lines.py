@@ -1,0 +1,75 @@
+"""Finds the line of the answer that a report points to: where a call returned from, or where it raised.
+
+This runs in the answer's process, for `loaded_answer.py`. The grader turns a `Place` into the text of a line;
+see `source_line` in judging/replies.py.
+"""
+
+from functools import lru_cache
+from types import CodeType, FrameType
+from typing import Any, NamedTuple
+
+MOST_LINES_BEFORE = 12
+
+Place = tuple[Any, ...]
+"""A line's number, the name of its function, and then the numbers of the lines before it, nearest first.
+
+It's sent as a flat list, such as `[17, "poll", 16, 14]`. The earlier lines help if a call ends in cleanup code.
+"""
+
+
+class _Return(NamedTuple):
+    code: CodeType
+    offset: int  # in the bytecode
+    line: int
+
+
+class ReturnWatcher:
+    """Finds out which `return` gave the result of one call. `on_event` is the profile hook during that call.
+
+    Args:
+        path: The answer's file. Returns in other files are ignored.
+        method: The name of the method that is called; empty for a constructor or a function.
+    """
+
+    def __init__(self, path: str, method: str) -> None:
+        self._path = path
+        self._method = method
+        self._latest: _Return | None = None
+
+    def on_event(self, frame: FrameType, event: str, _arg: object) -> None:
+        """Keep the latest return: the outermost function returns last, and gives the final value."""
+        code = frame.f_code
+        if event != "return" or code.co_filename != self._path:
+            return
+        # A decorator's wrapper returns even later than the method, but merely passes the value on.
+        method_has_returned = self._latest is not None and self._latest.code.co_name == self._method
+        if code.co_name == self._method or not method_has_returned:
+            self._latest = _Return(code, frame.f_lasti, frame.f_lineno)
+
+    def place(self) -> Place | None:
+        """Return the place of that return; None if nothing in the answer's file has returned."""
+        return None if self._latest is None else _place_of_return(self._latest)
+
+
+@lru_cache(maxsize=256)
+def _place_of_return(returned: _Return) -> Place:
+    earlier_lines = [
+        line
+        for offset, _, line in returned.code.co_lines()
+        if offset < returned.offset and line and line != returned.line
+    ]
+    return returned.line, returned.code.co_name, *reversed(earlier_lines[-MOST_LINES_BEFORE:])
+
+
+def place_of_error(error: BaseException, path: str) -> Place | None:
+    """Return the innermost line of the answer's file that an error passed through; None if there is none."""
+    if isinstance(error, SyntaxError) and error.filename == path:
+        return (error.lineno or 1, "")
+    place = None
+    traceback = error.__traceback__
+    while traceback is not None:
+        code = traceback.tb_frame.f_code
+        if code.co_filename == path:
+            place = (traceback.tb_lineno, code.co_name)
+        traceback = traceback.tb_next
+    return place

@@ -1,0 +1,44 @@
+"""Writes the grader's commands to an answer's process, one line of JSON each, without ever blocking the grader.
+
+A write blocks if the pipe is full, which it stays if the answer hangs. So a thread writes the long commands,
+such as one with the answer's source.
+"""
+
+import json
+import os
+import queue
+import threading
+from contextlib import suppress
+from typing import IO, Any
+
+SHORT_BYTES = 4_096  # a write of this size to an empty pipe doesn't block
+PROCESS_IS_GONE = (OSError, ValueError)  # these are ignored here: waiting for the reply shows what happened
+
+
+class CommandWriter:
+    """The grader's end of a process's stdin."""
+
+    def __init__(self, pipe: IO[bytes]) -> None:
+        self._pipe = pipe
+        self._long_lines: queue.SimpleQueue[bytes | None] = queue.SimpleQueue()  # None ends the thread
+        self.thread = threading.Thread(target=self._write_long_lines, daemon=True)
+        self.thread.start()
+
+    def send(self, command: dict[str, Any]) -> None:
+        """Send a command. The process must have read all earlier ones, so that the pipe is empty."""
+        line = json.dumps(command).encode() + b"\n"
+        if len(line) > SHORT_BYTES:
+            self._long_lines.put(line)
+            return
+        with suppress(*PROCESS_IS_GONE):
+            os.write(self._pipe.fileno(), line)
+
+    def stop(self) -> None:
+        """Let the thread end."""
+        self._long_lines.put(None)
+
+    def _write_long_lines(self) -> None:
+        with suppress(*PROCESS_IS_GONE):
+            while line := self._long_lines.get():
+                self._pipe.write(line)
+                self._pipe.flush()
