@@ -58,6 +58,7 @@ def any_story(case: Case) -> None:
     """Run random scripts of calls on the answer, and compare each result with the oracle's."""
     tell_drawn(case, (1, 2, 9), _draw, _tell)
     tell_drawn(case, (1, 2, 3), _draw_crowd, _tell)
+    tell_drawn(case, (1, 2, 3), _draw_backlog, _tell)
 
 
 def _draw(chance: random.Random) -> Iterator[Step]:
@@ -77,6 +78,26 @@ def _draw_crowd(chance: random.Random) -> Iterator[Step]:
                 yield act, chance.randint(-4, 4), max(0, now + chance.randint(-8, 8) * 100)
     for _ in range(CROWD):
         yield "take", 0, 2 * CROWD * 100
+
+
+def _draw_backlog(chance: random.Random) -> Iterator[Step]:
+    """Let as many jobs come as go, since a heap that only shrinks repairs itself from its end.
+
+    Most have one priority and many an equal run_at, so that an answer with a line for each has long lines.
+    """
+
+    def arrival(act: str, now: int) -> Step:
+        return act, chance.choice((0, 0, 0, 0, 1)), max(0, now + chance.randint(-12, 6) * 1_000)
+
+    for _ in range(CROWD):
+        yield arrival("submit", 8_000)
+    for now in range(8_000, 23_000, 1_000):
+        yield arrival("submit", now)
+        yield "take", 0, now
+        yield "take", 0, now
+        yield arrival("give back", now)
+    for _ in range(CROWD):
+        yield "take", 0, 30_000
 
 
 def _tell(case: Case, story: Sequence[Step]) -> None:

@@ -6,9 +6,10 @@ from pathlib import Path
 from exercises.grader.judging.case import Case
 from exercises.harness.driver import AnswerClass
 from exercises.harness.oracle import Followed, Oracle
-from exercises.harness.queues.crowds import Crowd, crowded_walks, removal_walks
+from exercises.harness.queues.crowds import DENSE, TIED, WIDE, Crowd, Times, crowded_walks
 from exercises.harness.queues.queue_driver import QueueDriver
 from exercises.harness.queues.queue_scripts import MANY, Kind, hard_walk, walk
+from exercises.harness.queues.removals import removal_walks
 from exercises.harness.scripts import checks
 
 QUEUE = AnswerClass(
@@ -29,17 +30,57 @@ LIMITS = {
 }
 """For each (max_attempts, rest_millis): the random scripts' seeds, and how many unfinished jobs each keeps."""
 CROWDS = (
-    Crowd(6, "complete", seeds=(1, 3, 4), policy=(1, 3_000)),
-    Crowd(6, "late submit", seeds=(1, 5), policy=(2, 3_000)),
-    Crowd(6, "renew", seeds=(2, 5, 6), policy=(1, 3_000)),
-    Crowd(6, "submit", seeds=(1, 7), policy=(2, 3_000)),
-    Crowd(14, "complete", seeds=(3, 5), policy=(1, 3_000)),
-    Crowd(14, "renew", seeds=(4,), policy=(1, 3_000)),
-    Crowd(14, "submit", seeds=(6,), policy=(2, 3_000)),
-    Crowd(20, "renew", seeds=(89, 105), policy=(1, 3_000)),
+    # Leases.
+    Crowd(
+        [{"submit": 12}, {"poll": 12}, {"complete": 4, "wait": 2}], policy=(1, 3_000), seeds=(0, 1), times=WIDE
+    ),
+    Crowd([{"poll": 12}, {"poll": 24, "wait": 12}], policy=(1, 3_000), seeds=(6,), times=WIDE),
+    Crowd(
+        [
+            {"submit": 16},
+            {"poll": 16},
+            {"poll": 14, "wait": 10, "renew": 12, "brief renew": 4, "complete": 8, "idle renew": 3},
+        ],
+        policy=(1, 3_000),
+        seeds=(3, 0),
+    ),
+    # Retries among new jobs.
+    Crowd(
+        [{"submit": 12}, {"poll": 12}, {"poll": 14, "tick": 8, "submit": 8, "renew": 4, "wait": 3}],
+        policy=(3, 1_000),
+        seeds=(3, 0),
+        times=TIED,
+    ),
+    Crowd(
+        [{"submit": 12}, {"poll": 12}, {"poll": 12, "tick": 8, "submit": 6, "renew": 4, "complete": 2}],
+        policy=(3, 50),
+        seeds=(3,),
+        times=DENSE,
+    ),
+    Crowd(
+        [
+            {"submit": 14},
+            {"poll": 14},
+            {"tick": 12, "sweep": 6, "submit": 12, "take": 4},
+            {"wait": 6, "submit": 8},
+        ],
+        policy=(2, 6_000),
+        seeds=(17,),
+        times=Times(grain=200, span=20),
+    ),
+    Crowd(
+        [{"submit": 16}, {"poll": 16}, {"tick": 22, "submit": 14, "take": 3}],
+        policy=(2, 1_000),
+        seeds=(16,),
+        times=Times(grain=200, span=30),
+    ),
+    # For a right answer the board plays the last script, so that one is small.
+    Crowd(
+        [{"submit": 12}, {"poll": 12}, {"renew": 5, "brief renew": 5, "idle renew": 4, "wait": 5}],
+        policy=(1, 3_000),
+        seeds=(14, 17),
+    ),
 )
-RUSH = {"complete": 3, "renew": 5, "idle renew": 2, "submit": 1, "poll": 1}
-MIXED = Crowd(32, "mixed", seeds=(0, 1, 2), policy=(1, 3_000), mix=RUSH)
 
 
 def any_story(case: Case) -> None:
@@ -47,9 +88,8 @@ def any_story(case: Case) -> None:
     for (most, rest), widths in LIMITS.items():
         walk(case, _kind(most, rest), partial(_followed, most=most, rest=rest), widths, calls=40)
     hard_walk(case, _kind(MANY, 30), partial(_followed, most=MANY, rest=30))
-    crowded_walks(case, _followed, CROWDS)
     removal_walks(case, _followed, ("complete", "renew"), policy=(1, 3_000))
-    crowded_walks(case, _followed, [MIXED])  # last, since its scripts are the longest
+    crowded_walks(case, _followed, CROWDS, sweeps=True)
 
 
 def _kind(most: int, rest: int) -> Kind:

@@ -6,9 +6,10 @@ from pathlib import Path
 from exercises.grader.judging.case import Case
 from exercises.harness.driver import AnswerClass
 from exercises.harness.oracle import Followed, Oracle
-from exercises.harness.queues.crowds import Crowd, crowded_walks, removal_walks
+from exercises.harness.queues.crowds import DENSE, TIED, WIDE, Crowd, crowded_walks
 from exercises.harness.queues.queue_driver import QueueDriver
 from exercises.harness.queues.queue_scripts import Kind, hard_walk, walk
+from exercises.harness.queues.removals import removal_walks
 from exercises.harness.scripts import checks
 
 QUEUE = AnswerClass(
@@ -23,12 +24,20 @@ WIDTHS = {1: 1, 2: 2, 3: 3, 4: 4, 5: 12, 6: 2, 7: 2, 8: 1}
 new_oracle = partial(Oracle, keeps_place=True)
 KIND = Kind(new_oracle, {"poll": 5, "complete": 2, "fail": 3, "view": 3}, looks=0.5)
 CROWDS = (
-    Crowd(6, "complete", seeds=(3, 4)),
-    Crowd(6, "fail", seeds=(2, 3, 5)),
-    Crowd(6, "submit", seeds=(1,)),
-    Crowd(14, "complete", seeds=(3, 6)),
-    Crowd(14, "fail", seeds=(5,)),
-    Crowd(28, "fail", seeds=(19,)),
+    # Leases.
+    Crowd([{"submit": 12}, {"poll": 12}, {"complete": 4, "wait": 2}], times=WIDE),
+    Crowd([{"poll": 12}, {"poll": 24, "wait": 12}], seeds=(14,), times=WIDE),
+    Crowd([{"submit": 16}, {"poll": 16}, {"poll": 24, "wait": 8, "fail": 14, "complete": 6}], seeds=(18, 0)),
+    Crowd(
+        [{"submit": 14}, {"poll": 14}, {"poll": 14, "tick": 6, "submit": 8, "fail": 6, "complete": 2}],
+        seeds=(7,),
+        times=TIED,
+    ),
+    # Jobs that come back among waiting ones.
+    Crowd([{"submit": 18}, {"poll": 18}, {"tick": 16, "submit": 8, "poll": 8}], seeds=(8,), times=DENSE),
+    Crowd([{"submit": 16}, {"take": 16}, {"fail": 14, "submit": 3}, {"fail": 10, "take": 14, "submit": 3}]),
+    # For a right answer the board plays the last script, so that one is small.
+    Crowd([{"submit": 12}, {"poll": 12}, {"fail": 6, "wait": 3, "poll": 6}], seeds=(14,)),
 )
 
 
@@ -36,8 +45,8 @@ def any_story(case: Case) -> None:
     """Run random scripts with calls at and around lease expiries, and compare the results with the oracle's."""
     walk(case, KIND, _followed, WIDTHS, calls=40)
     hard_walk(case, KIND, _followed)
-    crowded_walks(case, _followed, CROWDS)
     removal_walks(case, _followed, ("complete", "fail"), policy=())
+    crowded_walks(case, _followed, CROWDS)
 
 
 def _followed(case: Case) -> Followed:

@@ -8,7 +8,7 @@ from pathlib import Path
 from exercises.grader.judging.case import Case
 from exercises.harness.driver import AnswerClass, named_failures
 from exercises.harness.oracle import Followed, Oracle
-from exercises.harness.queues.crowds import Crowd, crowded_walks
+from exercises.harness.queues.crowds import DENSE, TIED, Crowd, Times, crowded_walks
 from exercises.harness.queues.queue_driver import QueueDriver
 from exercises.harness.queues.queue_scripts import MANY, Kind, hard_walk
 from exercises.harness.random_scripts import BY_PLACE, drawn, tell_drawn
@@ -25,16 +25,80 @@ queue = partial(QueueDriver, QUEUE)
 ACTS = {"submit": 3, "poll": 8, "complete": 1, "fail": 4, "fail for good": 3, "retry": 2, "many": 2, "look": 4}
 STEPS = 50
 RECENT = 3
-RUSH = {"fail": 4, "submit": 4, "poll": 3, "complete": 1}
 CROWDS = (
-    Crowd(6, "fail", seeds=(0, 1, 6), policy=(2, 3_000)),
-    Crowd(6, "redrive_many", seeds=(1, 3), policy=(1, 3_000)),
-    Crowd(6, "retry_dead", seeds=(2, 3, 4, 5, 7), policy=(1, 3_000)),
-    Crowd(6, "submit", seeds=(2, 3, 5), policy=(3, 3_000)),
-    # The wait outlasts the rush, so that each new job has to pass the retries.
-    Crowd(28, "mixed", seeds=(0, 1, 2, 3), policy=(2, 30_000), mix=RUSH),
+    # Retries among new jobs.
+    Crowd(
+        [{"submit": 14}, {"take": 14}, {"fail": 12}, {"fail": 12, "take": 12, "tick": 4, "submit": 4}],
+        policy=(9, 0),
+        seeds=(11, 0),
+        times=TIED,
+    ),
+    Crowd(
+        [{"submit": 14}, {"take": 14}, {"fail": 16, "take": 8, "tick": 14, "submit": 6}],
+        policy=(4, 100),
+        seeds=(4,),
+        times=DENSE,
+    ),
+    Crowd(
+        [
+            {"submit": 16},
+            {"take": 16},
+            {"fail": 14, "tick": 12, "submit": 6},
+            {"tick": 6, "submit": 6, "take": 12, "fail": 10},
+        ],
+        policy=(4, 2_000),
+        seeds=(16,),
+        times=Times(grain=200, span=20),
+    ),
+    # The wait outlasts the rounds, so that each new job has to pass the retries.
+    Crowd(
+        [
+            {"submit": 16},
+            {"take": 16},
+            {"fail": 14, "tick": 8},
+            {"submit": 14, "take": 8, "fail": 6, "tick": 6},
+            {"wait": 4, "submit": 8},
+        ],
+        policy=(3, 30_000),
+        seeds=(22, 0),
+        times=Times(grain=500, span=8),
+    ),
+    # Redrives.
+    Crowd(
+        [
+            {"submit": 20},
+            {"take": 20},
+            {"fail": 20},
+            {"redrive_many": 6, "tick": 4, "submit": 3, "dead": 2, "wait": 4, "retry_dead": 3},
+        ],
+        policy=(1, 3_000),
+        seeds=(6, 0),
+        times=Times(grain=100, span=40),
+    ),
+    Crowd(
+        [
+            {"submit": 14},
+            {"take": 14},
+            {"fail": 12, "tick": 4},
+            {"wait": 8},
+            {"fail": 16, "take": 10, "retry_dead": 4, "redrive_many": 3, "submit": 4, "tick": 4, "complete": 2},
+        ],
+        policy=(2, 1_000),
+        seeds=(6,),
+        times=Times(grain=250, span=4),
+    ),
     # For a right answer the board plays the last script, so that one has dead letters and redrives.
-    Crowd(14, "redrive_many", seeds=(2,), policy=(1, 3_000)),
+    Crowd(
+        [
+            {"submit": 14},
+            {"take": 14},
+            {"fail": 14},
+            {"retry_dead": 8, "redrive_many": 3, "dead": 4, "submit": 4, "take": 8, "fail": 6, "tick": 3},
+        ],
+        policy=(1, 3_000),
+        seeds=(0, 9),
+        times=TIED,
+    ),
 )
 EXHAUSTED = """
 submit -> J1; poll A 10_000 -> J1; fail A "disk full"

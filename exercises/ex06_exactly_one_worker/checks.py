@@ -27,8 +27,20 @@ from exercises.harness.scripts import checks
 
 WIDTHS = {1: 1, 2: 3, 3: 12}  # of drawn scripts: how many jobs are open at any time, by seed
 CROWDS = (
-    Crowd(6, "fail", seeds=(0, 1, 2, 3)),
-    Crowd(14, "fail", seeds=(0,)),
+    Crowd(
+        [
+            {"submit": 16},
+            {"take": 16},
+            {"fail": 14, "submit": 3},
+            {"fail": 10, "take": 14, "submit": 3, "complete": 2},
+        ],
+        seeds=(0, 1),
+    ),
+    Crowd(
+        [{"submit": 24}, {"take": 24}, {"fail": 22, "take": 6}, {"take": 12, "fail": 8, "submit": 6}],
+        seeds=(0, 1),
+    ),
+    Crowd([{"submit": 8}, {"take": 8}, {"fail": 7, "take": 2, "submit": 2}], seeds=(10,)),
 )
 
 

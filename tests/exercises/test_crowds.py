@@ -18,6 +18,7 @@ HEAPS = {
     "ex02": "alternatives/heap_of_ends.py",
     "ex03": "alternatives/two_heaps.py",
     "ex05": "alternatives/heap_and_sorted_list.py",
+    "ex06": "alternatives/lists_and_condition.py",
     "ex07": "alternatives/with_three_heaps.py",
     "ex17": "alternatives/three_heaps.py",
 }
@@ -32,10 +33,14 @@ def changed(short, file, *edits):
     return edited(find(short).text(file), edits, file)
 
 
-def passes_the_walks(short, answer):
+def only_the_walks(short):
     exercise = patient(find(short))
     walks = tuple(replace(check, needs=()) for check in exercise.checks if check.name in WALKS)
-    return graded(replace(exercise, checks=walks, misconceptions=()), answer).passed
+    return replace(exercise, checks=walks, misconceptions=())
+
+
+def passes_the_walks(short, answer):
+    return graded(only_the_walks(short), answer).passed
 
 
 def without_heapify(heap):
@@ -48,6 +53,7 @@ def without_heapify(heap):
         ("ex02", "heappop(self._ends)", "self._ends.pop(0)"),
         ("ex03", "heapq.heapify(self._ends)", "pass"),
         ("ex05", "heapq.heappush(self._waiting, (now, number))", "self._waiting.append((now, number))"),
+        ("ex06", "heapq.heappush(self._ready, number)", "self._ready.append(number)"),
         ("ex07", "_remove(self._delayed, _number(job_id))", without_heapify("self._delayed")),
         ("ex07", "_remove(self._ready, _number(job_id))", without_heapify("self._ready")),
         ("ex07", "_remove(self._ends, _number(job_id))", without_heapify("self._ends")),
@@ -132,9 +138,10 @@ class LeaseQueue(LeaseQueue):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("parent", "is_right"), [("place // 2", False), ("(place - 1) // 2", True)])
-def test_a_new_job_must_rise_through_a_large_heap_by_the_right_parents(parent, is_right):
-    answer = find("ex05").text(HEAPS["ex05"]).replace("heapq.heappush", "heappush")
-    assert passes_the_walks("ex05", answer + OWN_HEAPPUSH.format(parent=parent)) is is_right
+@pytest.mark.parametrize("short", ["ex03", "ex05", "ex06", "ex07", "ex17"])
+def test_a_new_job_must_rise_through_a_large_heap_by_the_right_parents(short, parent, is_right):
+    answer = find(short).text(HEAPS[short]).replace("heapq.heappush", "heappush")
+    assert passes_the_walks(short, answer + OWN_HEAPPUSH.format(parent=parent)) is is_right
 
 
 @pytest.mark.slow
@@ -142,6 +149,40 @@ def test_a_new_job_must_rise_through_a_large_heap_by_the_right_parents(parent, i
 def test_a_large_heap_must_be_put_in_order_after_its_outdated_entries_are_dropped(then, is_right):
     answer = changed("ex02", HEAPS["ex02"], (COMPLETE, f"{COMPLETE}{COMPACT}            {then}\n"))
     assert passes_the_walks("ex02", answer) is is_right
+
+
+COMPACTS_AT_A_LIMIT = """
+class JobQueue(JobQueue):
+    def complete(self, job_id, token):
+        super().complete(job_id, token)
+        self._compact(self._leases, lambda entry: self._jobs[entry[1]].status is JobStatus.RUNNING)
+
+    def cancel(self, job_id):
+        super().cancel(job_id)
+        self._compact(self._delayed, lambda entry: self._jobs[entry[1]].status is JobStatus.PENDING)
+        self._compact(self._ready, lambda entry: self._jobs[f"J{{entry[2]}}"].status is JobStatus.PENDING)
+
+    def _compact(self, heap, is_live):
+        live = [entry for entry in heap if is_live(entry)]
+        if len(heap) - len(live) > {limit}:
+            heap[:] = live
+            if heap is not {forgotten}:
+                heapq.heapify(heap)
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("forgotten", ["self._leases", "self._delayed", "self._ready", "None"])
+def test_each_heap_is_compacted_even_if_that_takes_more_than_64_outdated_entries(forgotten):
+    answer = find("ex17").text(HEAPS["ex17"]) + COMPACTS_AT_A_LIMIT.format(limit=64, forgotten=forgotten)
+    assert passes_the_walks("ex17", answer) is (forgotten == "None")
+
+
+def test_a_failure_among_many_jobs_is_reported_with_few():
+    answer = find("ex17").text(HEAPS["ex17"]) + COMPACTS_AT_A_LIMIT.format(limit=4, forgotten="self._ready")
+    (result,) = graded(only_the_walks("ex17"), answer).checks
+    assert result.verdict is Verdict.FAIL
+    assert sum("submit" in step for step in result.trace) <= 12
 
 
 @pytest.mark.parametrize(("renews_if", "is_right"), [(">=", False), (">", True)])

@@ -11,8 +11,8 @@ from functools import partial
 from typing import Any
 
 from exercises.grader.judging.case import Broken, Case
-from exercises.harness.queues.crowds import Crowd, crowded_walks, removal_walks
 from exercises.harness.queues.whole_queue import ALPHABETICAL, SHORTENED, Noted, WholeQueue, made_up, walk
+from exercises.harness.queues.whole_queue_crowds import check_order_in_crowds
 from exercises.harness.scripts import TIMED, retell
 from exercises.harness.shared_checks import SharedChecks
 from jobqueue.wording import plural
@@ -286,28 +286,6 @@ def cancelling(case: Case, kind: type[WholeQueue]) -> None:
 
 
 YEAR_MILLIS = 365 * 24 * 3_600_000
-CROWDS = (
-    Crowd(6, "cancel", seeds=(0, 3), later=0),
-    Crowd(6, "cancel", seeds=(6,), later=1),
-    Crowd(6, "complete", seeds=(1, 3), policy=(1,), later=0),
-    Crowd(6, "expire", seeds=(2,), policy=(3,), later=1),
-    Crowd(6, "fail", seeds=(2,), policy=(1,), later=0),
-    Crowd(6, "fail", seeds=(1, 3), policy=(3,), later=1),
-    Crowd(6, "renew", seeds=(5, 6), policy=(1,), later=0),
-    Crowd(6, "retry_dead", seeds=(1, 4), policy=(1,), later=1),
-    Crowd(14, "cancel", seeds=(0, 2), later=0),
-    Crowd(14, "cancel", seeds=(1, 4, 5), later=1),
-    Crowd(14, "complete", seeds=(3,), policy=(1,), later=0),
-    Crowd(14, "expire", seeds=(1,), policy=(3,), later=1),
-    Crowd(14, "fail", seeds=(5,), policy=(3,), later=1),
-    Crowd(14, "renew", seeds=(4, 6), policy=(1,), later=0),
-    Crowd(14, "retry_dead", seeds=(0,), policy=(1,), later=1),
-    Crowd(20, "renew", seeds=(89,), policy=(1,), later=0),
-    Crowd(28, "cancel", seeds=(17,), later=1),
-    Crowd(28, "cancel", seeds=(25,), later=0),
-    Crowd(28, "complete", seeds=(3,), policy=(1,), later=0),
-    Crowd(28, "fail", seeds=(8,), policy=(3,), later=1),
-)
 
 
 @FAMILIES.check(
@@ -351,10 +329,7 @@ def anything(case: Case, kind: type[WholeQueue]) -> None:
             retell(case, partial(kind, tokens=True), noted.steps, broken, TIMED)
 
     case.shows_hidden = True  # the remaining scripts are the same for everybody
-    crowds = [crowd for crowd in CROWDS if crowd.disturbance not in kind.declared.lacks]
-    crowded_walks(case, kind, crowds)
-    removals = [act for act in ("complete", "fail", "renew", "cancel") if act not in kind.declared.lacks]
-    removal_walks(case, kind, removals, policy=(1,))
+    check_order_in_crowds(case, kind)
     _double_up_to_a_year(case, kind)
 
 

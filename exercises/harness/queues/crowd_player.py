@@ -1,0 +1,182 @@
+"""Plays a crowded script on an answer, and shrinks one that fails. crowds.py and removals.py write the scripts.
+
+A script is a list of `Step`s. It holds no expected results, since the queue's oracle supplies them. So any part
+of a script is a script too, and shrinking only has to leave steps out.
+"""
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from typing import Any
+
+from exercises.grader.judging.case import Broken, Case
+from exercises.harness.oracle import Followed
+from exercises.harness.queues.whole_queue import WholeQueue
+from exercises.harness.random_scripts import SPARE_SECONDS
+
+HOUR = 3_600_000  # as a lease, it outlasts every script
+SHRINKING_STEPS = 2_500  # how many steps are replayed at most: about a second's worth
+READS = {"view", "sweep", "dead"}
+
+Queue = Followed | WholeQueue
+NewQueue = Callable[..., Queue]
+"""Called with a case and a policy, creates the answer's queue beside an oracle."""
+
+
+@dataclass(frozen=True, slots=True)
+class Step:
+    """One call of a crowded script, at the instant `at`. `act` is the name of a method of `Queue`."""
+
+    at: int
+    act: str
+    job: int | None = None  # the job that it's about; for a poll that was played, the job that it got
+    priority: int = 0
+    run_at: int | None = None
+    millis: int = 0  # the length of a lease, or the spread of a redrive_many
+    jobs: tuple[int, ...] = ()  # of a redrive_many
+
+
+@dataclass(frozen=True, slots=True)
+class Failure:
+    """The steps of a script up to the one that failed, with the error and the trace of that run."""
+
+    steps: list[Step]
+    broken: Broken
+    trace: tuple[str, ...]
+
+
+class Player:
+    """Makes the calls of a script on a new queue, and records them in `steps`.
+
+    In a shrunken script, the jobs get other numbers, and a step is skipped if its job or its lease is missing.
+    """
+
+    def __init__(self, case: Case, new_empty_queue: Callable[[], Queue]) -> None:
+        case.retell(())
+        self.queue = new_empty_queue()
+        self.steps: list[Step] = []
+        self._case = case
+        self._numbers: dict[int | None, int] = {}  # of the jobs in this queue, by their number in the script
+        self._leases: dict[int, Any] = {}  # each job's latest, by its number in this queue
+        if isinstance(self.queue, WholeQueue):
+            self.queue.views_changes = False  # a view can expire a lease that the call before it has missed
+
+    def play(self, steps: Iterable[Step]) -> Failure | None:
+        """Play the steps until one fails. Each is played before the next is taken from `steps`."""
+        try:
+            for step in steps:
+                self._play_step(step)
+        except Broken as broken:
+            return Failure(self.steps, broken, self._case.trace)
+        return None
+
+    def _play_step(self, step: Step) -> None:
+        needs_a_job = step.job is not None and step.act not in {"submit", "poll"}
+        if needs_a_job and step.job not in self._numbers:
+            return
+        self.steps.append(step)
+        if step.at > self.queue.now:
+            self.queue.at(step.at)
+
+        if step.act == "submit":
+            self._submit(step)
+        elif step.act == "poll":
+            self._poll(step)
+        elif step.act in {"complete", "fail", "renew"}:
+            self._report(step)
+        elif step.act == "redrive_many" and isinstance(self.queue, Followed):
+            job_ids = [f"J{self._numbers[job]}" for job in step.jobs if job in self._numbers]
+            self.queue.redrive_many(job_ids, step.millis)
+        elif needs_a_job:
+            getattr(self.queue, step.act)(self._numbers[step.job])
+        elif self._numbers:  # the others read a queue, and an empty one has nothing to show
+            getattr(self.queue, step.act)()
+
+    def _submit(self, step: Step) -> None:
+        if isinstance(self.queue, WholeQueue):
+            self.queue.submit(priority=step.priority, run_at=step.run_at)
+        else:
+            self.queue.submit()
+        self._numbers[step.job] = len(self.queue.oracle.jobs)
+
+    def _poll(self, step: Step) -> None:
+        self.steps[-1] = replace(step, job=None)
+        lease = self.queue.poll("A", step.millis)
+        if lease is not None and lease.job_id:
+            number = int(lease.job_id.removeprefix("J"))
+            self._leases[number] = lease
+            self.steps[-1] = replace(step, job=list(self._numbers)[number - 1])
+
+    def _report(self, step: Step) -> None:
+        lease = self._leases.get(self._numbers[step.job])
+        if lease is None:
+            return
+        arguments = {"complete": (), "fail": ("disk full",), "renew": (step.millis,)}[step.act]
+        if isinstance(self.queue, WholeQueue):
+            getattr(self.queue, step.act)(lease, *arguments)
+        else:
+            self.queue.report(step.act, lease, *arguments)
+
+
+def shrunk(case: Case, new_empty_queue: Callable[[], Queue], failure: Failure) -> Broken:
+    """Leave out steps for as long as the script still fails. Return its error, with its trace in the case."""
+    shrinker = _Shrinker(case, new_empty_queue, failure)
+    shrinker.shrink()
+
+    # Play the result once more, so that the report shows only what the answer prints during this script.
+    case.begin_output()
+    shrinker.replay(shrinker.failure.steps)
+    case.retell(shrinker.failure.trace)
+    return shrinker.failure.broken
+
+
+@dataclass(slots=True)
+class _Shrinker:
+    """Holds the shortest failure so far, and tries shorter scripts until its steps or its time are used up."""
+
+    case: Case
+    new_empty_queue: Callable[[], Queue]
+    failure: Failure
+    steps_played: int = 0
+
+    def shrink(self) -> None:
+        """Drop the reads, then whole jobs, then single steps. Repeat that while it helps."""
+        length = None
+        while length != len(self.failure.steps):
+            length = len(self.failure.steps)
+            self._try_without({place for place, step in enumerate(self.failure.steps) if step.act in READS})
+
+            # Without a job's submit alone, its polls would get other jobs and change the whole script.
+            submitted = [step.job for step in self.failure.steps if step.act == "submit"]
+            for jobs in _ever_smaller_parts(submitted):
+                self._try_without({place for place, step in enumerate(self.failure.steps) if step.job in jobs})
+
+            for place in reversed(range(len(self.failure.steps))):
+                self._try_without({place})
+
+    def _try_without(self, places: set[int]) -> None:
+        """Replay the script without the steps at these places. The last step stays: it shows the failure."""
+        *earlier, last = self.failure.steps
+        kept = [step for place, step in enumerate(earlier) if place not in places]
+        if len(kept) < len(earlier) and self.steps_played < SHRINKING_STEPS:
+            self.replay([*kept, last])
+
+    def replay(self, steps: Sequence[Step]) -> None:
+        """Play these steps, and keep their failure if they have one. With little time left, do nothing."""
+        if self.case.seconds_left() < SPARE_SECONDS:
+            return
+        player = Player(self.case, self.new_empty_queue)
+        self.failure = player.play(steps) or self.failure
+        self.steps_played += len(player.steps)
+
+
+def _ever_smaller_parts(jobs: Sequence[int | None]) -> Iterator[Sequence[int | None]]:
+    """Yield the halves of a list, then its quarters, and so on down to single items; later ones first.
+
+    >>> list(_ever_smaller_parts([1, 2, 3, 4]))
+    [[3, 4], [1, 2], [4], [3], [2], [1]]
+    """
+    size = len(jobs) // 2
+    while size:
+        for start in reversed(range(0, len(jobs), size)):
+            yield jobs[start : start + size]
+        size //= 2

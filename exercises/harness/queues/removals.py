@@ -1,0 +1,124 @@
+"""Fixed scripts that take jobs out of the middle of a heap, a sorted list or a bucket.
+
+A removal that leaves a heap half repaired is right in most states, so a random script rarely shows it. Each
+`Layout` is a state in which one such slip must show. It is built among leases, delayed jobs and ready jobs.
+"""
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from functools import partial
+from itertools import cycle
+
+from exercises.grader.judging.case import Case
+from exercises.harness.queues.crowd_player import HOUR, Failure, NewQueue, Player, Step, shrunk
+
+RANK_MILLIS = 500  # the time between one rank and the next
+
+
+@dataclass(frozen=True, slots=True)
+class Layout:
+    """Jobs in a line, of which some are taken out.
+
+    Args:
+        ranks: For J1, J2 and so on, its turn: 1 is first. The ranks already form a binary heap, so an
+            answer's heap holds the jobs in exactly this order.
+        removed: The numbers of the jobs that are taken out, in this order.
+    """
+
+    ranks: tuple[int, ...]
+    removed: tuple[int, ...]
+
+
+SINGLE_REMOVALS = (
+    # The job is in the middle of a tie: a search by the key alone finds another job, and its bucket must stay.
+    Layout((1, 2, 2, 2, 3), removed=(3,)),
+    # The heap's last entry must sink if it fills the gap. Closing the gap by a shift breaks the heap, too.
+    Layout((1, 2, 5, 3, 4, 6, 7), removed=(1,)),
+    # The last entry must rise. With fewer jobs, the pops before its turn would move it, and hide the slip.
+    Layout((1, 6, 2, 7, 8, 3, 5, 9, 10, 11, 12, 4), removed=(4,)),
+)
+MOST_REMOVED = 68  # enough for a limit of 64 outdated entries, whichever of three calls checks it
+FEWER_REMOVED = (6, 12, 20, 36)  # a failure is reported with the first of these that shows it too
+
+Build = Callable[[Layout], list[Step]]
+
+
+def removal_walks(case: Case, new_queue: NewQueue, acts: Sequence[str], policy: tuple[int, ...]) -> None:
+    """Take jobs out of each layout with these calls, and require the others to keep their turns.
+
+    Args:
+        case: The running check.
+        new_queue: Called with `case` and `policy`, creates the answer's queue beside an oracle.
+        acts: Any of "complete", "fail", "renew" and "cancel".
+        policy: The arguments of the queue and its oracle, such as the maximum number of attempts.
+    """
+    new_empty_queue = partial(new_queue, case, *policy)
+
+    def failure_of(script: list[Step]) -> Failure | None:
+        return Player(case, new_empty_queue).play(script)
+
+    reports = [act for act in acts if act != "cancel"]
+    by_one_report: list[Build] = [partial(_among_leases, acts=[act]) for act in reports]
+    by_cancel: list[Build] = [_among_delayed_jobs, _among_ready_jobs] if "cancel" in acts else []
+    for layout in SINGLE_REMOVALS:
+        for build in (*by_one_report, *by_cancel):
+            if failure := failure_of(build(layout)):
+                raise shrunk(case, new_empty_queue, failure)
+
+    # The reports take turns, so that one script reaches whichever of them filters the heap.
+    by_all_reports: Build = partial(_among_leases, acts=reports)
+    for build in (by_all_reports, *by_cancel):
+        if failure := failure_of(build(_mass_removal(MOST_REMOVED))):
+            smaller = (failure_of(build(_mass_removal(count))) for count in FEWER_REMOVED)
+            raise shrunk(case, new_empty_queue, next(filter(None, smaller), failure))
+
+
+def _mass_removal(count: int) -> Layout:
+    """Return a layout for an answer that leaves outdated entries in its heap, and filters them out at a limit.
+
+    J1 stays on top, so no outdated entry is popped early. Once J2 and J3 are filtered out, J4 to J7 move up,
+    and they are in descending order. All later jobs are removed too, but for the last.
+    """
+    later_jobs = range(8, count + 7)
+    later_ranks = [job + 3 for job in later_jobs]
+    return Layout((1, 2, 3, 10, 8, 6, 4, *later_ranks), removed=(2, 3, *later_jobs[:-1]))
+
+
+def _among_leases(layout: Layout, acts: Sequence[str]) -> list[Step]:
+    """Return a script in which the ranks are the ends of leases. Each job that stays is viewed at its end."""
+    ends = {job: rank * RANK_MILLIS for job, rank in enumerate(layout.ranks, start=1)}
+    viewed = [job for job in ends if job not in layout.removed[1:]]  # and one that must not expire
+    return [
+        *(Step(0, "submit", job) for job in ends),
+        *(Step(0, "poll", job, millis=end) for job, end in ends.items()),
+        *(Step(0, act, job, millis=HOUR) for job, act in zip(layout.removed, cycle(acts))),
+        *(Step(ends[job], "view", job) for job in sorted(viewed, key=lambda job: ends[job])),
+    ]
+
+
+def _among_delayed_jobs(layout: Layout) -> list[Step]:
+    """Return a script in which the ranks are run_ats, with a poll at that of each job that stays."""
+    run_ats = {job: rank * RANK_MILLIS for job, rank in enumerate(layout.ranks, start=1)}
+    polled_at = [run_at for job, run_at in run_ats.items() if job not in layout.removed[1:]]
+    return [
+        *(Step(0, "submit", job, run_at=run_at) for job, run_at in run_ats.items()),
+        *(Step(0, "cancel", job) for job in layout.removed),
+        *(Step(run_at, "poll", millis=HOUR) for run_at in sorted(polled_at)),
+    ]
+
+
+def _among_ready_jobs(layout: Layout) -> list[Step]:
+    """Return a script in which the ranks are priorities.
+
+    Many answers move jobs to their heap of ready jobs only in a poll, by run_at. So the run_ats ascend, and
+    a poll comes before the removals. It gets an extra job, which leaves the others in place.
+    """
+    size = len(layout.ranks)
+    now = (size + 1) * RANK_MILLIS
+    poll = Step(now, "poll", millis=HOUR)
+    submits = [
+        Step(now, "submit", job, priority=size - rank, run_at=job * RANK_MILLIS)
+        for job, rank in enumerate((*layout.ranks, 0), start=1)
+    ]
+    cancels = [Step(now, "cancel", job) for job in layout.removed]
+    return [*submits, poll, *cancels, *[poll] * (size - len(layout.removed) + 1)]
