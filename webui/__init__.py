@@ -14,7 +14,7 @@
     compression.py, prefix.py   gzip for its responses, and its path behind a proxy
     server.py   serves it on this machine; browser.py opens it, and wsgi.py is for a production server
     background.py, running_boards.py, stopping.py, user_folder.py   small parts
-    pytest_plugin.py   shows an exercise's checks as tests, in a learner's `answers/`
+    pytest_plugin.py   shows an exercise's checks as tests, in a learner's `answers/`; with pytest_parts/
     released.py old addresses
 
 Flask is imported when `create_app` is first used, because most commands don't need it.

@@ -11,7 +11,8 @@ from werkzeug.exceptions import HTTPException
 from jobqueue.clock import MonotonicClock
 from jobqueue.simulation.saved_runs.link import BadLinkError
 from webui import api, released
-from webui.answers.pages import Recordings, answers
+from webui.answers.pages import answers
+from webui.answers.runs import Recordings
 from webui.background import Background
 from webui.board.actions import actions
 from webui.board.drawers import drawers

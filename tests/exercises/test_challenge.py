@@ -228,7 +228,7 @@ def test_the_best_score_in_time_is_kept_and_not_the_latest() -> None:
 def test_in_a_terminal_a_model_answer_waits_for_enter(monkeypatch: pytest.MonkeyPatch) -> None:
     """One Enter shows one answer. The end of the input skips the others, and the pass stands."""
     assert "The second answer." in jobkit("check").output
-    monkeypatch.setattr("webui.cli.exercises._is_terminal", lambda: True)
+    monkeypatch.setattr("webui.cli.check._is_terminal", lambda: True)
     done = CliRunner().invoke(JOBKIT, ["check"], input="\n")
     assert done.exit_code == 0
     assert "The first answer." in done.output

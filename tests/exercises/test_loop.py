@@ -11,7 +11,7 @@ from exercises.grader.judging.catalogue import catalogue
 from exercises.grader.progress.exercise_progress import ExerciseProgress
 from exercises.grader.progress.progress_file import Progress
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER, SOLUTION
-from webui.cli import loop as loop_commands
+from webui.cli import editor as open_command
 from webui.cli import main
 
 ANSWER = Path("answers/ex03_tokens.py")
@@ -88,7 +88,7 @@ def test_on_a_terminal_open_starts_the_editor_with_both_files(monkeypatch: pytes
     class Terminal:
         stdin = stdout = type("Stream", (), {"isatty": lambda _: True})()
 
-    monkeypatch.setattr(loop_commands, "sys", Terminal)
+    monkeypatch.setattr(open_command, "sys", Terminal)
     monkeypatch.setattr("subprocess.run", run)
     monkeypatch.setattr("shutil.which", lambda name: None if name == "nothere" else f"/bin/{name}")
     monkeypatch.setenv("EDITOR", "nothere")

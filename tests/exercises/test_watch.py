@@ -19,9 +19,9 @@ from exercises.grader.progress.exercise_progress import ExerciseProgress
 from exercises.grader.progress.progress_file import Progress
 from tests.cases import one_in
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
-from webui.cli import loop as loop_commands
+from webui.cli import file_changes as watching
 from webui.cli import main
-from webui.cli import watch as watching
+from webui.cli import watch as watch_command
 
 ROOT = Path(__file__).parents[2]
 ANSWER = Path("answers/ex03_tokens.py")
@@ -58,11 +58,11 @@ def done(*, but: str) -> None:
 def watched(monkeypatch: pytest.MonkeyPatch) -> Callable[..., Result]:
     """Watch while a scene is played: what it does between two looks is what happens to the file."""
     jobkit("start", "ex03")
-    monkeypatch.setattr(loop_commands, "stop_politely", lambda: None)
+    monkeypatch.setattr(watch_command, "stop_politely", lambda: None)
     monkeypatch.setattr(watching, "DEBOUNCE_SECONDS", 0.0)
 
     def play(scene: Scene, typed: str = "") -> Result:
-        monkeypatch.setattr(loop_commands, "way", lambda *, poll: (scene, f"a scene, poll={poll}"))
+        monkeypatch.setattr(watch_command, "choose_watcher", lambda *, poll: (scene, f"a scene, poll={poll}"))
         return jobkit("watch", typed=typed)
 
     return play
@@ -258,6 +258,6 @@ def test_ctrl_c_ends_watching_cleanly(watching_process: _Watching) -> None:
 def test_without_the_library_watching_says_that_it_looks_itself(monkeypatch: pytest.MonkeyPatch) -> None:
     """And how to get the other way."""
     monkeypatch.setattr(importlib.util, "find_spec", lambda _: None)
-    looks, words = watching.way(poll=False)
+    looks, words = watching.choose_watcher(poll=False)
     assert looks is watching.polled
     assert "[watch]" in words

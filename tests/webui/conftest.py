@@ -10,7 +10,7 @@ import pytest
 
 from tests.webui.pages import BoardClient
 from webui import create_app
-from webui.answers.pages import Recordings
+from webui.answers.runs import Recordings
 from webui.missions.hints import Hints
 
 if TYPE_CHECKING:

@@ -14,7 +14,7 @@ from exercises.grader.judging.catalogue import Exercise, catalogue, find
 from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Verdict
 from tests.webui.pages import Parsed, words
 from webui import cli, create_app
-from webui.answers.pages import MOST_RECORDINGS, Recordings
+from webui.answers.runs import MOST_RECORDINGS, Recordings
 from webui.cli.board_link import watch_line
 from webui.server import listen, serving
 

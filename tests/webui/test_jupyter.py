@@ -18,11 +18,13 @@ from typing import Any
 import pytest
 
 from tests.notebooks.conftest import Session
-from webui.cli.servers import site_app
-from webui.jupyter import copies, lite
+from webui.cli.lite import site_app
+from webui.jupyter import copies, lite, lite_python
 from webui.jupyter.copies import NOTEBOOKS, copy_lessons
-from webui.jupyter.lab import jupyter, lay_out, settings
+from webui.jupyter.lab import jupyter
+from webui.jupyter.lab_settings import settings
 from webui.jupyter.proxy import LESSONS_VARIABLE, NAME, running_lesson, server
+from webui.jupyter.workspace import write_workspace
 
 ROOT = Path(__file__).parents[2]
 
@@ -62,7 +64,7 @@ def workspace(folder: Path) -> Any:
 
 def test_the_first_visit_shows_a_lesson_and_the_board(tmp_path: Path) -> None:
     """The first lesson is in front, the board in the next tab."""
-    _, space = workspace(lay_out(tmp_path, "lessons/", "http://127.0.0.1:8000/"))
+    _, space = workspace(write_workspace(tmp_path, "lessons/", "http://127.0.0.1:8000/"))
     dock = space["data"]["layout-restorer:data"]["main"]["dock"]
     assert dock["widgets"] == ["notebook:lessons/00_start_here.ipynb", "server-proxy:server-proxy:jobkit"]
     assert dock["currentIndex"] == 0
@@ -72,12 +74,12 @@ def test_the_first_visit_shows_a_lesson_and_the_board(tmp_path: Path) -> None:
 @pytest.mark.parametrize("has_board", [True, False])
 def test_later_visits_find_their_own_tabs(tmp_path: Path, has_board: bool) -> None:
     """Only the board's address is new, if the reader kept its tab."""
-    file, space = workspace(lay_out(tmp_path, "", "http://127.0.0.1:8000/"))
+    file, space = workspace(write_workspace(tmp_path, "", "http://127.0.0.1:8000/"))
     space["data"]["mine"] = 1
     if not has_board:
         del space["data"]["server-proxy:server-proxy:jobkit"]
     file.write_text(json.dumps(space), encoding="utf-8")
-    lay_out(tmp_path, "", "http://127.0.0.1:8001/")
+    write_workspace(tmp_path, "", "http://127.0.0.1:8001/")
     later = workspace(file.parent)[1]["data"]
     assert later["mine"] == 1
     assert ("http://127.0.0.1:8001/" in json.dumps(later)) == has_board
@@ -239,7 +241,7 @@ def test_lessons_that_a_browser_cannot_run_say_so(tmp_path: Path) -> None:
 
 def test_the_kit_is_a_wheel_with_what_lessons_import_on_top(tmp_path: Path) -> None:
     """`import lesson` and `import jobqueue` find it; notebooks and leftovers are not in it."""
-    lite._write_kit(tmp_path)
+    lite_python._write_kit(tmp_path)
     (wheel,) = tmp_path.iterdir()
     names = set(zipfile.ZipFile(wheel).namelist())
     assert {"lesson/views.py", "jobqueue/__init__.py", "feedback/00_start_here.toml"} <= names
@@ -272,9 +274,10 @@ def test_the_builders_own_work_stays_out_of_the_site(tmp_path: Path, monkeypatch
         (kit / "notebooks" / name).touch()
     cell = {"cell_type": "code", "source": "", "outputs": ["private"]}
     (kit / "notebooks/01.ipynb").write_text(json.dumps({"cells": [cell], "metadata": {"widgets": "private"}}))
-    monkeypatch.setattr(lite, "KIT", kit)
+    monkeypatch.setattr(lite_python, "KIT", kit)
+    monkeypatch.setattr(lite_python, "NOTEBOOKS", kit / "notebooks")
     monkeypatch.setattr(lite, "NOTEBOOKS", kit / "notebooks")
-    lite._write_kit(tmp_path)
+    lite_python._write_kit(tmp_path)
     lite._write_lessons(tmp_path / "files")
     with zipfile.ZipFile(next(tmp_path.glob("*.whl"))) as wheel:
         assert {name for name in wheel.namelist() if "dist-info" not in name} == wanted

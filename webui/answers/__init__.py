@@ -1,5 +1,5 @@
 """Run my answer: a learner's own queue plays a story on the board.
 
-pages.py      the routes, and the recordings that are kept
+pages.py      the routes; runs.py keeps their recordings
 recording.py  a recording as an `Animation`
 """

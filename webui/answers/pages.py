@@ -1,13 +1,10 @@
 """Run my answer: pages on which a learner's own queue plays a story, step by step.
 
-Only a POST runs anything. Recent recordings are kept in memory, and viewing one runs no code.
+`answer` lists the stories. Its form posts to `play`, the only route that runs the learner's code. That keeps
+the recording in memory (`runs.py`) and redirects to `run`, which shows it.
 """
 
-import secrets
-from collections import OrderedDict
-from dataclasses import dataclass
 from pathlib import Path
-from threading import BoundedSemaphore, Lock
 
 from flask import (
     Blueprint,
@@ -27,51 +24,18 @@ from exercises.grader.judging.answers import AnswerFile, source_of
 from exercises.grader.judging.catalogue import Exercise, find
 from exercises.playback.interfaces import STORIES
 from exercises.playback.player import play_check, play_scenario, shown_check
-from exercises.playback.recording import Recording
 from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.animation.animation import Animation
 from webui.answers.recording import story_of_recording
+from webui.answers.runs import Recordings, Run
 from webui.board.drawers import TITLES, render_story_drawer
 from webui.board.story_page import render_story
 from webui.failures import problem
 
 answers = Blueprint("answers", __name__)
 
-MOST_RECORDINGS = 40
-MOST_AT_ONCE = 2
 _WAIT_SECONDS = 10.0
-
-
-@dataclass(frozen=True, slots=True)
-class Run:
-    """One run of a learner's answer: its animation, the exercise's name, and the printed output."""
-
-    story: Animation
-    exercise: str
-    printed: str
-
-
-class Recordings:
-    """Keeps the most recent runs of learners' answers in memory, and drops the oldest when full."""
-
-    def __init__(self) -> None:
-        self._runs: OrderedDict[str, Run] = OrderedDict()
-        self._lock = Lock()
-        self.running = BoundedSemaphore(MOST_AT_ONCE)  # the route `play` holds it while an answer runs
-
-    def keep(self, run: Run) -> str:
-        """Keep a run and return its id, which nobody can guess."""
-        name = secrets.token_urlsafe(9)
-        with self._lock:
-            self._runs[name] = run
-            while len(self._runs) > MOST_RECORDINGS:
-                self._runs.popitem(last=False)
-        return name
-
-    def find(self, name: str) -> Run | None:
-        """Return the run with this id; None if it was dropped or never existed."""
-        with self._lock:
-            return self._runs.get(name)
+"""How long a request waits for its turn while other answers run."""
 
 
 @answers.get("/answers/<name>")
@@ -102,18 +66,24 @@ def play(name: str) -> Response | BaseResponse:
         return problem(404, "There is no answer yet", str(missing))
     except ValueError:
         return problem(400, "The answer cannot be read", "Save it as UTF-8, without an encoding declaration.")
+
+    check = request.form.get("check")
+    story_name = request.form.get("story", "")
     running = _recordings().running
     if not running.acquire(timeout=_WAIT_SECONDS):
         return problem(503, "Too much at once", "Other answers are playing just now. Try again in a moment.")
     try:
-        recording, is_check = _play(exercise, source)
+        recording = (
+            play_check(exercise, source, check) if check else play_scenario(exercise, source, story_name)
+        )
     except LookupError as unknown:
         return problem(404, "There is no such story", f"{unknown}.")
     finally:
         running.release()
+
     story = story_of_recording(recording)
     # Open the page at the interesting step: a check's script at its end, a story where a guarantee breaks.
-    position = len(story.steps) - 1 if is_check else _first_broken_step(story)
+    position = len(story.steps) - 1 if check else _first_broken_step(story)
     run_id = _recordings().keep(Run(story, exercise.short, recording.printed))
     return redirect(url_for("answers.run", run_id=run_id, position=max(position, 0)), 303)
 
@@ -146,20 +116,14 @@ def drawer(run_id: str, name: str) -> str:
 
 def _first_broken_step(story: Animation) -> int:
     """Return the index of the first step that breaks a guarantee; 0 if none does."""
-    for number, (beat,) in enumerate(story.steps):
+    for number, (beat,) in enumerate(story.steps):  # one queue is shown, so each step has one beat
         if beat is not None and beat.broken:
             return number
     return 0
 
 
-def _play(exercise: Exercise, source: str) -> tuple[Recording, bool]:
-    """Play the check or the story that the form names. Return the recording, and whether it's a check's."""
-    if check := request.form.get("check"):
-        return play_check(exercise, source, check), True
-    return play_scenario(exercise, source, request.form.get("story", "")), False
-
-
 def _exercise(name: str) -> Exercise:
+    """Return the exercise of this name. Abort with 404 unless the board can show its queue."""
     try:
         exercise = find(name[:60])
     except ExerciseError:

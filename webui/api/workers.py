@@ -10,7 +10,6 @@ from jobqueue import JobStatus, StaleTokenError, UnknownJobError
 from jobqueue.ids import token_of
 from webui.api.calls import Call, json_response
 from webui.api.records import Completed, JobAnswer, handed_out
-from webui.auth import hash_of
 
 
 def renew(call: Call) -> Response:
@@ -43,11 +42,9 @@ def is_repeated_completion(call: Call, job_id: str, token: str, result: str | No
         job = call.queue.view(job_id)
     except UnknownJobError:  # forgotten since the report was refused
         return False
-    if job.status is not JobStatus.SUCCEEDED or token != token_of(job_id, job.generation):
-        return False
-    if job.result is None or result is None:
-        return job.result is result
-    return hash_of(job.result) == hash_of(result)
+    return (
+        job.status is JobStatus.SUCCEEDED and token == token_of(job_id, job.generation) and job.result == result
+    )
 
 
 def fail(call: Call) -> Response:

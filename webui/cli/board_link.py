@@ -1,8 +1,15 @@
-"""Builds the link from a failed check to its animation on the board, if this user is running a board."""
+"""Builds the link from a failed check to its animation on the board, if this user is running a board.
+
+    Watch it: http://127.0.0.1:8000/answers/ex03?check=stale_token
+
+The candidates are the board in JOBKIT_BOARD, or else those in `running_boards.py`. Each is asked for the page
+first, to see whether it can show this.
+"""
 
 import os
 import time
 from contextlib import closing
+from http import HTTPStatus
 from http.client import HTTPConnection, HTTPException
 from pathlib import Path
 from threading import Thread
@@ -19,13 +26,12 @@ from webui.running_boards import noted_addresses
 
 _PATIENCE_SECONDS = 1.0
 _MOST_BYTES = 100_000
-_OK = 200
 
 
-def watch_line(exercise: Exercise, result: Result, below: Path = Path()) -> str | None:
+def watch_line(exercise: Exercise, result: Result, work: Path = Path()) -> str | None:
     """Return the report's line that links a failed check to the board; None if there is nothing to watch.
 
-    It prefers the failing script itself, on a board that runs the answers in the folder `below`. If the board
+    It prefers the failing script itself, on a board that runs the answers in the folder `work`. If the board
     can't or mustn't play that, it links to a story with the same mistake, or one on the exercise's topic.
     """
     failed = result.reported_check
@@ -34,26 +40,29 @@ def watch_line(exercise: Exercise, result: Result, below: Path = Path()) -> str 
     if shown_check(exercise, failed.name) is not None:
         page = f"answers/{exercise.short}"
         # The page shows the answer's path, which tells us whether the board runs this folder's answers.
-        answer_path = str(escape(AnswerFile.of(exercise, below).whole_path))
-        return _line("Watch it", f"{page}?check={failed.name}", probe=page, expected=answer_path)
+        answer_path = str(escape(AnswerFile.of(exercise, work).whole_path))
+        return _link_line("Watch it", f"{page}?check={failed.name}", probe=page, expected=answer_path)
+
     if failed.verdict is not Verdict.FAIL:
         return None
     diagnosed_story = result.diagnosis.scenario if result.diagnosis else ""
-    page = f"scenarios/{diagnosed_story or exercise.scenarios.get(failed.name, exercise.scenario)}"
-    words = "Watch the same mistake" if diagnosed_story.startswith("flawed_") else "Watch a story about this"
-    return _line(words, page, probe=page, expected='id="stage"')  # every story's page has the stage
+    story_on_topic = exercise.scenarios.get(failed.name, exercise.scenario)
+    page = f"scenarios/{diagnosed_story or story_on_topic}"
+    label = "Watch the same mistake" if diagnosed_story.startswith("flawed_") else "Watch a story about this"
+    return _link_line(label, page, probe=page, expected='id="stage"')  # from templates/partials/stage.html
 
 
-def _line(words: str, page: str, *, probe: str, expected: str) -> str:
+def _link_line(label: str, page: str, *, probe: str, expected: str) -> str:
     """Link to `page` on the first board whose page `probe` contains `expected`; else say how to start one."""
     named = os.environ.get(ADDRESS_VARIABLE, "").strip()
     # No port is guessed: on a shared server, a click on another user's board would write into their progress.
-    for address, text in _fetch_from_all([named] if named else noted_addresses(), probe).items():
+    candidates = [named] if named else noted_addresses()
+    for address, text in _fetch_from_all(candidates, probe).items():
         if expected in text:
-            return f"{words}: {address.rstrip('/')}/{page}"
+            return f"{label}: {address.rstrip('/')}/{page}"
     if named:
-        return f"{words}: `jobkit board`, then {named.rstrip('/')}/{page}"
-    return f"{words}: run `jobkit board` in another terminal, then check again to get the link"
+        return f"{label}: `jobkit board`, then {named.rstrip('/')}/{page}"
+    return f"{label}: run `jobkit board` in another terminal, then check again to get the link"
 
 
 def _fetch_from_all(addresses: list[str], page: str) -> dict[str, str]:
@@ -77,8 +86,8 @@ def _fetch(address: str, page: str) -> str:
         parts = urlsplit(address)
         with closing(HTTPConnection(parts.hostname or "", parts.port, timeout=_PATIENCE_SECONDS)) as connection:
             connection.request("GET", f"{parts.path.rstrip('/')}/{page}")
-            answer = connection.getresponse()
-            text = answer.read(_MOST_BYTES).decode("utf-8", "replace")
-            return text if answer.status == _OK else ""
+            response = connection.getresponse()
+            text = response.read(_MOST_BYTES).decode("utf-8", "replace")
+            return text if response.status == HTTPStatus.OK else ""
     except (OSError, HTTPException, ValueError):
         return ""

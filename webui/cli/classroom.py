@@ -28,7 +28,7 @@ from exercises.grader.process.interpreter import usable_processors
 from jobqueue.wording import plural
 from webui.cli import class_report
 from webui.cli.class_plan import GradeOptions, PlannedGradebook, plan_grading
-from webui.cli.exercises import explained, warn
+from webui.cli.common import one_line_errors, warn
 from webui.cli.own_exercises import own_exercises
 from webui.cli.terminal import examples, say, show
 
@@ -111,7 +111,7 @@ def _refuse_nan(_context: click.Context, _option: click.Parameter, number: float
 @click.option("--dry-run", is_flag=True, help="Only list learners, files and roster matches.")
 @own_exercises
 @click.pass_context
-@explained
+@one_line_errors
 def grade(context: click.Context, /, **parsed: Any) -> None:
     """Grade a folder of submissions, or a zip file of them.
 

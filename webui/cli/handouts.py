@@ -8,7 +8,7 @@ from exercises.grader import ExerciseError
 from exercises.grader.classroom.autograder import write_autograder
 from exercises.grader.classroom.notebook import write_notebook
 from exercises.grader.judging.catalogue import catalogue, find
-from webui.cli.exercises import explained
+from webui.cli.common import one_line_errors
 from webui.cli.own_exercises import own_exercises
 from webui.cli.terminal import examples, say
 
@@ -25,7 +25,7 @@ from webui.cli.terminal import examples, say
 @click.option("--source", is_flag=True, help="With nbgrader's marks around what the learner writes.")
 @click.option("--replace", is_flag=True, help="Write over a file that is there.")
 @own_exercises
-@explained
+@one_line_errors
 def notebook(*, names: tuple[str, ...], everything: bool, source: bool, replace: bool) -> None:
     """Write an exercise as a notebook for nbgrader.
 
@@ -51,7 +51,7 @@ def notebook(*, names: tuple[str, ...], everything: bool, source: bool, replace:
 )
 @click.option("--replace", is_flag=True, help="Write over a file that is there.")
 @own_exercises
-@explained
+@one_line_errors
 def autograder(*, names: tuple[str, ...], out: Path | None, replace: bool) -> None:
     """Write an autograder for Gradescope.
 

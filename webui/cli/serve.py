@@ -17,7 +17,7 @@ from webui.auth import Role
 from webui.cli.terminal import examples, say
 from webui.jupyter.copies import copy_lessons
 from webui.jupyter.exercise_notebooks import write_exercise_notebooks
-from webui.jupyter.lab import JupyterFailedError, is_installed, jupyter
+from webui.jupyter.lab import JupyterFailedError, Links, is_installed, jupyter
 from webui.live.opening import Rules, own_token_file
 from webui.live.rule_flags import rule_flags
 from webui.live.service import Service, serving_queue
@@ -54,36 +54,42 @@ def lab(folder: Path | None, port: int | None, jupyter_port: int | None, *, no_b
     """
     folder = folder or workplace() / FOLDER / "lessons"
     work = around_answers(folder.resolve())
-    opens = not no_browser and browser.can_open()
+    opens_browser = not no_browser and browser.can_open()
     with ExitStack() as running:
         with _reserved(jupyter_port):
-            url = running.enter_context(_board("127.0.0.1", port, work=work))
+            board_url = running.enter_context(_board("127.0.0.1", port, work=work))
         if not is_installed():
-            say(f"The board:    {url}")
+            say(f"The board:    {board_url}")
             say(f"The lessons need JupyterLab, which is not installed: {install_command('jupyter')}")
-            if opens:
-                browser.open_address(url)
+            if opens_browser:
+                browser.open_address(board_url)
             _until_stopped()
             return
+
         _copy_lessons(folder)
         say("Starting the board and JupyterLab ...")
-        scratch = running.enter_context(
-            tempfile.TemporaryDirectory(prefix="jobkit-", ignore_cleanup_errors=True)
-        )
-        try:
-            links = running.enter_context(
-                jupyter(url, folder.resolve(), work, Path(scratch), port=jupyter_port)
-            )
-        except JupyterFailedError as error:
-            raise click.ClickException(f"JupyterLab did not start: {error}") from error
+        links = running.enter_context(_jupyter(board_url, folder.resolve(), work, jupyter_port))
         say(f"Start here:   {links.front_page}")
-        say(f"The board:    {url}")
+        say(f"The board:    {board_url}")
         say(f"The lessons:  {links.lessons}")
         say(f"Your copies of them are in {folder}.")
-        if opens:
+        if opens_browser:
             running.enter_context(browser.opening_secretly(links.front_page, folder.resolve()))
             say("Opening your browser. If nothing opens, use the first link.")
         _until_stopped()
+
+
+@contextmanager
+def _jupyter(board_url: str, lessons: Path, work: Path, port: int | None) -> Iterator[Links]:
+    """Run JupyterLab until the end of the block, with a temporary folder for its own files."""
+    try:
+        with (
+            tempfile.TemporaryDirectory(prefix="jobkit-", ignore_cleanup_errors=True) as scratch,
+            jupyter(board_url, lessons, work, Path(scratch), port=port) as links,
+        ):
+            yield links
+    except JupyterFailedError as error:
+        raise click.ClickException(f"JupyterLab did not start: {error}") from error
 
 
 def _copy_lessons(folder: Path) -> None:
@@ -144,7 +150,7 @@ def board(
     try:
         with (
             serving_queue(db, token_file, rules) as (service, tokens),
-            _board(host, port, service, prefix) as url,
+            _board(host, port, service=service, prefix=prefix) as url,
         ):
             say(f"The board:    {url}")
             say(f"Live queue:   {url}live/")
@@ -162,16 +168,17 @@ def _show_tokens(tokens: Mapping[Role, str]) -> None:
     if not tokens:
         say(f"Tokens for the API: the ones shown when {file} was created. To get new ones, delete it.")
         return
-    lasting = "shown only this once; they keep working after a restart"
-    is_kept = keep_tokens(file, tokens)
-    say(f"Tokens for the API, from this machine, {lasting if is_kept else 'until this program ends'}:")
+    if keep_tokens(file, tokens):
+        say("Tokens for the API, from this machine, shown only this once; they keep working after a restart:")
+    else:
+        say("Tokens for the API, from this machine, until this program ends:")
     for role, token in tokens.items():
         say(f"  {role:<10}  {token}")
 
 
 @contextmanager
 def _board(
-    host: str, port: int | None, service: Service | None = None, prefix: str = "", work: Path | None = None
+    host: str, port: int | None, *, service: Service | None = None, prefix: str = "", work: Path | None = None
 ) -> Iterator[str]:
     """Serve the board until the end of the block; yield its address. `work` is the folder of `answers/`."""
     if not host.strip():
@@ -183,21 +190,27 @@ def _board(
         raise click.ClickException(
             f"{error}. Choose another with --port or --host, or leave both out."
         ) from error
-    # Behind a proxy the board is called by the proxy's name, which only the proxy knows. Then, as for other
-    # machines, it runs nobody's answers: any page that a browser shows could ask for it.
-    has_own_name = host in LOOPBACK and not prefix
+
+    # A board for other machines, or behind a proxy, can't know its own host name, so it accepts any. Then any
+    # page that a browser shows could send it requests, so it gets no work folder, and runs nobody's answers.
+    is_local = host in LOOPBACK and not prefix
     config: dict[str, Any] = {"PREFIX": prefix}
-    if has_own_name:
+    if is_local:
         config["WORK_FOLDER"] = str(work or workplace())
     else:
         config["ALLOWED_HOSTS"] = None
-    with serving(create_app(config, service), sock):
-        host_in_url = f"[{host}]" if ":" in host else host  # IPv6
-        url = f"http://{host_in_url}:{sock.getsockname()[1]}/"
-        if folder := prefix.strip("/"):
-            url += f"{folder}/"
-        with noted(url) if has_own_name else nullcontext():
-            yield url
+
+    url = _board_url(host, sock.getsockname()[1], prefix)
+    # A local board is noted, so that `jobkit check` in another terminal can link to it.
+    with serving(create_app(config, service), sock), noted(url) if is_local else nullcontext():
+        yield url
+
+
+def _board_url(host: str, port: int, prefix: str) -> str:
+    is_ipv6 = ":" in host
+    root = f"http://[{host}]:{port}/" if is_ipv6 else f"http://{host}:{port}/"
+    folder = prefix.strip("/")
+    return f"{root}{folder}/" if folder else root
 
 
 def _until_stopped() -> None:

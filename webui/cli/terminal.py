@@ -1,6 +1,6 @@
 """Prints the command's output, with control characters escaped.
 
-Names, errors and paths are foreign text. An escape sequence in one could repaint the screen, and a line break
+Names, errors and paths are untrusted text. An escape sequence in one could repaint the screen, and a line break
 could begin a line that looks like ours. No other module prints.
 """
 
@@ -26,7 +26,7 @@ TONES: dict[str, dict[str, Any]] = {
     "quiet": {"dim": True},
 }
 LONGEST_ERROR = 2000
-_STRAY_URL = re.compile(r"(Got unexpected extra arguments?) \(.*(?:[@=]|://|:.*:)", re.DOTALL)
+_STRAY_URL = re.compile(r"(?P<error>Got unexpected extra arguments?) \(.*(?:[@=]|://|:.*:)", re.DOTALL)
 """Matches Click's error for an extra argument that may be part of a URL: it has @, =, :// or two colons."""
 
 
@@ -46,9 +46,9 @@ def show(lines: Iterable["Line"]) -> None:
         _print(click.style(line.text, **TONES.get(line.tone, {})))
 
 
-def beside(words: str) -> None:
+def say_to_stderr(text: str) -> None:
     """Print one line to standard error, so that it doesn't mix with output that a program reads."""
-    click.echo(plain_text(words), err=True)
+    click.echo(plain_text(text), err=True)
 
 
 def say_if_open(text: str, out: TextIO) -> None:
@@ -104,7 +104,7 @@ def _without_password(message: str) -> str:
     An extra argument can be any piece of a URL that the shell has split, so no part of it is safe to show.
     """
     if stray := _STRAY_URL.match(message):
-        return f"{stray[1]}, not shown in case of a password. Put a URL in quotes, after its option."
+        return f"{stray['error']}, not shown in case of a password. Put a URL in quotes, after its option."
     return masked(message)
 
 

@@ -1,90 +1,125 @@
-"""Watches a file for changes: with system notifications where there are any, otherwise by polling.
+"""`jobkit watch`: checks an answer each time it is saved, and after a pass offers the next exercise."""
 
-An event only prompts the caller to compare the file's content. So a spurious event is harmless, and the next
-comparison makes up for a missed one, as in a network folder or a folder that was replaced.
-"""
-
-import importlib.util
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 
-from exercises.grader.judging.answers import read_regular
-from jobqueue.installation import install_command
+import click
 
-POLL_SECONDS = 0.3
-SURE_MILLIS = 2_000  # even without an event: a folder that was replaced sends none
-DEBOUNCE_SECONDS = 0.05
-MOST_REREADS = 20
-DEBOUNCE_MILLIS = 200
-
-Looks = Callable[[Path], Iterator[None]]
-"""`polled` or `notified`: an endless generator that blocks until it's time to look at the file again."""
-
-
-def way(*, poll: bool) -> tuple[Looks, str]:
-    """Return the function that watches a file, by polling or by notifications, and a description of it."""
-    if poll:
-        return polled, f"looking every {POLL_SECONDS} s"
-    if importlib.util.find_spec("watchfiles") is None:
-        return (
-            polled,
-            f"looking every {POLL_SECONDS} s; to notice changes at once: {install_command('watch')}",
-        )
-    return notified, "changes are noticed at once"
+from exercises.course import idea_of
+from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, AnswerFile, workplace
+from exercises.grader.judging.catalogue import Exercise, catalogue
+from exercises.grader.lines import Line
+from exercises.grader.progress.progress_file import Progress
+from webui.cli.check import check_and_save, show_report
+from webui.cli.common import (
+    NO_SANDBOX,
+    named_or_last,
+    one_line_errors,
+    warn,
+)
+from webui.cli.exercises import begin
+from webui.cli.file_changes import Watcher, choose_watcher, read_when_stable
+from webui.cli.terminal import examples, say, show
+from webui.stopping import stop_politely
 
 
-def polled(path: Path) -> Iterator[None]:
-    """Yield a few times a second, forever. Each yield prompts the caller to read the file."""
-    del path
-    while True:
-        yield
-        time.sleep(POLL_SECONDS)
+@click.command(
+    epilog=examples(
+        "jobkit watch ex03    in one window, while you edit answers/ex03_tokens.py in another",
+        "jobkit watch         the exercise touched last",
+        note=NO_SANDBOX,
+    )
+)
+@click.argument("name", required=False)
+@click.option("--once", is_flag=True, help="Check once and end, with the exit code of `jobkit check`.")
+@click.option(
+    "--poll", is_flag=True, help="Read the file a few times a second, even if the system can report changes."
+)
+@click.pass_context
+@one_line_errors
+def watch(context: click.Context, *, name: str | None, once: bool, poll: bool) -> None:
+    """Check again on each save. When all checks pass, it offers the next exercise.
 
-
-def notified(path: Path) -> Iterator[None]:
-    """Yield whenever the system reports that the file changed, and every few seconds anyway."""
-    from watchfiles import watch  # noqa: PLC0415  an extra
-
-    yield  # the first look comes at once
-    while True:
-        try:
-            changes = watch(
-                path.parent,
-                watch_filter=lambda _, changed: Path(changed).name == path.name,
-                debounce=DEBOUNCE_MILLIS,
-                rust_timeout=SURE_MILLIS,
-                yield_on_timeout=True,
-                recursive=False,
-            )
-            for _ in changes:
-                yield
-        except OSError:  # the folder is gone, or the system has no more watches to give
-            yield
-            time.sleep(POLL_SECONDS)
-
-
-def changed(path: Path, seen: bytes | None, most_bytes: int) -> bytes | None:
-    """Return a file's bytes, or None if it's missing. If they differ from `seen`, reread until they're stable.
-
-    An editor may empty a file before it writes.
-
-    Raises:
-        OSError: It is there and cannot be read.
+    Ctrl-C ends it. Without NAME, the exercise touched last.
     """
-    now = _contents(path, most_bytes)
-    for _ in range(MOST_REREADS):
-        if now == seen:
-            break
-        time.sleep(DEBOUNCE_SECONDS)
-        before, now = now, _contents(path, most_bytes)
-        if now == before:
-            break
-    return now
+    first = named_or_last(name)
+    answer = AnswerFile.of(first, workplace())
+    text = answer.read(first)
+    if once:
+        checked = check_and_save(first, answer, text)
+        show_report(checked)
+        context.exit(0 if checked.result.passed else 1)
 
-
-def _contents(path: Path, most_bytes: int) -> bytes | None:
+    watcher, how = choose_watcher(poll=poll)
+    stop_politely()
+    say(f"Watching {answer.path} ({how}). Ctrl-C ends it.")
+    exercise: Exercise | None = first
     try:
-        return read_regular(path, most_bytes)
-    except FileNotFoundError:
+        while exercise is not None:
+            _check_until_passed(exercise, watcher)
+            exercise = _offer_next(exercise)
+    except KeyboardInterrupt:
+        say("Stopped.")
+
+
+def _check_until_passed(exercise: Exercise, watcher: Watcher) -> None:
+    """Check the answer each time its file changes, and return when all checks pass."""
+    answer = AnswerFile.of(exercise, workplace())
+    for text in _versions(answer.path, watcher):
+        say()
+        checked = check_and_save(exercise, answer, text)
+        show_report(checked)
+        if checked.result.passed:
+            return
+        say(f"Waiting for the next save of {answer.path}.")
+
+
+def _versions(path: Path, watcher: Watcher) -> Iterator[bytes]:
+    """Yield a file's content now, and again after each change. Say once if it's gone or can't be read."""
+    latest: bytes | None = None
+    misses = 0  # how many times in a row the file couldn't be read
+    for _ in watcher(path):
+        try:
+            text = read_when_stable(path, latest, LARGEST_ANSWER_BYTES)
+        except OSError as problem:
+            text = None
+            if misses == 0:
+                warn(f"{path} cannot be read: {problem.strerror}")
+        if text is None:
+            if misses == 1:  # not at the first miss: an editor that replaces a file removes it for a moment
+                say(f"{path} is gone. It is checked when it comes back.")
+            misses += 1
+        else:
+            misses = 0
+            if text != latest:
+                latest = text
+                yield text
+
+
+def _offer_next(done: Exercise) -> Exercise | None:
+    """Offer the next unfinished exercise, and start and return it; None if there is none, or on "no"."""
+    progress = Progress.read(workplace())
+    exercises = catalogue()
+    following = progress.next_open(exercises, done)
+    say()
+    if following is None:
+        show([Line(progress.closing_words([exercise.id for exercise in exercises]), "good")])
         return None
+    _mention_lesson(progress, following)
+    try:
+        goes_on = click.confirm(f"Go on with {following.short}, {following.title}?", default=True)
+    except click.Abort:  # Ctrl-C, or nobody is there to answer
+        say()
+        goes_on = False
+    if not goes_on:
+        say(f"Later: jobkit start {following.short}")
+        return None
+    say(f"Watching {begin(following).path} now.")
+    return following
+
+
+def _mention_lesson(progress: Progress, exercise: Exercise) -> None:
+    """Print the lesson that an exercise builds on, unless the learner has finished it."""
+    idea = idea_of(exercise.short)
+    if idea and idea.number not in progress.course.finished:
+        say(f"Before {exercise.short} comes lesson {idea.number}, {idea.title}: jobkit lab")

@@ -110,11 +110,11 @@ def worker(
     name = worker_id or f"{socket.gethostname()}-{os.getpid()}"
     log = WorkerLog(name, queue)
     lease_millis = round(lease * 1000)
-    wrapped_handlers, wrapped_queue = misbehaving(behave, chosen, queue, lease_millis, log.say)
+    wrapped = misbehaving(behave, chosen, queue, lease_millis, log.say)
     try:
         runner = Worker(
-            wrapped_queue,
-            wrapped_handlers,
+            wrapped.queue,
+            wrapped.handlers,
             worker_id=name,
             lease_millis=lease_millis,
             threads=threads,

@@ -1,17 +1,19 @@
 """Workers that misbehave on purpose, so you can watch how the queue responds.
 
-`jobkit worker --behave` wraps the real handlers (`inner`) in these, and `--pace` wraps them in `paced`.
+`jobkit worker --behave` calls `misbehaving`, and `--pace` calls `paced`. Both wrap the real handlers (`inner`).
+To add a behaviour, name it in `BEHAVIOURS`, give it a case in `misbehaving`, and run `make docs`.
 """
 
 import os
 from collections.abc import Callable, Iterator, Mapping
 from itertools import count
 from threading import Event
-from typing import Any
+from typing import Any, NamedTuple, NoReturn, cast
 
 from jobqueue import JobQueueError, StoreError
 from jobqueue.handler_calls import run_handler
 from jobqueue.handlers import Context, Handler
+from jobqueue.worker_queue import LeasingQueue
 
 BEHAVIOURS = ("crash", "freeze", "slow", "flaky")
 SLOW_LEASES = 2
@@ -21,9 +23,16 @@ FLAKY_EVERY = 3
 Say = Callable[[str], None]
 
 
+class Wrapped(NamedTuple):
+    """The handlers, by job type, and the queue to give to a `Worker` in place of the real ones."""
+
+    handlers: Mapping[str, Handler]
+    queue: LeasingQueue
+
+
 def misbehaving(
-    behaviour: str | None, handlers: Mapping[str, Handler], queue: Any, lease_millis: int, say: Say
-) -> tuple[dict[str, Handler], Any]:
+    behaviour: str | None, handlers: Mapping[str, Handler], queue: LeasingQueue, lease_millis: int, say: Say
+) -> Wrapped:
     """Wrap a worker's handlers and queue so that it misbehaves in the chosen way, and return both.
 
     Args:
@@ -37,59 +46,36 @@ def misbehaving(
     """
     match behaviour:
         case "crash":
-            return {name: _crashing(say) for name in handlers}, queue
+            handlers = {name: _crashing(say) for name in handlers}
         case "freeze":
-            freezing = {name: _freezing(inner, queue, lease_millis, say) for name, inner in handlers.items()}
-            return freezing, _Frozen(queue)
+            handlers = {name: _freezing(inner, queue, lease_millis, say) for name, inner in handlers.items()}
+            queue = cast("LeasingQueue", _WithoutRenewals(queue))
         case "slow":
-            return {name: _slow(inner, lease_millis * SLOW_LEASES) for name, inner in handlers.items()}, queue
+            handlers = {name: paced(inner, lease_millis * SLOW_LEASES) for name, inner in handlers.items()}
         case "flaky":
             job_numbers = count(1)  # shared, so that every third job fails, whatever its type
-            return {name: _flaky(inner, job_numbers) for name, inner in handlers.items()}, queue
-    return dict(handlers), queue
+            handlers = {name: _flaky(inner, job_numbers) for name, inner in handlers.items()}
+    return Wrapped(handlers, queue)
+
+
+def paced(inner: Handler, millis: int) -> Handler:
+    """Wrap a handler so that it waits `millis` milliseconds before each job."""
+    if millis <= 0:
+        return inner
+
+    def handler(context: Context) -> object:
+        was_cancelled = context.wait(millis)
+        if was_cancelled:
+            raise InterruptedError("told to stop")
+        return inner(context)
+
+    return handler
 
 
 def _crashing(say: Say) -> Handler:
     def handler(context: Context) -> object:
         say(f"{context.lease.job_id} crash: this process ends now, without a word to the queue")
         os._exit(1)
-
-    return handler
-
-
-def _freezing(inner: Handler, queue: Any, lease_millis: int, say: Say) -> Handler:
-    """Wrap a handler so that it sleeps past its lease, then does the work and tries to complete the job."""
-
-    def handler(context: Context) -> object:
-        lease = context.lease
-        say(f"{lease.job_id} freeze: no renewal from here on; the lease will run out")
-        _sleep(lease_millis * SLOW_LEASES + lease_millis // 2)
-        say(f"{lease.job_id} awake again, and believes that the job is still its own")
-        ending = run_handler(inner, context)
-        if ending.error is not None:
-            raise RuntimeError(ending.error)
-        result = ending.result
-        # Reported here, with the old token, so that the log shows the queue's answer to a zombie.
-        try:
-            queue.complete(lease.job_id, lease.token, result)
-            say(f"{lease.job_id} done")
-        except JobQueueError as refusal:
-            say(f"{lease.job_id} refused: {refusal}")
-        return result
-
-    return handler
-
-
-def paced(inner: Handler, millis: int) -> Handler:
-    """Wrap a handler so that it waits `millis` milliseconds before each job."""
-    return _slow(inner, millis) if millis > 0 else inner
-
-
-def _slow(inner: Handler, millis: int) -> Handler:
-    def handler(context: Context) -> object:
-        if context.wait(millis):
-            raise InterruptedError("told to stop")
-        return inner(context)
 
     return handler
 
@@ -103,19 +89,39 @@ def _flaky(inner: Handler, job_numbers: Iterator[int]) -> Handler:
     return handler
 
 
-def _sleep(millis: int) -> None:
-    Event().wait(millis / 1000)  # not `context.wait`: a frozen worker doesn't notice that it should stop
+def _freezing(inner: Handler, queue: LeasingQueue, lease_millis: int, say: Say) -> Handler:
+    """Wrap a handler so that it sleeps past its lease, then does the work and tries to complete the job."""
+
+    def handler(context: Context) -> object:
+        lease = context.lease
+        say(f"{lease.job_id} freeze: no renewal from here on; the lease will run out")
+        frozen_millis = lease_millis * SLOW_LEASES + lease_millis // 2
+        Event().wait(frozen_millis / 1000)  # not `context.wait`: a frozen worker doesn't notice a stop
+        say(f"{lease.job_id} awake again, and believes that the job is still its own")
+
+        ending = run_handler(inner, context)
+        if ending.error is not None:
+            raise RuntimeError(ending.error)
+        # Reported here, with the old token, so that the log shows the queue's answer to a zombie.
+        try:
+            queue.complete(lease.job_id, lease.token, ending.result)
+            say(f"{lease.job_id} done")
+        except JobQueueError as refusal:
+            say(f"{lease.job_id} refused: {refusal}")
+        return ending.result
+
+    return handler
 
 
-class _Frozen:
-    """The queue as a frozen worker uses it: its renewals are not sent."""
+class _WithoutRenewals:
+    """The queue as a frozen worker uses it: `renew` fails, and every other call is passed on."""
 
-    def __init__(self, queue: Any) -> None:
+    def __init__(self, queue: LeasingQueue) -> None:
         self._queue = queue
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self._queue, name)
 
-    def renew(self, job_id: str, token: str, *_: Any) -> Any:
+    def renew(self, job_id: str, token: str, *_: object) -> NoReturn:
         """Pretend that a renewal was lost on the way."""
         raise StoreError(f"the worker is frozen, so it doesn't renew {job_id} (token {token})")

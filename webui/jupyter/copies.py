@@ -1,6 +1,7 @@
 """The learner's copies of the lessons: made once, never overwritten, and compared with the kit's.
 
-A lesson that was run and saved must not change the kit itself.
+A lesson that was run and saved must not change the kit itself, so `jobkit lab` calls `copy_lessons`. Besides
+the notebooks, their folder gets a `lesson.py` and a file of hashes (`NOTES`).
 """
 
 import json
@@ -42,7 +43,7 @@ finally:
     sys.path[:] = _path
 '''
 """The `lesson.py` beside the copies: VS Code, Notebook 7 and nbconvert can import only from that folder."""
-_MARK = _FINDER.partition("\n")[0]
+_FINDERS_FIRST_LINE = _FINDER.partition("\n")[0]
 """The first line, by which our `lesson.py` is recognised. If it changed, existing folders would be refused."""
 
 
@@ -56,39 +57,54 @@ def copy_lessons(folder: Path) -> list[str]:
         FileExistsError: the folder has a `lesson.py` of the learner's own, which the lessons would import.
     """
     folder.mkdir(parents=True, exist_ok=True)
-    finder = folder / "lesson.py"
-    if finder.exists() and not finder.read_text(encoding="utf-8", errors="replace").startswith(_MARK):
-        raise FileExistsError(f"{finder} is a file of your own; choose another folder")
-    write_whole(finder, _FINDER)
-    notes = folder / NOTES
-    copied_from = _noted(notes)
-    outdated = [name for name in copied_from if not (NOTEBOOKS / name).exists() and (folder / name).exists()]
+    _write_finder(folder)
+    original_hashes = _read_hashes(folder / NOTES)
+    outdated = [
+        name for name in original_hashes if not (NOTEBOOKS / name).exists() and (folder / name).exists()
+    ]
     for original in sorted(NOTEBOOKS.glob("*.ipynb")):
         copy = folder / original.name
-        original_hash = sha256(original.read_bytes()).hexdigest()
         if not copy.exists():
             write_new(copy, _with_tooltips(original))
-            copied_from[copy.name] = original_hash
-            continue
-        # The learner's own edits don't make a copy outdated; only a newer lesson in the kit does.
-        sources = _sources(copy)
-        has_newer_original = copied_from.get(copy.name) != original_hash
-        if sources is None or (has_newer_original and sources != _sources(original)):
+            original_hashes[copy.name] = _hash_of(original)
+        elif _is_outdated(copy, original, hash_when_copied=original_hashes.get(copy.name)):
             outdated.append(copy.name)
-    write_whole(notes, json.dumps(copied_from))
+    write_whole(folder / NOTES, json.dumps(original_hashes))
     return outdated
+
+
+def _write_finder(folder: Path) -> None:
+    finder = folder / "lesson.py"
+    if finder.exists() and not finder.read_text(encoding="utf-8", errors="replace").startswith(
+        _FINDERS_FIRST_LINE
+    ):
+        raise FileExistsError(f"{finder} is a file of your own; choose another folder")
+    write_whole(finder, _FINDER)
+
+
+def _is_outdated(copy: Path, original: Path, hash_when_copied: str | None) -> bool:
+    """Return whether a copy is unreadable, or the kit's lesson has changed. The learner's edits don't count."""
+    sources = _sources(copy)
+    if sources is None:
+        return True
+    return _hash_of(original) != hash_when_copied and sources != _sources(original)
+
+
+def _hash_of(file: Path) -> str:
+    return sha256(file.read_bytes()).hexdigest()
 
 
 def _with_tooltips(original: Path) -> bytes:
     """Return the content of a lesson's copy: the notebook, with a tooltip on each term's first use."""
     notebook = json.loads(original.read_bytes())
-    cells = with_terms_marked(notebook["cells"], original.name.partition("_")[0], as_tooltip)
+    lesson_number = original.name.partition("_")[0]
+    cells = with_terms_marked(notebook["cells"], lesson_number, as_tooltip)
     if cells == notebook["cells"]:
         return original.read_bytes()
     return json.dumps(notebook | {"cells": cells}, indent=1, ensure_ascii=False).encode()
 
 
-def _noted(notes: Path) -> dict[str, str]:
+def _read_hashes(notes: Path) -> dict[str, str]:
     """Return the hash of each copy's original, by file name; an empty dict if the notes can't be read."""
     try:
         found = json.loads(notes.read_text(encoding="utf-8"))
@@ -97,7 +113,7 @@ def _noted(notes: Path) -> dict[str, str]:
     return found if isinstance(found, dict) else {}
 
 
-def _sources(notebook: Path) -> list[object] | None:
+def _sources(notebook: Path) -> list[str] | None:
     """Return the text of each cell, without outputs and tooltips; None if the notebook cannot be read."""
     try:
         cells = json.loads(notebook.read_text(encoding="utf-8"))["cells"]

@@ -1,6 +1,7 @@
 """Finds the board for a notebook, or starts one in this process.
 
-It ends with the process, and there is never more than one. Importing this starts nothing.
+Lessons call `board_address` to show the board in a frame. A board that it starts ends with the process, and
+there is never more than one. Importing this starts nothing.
 """
 
 import atexit
@@ -44,7 +45,8 @@ class EmbeddedBoard:
 
     def _start(self, work: Path | None) -> str:
         sock = self._running.enter_context(listen(_HOST, 0))
-        self._running.enter_context(serving(create_app({"WORK_FOLDER": work and str(work)}), sock))
+        app = create_app({"WORK_FOLDER": None if work is None else str(work)})
+        self._running.enter_context(serving(app, sock))
         return f"http://{_HOST}:{sock.getsockname()[1]}/"
 
 
@@ -71,9 +73,11 @@ def board_address(work: Path | None = None) -> str:
 
 def _base_url() -> str:
     """Return Jupyter's base URL, such as /user/ada/, from JupyterHub or the parent server; "" if unknown."""
-    hub = os.environ.get(HUB_VARIABLE, "")
-    if hub:
-        return hub
+    return os.environ.get(HUB_VARIABLE) or _base_url_of_parent_server()
+
+
+def _base_url_of_parent_server() -> str:
+    """Return the base URL of the Jupyter server that has started this kernel; "" if there is none."""
     try:
         import psutil  # type: ignore[import-untyped]  # noqa: PLC0415  a kernel brings it
         from jupyter_core.paths import jupyter_runtime_dir  # noqa: PLC0415  there is one only below a Jupyter
@@ -84,6 +88,6 @@ def _base_url() -> str:
     with suppress(psutil.Error):
         for ancestor in psutil.Process().parents():
             with suppress(OSError, ValueError, LookupError):
-                noted = Path(jupyter_runtime_dir(), f"jpserver-{ancestor.pid}.json")
-                return str(json.loads(noted.read_text(encoding="utf-8"))["base_url"])
+                runtime_file = Path(jupyter_runtime_dir(), f"jpserver-{ancestor.pid}.json")
+                return str(json.loads(runtime_file.read_text(encoding="utf-8"))["base_url"])
     return ""

@@ -32,20 +32,35 @@ def write_exercise_notebooks(lessons: Path) -> None:
 
 
 def _notebook(folder: Path) -> dict[str, object]:
+    """Return the notebook for an exercise's folder, in Jupyter's file format."""
     task = (folder / "task.md").read_text(encoding="utf-8").rstrip()
     starter = (folder / "starter.py").read_text(encoding="utf-8").rstrip()
     short = folder.name.partition("_")[0]
-    text: dict[str, object] = {"cell_type": "markdown", "metadata": {}}
-    code = text | {"cell_type": "code", "execution_count": None, "outputs": []}
     cells = [
-        text | {"id": "task", "source": task},
-        text | {"id": "how", "source": _HOW.format(name=folder.name)},
-        code | {"id": "import", "source": "import lesson  # turns on %%exercise"},
-        code | {"id": "answer", "source": f"%%exercise {short}\n{for_a_cell(starter)}"},
+        _text_cell("task", task),
+        _text_cell("how", _HOW.format(name=folder.name)),
+        _code_cell("import", "import lesson  # turns on %%exercise"),
+        _code_cell("answer", f"%%exercise {short}\n{for_a_cell(starter)}"),
     ]
     if short in EXAMPLES:
-        example = f"# The worked example from the task.\n{EXAMPLES[short].strip()}"
-        cells += [text | {"id": "example-intro", "source": _TRY}, code | {"id": "example", "source": example}]
+        cells.append(_text_cell("example-intro", _TRY))
+        cells.append(_code_cell("example", f"# The worked example from the task.\n{EXAMPLES[short].strip()}"))
+
     kernel = {"name": "python3", "display_name": "Python 3", "language": "python"}
     metadata = {"kernelspec": kernel, "language_info": {"name": "python"}}
     return {"cells": cells, "metadata": metadata, "nbformat": 4, "nbformat_minor": 5}
+
+
+def _text_cell(cell_id: str, source: str) -> dict[str, object]:
+    return {"cell_type": "markdown", "metadata": {}, "id": cell_id, "source": source}
+
+
+def _code_cell(cell_id: str, source: str) -> dict[str, object]:
+    return {
+        "cell_type": "code",
+        "metadata": {},
+        "execution_count": None,
+        "outputs": [],
+        "id": cell_id,
+        "source": source,
+    }

@@ -21,16 +21,22 @@ _SPELLINGS = {
     "starvation": "starv(?:ation|es?|ed|ing)",
     "token": "tokens?(?! bucket)",
 }
-"""Patterns for the terms that need more than the endings -s, -d, -ed and -ing."""
+"""Patterns for the terms that need more than the endings -s, -d, -ed and -ing. Their groups mustn't capture."""
 
 _ONLY_IN_ITS_LESSON = {"release"}
 """Terms that other lessons use with another meaning: lesson 06 releases a lock."""
 
 _SKIPPED = (
-    r"```.*?```|`[^`]*`|^(?: {4}|#)[^\n]*"  # code and headings
-    r"|\[[^\]]*\]\([^)]*\)"  # links
-    r'|<details>.*?</details>|<span class="jupyter">.*?</span>|</?\w[^>]*>'  # what a reader may never see; tags
+    r"```.*?```",  # a block of code
+    r"`[^`]*`",  # code in a line
+    r"^(?: {4}|#)[^\n]*",  # indented code, or a heading
+    r"\[[^\]]*\]\([^)]*\)",  # a link
+    r"<details>.*?</details>",  # folded text, which a reader may never open
+    r'<span class="jupyter">.*?</span>',  # text that the lesson's page hides
+    r"</?\w[^>]*>",  # any other HTML tag
 )
+"""Patterns for the Markdown in which no term is marked."""
+
 _TOOLTIP = re.compile(r'<abbr title="[^"]*">(.*?)</abbr>', re.DOTALL)
 
 
@@ -45,30 +51,50 @@ def with_terms_marked(cells: list[Cell], lesson: str, mark: Mark) -> list[Cell]:
         for name, term in TERMS.items()
         if term.lesson and (name not in _ONLY_IN_ITS_LESSON or term.lesson == lesson)
     ]
-    spellings = (_SPELLINGS.get(name, f"{name}(?:s|d|ed|ing)?").replace(" ", r"\s") for name in terms)
-    groups = "|".join(f"({spelling})" for spelling in spellings)
-    pattern = re.compile(rf"{_SKIPPED}|(?<![\w-])(?i:{groups})(?![\w-])", re.DOTALL | re.MULTILINE)
-    seen: set[str] = set()
+    marker = _FirstUseMarker(terms, mark)
 
-    def mark_if_first(found: re.Match[str]) -> str:
-        # Each term has a group of its own, in the order of `terms`. Skipped text matches without a group.
-        if found.lastindex is None:
-            return found[0]
-        term = terms[found.lastindex - 1]
-        if term in seen:
-            return found[0]
-        seen.add(term)
-        return mark(term, found[0])
-
-    tasks = [task for task, _ in with_tasks(cells)]
-    main_text = [index for index, task in enumerate(tasks) if not task]
-    optional = [index for index, task in enumerate(tasks) if task]
+    task_of_cell = [task for task, _cell in with_tasks(cells)]
+    main_text = [index for index, task in enumerate(task_of_cell) if not task]
+    optional = [index for index, task in enumerate(task_of_cell) if task]
     marked = list(cells)
     for index in main_text + optional:
-        if cells[index]["cell_type"] == "markdown":
-            text = pattern.sub(mark_if_first, "".join(cells[index]["source"]))
-            marked[index] = {**cells[index], "source": text.splitlines(keepends=True)}
+        cell = cells[index]
+        if cell["cell_type"] == "markdown":
+            text = marker.mark_in("".join(cell["source"]))
+            marked[index] = {**cell, "source": text.splitlines(keepends=True)}
     return marked
+
+
+class _FirstUseMarker:
+    """Marks each term once, in the first of the texts that uses it."""
+
+    def __init__(self, terms: list[str], mark: Mark) -> None:
+        self._terms = terms
+        self._mark = mark
+        self._marked: set[str] = set()
+        # Skipped text comes first in the pattern, so that it swallows the terms inside it. It has no group, and
+        # `terms[0]` has group 1, and so on. A term must be a whole word: the one in "re-lease" doesn't count.
+        any_term = "|".join(f"({_pattern_of(term)})" for term in terms)
+        whole_word = rf"(?<![\w-])(?i:{any_term})(?![\w-])"
+        self._pattern = re.compile("|".join([*_SKIPPED, whole_word]), re.DOTALL | re.MULTILINE)
+
+    def mark_in(self, text: str) -> str:
+        return self._pattern.sub(self._replacement, text)
+
+    def _replacement(self, match: re.Match[str]) -> str:
+        text = match[0]
+        if match.lastindex is None:  # skipped text
+            return text
+        term = self._terms[match.lastindex - 1]
+        if term in self._marked:
+            return text
+        self._marked.add(term)
+        return self._mark(term, text)
+
+
+def _pattern_of(term: str) -> str:
+    """Return the pattern for a term's spellings. A space in it also matches a line break."""
+    return _SPELLINGS.get(term, f"{term}(?:s|d|ed|ing)?").replace(" ", r"\s")
 
 
 def as_link(term: str, spelling: str) -> str:
@@ -87,4 +113,5 @@ def without_tooltips(text: str) -> str:
 
 
 def _meaning(term: str) -> str:
+    """Return a term's meaning as plain text that can stand between double quotes."""
     return escape(TERMS[term].meaning.replace("`", ""), quote=False).replace('"', "&quot;")

@@ -8,6 +8,7 @@ from pathlib import Path
 from exercises.course import IDEAS
 from jobqueue.installation import install_command
 from webui.jupyter import lite
+from webui.jupyter.lite_tools import LiteFailedError
 from webui.reading.manual import manual_folder
 from webui.reading.outputs import LessonFailedError, Outputs, cached_outputs, run_lesson
 from webui.site.bundle import write_bundle
@@ -73,7 +74,7 @@ def _write_python_for_browsers(folder: Path, report: Callable[[str], None]) -> N
     report("Making the lessons that run in the browser; this takes a minute or two ...")
     try:
         lite.build(folder / LITE_FOLDER)
-    except lite.LiteFailedError as error:
+    except LiteFailedError as error:
         raise SiteError(str(error)) from error
     report("Packing the pages that run in the browser ...")
     write_bundle(folder)

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from importlib.util import find_spec
 from pathlib import Path
 
-from webui.jupyter.lite import KIT
+from webui.jupyter.lite_python import KIT
 from webui.site.files import SiteError
 from webui.site.pages import LITE_FOLDER
 

@@ -1,0 +1,43 @@
+"""Keeps the latest runs of a learner's answers in memory, so that their pages can be shown again."""
+
+import secrets
+from collections import OrderedDict
+from dataclasses import dataclass
+from threading import BoundedSemaphore, Lock
+
+from jobqueue.simulation.animation.animation import Animation
+
+MOST_RECORDINGS = 40
+MOST_AT_ONCE = 2
+
+
+@dataclass(frozen=True, slots=True)
+class Run:
+    """One run of a learner's answer: its animation, the exercise's name, and the printed output."""
+
+    story: Animation
+    exercise: str
+    printed: str
+
+
+class Recordings:
+    """Keeps the most recent runs of learners' answers in memory, and drops the oldest when full."""
+
+    def __init__(self) -> None:
+        self._runs: OrderedDict[str, Run] = OrderedDict()
+        self._lock = Lock()
+        self.running = BoundedSemaphore(MOST_AT_ONCE)  # `pages.play` holds it while an answer runs
+
+    def keep(self, run: Run) -> str:
+        """Keep a run and return its id, which nobody can guess."""
+        run_id = secrets.token_urlsafe(9)
+        with self._lock:
+            self._runs[run_id] = run
+            while len(self._runs) > MOST_RECORDINGS:
+                self._runs.popitem(last=False)
+        return run_id
+
+    def find(self, run_id: str) -> Run | None:
+        """Return the run with this id; None if it was dropped or never existed."""
+        with self._lock:
+            return self._runs.get(run_id)

@@ -1,0 +1,157 @@
+"""`jobkit check`: grades the learner's answer and prints the report.
+
+`checking.py` runs the grader and saves the progress. A notebook's `%%exercise` runs this command with
+--in-cell, and reads its exit code (`notebooks/lesson/magic.py`).
+"""
+
+import json
+import sys
+from contextlib import suppress
+
+import click
+
+from exercises.grader.judging import runner
+from exercises.grader.judging.answers import AnswerFile, workplace
+from exercises.grader.judging.catalogue import Exercise, folders
+from exercises.grader.judging.records import WITHOUT_END, Result, Verdict
+from exercises.grader.progress.outlook import outlook
+from exercises.grader.progress.progress_file import Progress
+from exercises.grader.reports import interview, report
+from webui.cli.checking import Checked, check_answer
+from webui.cli.common import (
+    NO_SANDBOX,
+    named_or_last,
+    one_line_errors,
+    say_clock,
+    warn,
+)
+from webui.cli.own_exercises import own_exercises
+from webui.cli.pytest_setup import write_conftest
+from webui.cli.terminal import examples, say, say_lines, show
+
+_COULD_HANG = 3
+"""The exit code that tells `%%exercise` not to run this answer in the notebook's kernel."""
+
+
+@click.command(
+    epilog=examples(
+        "jobkit check ex03",
+        "jobkit check --json          the exercise touched last",
+        "jobkit check ex03 --debug    step through the call that fails",
+        note=NO_SANDBOX,
+    )
+)
+@click.argument("name", required=False)
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON, for machines.")
+@click.option("--all", "every", is_flag=True, help="Show every check, and every call of a long script.")
+@click.option("--replay", metavar="ID", help="Replay the thread schedule from a report.")
+@click.option(
+    "--debug", is_flag=True, help="Run the failing check under a debugger, without time limits or points."
+)
+@click.option("--in-cell", is_flag=True, hidden=True)  # for `%%exercise`, which says itself what comes next
+@own_exercises
+@click.pass_context
+@one_line_errors
+def check(
+    context: click.Context,
+    *,
+    name: str | None,
+    as_json: bool,
+    every: bool,
+    replay: str | None,
+    debug: bool,
+    in_cell: bool,
+) -> None:
+    """Check your answer.
+
+    Without NAME, it checks the exercise you worked on last. The exit code is 0 only if all checks pass;
+    with --debug, if the debugger ran.
+    """
+    if debug and (as_json or replay is not None):
+        raise click.UsageError("--debug can't be combined with --json or --replay.")
+    exercise = named_or_last(name)
+    answer = AnswerFile.of(exercise, workplace())
+    text = answer.read(exercise)
+
+    if debug:
+        from webui.cli.debug import debug_answer  # noqa: PLC0415 - pdb is slow to load
+
+        debug_answer(exercise, answer, text)
+        return
+    if replay is not None:
+        replayed = runner.replay(exercise, text, answer.path, replay)
+        show(report.replayed(replayed))
+        context.exit(0 if replayed.passed else 1)
+
+    checked = check_and_save(exercise, answer, text)
+    result = checked.result
+    if as_json:
+        say_lines(json.dumps(result.as_json(), indent=2))
+    else:
+        show_report(checked, every=every, commands=not in_cell, pauses=_is_terminal())
+        if result.passed and not in_cell:
+            say(_next_step(checked.progress, exercise))
+
+    if in_cell and _could_hang(result):
+        context.exit(_COULD_HANG)
+    context.exit(0 if result.passed else 1)
+
+
+def check_and_save(exercise: Exercise, answer: AnswerFile, text: bytes) -> Checked:
+    """Check an answer and save the progress. It prints only warnings; `show_report` prints the rest."""
+    write_conftest(answer.path.parent)
+    checked = check_answer(exercise, answer, text)
+    for warning in checked.warnings:
+        warn(warning)
+    return checked
+
+
+def show_report(checked: Checked, *, every: bool = False, commands: bool = True, pauses: bool = False) -> None:
+    """Print a check's report and, after a pass, the questions that an interviewer would ask next.
+
+    Args:
+        checked: the answer and its result.
+        every: show every check, and every call of a long script.
+        commands: name the commands to type next.
+        pauses: wait for Enter before each question's model answer.
+    """
+    show(checked.report(every=every, commands=commands))
+    if checked.breakpoint_note:
+        say(checked.breakpoint_note)
+    say_clock(checked.progress, checked.exercise)
+    if checked.result.passed:
+        answer = checked.answer
+        wait = _wait_for_enter if pauses else lambda: None
+        with suppress(click.Abort):  # Ctrl-C or Ctrl-D skips the rest, and the pass stands
+            show(
+                interview.lines(
+                    checked.exercise, checked.text, answer.path, answer.helpers(checked.text), wait=wait
+                )
+            )
+
+
+def _wait_for_enter() -> None:
+    click.prompt("     (Enter shows a model answer)", default="", show_default=False, prompt_suffix=" ")
+
+
+def _is_terminal() -> bool:
+    return sys.stdin is not None and sys.stdin.isatty() and sys.stdout.isatty()
+
+
+def _could_hang(result: Result) -> bool:
+    return any(check.verdict is Verdict.STOPPED or check.how in WITHOUT_END for check in result.checks)
+
+
+def _next_step(progress: Progress, done: Exercise) -> str:
+    """Return one line that tells the learner what to do after passing an exercise."""
+    ahead = outlook(progress)
+    if ahead.is_done and ahead.path.ends_with == done.short:
+        return f"Your path “{ahead.path.title}” is done. For what comes next: jobkit progress"
+    ids = [folder.name for folder in folders()]
+    following = progress.next_open_id(ids, done)
+    if following is None:
+        return progress.closing_words(ids)
+    short = following.partition("_")[0]  # "ex03" for "ex03_tokens"
+    if lesson := progress.course.lesson_between(done.short, short):
+        return f"Read lesson {lesson.number}, {lesson.title}, first (jobkit lab). Next: jobkit start {short}"
+    return f"Next: jobkit start {short}"

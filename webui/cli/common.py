@@ -1,0 +1,86 @@
+"""What the commands for learners and teachers share: errors, warnings, and the learner's progress.
+
+A *rehearsal* is an exercise against the clock without hints, begun by `jobkit start --no-hints`.
+"""
+
+from collections.abc import Callable
+from functools import wraps
+from typing import ParamSpec, TypeVar
+
+import click
+
+from exercises.escaping import plain_text
+from exercises.grader import ExerciseError
+from exercises.grader.judging.answers import workplace
+from exercises.grader.judging.catalogue import Exercise, find
+from exercises.grader.progress import challenge
+from exercises.grader.progress.progress_file import Progress
+from webui.cli.checking import is_rehearsed, now, save
+from webui.cli.terminal import say, say_to_stderr
+
+NO_SANDBOX = (
+    "Answers run in their own process, with limits. This isn't a sandbox: check only code that you trust."
+)
+
+P = ParamSpec("P")
+R = TypeVar("R")
+
+
+class OneLineError(click.ClickException):
+    """An error that is printed as one line, with exit code 2. Exit code 1 means a failing answer."""
+
+    exit_code = 2
+
+
+def one_line_errors(command: Callable[P, R]) -> Callable[P, R]:
+    """Show the grader's own errors as one line instead of a traceback."""
+
+    @wraps(command)
+    def run(*args: P.args, **kwargs: P.kwargs) -> R:
+        try:
+            return command(*args, **kwargs)
+        except BrokenPipeError:
+            raise  # `jobkit check | head` is no mistake; click ends quietly
+        except (ExerciseError, OSError) as problem:
+            raise OneLineError(plain_text(str(problem))) from None
+
+    return run
+
+
+def save_or_warn(progress: Progress) -> None:
+    """Save the progress, and print what went wrong."""
+    for warning in save(progress):
+        warn(warning)
+
+
+def warn(text: str | None) -> None:
+    """Print a warning, if there is one."""
+    if text:
+        say_to_stderr(f"Warning: {text}")
+
+
+def named_or_last(name: str | None) -> Exercise:
+    """Return the exercise of this name; without a name, the one that the learner worked on last."""
+    if name is not None:
+        return find(name)
+    last = Progress.read(workplace()).last
+    if last is None:
+        raise ExerciseError("Which exercise? `jobkit list` shows all, `jobkit start ex03` begins one.")
+    return find(last)
+
+
+def say_clock(progress: Progress, exercise: Exercise) -> None:
+    """Print the state of a timed exercise's clock, if one was started."""
+    if clock_state := challenge.words(progress.of(exercise.id), exercise, now()):
+        say(clock_state)
+
+
+def refuse_in_rehearsal(progress: Progress, exercise: Exercise, what: str) -> None:
+    """Refuse a command that would reveal the answer while a --no-hints clock runs, and say how to end that."""
+    if is_rehearsed(progress, exercise):
+        minutes = progress.of(exercise.id).minutes
+        clock_flag = f"--minutes {minutes}" if minutes else "--clock"
+        raise ExerciseError(
+            f"You're rehearsing {exercise.short}: no {what} until you pass or the time is over. "
+            f"To restart the clock with hints: jobkit start {exercise.short} {clock_flag}"
+        )

@@ -1,0 +1,83 @@
+"""`jobkit open`: opens an exercise's task and the learner's answer in their editor."""
+
+import os
+import shlex
+import shutil
+import subprocess
+import sys
+from collections.abc import Sequence
+from pathlib import Path
+
+import click
+
+from exercises.grader import ExerciseError
+from exercises.grader.judging.answers import AnswerFile, workplace
+from webui.cli.common import (
+    named_or_last,
+    one_line_errors,
+)
+from webui.cli.terminal import examples, say
+
+SIDE_BY_SIDE = {"vim": "-O", "nvim": "-O", "gvim": "-O", "vi": "-O", "view": "-O"}
+"""For each editor that has one, the flag that opens two files side by side."""
+
+
+@click.command(
+    "open",
+    epilog=examples(
+        "jobkit open ex03",
+        'EDITOR="code --wait" jobkit open ex03',
+    ),
+)
+@click.argument("name", required=False)
+@one_line_errors
+def open_(name: str | None) -> None:
+    """Open the task and your answer in your editor.
+
+    It uses the editor in $VISUAL or $EDITOR. Without one, or if the output isn't a terminal, it prints the two
+    paths.
+    """
+    exercise = named_or_last(name)
+    answer = AnswerFile.of(exercise, workplace())
+    answer.read(exercise)  # only for its error, if there is no answer yet
+    say(f"The task:     {answer.task}")
+    say(f"Your answer:  {answer.path}")
+    editor = os.environ.get("VISUAL") or os.environ.get("EDITOR") or ""
+    if not editor.strip():
+        say("To open both at once, set $VISUAL or $EDITOR to your editor.")
+    elif sys.stdin.isatty() and sys.stdout.isatty():
+        _edit(editor_command(editor, [answer.task, answer.path], windows=os.name == "nt"))
+
+
+def editor_command(editor: str, paths: Sequence[Path], *, windows: bool = False) -> list[str]:
+    r"""Return the command that opens the files in the user's editor; in vi and Vim, side by side.
+
+    Raises:
+        ExerciseError: `editor`, from $VISUAL or $EDITOR, can't be parsed as a command.
+
+    >>> editor_command("vim -n", [Path("a b.md"), Path("a.py")])
+    ['vim', '-n', '-O', 'a b.md', 'a.py']
+    >>> editor_command(r'"C:\Program Files\Ed\ed.exe" -w', [Path("a.md")], windows=True)
+    ['C:\\Program Files\\Ed\\ed.exe', '-w', 'a.md']
+    """
+    try:
+        words = shlex.split(editor, posix=not windows)  # POSIX rules would drop a Windows path's backslashes
+    except ValueError as problem:
+        raise ExerciseError(f"$VISUAL or $EDITOR isn't a command: {editor!r} ({problem})") from None
+    if windows:  # there, the split keeps the quotes
+        words = [word.strip('"') for word in words]
+    file_name = words[0].replace("\\", "/").rpartition("/")[2]
+    program = file_name.lower().removesuffix(".exe")
+    flags = [SIDE_BY_SIDE[program]] if program in SIDE_BY_SIDE else []
+    return [*words, *flags, *map(str, paths)]
+
+
+def _edit(command: list[str]) -> None:
+    program = shutil.which(command[0])  # on Windows, `subprocess` alone wouldn't find code.cmd
+    if program is None:
+        raise ExerciseError(
+            f"There is no editor {command[0]!r}. Set $VISUAL or $EDITOR to one, or open the files."
+        )
+    ended = subprocess.run([program, *command[1:]], check=False)  # noqa: S603  the learner's own choice
+    if ended.returncode != 0:
+        raise ExerciseError(f"{command[0]} ended with code {ended.returncode}.")

@@ -1,0 +1,90 @@
+"""Watches a file for changes: with system notifications where there are any, otherwise by polling.
+
+An event only prompts the caller to compare the file's content. So a spurious event is harmless, and the next
+comparison makes up for a missed one, as in a network folder or a folder that was replaced.
+"""
+
+import importlib.util
+import time
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+from exercises.grader.judging.answers import read_regular
+from jobqueue.installation import install_command
+
+POLL_SECONDS = 0.3
+EVENT_GROUPING_MILLIS = 200  # events that come this close together count as one
+LONGEST_SILENCE_MILLIS = 2_000  # after this the file is read without an event: a replaced folder sends none
+DEBOUNCE_SECONDS = 0.05  # between two reads of a file that may be half written
+MOST_REREADS = 20
+
+Watcher = Callable[[Path], Iterator[None]]
+"""`polled` or `notified`: an endless generator that blocks until it's time to look at the file again."""
+
+
+def choose_watcher(*, poll: bool) -> tuple[Watcher, str]:
+    """Return the function that watches a file, by polling or by notifications, and a description of it."""
+    if poll:
+        return polled, f"looking every {POLL_SECONDS} s"
+    if importlib.util.find_spec("watchfiles") is None:
+        return (
+            polled,
+            f"looking every {POLL_SECONDS} s; to notice changes at once: {install_command('watch')}",
+        )
+    return notified, "changes are noticed at once"
+
+
+def polled(_path: Path) -> Iterator[None]:
+    """Yield a few times a second, forever. Each yield prompts the caller to read the file."""
+    while True:
+        yield
+        time.sleep(POLL_SECONDS)
+
+
+def notified(path: Path) -> Iterator[None]:
+    """Yield whenever the system reports that the file changed, and every few seconds anyway."""
+    from watchfiles import watch  # noqa: PLC0415  an extra
+
+    yield  # the first look comes at once
+    while True:
+        try:
+            changes = watch(
+                path.parent,
+                watch_filter=lambda _change, file: Path(file).name == path.name,
+                debounce=EVENT_GROUPING_MILLIS,
+                rust_timeout=LONGEST_SILENCE_MILLIS,
+                yield_on_timeout=True,
+                recursive=False,
+            )
+            for _ in changes:
+                yield
+        except OSError:  # the folder is gone, or the system has no more watches to give
+            yield
+            time.sleep(POLL_SECONDS)
+
+
+def read_when_stable(path: Path, seen: bytes | None, most_bytes: int) -> bytes | None:
+    """Return a file's bytes, or None if it's missing. If they differ from `seen`, reread until they're stable.
+
+    An editor may empty a file before it writes.
+
+    Raises:
+        OSError: It is there and cannot be read.
+    """
+    content = _contents(path, most_bytes)
+    for _ in range(MOST_REREADS):
+        if content == seen:
+            break
+        time.sleep(DEBOUNCE_SECONDS)
+        before = content
+        content = _contents(path, most_bytes)
+        if content == before:
+            break
+    return content
+
+
+def _contents(path: Path, most_bytes: int) -> bytes | None:
+    try:
+        return read_regular(path, most_bytes)
+    except FileNotFoundError:
+        return None

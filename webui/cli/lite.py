@@ -1,0 +1,60 @@
+"""`jobkit lite`: builds the lessons' JupyterLite site once (`webui/jupyter/lite.py`), and serves it."""
+
+import shutil
+from importlib.metadata import version
+from pathlib import Path
+
+import click
+from flask import Flask, redirect
+from flask.typing import ResponseReturnValue
+
+from webui.cli.terminal import examples, say
+from webui.jupyter.lite import FIRST_PAGE, build
+from webui.jupyter.lite_tools import LiteFailedError
+from webui.server import PortTakenError, listen, serving
+from webui.stopping import stop_politely, wait_for_stop
+
+
+@click.command("lite", epilog=examples("jobkit lite", "jobkit lite --again    after a change of the kit"))
+@click.option("--again", is_flag=True, help="Make the site again.")
+@click.option(
+    "--port", type=click.IntRange(1, 65535), help="Where to listen; by default 8000, or any free port."
+)
+def lite(port: int | None, *, again: bool) -> None:
+    """Serve the lessons as a site whose Python runs in the browser, until Ctrl-C.
+
+    The first start makes the site, which takes a minute and needs npm and pip. After that no network is needed,
+    and any web server can serve the folder.
+    """
+    site = (Path("jobkit-lite") / version("jobkit")).resolve()
+    if again:
+        shutil.rmtree(site, ignore_errors=True)
+    if not site.exists():
+        say("Making the site, once; this takes about a minute ...")
+        try:
+            build(site)
+        except (LiteFailedError, OSError) as error:
+            raise click.ClickException(str(error)) from error
+
+    stop_politely()
+    try:
+        sock = listen("127.0.0.1", port)
+    except PortTakenError as error:
+        raise click.ClickException(f"{error}. Choose another with --port.") from error
+    with serving(site_app(site), sock):
+        say(f"The lessons:  http://127.0.0.1:{sock.getsockname()[1]}/")
+        say(f"The site is in {site}.")
+        say("Ctrl-C stops it.")
+        wait_for_stop()
+    say("Stopped.")
+
+
+def site_app(site: Path) -> Flask:
+    """Return an application that serves the files of the site."""
+    app = Flask(__name__, static_folder=site, static_url_path="")
+
+    @app.get("/")
+    def first_page() -> ResponseReturnValue:
+        return redirect(FIRST_PAGE)
+
+    return app

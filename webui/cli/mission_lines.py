@@ -1,0 +1,96 @@
+"""What `jobkit mission` prints: the list, an opening, each position and move, and the summary of a win.
+
+The sentences about the queue come from `jobqueue/simulation/missions/`; this module only lays them out.
+"""
+
+from collections.abc import Iterator
+
+from exercises.grader.lines import Line, wrapped
+from jobqueue.simulation.missions import CHAPTERS, MISSIONS, Mission, Move, Play, played
+from jobqueue.simulation.missions.proofs import won_words
+from jobqueue.simulation.missions.words import code_of, happened, job_title, job_words, refusal, worker_words
+from jobqueue.simulation.units import seconds
+
+
+def mission_list(wins: dict[str, int]) -> Iterator[Line]:
+    """List all missions by chapter. `wins` has the learner's fewest moves by the name of each won mission."""
+    width = max(map(len, MISSIONS)) + 2
+    for title, chapter in CHAPTERS.items():
+        yield Line(title, "strong")
+        for listed in chapter:
+            summary = won_words(listed, wins.get(listed.name))
+            tone = "good" if listed.name in wins else "plain"
+            yield Line(f"  {listed.name:<{width}}{listed.goal}  {summary}", tone)
+        yield Line()
+    yield Line(f"{len(wins.keys() & MISSIONS.keys())} of {len(MISSIONS)} won. Play one: jobkit mission NAME")
+
+
+def opening(mission: Mission) -> Iterator[Line]:
+    """Introduce a mission: its goal and its story."""
+    yield Line(mission.title, "strong")
+    yield from wrapped(f"Your mission: {mission.goal}")
+    yield Line()
+    yield from wrapped(mission.story)
+    yield from wrapped("Workers do only what you make them do. One that you leave alone is frozen.", "quiet")
+
+
+def position(play: Play, offered: list[Move]) -> Iterator[Line]:
+    """Show the jobs and the workers as they are now, and the moves on offer, numbered from 1."""
+    yield Line()
+    yield Line(f"Move {len(play.steps) + 1}, at {seconds(play.now())}", "strong")
+    rows = [(job_title(job), job_words(play, job)) for job in play.jobs()] or [("no jobs", "")]
+    rows += [(f"worker {worker}", worker_words(play, worker)) for worker in play.hands]
+    width = max(len(name) for name, _ in rows) + 2
+    yield from (Line(f"  {name:<{width}}{words}".rstrip()) for name, words in rows)
+    yield Line()
+    yield from (Line(f"  {number}  {move.text}") for number, move in enumerate(offered, 1))
+    yield Line("  u  undo    h  hint    q  quit", "quiet")
+
+
+def last_move(mission: Mission, moves: list[Move], *, right: bool) -> Iterator[Line]:
+    """Say what the last move did. Against the `right` queue, also say if the flawed one first differs here."""
+    play = played(mission, moves, right=right)
+    for sentence in happened(play, play.steps[-1]):
+        yield from wrapped(sentence, indent="  ")
+    difference = refusal(mission, moves) if right else None
+    if difference and difference.number == len(moves):
+        yield from wrapped(f"The flawed {mission.part}: {' '.join(difference.flawed)}", "quiet", indent="  ")
+        yield from wrapped(f"Here the right {mission.part} differs: {mission.missing}", "good", indent="  ")
+
+
+def win_summary(mission: Mission, won: tuple[Move, ...]) -> Iterator[Line]:
+    """Yield the summary of a win: the broken promise, the missing rule, and the wrong and the right code."""
+    broken = played(mission, won).violation
+    yield Line()
+    yield Line(won_words(mission, len(won)), "good")
+    yield from wrapped(f"Broken: {mission.invariant.title}. {broken.sentence if broken else ''}.")
+    yield Line()
+    yield Line("The rule that was missing", "strong")
+    yield from wrapped(mission.missing, indent="  ")
+    yield from wrapped(mission.flaw.breaks, indent="  ")
+    for title, method in (("Wrong", mission.flaw.wrong), ("Right", mission.flaw.right)):
+        yield Line()
+        code = code_of(method)
+        yield Line(f"{title}, in {code.where}", "strong")
+        yield from (Line(f"  {line}") for line in code.text.splitlines())
+    yield Line()
+    if mission.elsewhere:
+        yield Line("Where it has happened", "strong")
+        yield from wrapped(mission.elsewhere, indent="  ")
+        yield Line()
+    yield Line(
+        f"Lesson {mission.lesson.partition('_')[0]} is about it, and you can build it in {mission.exercise}."
+    )
+    yield from _first_difference(mission, won)
+
+
+def _first_difference(mission: Mission, won: tuple[Move, ...]) -> Iterator[Line]:
+    """Yield lines on the first of the winning moves that the correct queue treats differently."""
+    difference = refusal(mission, won)
+    if difference:
+        yield Line()
+        yield Line(
+            f"The right {mission.part} differs at move {difference.number}, {difference.move.text!r}", "strong"
+        )
+        yield from wrapped(f"This {mission.part}: {' '.join(difference.flawed)}", indent="  ")
+        yield from wrapped(f"The right one: {' '.join(difference.right)}", indent="  ")

@@ -1,0 +1,35 @@
+"""`jobkit new-exercise`: copies a small, working exercise into a teacher's own folder."""
+
+import click
+
+from exercises.grader.judging.catalogue import own_folder
+from exercises.grader.verify.new_exercise import new_exercise
+from webui.cli.common import one_line_errors
+from webui.cli.own_exercises import own_exercises
+from webui.cli.terminal import examples, say
+
+
+@click.command(
+    "new-exercise",
+    epilog=examples(
+        "jobkit new-exercise rate_limit --exercises my_exercises",
+        "jobkit new-exercise ex60_rate_limit      with a number, into JOBKIT_EXERCISES",
+    ),
+)
+@click.argument("name")
+@own_exercises
+@one_line_errors
+def new_exercise_(name: str) -> None:
+    """Start an exercise of your own, from a small one that works."""
+    root = own_folder()
+    if root is None:
+        raise click.UsageError(
+            "Name the folder for your exercises with --exercises DIR, or in JOBKIT_EXERCISES."
+        )
+    exercise = new_exercise(name, root)
+    say(f"{exercise.folder} holds a small example. Make it yours:")
+    say("  task.md, starter.py        what learners get")
+    say("  solution.py                a right answer")
+    say("  checks.py, exercise.toml   the class, and the scripts that check it")
+    say("  mutants.toml               mistakes that the checks must catch, with hints")
+    say(f'Then prove it: jobkit verify {exercise.short} --write --exercises "{root}"')

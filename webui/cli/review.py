@@ -1,0 +1,60 @@
+"""`jobkit review`: asks again some questions that the learner guessed wrong in a lesson or a story."""
+
+import re
+
+import click
+
+from exercises.course import FEW_GUESSES
+from exercises.grader.judging.answers import workplace
+from exercises.grader.lines import Line, wrapped
+from exercises.grader.progress.progress_file import Progress
+from webui.cli.common import one_line_errors, save_or_warn, warn
+from webui.cli.terminal import examples, say, show
+from webui.course.questions import Question, missed_questions
+
+
+@click.command(epilog=examples("jobkit review"))
+@one_line_errors
+def review() -> None:
+    """Ask a few guesses again that you missed in lessons and stories. Ctrl-C keeps your answers."""
+    progress = Progress.read(workplace())
+    warn(progress.warning)
+    questions = missed_questions(progress.course)[:FEW_GUESSES]
+    if not questions:
+        say("Nothing to try again. When a guess in a lesson or a story is wrong, its question appears here.")
+        return
+
+    for number, question in enumerate(questions, start=1):
+        show([Line(f"{number} of {len(questions)}, from {question.source}", "strong")])
+        try:
+            option = _ask(question)
+        except (click.Abort, RuntimeError):  # Ctrl-C, or the input is closed
+            say()
+            break
+        _print_markdown(question.reply(option))
+        say()
+        progress = Progress.read(workplace())  # a notebook may have written it meanwhile
+        progress.course.note_guess(question.name, is_right=option == question.answer)
+        save_or_warn(progress)
+
+    left = len(missed_questions(Progress.read(workplace()).course))
+    say("For a few more, run this again." if left > FEW_GUESSES else f"Left to try again: {left}.")
+
+
+def _ask(question: Question) -> str:
+    """Print a question with its numbered options, and return the option that the learner chooses."""
+    _print_markdown(f"{question.setup}\n\n{question.text}")
+    for number, option in enumerate(question.options, start=1):
+        say(f"  {number}  {option}")
+    numbers = [str(number) for number in range(1, len(question.options) + 1)]
+    typed = click.prompt("Your answer", type=click.Choice(numbers), show_choices=False)
+    return question.options[int(typed) - 1]
+
+
+def _print_markdown(markdown: str) -> None:
+    for line in filter(None, markdown.splitlines()):
+        if line.startswith("    "):  # code, which must not be wrapped
+            show([Line(line)])
+        else:
+            without_emphasis = re.sub(r"\*+(\S[^*]*)\*+", r"\1", line)  # "**Right.**" becomes "Right."
+            show(wrapped(without_emphasis))

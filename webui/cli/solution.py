@@ -1,0 +1,56 @@
+"""`jobkit solution`: prints the kit's answer to an exercise, but only to a learner who has passed it."""
+
+import click
+
+from exercises.grader import ExerciseError
+from exercises.grader.judging.answers import workplace
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.lines import Line, wrapped
+from exercises.grader.progress.exercise_progress import ExerciseProgress
+from exercises.grader.progress.progress_file import Progress
+from webui.cli.common import named_or_last, one_line_errors, refuse_in_rehearsal, warn
+from webui.cli.terminal import examples, say_lines, say_to_stderr, show
+
+
+@click.command(
+    epilog=examples(
+        "jobkit solution ex03",
+        "jobkit solution ex03 --other 1    a right answer that is built differently",
+    )
+)
+@click.argument("name", required=False)
+@click.option("--other", type=click.IntRange(min=1), help="Another right answer, by its number.")
+@click.pass_context
+@one_line_errors
+def solution(context: click.Context, name: str | None, other: int | None) -> None:
+    """Show the kit's own answer, once yours has passed."""
+    exercise = named_or_last(name)
+    progress = Progress.read(workplace())
+    state = progress.exercises.get(exercise.id, ExerciseProgress())
+    warn(progress.warning)
+    refuse_in_rehearsal(progress, exercise, "solution")
+    if not state.has_passed:
+        show(_what_is_missing(exercise, state))
+        context.exit(1)
+
+    others = exercise.alternatives()
+    if other is not None and other > len(others):
+        raise ExerciseError(f"There is no other answer {other}; {exercise.short} has {len(others)}.")
+    path = others[other - 1] if other else exercise.folder / "solution.py"
+    say_lines(path.read_text(encoding="utf-8").rstrip("\n"))
+    if other is None and others:
+        numbers = "1" if len(others) == 1 else f"1 to {len(others)}"
+        say_to_stderr(f"Others, built differently: jobkit solution {exercise.short} --other {numbers}")
+
+
+def _what_is_missing(exercise: Exercise, state: ExerciseProgress) -> list[Line]:
+    """Return the lines for a learner who hasn't passed yet: their points, and what to do next."""
+    head = f"The solution is shown once all checks pass: {state.best} of {exercise.points} points so far."
+    if state.check is None:
+        advice = f"First: jobkit check {exercise.short}"
+        return [Line(head, "strong"), Line(advice)]
+    found: list[Line] = []
+    for sentence in state.finding:
+        found += wrapped(sentence, indent="  ")
+    advice = f"The next hint: jobkit hint {exercise.short}"
+    return [Line(head, "strong"), Line("What the last check found:"), *found, Line(advice)]

@@ -1,0 +1,41 @@
+"""`jobkit verify missions`: finds each mission's shortest win again, and compares it with its recorded proof.
+
+The recorded proofs are in `FILE`, from which the game takes the fewest moves of each mission.
+"""
+
+import time
+from collections.abc import Callable
+
+from jobqueue.simulation.missions import MISSIONS
+from jobqueue.simulation.missions.proofs import FILE, NotProvenError, Proof, as_toml, proofs, prove
+
+
+def verify_missions(progress: Callable[[str], object], *, write: bool = False) -> list[str]:
+    """Prove each mission, and return the problems found, one sentence each.
+
+    Args:
+        progress: receives the result of each mission.
+        write: save the proofs, if there are no problems.
+    """
+    problems: list[str] = []
+    proven: dict[str, tuple[Proof, float]] = {}  # by mission: its proof, and the seconds that it took
+    for name, mission in MISSIONS.items():
+        started = time.perf_counter()
+        try:
+            proof = prove(mission)
+        except NotProvenError as error:
+            problems.append(f"mission {name}: {error}")
+            continue
+        seconds = time.perf_counter() - started
+        proven[name] = proof, seconds
+        progress(f"{name}: {proof.fewest} moves; the right queue withstands {proof.bound}, {seconds:.1f} s")
+        if not write and proofs().get(name) != proof:
+            problems.append(
+                f"mission {name}: {FILE.name} says something else; `jobkit verify missions --write`"
+            )
+
+    if write and not problems:
+        FILE.write_text(as_toml(proven), encoding="utf-8")
+    elif unknown := proofs().keys() - MISSIONS.keys():
+        problems.append(f"{FILE.name} speaks of missions that don't exist: {', '.join(sorted(unknown))}")
+    return problems

@@ -1,0 +1,44 @@
+"""Settings for the JupyterLab of `jobkit lab`: no news, the system's theme, and its terminals.
+
+They go into a temporary folder, which Jupyter reads in addition to the user's own settings.
+"""
+
+import json
+import os
+import sys
+from pathlib import Path
+
+# Starts a terminal's shell in the work folder ($1), with the folder of the `jobkit` program ($2) on the PATH.
+_TERMINAL = 'cd "$1"; PATH="$2:$PATH"; export PATH; exec "${SHELL:-/bin/sh}"'
+
+
+def settings(folder: Path, work: Path) -> dict[str, str]:
+    """Write settings that are added to the reader's own; return the variables that lead Jupyter to them.
+
+    Args:
+        folder: where to write them.
+        work: where terminals open.
+    """
+    lab_config = folder / "labconfig"
+    lab_config.mkdir(parents=True)
+    no_news = {"disabledExtensions": {"@jupyterlab/apputils-extension:announcements": True}}
+    (lab_config / "page_config.json").write_text(json.dumps(no_news), encoding="utf-8")
+    # Dark where the system is, like the board.
+    theme = {"@jupyterlab/apputils-extension:themes": {"adaptive-theme": True}}
+    (lab_config / "default_setting_overrides.json").write_text(json.dumps(theme), encoding="utf-8")
+
+    scripts_folder = str(Path(sys.executable).parent)
+    if os.name == "posix":
+        shell = ["/bin/sh", "-c", _TERMINAL, "terminal", str(work), scripts_folder]
+        server = {"ServerApp": {"terminado_settings": {"shell_command": shell}}}
+        (folder / "jupyter_server_config.json").write_text(json.dumps(server), encoding="utf-8")
+    return {
+        "JUPYTER_CONFIG_PATH": prepended(folder, "JUPYTER_CONFIG_PATH"),
+        "PATH": os.pathsep.join([scripts_folder, os.environ.get("PATH", "")]),
+    }
+
+
+def prepended(folder: Path, variable: str) -> str:
+    """Return the search path in an environment variable, with this folder in front of it."""
+    others = os.environ.get(variable)
+    return f"{folder}{os.pathsep}{others}" if others else str(folder)

@@ -1,0 +1,56 @@
+"""Writes the workspace of the JupyterLab that `jobkit lab` starts: the file that says which tabs are open.
+
+The format is JupyterLab's own. Its "data" has one entry for the layout, and one for each tab, under the tab's
+id. JupyterLab saves the learner's tabs in the same file, so only a first visit gets ours.
+"""
+
+import json
+from pathlib import Path
+from typing import Any
+
+from webui.jupyter.proxy import FIRST_LESSON, NAME
+
+_BOARD_TAB = f"server-proxy:server-proxy:{NAME}"  # the tab that the launcher's tile opens, too
+_LAYOUT = "layout-restorer:data"
+_FILE_NAME = "default-37a8.jupyterlab-workspace"  # JupyterLab's own name for the workspace that opens at /lab
+
+
+def write_workspace(lessons: Path, lessons_path: str, board_url: str) -> Path:
+    """Write JupyterLab's workspace, and return its folder. Only a first visit gets the default tabs.
+
+    Args:
+        lessons: the folder of the lessons, which remembers the tabs.
+        lessons_path: that folder's path from Jupyter's root, such as "lessons/".
+        board_url: what the board's tab shows.
+    """
+    folder = lessons / ".workspace"
+    folder.mkdir(parents=True, exist_ok=True)
+    file = folder / _FILE_NAME
+    try:
+        workspace = json.loads(file.read_text(encoding="utf-8"))
+        data = workspace["data"]
+    except (OSError, ValueError, KeyError, TypeError):  # there is none yet, or it's damaged
+        data = _first_visit(lessons_path)
+        workspace = {"data": data, "metadata": {"id": "default"}}
+    if _BOARD_TAB in data:  # unless the learner has closed its tab; the board can have another port each time
+        board = {"id": f"server-proxy:{NAME}", "title": "Queue board", "url": board_url, "newBrowserTab": False}
+        data[_BOARD_TAB] = {"data": board}
+    file.write_text(json.dumps(workspace), encoding="utf-8")
+    return folder
+
+
+def _first_visit(lessons_path: str) -> dict[str, Any]:
+    """Return a workspace in JupyterLab's own format: the file browser, the first lesson and the board."""
+    lesson_tab = f"notebook:{lessons_path}{FIRST_LESSON}"
+    tabs = {"type": "tab-area", "currentIndex": 0, "widgets": [lesson_tab, _BOARD_TAB]}
+    left = {"collapsed": False, "visible": True, "current": "filebrowser", "widgets": ["filebrowser"]}
+    return {
+        _LAYOUT: {
+            "main": {"dock": tabs, "current": lesson_tab},
+            "left": left,
+            "relativeSizes": [0.22, 0.78, 0],
+        },
+        lesson_tab: {"data": {"path": f"{lessons_path}{FIRST_LESSON}", "factory": "Notebook"}},
+        _BOARD_TAB: {},  # `write_workspace` fills it in
+        "file-browser-filebrowser:cwd": {"path": lessons_path.rstrip("/")},
+    }

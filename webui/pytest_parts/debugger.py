@@ -1,0 +1,63 @@
+"""Runs a check again under a debugger, for `pytest --pdb`, `pytest --trace` and an editor's "Debug test".
+
+The grader runs an answer in another process, where no debugger can follow. So the check is repeated in this
+one.
+"""
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+import pytest
+
+from exercises.grader.debugging.plan import CannotDebugError
+from exercises.grader.debugging.session import Session
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.records import CheckResult, Verdict
+from exercises.grader.lines import Line, wrapped
+from exercises.grader.process.interpreter import has_editor_debugger
+from webui.cli.checking import Checked
+from webui.cli.debug import debug_check
+from webui.cli.terminal import say, show
+
+
+def wants_debugger(config: pytest.Config, *, has_passed: bool) -> bool:
+    """Return whether the learner has asked to debug a check. --pdb applies only to one that has failed."""
+    if config.getoption("usepdb", default=False) and not has_passed:
+        return True
+    return bool(config.getoption("trace", default=False)) or has_editor_debugger()
+
+
+def can_step_through(exercise: Exercise, check: CheckResult) -> bool:
+    """Return whether a check has failed in a way that a debugger can show."""
+    if exercise.kind == "tests" or check.hidden or check.schedule:
+        return False
+    return check.verdict is Verdict.FAIL and bool(check.trace)
+
+
+def debug(item: pytest.Item, checked: Checked, check: CheckResult, report_lines: list[Line]) -> None:
+    """Show the report, and run the check under the debugger. If the learner quits, pytest stops after it."""
+    session = Session(checked.exercise, checked.answer, checked.text)
+    with _uncaptured(item.config):
+        say()
+        show(report_lines)
+        try:
+            plan = session.plan(check)
+        except CannotDebugError as refusal:
+            show(wrapped(str(refusal), "strong"))
+            return
+        if not debug_check(session, plan):
+            # `pytest.exit` would drop this check's verdict, and the run would end with "16 passed".
+            item.session.shouldstop = "Quitting debugger"
+
+
+@contextmanager
+def _uncaptured(config: pytest.Config) -> Iterator[None]:
+    """Give the terminal back for a while, with its input, which `capsys.disabled` keeps."""
+    capture = config.pluginmanager.getplugin("capturemanager")
+    if capture is not None:
+        capture.suspend_global_capture(in_=True)
+    try:
+        yield
+    finally:
+        if capture is not None:
+            capture.resume_global_capture()

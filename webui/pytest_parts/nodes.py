@@ -1,0 +1,141 @@
+"""pytest's nodes for a learner's answer: an `Answer` for the file, and below it a `CheckItem` for each check.
+
+The grader runs once for each answer, when the first check needs it. An item only shows one verdict of that run.
+"""
+
+import bdb
+import os
+import sys
+from collections.abc import Iterator
+from functools import cached_property
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from exercises.escaping import plain_text
+from exercises.grader import ExerciseError
+from exercises.grader.judging import catalogue
+from exercises.grader.judging.answers import FOLDER, AnswerFile
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.records import CheckResult, Result, Verdict
+from exercises.grader.lines import Line
+from webui.cli.checking import Checked, check_answer
+from webui.pytest_parts.debugger import can_step_through, debug, wants_debugger
+from webui.pytest_parts.failure import broken_promise, failure_report
+
+CHECKED_ANSWERS = pytest.StashKey[list[Checked]]()
+"""Where pytest's configuration keeps the answers that were graded, for the summary at the end."""
+
+
+class _CheckFailedError(pytest.fail.Exception, bdb.BdbQuit):  # type: ignore[name-defined, misc]
+    """A failed check. It's also a `BdbQuit`, or `--pdb` would open a post-mortem of the grader's own code."""
+
+    def __init__(self, report_text: str) -> None:
+        pytest.fail.Exception.__init__(self, report_text, pytrace=False)
+
+
+class Answer(pytest.Module):
+    """A learner's answer to one exercise. If the answer consists of tests, those are collected too."""
+
+    has_failed_check = False  # set by the first `CheckItem` that fails
+
+    @cached_property
+    def exercise(self) -> Exercise:
+        """The exercise that the file is named after."""
+        return catalogue.find(self.path.stem)
+
+    @cached_property
+    def checked(self) -> Checked:
+        """The grader's run, made when the first check needs it."""
+        answer = AnswerFile.of(self.exercise, self._work_folder())
+        # `pytest answers` checks them all, but `jobkit hint` should stay with the one that's being edited.
+        checked = check_answer(self.exercise, answer, answer.read(self.exercise), only_changes_count=True)
+        self.config.stash.setdefault(CHECKED_ANSWERS, []).append(checked)
+        return checked
+
+    def _work_folder(self) -> Path:
+        """Return the folder that has `answers/`, as a report shows it."""
+        try:
+            return Path(os.path.relpath(self.path.parents[1]))
+        except ValueError:  # on another drive
+            return self.path.parents[1]
+
+    def collect(self) -> Iterator[pytest.Item | pytest.Collector]:
+        """Yield the learner's own tests, if any, and then a test for each check."""
+        try:
+            checks = self.exercise.checks
+        except ExerciseError as problem:
+            raise self.CollectError(str(problem)) from None
+        if self.exercise.kind == "tests":
+            yield from self._own_tests()
+        for check in checks:
+            item = CheckItem.from_parent(self, name=check.name)
+            item.extra_keyword_matches.add(f"task{check.task}")
+            yield item
+
+    def _own_tests(self) -> list[pytest.Item | pytest.Collector]:
+        # A failed `assert` shows its values only in a rewritten module, whose name depends on the import mode.
+        names = {self.path.stem, f"{FOLDER}.{self.path.stem}"}
+        pytest.register_assert_rewrite(*(names - set(sys.modules)))
+        try:
+            return list(super().collect())
+        except (Exception, SystemExit):  # the checks say why, and the other answers can still run
+            return []
+
+
+class CheckItem(pytest.Item):
+    """One check of an exercise."""
+
+    parent: Answer
+
+    @property
+    def result(self) -> CheckResult:
+        """This check's part of the grader's run."""
+        try:
+            results = self.parent.checked.result.checks
+        except ExerciseError as problem:
+            raise pytest.fail.Exception(str(problem), pytrace=False) from None
+        return next(result for result in results if result.name == self.name)
+
+    @property
+    def should_skip(self) -> bool:
+        """Whether this check waits for an earlier one, or would only repeat why the answer can't be loaded."""
+        if self.parent.has_failed_check and _cannot_load(self.parent.checked.result):
+            return True
+        return self.result.verdict is Verdict.SKIPPED
+
+    def runtest(self) -> None:
+        """Fail with the report, unless the check has passed. If a debugger was asked for, run that first."""
+        result = self.result
+        has_passed = result.verdict is Verdict.PASS
+        lines = [] if has_passed else failure_report(self.parent.checked, result)
+        if wants_debugger(self.config, has_passed=has_passed):
+            debug(self, self.parent.checked, result, lines)
+        elif can_step_through(self.parent.exercise, result):
+            lines.append(Line("To step through it, run pytest again with --pdb."))
+        if not has_passed:
+            self.parent.has_failed_check = True
+            raise _CheckFailedError("\n".join(line.text for line in lines))
+
+    def repr_failure(self, excinfo: pytest.ExceptionInfo[BaseException], style: Any = None) -> Any:
+        """Show the report alone. pytest's closing list gets the broken promise, and not the report's title."""
+        failure = super().repr_failure(excinfo, style)
+        crash = getattr(failure, "reprcrash", None)  # the one line for that list, and its place
+        if crash is not None and excinfo.errisinstance(pytest.fail.Exception):
+            promise = broken_promise(self.parent.exercise, self.result)
+            crash.message = plain_text(self.result.reason or self.result.cause or promise)
+            crash.path = str(self.path)
+            crash.lineno = self.result.line.number if self.result.line else 1
+        return failure
+
+    def reportinfo(self) -> tuple[Path, int, str]:
+        """Return where an editor shows this test, and its title in a failure."""
+        return self.path, 0, f"{self.parent.exercise.short}: {self.name.replace('_', ' ')}"
+
+
+def _cannot_load(result: Result) -> bool:
+    """Return whether all checks fail for one reason before their first call, as after a syntax error."""
+    first = result.checks[0]
+    is_same_everywhere = all(check.reason == first.reason and not check.trace for check in result.checks)
+    return first.verdict is Verdict.FAIL and bool(first.reason) and is_same_everywhere
