@@ -27,6 +27,7 @@ The rest of the queue:
 A real worker:
 
     handlers.py         `Context` and `@handler`: what you write a job with
+    handler_lookup.py   finds the handlers of a module
     worker.py           `Worker`: starts its threads, watches them, and stops
     worker_polling.py   gets jobs from the queue
     worker_reports.py   completes, fails, releases or abandons them
@@ -44,7 +45,7 @@ Around the queue:
     simulation/         the board's stories, missions and load lab, on a manual clock
     testing/            the crash test: is your job safe to run twice?
     installation.py     commands that install an extra, or run a module of the kit
-    released.py         old names and module paths
+    released.py         old names and module paths; released_rules.py has old functions
 """
 
 from jobqueue.clock import ManualClock, MonotonicClock, SystemClock, TimeSource

@@ -14,8 +14,10 @@ from jobqueue.submission import JobRequest, job_request
 T = TypeVar("T")
 Refusal = JobQueueError | ValueError
 
-MOST_AT_ONCE, MOST_LARGE_AT_ONCE = 100, 10
-"""The most jobs that a poll reads ahead: normally, and when it also limits the payloads' total size."""
+MOST_AT_ONCE = 100
+"""The most jobs that a poll reads ahead."""
+MOST_LARGE_AT_ONCE = 10
+"""The same for a poll that also limits the payloads' total size."""
 
 
 class Report(NamedTuple):
@@ -37,15 +39,15 @@ def checked(name: str, items: Iterable[Any], read: Callable[[Any], T]) -> list[T
     """
     if isinstance(items, str | Mapping) or not isinstance(items, Iterable):
         raise TypeError(f"{name}: expected several, such as a list, found {type(items).__name__}")
-    checked: list[T | ValueError] = []
+    results: list[T | ValueError] = []
     for place, item in enumerate(items):
         try:
-            checked.append(read(item))
+            results.append(read(item))
         except ValueError as refusal:
-            checked.append(refusal.with_traceback(None))
+            results.append(refusal.with_traceback(None))
         except TypeError as error:
             raise TypeError(f"{name}[{place}]: {error}") from None
-    return checked
+    return results
 
 
 def request_of(job: str | Mapping[str, Any]) -> JobRequest:
@@ -96,7 +98,8 @@ def failure_of(item: tuple[Any, ...], default_millis: int | None = None) -> Repo
     )
     permanent = False if permanent is None else permanent
     check_flag("permanent", permanent)
-    job_id, token = check_string("job_id", job_id), check_string("token", token)
+    job_id = check_string("job_id", job_id)
+    token = check_string("token", token)
     traceback = None if traceback is None else error_text(check_string("traceback", traceback))
     millis = default_millis if millis is None else check_integer("retry_after_millis", millis, low=0)
     return Report(job_id, token, error_text(error), permanent, millis, traceback)

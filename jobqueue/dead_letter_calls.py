@@ -1,6 +1,6 @@
 """The queue's calls for dead letters: list them, and redrive them."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from operator import attrgetter
 
 from jobqueue.arguments import (
@@ -106,11 +106,13 @@ class DeadLetterCalls(CoreQueue):
         note = check_text("note", note)
         spread_millis = check_integer("spread_millis", spread_millis, low=0)
         # Jobs that others have locked come in a second transaction, so that the free ones needn't wait.
-        rows, locked_ids = self._redrive_several(asked, actor, note, spread_millis, after=None)
+        rows, locked_ids = self._redrive_several(asked, actor, note, spread_millis, skips_locked=True)
         if locked_ids:
             done = [row.redrive for row in rows if row.redrive is not None]
             try:
-                later_rows, _ = self._redrive_several(locked_ids, actor, note, spread_millis, after=done)
+                later_rows, _ = self._redrive_several(
+                    locked_ids, actor, note, spread_millis, skips_locked=False, done=done
+                )
             except StoreError as error:
                 raise partly_done(len(done), len(asked), locked_ids, error) from error
             rows += later_rows
@@ -144,13 +146,13 @@ class DeadLetterCalls(CoreQueue):
         note: str,
         spread_millis: int,
         *,
-        after: list[Redrive] | None,
+        skips_locked: bool,
+        done: Sequence[Redrive] = (),
     ) -> tuple[list[RedriveRow], list[str]]:
         """Redrive jobs in one transaction; return their rows, and the ids of those that others have locked.
 
-        With `after`, the redrives that this batch has done so far, it waits for those locks.
+        Without `skips_locked` it waits for those locks. `done` has the batch's redrives so far.
         """
-        skips_locked = after is None
         with self._store.transaction(Access(operation="redrive", job_ids=set(ids), redrives=skips_locked)):
             self._expire_due()
             store = self._store  # only inside the transaction: each connection has its own store
@@ -163,9 +165,9 @@ class DeadLetterCalls(CoreQueue):
             skipped_ids = set(locked_ids)
             free_ids = [job_id for job_id in ids if job_id not in skipped_ids]
 
-            if after:  # go on with the same batch, where it stopped
-                batch = after[0].batch
-                first_run_at = max(now, min(after[-1].run_at + spread_millis, LARGEST_INTEGER))
+            if done:  # go on with the same batch, where it stopped
+                batch = done[0].batch
+                first_run_at = max(now, min(done[-1].run_at + spread_millis, LARGEST_INTEGER))
             else:
                 batch = store.last_batch + 1 if jobs else None
                 first_run_at = now

@@ -1,16 +1,14 @@
-"""What you write a job with: `Context`, `@handler` and two errors. Also finds the handlers of a module.
+"""What you write a job with: `Context`, `@handler`, and two errors that say how to retry.
 
-`@handler` stores job types in an attribute of the function: its mark. The second half of this file reads those
-marks for `jobkit worker --handlers`, and warns about a handler that would never run. Skip it if you only write
-jobs.
+A handler is a function that takes a `Context`. If it returns, its job is completed; if it raises, the attempt
+fails. `@handler` only stores the job types in an attribute of the function, its "mark". `handler_lookup.py`
+finds the marked functions of a module for `jobkit worker --handlers`.
 """
 
-import inspect
 import json
-import logging
 import math
 import threading
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from functools import partial
@@ -20,8 +18,6 @@ from typing import Any, NoReturn, TypeVar, cast
 from jobqueue.arguments import check_integer, check_name
 from jobqueue.heartbeat import Heartbeat, HeldLease
 from jobqueue.model import Lease
-
-_logger = logging.getLogger(__name__)
 
 _CHECK_EVERY_MILLIS = 50  # a lost lease sets no event, so `Context.wait` has to check for it
 _MARK = "job_types"
@@ -99,7 +95,7 @@ def _refuse_constant(name: str) -> NoReturn:
     raise ValueError(f"{name} is not a JSON number")
 
 
-# -- finding handlers --------------------------------------------------------------------------------------
+# -- marking handlers --------------------------------------------------------------------------------------
 
 Handler = Callable[[Context], object]
 
@@ -121,7 +117,7 @@ def handler(*types: str) -> Callable[[H], H]:
     names = [check_name("type", type_) for type_ in types]
 
     def mark(function: H) -> H:
-        known = _marked_types(function)
+        known = marked_types(function)
         # A bound method has the attributes of its function, which all instances share.
         # So it's marked through a wrapper, and so is a callable that can't have attributes.
         if isinstance(function, MethodType) or not isinstance(getattr(function, "__dict__", None), dict):
@@ -145,35 +141,7 @@ def recording_marks() -> Iterator[Marks]:
         _recorded.reset(before)
 
 
-def missed_marks(marks: Marks, names: Mapping[str, Any]) -> list[str]:
-    """Return a warning for each `@handler` callable that won't run because no module name refers to it."""
-    named = _named_in(names)
-    warnings = []
-    for type_, function in marks:
-        reached = []  # the module's handlers for this type, and the functions that they wrap
-        for its_type, named_function in named:
-            if its_type == type_:
-                reached += _layers(named_function)
-        # If it's the only one marked for its type, a handler that isn't it is taken to be its wrapper.
-        has_rivals = any(its_type == type_ and other is not function for its_type, other in marks)
-        if not reached or (has_rivals and function not in reached):
-            warnings.append(
-                f"{_name_of(function)} is marked for type {type_!a}, but won't run: the module has no name for "
-                "it. Put @handler above other decorators, give each function its own name, import one from "
-                "another module by name, and list a method in the mapping `handlers`."
-            )
-    return warnings
-
-
-def _layers(function: Handler) -> list[Handler]:
-    """Return a callable, and from the outside in, those that it wraps with `functools.wraps`."""
-    layers = [function]
-    while (inner := inspect.getattr_static(layers[-1], "__wrapped__", None)) and inner not in layers:
-        layers.append(inner)
-    return layers
-
-
-def _marked_types(value: object) -> list[str]:
+def marked_types(value: object) -> list[str]:
     """Return the job types that `@handler` has marked a value with.
 
     It bypasses `__getattr__`, which would make a lazy proxy load its target.
@@ -184,88 +152,3 @@ def _marked_types(value: object) -> list[str]:
         if callable(value) and type(names) is list:
             return names
     return []
-
-
-def handlers_in(names: Mapping[str, Any]) -> dict[str, Handler]:
-    """Return the handlers of a module, by type: those in its mapping `handlers`, and the marked callables.
-
-    Of two for one type the later one wins, with a warning; the mapping counts as the first.
-
-    Args:
-        names: what the module defines, as `vars(module)` has it.
-
-    >>> list(handlers_in({"greet": handler("hello")(lambda context: None)}))
-    ['hello']
-    """
-    return by_type(_named_in(names))
-
-
-def listed_in(names: Mapping[str, Any]) -> list[tuple[str, Handler]] | None:
-    """Return the pairs in a module's `handlers`, a mapping or a list of pairs; None if it is neither."""
-    listed = names.get("handlers", {})
-    with suppress(TypeError, ValueError):
-        if isinstance(listed, Mapping | list | tuple):
-            return list(dict(listed).items())
-    return [] if listed is None or inspect.ismodule(listed) else None  # `logging` has a module called that
-
-
-def _named_in(names: Mapping[str, Any]) -> list[tuple[str, Handler]]:
-    """Return the (type, handler) pairs in a module's namespace: its `handlers`, then marked callables."""
-    marked = [value for value in names.values() if _marked_types(value)]
-    pairs = listed_in(names) or []
-    for value in marked:
-        # `functools.wraps` copies marks. If the module also names the original, and the wrapper has types of
-        # its own, the wrapper handles only those.
-        copied = []
-        for inner in _layers(value)[1:]:
-            if inner in marked:
-                copied += _marked_types(inner)
-        own = [type_ for type_ in _marked_types(value) if type_ not in copied]
-        pairs += [(type_, value) for type_ in own or _marked_types(value)]
-    return pairs
-
-
-def by_type(handlers: Mapping[str, Handler] | Iterable[Handler | tuple[str, Handler]]) -> dict[str, Handler]:
-    """Return a dict from type to handler, given a mapping, pairs, or `@handler` callables.
-
-    If a type has two handlers, the last one wins, with a warning.
-    """
-    found: dict[str, Handler] = {}
-    for item in handlers.items() if isinstance(handlers, Mapping) else handlers:
-        pairs: list[Any] = [(type_, item) for type_ in _marked_types(item)] if callable(item) else [item]
-        if not pairs:
-            raise TypeError(f"handlers: {_name_of(item)} has no type; mark it with @handler")
-        for type_, function in pairs:
-            check_name("a type", type_)
-            if not callable(function):
-                raise TypeError(f"handlers[{type_!a}] is no function")
-            if inspect.isgeneratorfunction(body := _body_of(function)) or inspect.isasyncgenfunction(body):
-                raise TypeError(f"{_name_of(function)} is a generator function, {NEVER_RUNS}")
-            if found.get(type_, function) != function:
-                _logger.warning("%s", _two_handlers(type_, found[type_], function))
-            found[type_] = function
-    return found
-
-
-def _two_handlers(type_: str, loser: Handler, winner: Handler) -> str:
-    """Return the warning for a type with two handlers, of which `winner` runs."""
-    if loser in _layers(winner):
-        return f"type {type_!a} has two handlers, {_name_of(loser)} and a wrapper of it; the wrapper runs"
-    if winner in _layers(loser):
-        return (
-            f"type {type_!a} has two handlers, {_name_of(winner)} and a wrapper of it; the wrapper won't run. "
-            "Put @handler only on the one that should run"
-        )
-    return f"type {type_!a} has two handlers; {_name_of(winner)} runs, and {_name_of(loser)} doesn't"
-
-
-def _body_of(function: Handler) -> object:
-    """Return the function behind a handler: unwrap any `partial`, and take `__call__` of a callable object."""
-    while isinstance(function, partial):
-        function = function.func
-    return function if inspect.isroutine(function) else type(function).__call__
-
-
-def _name_of(function: object) -> str:
-    name = getattr(function, "__qualname__", None)
-    return repr(function) if name is None else f"{function.__module__}.{name}"

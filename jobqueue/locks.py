@@ -10,7 +10,7 @@ Importing this module registers hooks that run at every fork: see `FORKED`.
 import os
 from functools import partial
 from threading import RLock
-from typing import Any
+from typing import Protocol
 from weakref import WeakSet
 
 from jobqueue.clock import let_others_run
@@ -61,12 +61,23 @@ def is_cut_short(error: BaseException, lock: RLock) -> bool:
     return not isinstance(error, Exception) or isinstance(error, RecursionError)
 
 
-FORKED: "WeakSet[Any]" = WeakSet()
-"""The objects with locks or connections. A fork calls their `begin_in_child` in the child. In the parent it
-calls `stop_to_fork` before and `go_on_after_fork` afterwards, if they have these."""
+class ForkAware(Protocol):
+    """An object with locks or connections, which a forked child must not share with its parent.
+
+    It can have two more methods, which run in the parent: `stop_to_fork` before the fork, and
+    `go_on_after_fork` after it.
+    """
+
+    def begin_in_child(self) -> None:
+        """Replace the locks and connections. The child has only the thread that forked, so no other holder."""
+
+
+FORKED: "WeakSet[ForkAware]" = WeakSet()
+"""The objects to call at each fork. They add themselves."""
 
 
 def _call_all(name: str) -> None:
+    """Call the method of this name on each object in `FORKED` that has it."""
     for part in list(FORKED):
         if hasattr(part, name):
             getattr(part, name)()

@@ -1,9 +1,14 @@
-"""Wakes threads that are waiting for work."""
+"""Wakes threads that are waiting for work, so that an idle worker needn't poll all the time.
+
+Each store has a `Notifier`, and calls `notify` when a job starts to wait. `JobQueue.listening` gives a worker
+an `IdleWait` on top of it, which also ends when something falls due, or when the worker stops.
+"""
 
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
+from jobqueue.clock import MonotonicClock
 from jobqueue.locks import FORKED
 
 WaitForChange = Callable[[int], bool]
@@ -62,3 +67,35 @@ class Notifier:
 
     def close(self) -> None:
         """Nothing to do: it has no connections or files."""
+
+
+class IdleWait:
+    """How one idle worker waits between its polls.
+
+    Args:
+        wait_for_change: from `Notifier.listening`.
+        until_due: returns the milliseconds until the queue's next timed change; its argument if it knows none.
+        is_over: says whether the worker is stopping.
+    """
+
+    def __init__(
+        self, wait_for_change: WaitForChange, *, until_due: Callable[[int], int], is_over: Callable[[], bool]
+    ) -> None:
+        self._wait_for_change = wait_for_change
+        self._until_due = until_due
+        self._is_over = is_over
+        self._clock = MonotonicClock()
+        self._earliest_end = self._clock.now()  # of the next wait
+
+    def wait(self, millis: int) -> None:
+        """Wait for up to `millis`: until a change, until something is due, or until the worker stops."""
+        # First keep two wake-ups apart, however many notices arrive. Nobody sets the event: it's a sleep.
+        threading.Event().wait(max(0, self._earliest_end - self._clock.now()) / 1000)
+
+        left_millis = min(millis, self._until_due(millis))
+        ends_at = self._clock.now() + left_millis
+        while left_millis > 0:
+            if self._wait_for_change(min(left_millis, LOOK_MILLIS)) or self._is_over():
+                break
+            left_millis = ends_at - self._clock.now()
+        self._earliest_end = self._clock.now() + APART_MILLIS

@@ -9,7 +9,7 @@ from jobqueue.arguments import check_instance, check_integer
 from jobqueue.lifecycle import Lifecycle
 from jobqueue.retry import Jitter, RetryBudget, RetryPolicy, RetryRule
 from jobqueue.scheduling import DispatchLimit, Limits, StrictPriority, WeightedBands
-from jobqueue.scheduling.limits import ActiveLimits
+from jobqueue.scheduling.active_limits import ActiveLimits
 from jobqueue.scheduling.schedule import LaneSchedule, Scheduler, schedule_for
 from jobqueue.scheduling.strict import PlainSchedule
 

@@ -9,19 +9,18 @@
 This file adds the options, the events, and waiting for work.
 """
 
-import threading
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
 from typing import Self
 
 from jobqueue.batch_calls import BatchCalls
-from jobqueue.clock import ManualClock, MonotonicClock, TimeSource
+from jobqueue.clock import ManualClock, TimeSource
 from jobqueue.dead_letter_calls import DeadLetterCalls
 from jobqueue.errors import StoreError
 from jobqueue.events import Event, EventLog, Subscriber
 from jobqueue.lifecycle import Lifecycle
-from jobqueue.notifier import APART_MILLIS, LOOK_MILLIS
+from jobqueue.notifier import IdleWait
 from jobqueue.operator_calls import OperatorCalls
 from jobqueue.options import QueueOptions
 from jobqueue.replay import redo_all
@@ -104,24 +103,8 @@ class JobQueue(DeadLetterCalls, OperatorCalls, BatchCalls):
 
         A notice can be lost on its way from another process. So poll now and then in any case.
         """
-        time = MonotonicClock()
-        never_set = threading.Event()  # to sleep on
-        ended_at = time.now() - APART_MILLIS
         with self._store.notifier.listening() as wait_for_change:
-
-            def wait(millis: int) -> None:
-                nonlocal ended_at
-                # Keep two wake-ups apart, however many notices arrive.
-                never_set.wait(max(0, ended_at + APART_MILLIS - time.now()) / 1000)
-                left_millis = min(millis, self._until_due(millis))
-                ends_at = time.now() + left_millis
-                while left_millis > 0:
-                    if wait_for_change(min(left_millis, LOOK_MILLIS)) or is_over():
-                        break
-                    left_millis = ends_at - time.now()
-                ended_at = time.now()
-
-            yield wait
+            yield IdleWait(wait_for_change, until_due=self._until_due, is_over=is_over).wait
 
     def _until_due(self, most: int) -> int:
         """Return the milliseconds until the next timed change, such as an expiry; `most` if unknown."""

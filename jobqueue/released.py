@@ -1,26 +1,28 @@
-"""Names and module paths that earlier releases offered, and where they are now. No reader needs this file.
+"""Keeps the names and module paths of earlier releases importable. No reader of the queue needs this file.
 
-When you move or rename a public name, add it to `MOVED` or `RENAMED`. Their places are imported on use.
+When you move or rename a public name, add a row to `MOVED` or `RENAMED`. `keep_old_names` makes them work:
+
+- A module that still exists gets a `__getattr__`, which Python calls for a name that the module lacks.
+- A module that is gone is made up by an import hook: it's empty, apart from that `__getattr__`.
+
+So `from jobqueue.views import Lease` imports an empty `jobqueue.views`, whose `__getattr__` finds `Lease` in
+`jobqueue.model`. A new place is imported only when an old name is used.
 """
 
 # ruff: noqa: E501 - a row of the tables is one line
 
 import sys
-from collections.abc import Callable, Sequence
-from dataclasses import replace
+from collections.abc import Sequence
 from functools import partial
 from importlib import import_module
 from importlib.machinery import ModuleSpec
-from inspect import signature
 from itertools import chain
 from operator import attrgetter
 from types import ModuleType
-from typing import Any, TypeVar
+from typing import Any
 
 from jobqueue.heartbeat import Heartbeat
-from jobqueue.lifecycle import Lifecycle, _follow
-from jobqueue.model import Job, Outcome
-from jobqueue.retry import RetryPolicy, RetryRule
+from jobqueue.model import Job
 
 MOVED = {
     "exercises.course.standing": "exercises.grader.progress.standing",
@@ -93,9 +95,9 @@ MOVED = {
     "jobqueue.batches": "jobqueue.batch_calls:BatchCalls",
     "jobqueue.client": "jobqueue.client_messages jobqueue.client_transport",
     "jobqueue.handler_threads": "jobqueue.handler_calls",
-    "jobqueue.handlers": "jobqueue.handler_threads jobqueue.handler_calls",
+    "jobqueue.handlers": "jobqueue.handler_lookup jobqueue.handler_threads jobqueue.handler_calls",
     "jobqueue.indexes": "jobqueue.memory",
-    "jobqueue.lifecycle": "jobqueue.released jobqueue.model jobqueue.transitions jobqueue.tokens jobqueue.redrive",
+    "jobqueue.lifecycle": "jobqueue.released_rules jobqueue.model jobqueue.transitions jobqueue.tokens jobqueue.redrive",
     "jobqueue.model": "jobqueue.submission jobqueue.ids",
     "jobqueue.operations": "jobqueue.arguments",
     "jobqueue.operator": "jobqueue.key_calls:KeyCalls jobqueue.operator_calls:OperatorCalls jobqueue.dead_letter_calls:DeadLetterCalls jobqueue.arguments",
@@ -107,8 +109,10 @@ MOVED = {
     "jobqueue.requests": "jobqueue.submission",
     "jobqueue.scheduling.aging": "jobqueue.scheduling.bands",
     "jobqueue.scheduling.bands": "jobqueue.model",
+    "jobqueue.scheduling.limits": "jobqueue.scheduling.active_limits",
     "jobqueue.scheduling.line": "jobqueue.scheduling.indexed_heap",
     "jobqueue.scheduling.plain": "jobqueue.scheduling.strict",
+    "jobqueue.scheduling.schedule": "jobqueue.scheduling.interface",
     "jobqueue.simulation.charts": "jobqueue.simulation.drawing.bar_chart",
     "jobqueue.simulation.diagram": "jobqueue.simulation.drawing.state_diagram",
     "jobqueue.simulation.free_lab": "jobqueue.simulation.saved_runs.free_lab",
@@ -138,16 +142,17 @@ MOVED = {
     "jobqueue.storage": "jobqueue.store jobqueue.stores.transaction",
     "jobqueue.stores.database": "jobqueue.stores.transaction",
     "jobqueue.stores.durable": "jobqueue.stores.durable_queue",
-    "jobqueue.stores.fast_path": "jobqueue.stores.database jobqueue.stores.durable_queue",
-    "jobqueue.stores.fast_statements": "jobqueue.stores.fast_path",
+    "jobqueue.stores.fast_path": "jobqueue.stores.fast_sql jobqueue.stores.database jobqueue.stores.durable_queue",
+    "jobqueue.stores.fast_statements": "jobqueue.stores.fast_path jobqueue.stores.fast_sql",
     "jobqueue.stores.figures": "jobqueue.stores.durable_store jobqueue.stores.job_counts jobqueue.stores.stats_query",
     "jobqueue.stores.floors": "jobqueue.stores.postgres.floors",
     "jobqueue.stores.job_counts": "jobqueue.stores.postgres.counts jobqueue.stores.stats_query",
     "jobqueue.stores.looks": "jobqueue.stores.prefetch",
-    "jobqueue.stores.messages": "jobqueue.stores.postgres.messages",
+    "jobqueue.stores.messages": "jobqueue.stores.postgres.messages jobqueue.stores.postgres.envelope",
     "jobqueue.stores.opening": "jobqueue.stores.urls",
     "jobqueue.stores.picker": "jobqueue.stores.plain_picker jobqueue.stores.lane_picker",
     "jobqueue.stores.picking": "jobqueue.stores.picker jobqueue.stores.plain_picker jobqueue.stores.lane_picker",
+    "jobqueue.stores.postgres.messages": "jobqueue.stores.postgres.envelope",
     "jobqueue.stores.postgres.sql": "jobqueue.stores.postgres.dialect",
     "jobqueue.stores.reading": "jobqueue.stores.durable_store jobqueue.stores.job_counts jobqueue.stores.stats_query",
     "jobqueue.stores.rows": "jobqueue.stores.used_columns",
@@ -174,7 +179,7 @@ MOVED = {
         }.items()
         for module in modules.split()
     },
-    "jobqueue.turn": "jobqueue.scheduling.limits",
+    "jobqueue.turn": "jobqueue.scheduling.limits jobqueue.scheduling.active_limits",
     "jobqueue.views": "jobqueue.model",
     "jobqueue.wakeups": "jobqueue.notifier jobqueue.queue:JobQueue",
     "jobqueue.worker": "jobqueue.worker_polling",
@@ -203,7 +208,7 @@ MOVED = {
     "lesson_tiny": "lesson.tiny_queue",
     "webui.site.manual": "webui.reading.manual",
 }
-"""For each module, the places that now have its names; `module:Class` for methods."""
+"""For each module, the places that now have its names, separated by spaces; `module:Class` for methods."""
 
 RENAMED = {
     "exercises.grader.Case": "exercises.grader.judging.case:Case",
@@ -223,7 +228,7 @@ RENAMED = {
     "jobqueue.orders.order": "jobqueue.submission:job_request",
     "jobqueue.replay.detail": "jobqueue.recorder:detail_of",
     "jobqueue.replay.refusal_detail": "jobqueue.recorder:_refusal_detail",
-    "jobqueue.scheduling.limits.Gates": "jobqueue.scheduling.limits:ActiveLimits",
+    "jobqueue.scheduling.limits.Gates": "jobqueue.scheduling.active_limits:ActiveLimits",
     "jobqueue.scheduling.line.Line": "jobqueue.scheduling.indexed_heap:IndexedHeap",
     "jobqueue.scheduling.schedule.GatedSchedule": "jobqueue.scheduling.schedule:LaneSchedule",
     "jobqueue.simulation.stage.story.Story": "jobqueue.simulation.animation.animation:Animation",
@@ -276,99 +281,32 @@ RENAMED = {
     "jobqueue.table.JobTable": "jobqueue.memory:MemoryStore",
     "jobqueue.views.attempt_of": "jobqueue.model:latest_attempt",
 }
+"""For each full old name, its new place as `module:name`."""
 
-# -- the rules as functions that return the job's next version -------------------------------------------------
-
-F = TypeVar("F", bound=Callable[..., Any])
-_RULES = Lifecycle(RetryRule(RetryPolicy(1, 0, 0)))  # for the rules that use no policy
-
-
-def _shown_as(rule: Callable[..., Any]) -> Callable[[F], F]:
-    """Return a decorator that makes `inspect.getsource` show `rule` in place of the decorated function.
-
-    Learners' copies of old lessons print the source of these functions.
-    """
-
-    def mark(function: F) -> F:
-        vars(function).update(__signature__=signature(function), __wrapped__=rule)
-        return function
-
-    return mark
-
-
-def follow(job: Job, verb: str, **changes: Any) -> Job:
-    """Return a copy of the job after one state transition."""
-    return replace(job, status=_follow(verb, job), **changes)
-
-
-@_shown_as(Lifecycle.leased)
-def leased(job: Job, now: int, worker_id: str, lease_millis: int, max_run_millis: int | None = None) -> Job:
-    """Return a copy of the job, changed by `Lifecycle.leased`: handed to a worker."""
-    return replace(job, **Lifecycle(_RULES.retry, max_run_millis).leased(job, now, worker_id, lease_millis))
-
-
-@_shown_as(Lifecycle.renewed)
-def renewed(
-    job: Job, now: int, lease_millis: int, checkpoint: str | None = None, max_run_millis: int | None = None
-) -> Job:
-    """Return a copy of the job, changed by `Lifecycle.renewed`: its lease is extended."""
-    return replace(job, **Lifecycle(_RULES.retry, max_run_millis).renewed(job, now, lease_millis, checkpoint))
-
-
-@_shown_as(Lifecycle.failed)
-def failed(
-    job: Job,
-    at: int,
-    error: str,
-    rule: RetryRule,
-    outcome: Outcome = Outcome.FAILED,
-    *,
-    permanent: bool = False,
-) -> Job:
-    """Return a copy of the job, changed by `Lifecycle.failed`: to be retried, or dead."""
-    return replace(job, **Lifecycle(rule).failed(job, at, error, outcome, permanent=permanent))
-
-
-@_shown_as(Lifecycle.expired)
-def expired(job: Job, rule: RetryRule) -> Job:
-    """Return a copy of the job, changed by `Lifecycle.expired`: its lease has expired."""
-    return replace(job, **Lifecycle(rule).expired(job, job.lease_until or 0))
-
-
-def _applying(rule: Callable[..., Any]) -> Callable[..., Job]:
-    """Wrap a rule that returns changes as a function that returns a changed copy of the job."""
-
-    def apply(job: Job, *args: Any, **options: Any) -> Job:
-        return replace(job, **rule(job, *args, **options))
-
-    vars(apply)["__wrapped__"] = rule
-    return apply
-
-
-brought_back = _applying(_RULES.redriven)
-cancelled = _applying(_RULES.cancelled)
-completed = _applying(_RULES.completed)
-missed = _applying(_RULES.missed)
-released = _applying(_RULES.released)
-to_bury = _applying(_RULES.to_bury)
-to_retry = _applying(_RULES.to_retry)
-check_token, due_at = _RULES.check_token, _RULES.due_at
-
-_MEMBERS = (
+_OLD_MEMBERS = (
     (Job, "era", property(lambda job: job.redrive_count)),
     (Heartbeat, "hold", Heartbeat.add),
 )
+"""Old attributes of classes: the class, the name, and what it stands for."""
 
 # -- finding old names -----------------------------------------------------------------------------------------
 
-_OLD_MODULES = {
-    name.rsplit(".", cut)[0]  # also the packages above it
-    for name in (*MOVED, *(name.rpartition(".")[0] for name in RENAMED))
-    for cut in range(name.count(".") + 1)
-}
+
+def _modules_with_old_names() -> set[str]:
+    """Return the modules that the tables mention as old places, and all packages above them."""
+    renamed_in = [name.rpartition(".")[0] for name in RENAMED]
+    modules: set[str] = set()
+    for module in (*MOVED, *renamed_in):
+        parts = module.split(".")
+        modules.update(".".join(parts[:length]) for length in range(1, len(parts) + 1))
+    return modules
+
+
+_OLD_MODULES = _modules_with_old_names()
 
 
 def _resolved(place: str) -> Any:
+    """Import and return what `module` or `module:name` refers to."""
     module, _, name = place.partition(":")
     found = import_module(module)
     return attrgetter(name)(found) if name else found
@@ -376,16 +314,22 @@ def _resolved(place: str) -> Any:
 
 def _old_name(module: str, name: str) -> Any:
     """Look up a name that has moved or was renamed; this is an old module's `__getattr__`."""
-    if f"{module}.{name}" in RENAMED:
-        return _resolved(RENAMED[f"{module}.{name}"])
-    if f"{module}.{name}" in _OLD_MODULES:
-        return import_module(f"{module}.{name}")
-    for place in () if name.startswith("_") else MOVED.get(module, "").split():
-        if name in (names := vars(_resolved(place))):
-            return names[name]
-    if name == "__all__" and module in MOVED and "__file__" not in vars(sys.modules[module]):  # `import *`
-        places = map(_resolved, MOVED[module].split())
-        return [name for name in chain.from_iterable(map(vars, places)) if not name.startswith("_")]
+    full_name = f"{module}.{name}"
+    if full_name in RENAMED:
+        return _resolved(RENAMED[full_name])
+    if full_name in _OLD_MODULES:
+        return import_module(full_name)
+
+    places = MOVED.get(module, "").split()
+    if not name.startswith("_"):
+        for place in places:
+            names = vars(_resolved(place))
+            if name in names:
+                return names[name]
+    # `from module import *` asks for `__all__`. A module that still has a file offers only its own names.
+    if name == "__all__" and module in MOVED and "__file__" not in vars(sys.modules[module]):
+        all_names = chain.from_iterable(vars(_resolved(place)) for place in places)
+        return [public for public in all_names if not public.startswith("_")]
     raise AttributeError(f"module {module!r} has no attribute {name!r}")
 
 
@@ -399,6 +343,7 @@ class _Package(ModuleType):
 
 
 def _add_old_names(module: ModuleType) -> None:
+    """Give a module its `__getattr__`; if it's a package, do that for its submodules too, once they load."""
     vars(module).setdefault("__getattr__", partial(_old_name, module.__name__))  # `webui` has its own
     if "__path__" in vars(module):
         module.__class__ = _Package
@@ -426,7 +371,7 @@ def keep_old_names() -> None:
     """Make old names and module paths importable, in modules loaded now and those imported later."""
     for name in _OLD_MODULES & sys.modules.keys():
         _add_old_names(sys.modules[name])
-    for owner, name, member in _MEMBERS:
+    for owner, name, member in _OLD_MEMBERS:
         setattr(owner, name, member)
     if _FINDER not in sys.meta_path:
         sys.meta_path.append(_FINDER)

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from jobqueue.events import EventKind
 from jobqueue.model import BANDS, DEAD, PENDING, RUNNING, Job, JobStatus, band_of
-from jobqueue.scheduling.schedule import Schedule
+from jobqueue.scheduling.interface import Schedule
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,8 +1,19 @@
 """Reads tokens: which hand-out a token belongs to, and why the queue refuses it."""
 
+from typing import NamedTuple
+
 from jobqueue.errors import StaleTokenError
 from jobqueue.ids import generation_in
 from jobqueue.model import RUNNING, Job, Outcome
+
+_LONGEST_SHOWN = 40  # characters of a token in a message
+
+
+class Staleness(NamedTuple):
+    """Why the queue refuses a token: `StaleTokenError.reason`, and what the queue found instead, in words."""
+
+    reason: str
+    found: str
 
 
 def stale_token(job: Job, token: str, operation: str) -> StaleTokenError:
@@ -18,19 +29,21 @@ def stale_token(job: Job, token: str, operation: str) -> StaleTokenError:
     )
 
 
-def staleness(job: Job, token: str) -> tuple[str, str]:
-    """Return why the queue refuses a token: the reason as one word, and what it found instead."""
+def staleness(job: Job, token: str) -> Staleness:
+    """Return why the queue refuses a token."""
     if job.status is RUNNING:
         holder = f"the current lease is {job.token}, held by {job.worker_id} until {job.lease_until}"
-        return "stale_generation", holder
+        return Staleness("stale_generation", holder)
     generation = token_generation(job, token)
     if generation and generation < job.generation:
-        return "stale_generation", f"the latest one was {job.token}, and the job is {job.status}"
+        return Staleness("stale_generation", f"the latest one was {job.token}, and the job is {job.status}")
     if generation and job.outcome is Outcome.EXPIRED:
-        return "lease_expired", f"its lease expired at {job.ended_at}, and the job is {job.status}"
+        return Staleness("lease_expired", f"its lease expired at {job.ended_at}, and the job is {job.status}")
     if generation:
-        return "wrong_state", f"its attempt has already ended ({job.outcome}), and the job is {job.status}"
-    return "wrong_state", f"it was never a token of this job, and the job is {job.status}"
+        return Staleness(
+            "wrong_state", f"its attempt has already ended ({job.outcome}), and the job is {job.status}"
+        )
+    return Staleness("wrong_state", f"it was never a token of this job, and the job is {job.status}")
 
 
 def token_generation(job: Job, token: str) -> int:
@@ -46,5 +59,5 @@ def token_generation(job: Job, token: str) -> int:
 
 def quoted(token: str) -> str:
     """Return a token for a message: a well-formed one as it is, any other text quoted and shortened."""
-    is_plain = token.replace(":", "").isalnum() and token.isascii() and len(token) <= 40  # noqa: PLR2004
-    return token if is_plain else ascii(token[:40])
+    is_plain = token.replace(":", "").isalnum() and token.isascii() and len(token) <= _LONGEST_SHOWN
+    return token if is_plain else ascii(token[:_LONGEST_SHOWN])

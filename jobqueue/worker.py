@@ -22,9 +22,10 @@ from random import Random
 
 from jobqueue.arguments import check_integer, check_name, error_text
 from jobqueue.clock import MonotonicClock, TimeSource
+from jobqueue.handler_lookup import by_type
 from jobqueue.handler_threads import HandlerThreads, Run
 from jobqueue.handlers import Context as Context  # noqa: PLC0414 - programs import both from here, with types
-from jobqueue.handlers import Handler, by_type
+from jobqueue.handlers import Handler
 from jobqueue.handlers import PermanentError as PermanentError  # noqa: PLC0414
 from jobqueue.heartbeat import LOOK_MILLIS, Heartbeat
 from jobqueue.heartbeat import Tell as Tell  # noqa: PLC0414

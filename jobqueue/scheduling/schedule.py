@@ -1,21 +1,24 @@
-"""The schedule of one queue: the ready jobs, which one is next, and what holds the others back.
+"""`LaneSchedule`: the schedule of a queue with bands, tenants, aging, limits or a retry budget.
 
-There are two kinds. `PlainSchedule` is strict priority and holds back only paused types. `LaneSchedule` adds
-bands, tenants, aging, limits and budgets; a queue gets it only if it uses one of these.
+A queue without any of these gets the simpler `PlainSchedule` of `strict.py`; `schedule_for` chooses. Both
+follow the `Schedule` in `interface.py`. `LaneSchedule` connects three parts:
 
-`LaneSchedule` connects three parts: `Lanes` holds the ready jobs, `ActiveLimits` says which of them are held
-back, and the turns (`BandTurns` or `StrictTurns`) choose among the rest. In memory it holds every ready job. A
-database instead calls `reload` with the first jobs of the lanes before each pick.
+    Lanes           holds the ready jobs, each as a `Ticket`
+    ActiveLimits    says which of them are held back
+    Turns           chooses among the rest; it's told of each change of a tenant's jobs, to keep its credit
+
+In memory it holds every ready job. A database instead calls `reload` with the first jobs of the lanes before
+each pick.
 """
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Any, NamedTuple, Protocol
+from collections.abc import Iterable, Iterator, Mapping
+from typing import TYPE_CHECKING, NamedTuple
 
 from jobqueue.model import BANDS, Job, Outcome, band_of
+from jobqueue.scheduling.active_limits import ActiveLimits, DispatchSnapshot
 from jobqueue.scheduling.bands import BandSnapshot, BandTurns, WeightedBands, band_at, next_age_at
 from jobqueue.scheduling.lanes import Asked, Group, GroupKey, Lanes, Ticket
-from jobqueue.scheduling.limits import ActiveLimits, DispatchSnapshot
 from jobqueue.scheduling.strict import (
     PlainSchedule,
     Spent,
@@ -27,91 +30,10 @@ from jobqueue.scheduling.strict import (
 )
 from jobqueue.scheduling.tenants import RoundRobin
 
-Snapshot = Any
-"""What a `save` returns. Each implementation has its own type, and only its `load` looks inside."""
+if TYPE_CHECKING:
+    from jobqueue.scheduling.interface import Turns
 
 Scheduler = StrictPriority | WeightedBands
-
-
-class Schedule(Protocol):
-    """The interface through which a store keeps its ready jobs in order and picks the next one."""
-
-    paused: set[str]
-
-    @property
-    def aging_millis(self) -> int | None:
-        """How long a job must be ready to move up one band; None if there is no aging."""
-        ...
-
-    def save(self) -> Snapshot:
-        """Return a snapshot of turns, credits and dispatch limits, for `load` after a rollback."""
-        ...
-
-    def load(self, snapshot: Snapshot) -> None:
-        """Restore a snapshot from `save`."""
-        ...
-
-    def add(self, job: Job, now: int) -> None:
-        """Add a ready job, or move it to its new place."""
-        ...
-
-    def remove(self, job: Job) -> None:
-        """Remove a job from the ready jobs; do nothing if it isn't among them."""
-        ...
-
-    def begin_instant(self, at: int) -> None:
-        """Called before the store applies the timed changes (expiry, readiness, aging) due at `at`."""
-        ...
-
-    def end_instant(self) -> None:
-        """Called after the store has applied all timed changes of one instant."""
-        ...
-
-    def next_age_at(self, job: Job, now: int) -> int | None:
-        """Return the instant at which a ready job next moves up a band, to be added again; or None."""
-        ...
-
-    def pick(self, types: Asked, tenants: Asked) -> int | None:
-        """Return the next job's number, or None, and advance the turns; the caller hands the job out."""
-        ...
-
-    def started(self, job: Job) -> None:
-        """Called when the picked job starts running."""
-        ...
-
-    def ended(self, job: Job, outcome: Outcome, *, permanent: bool) -> None:
-        """Called when a job stops running."""
-        ...
-
-    def next_up(self, most: int, spent: Spent) -> list[int]:
-        """Return the numbers of up to `most` jobs that polls would get next if none finished meanwhile."""
-        ...
-
-    def why_not(self, job: Job, now: int, spent: Spent) -> str | None:
-        """Return what holds a ready job back, or how far it is from being next; None if unknown."""
-        ...
-
-    def blocked_by_budget(self, job: Job) -> bool:
-        """Return whether a ready job waits for the retry budget of its type."""
-        ...
-
-    def promised_share(self) -> Mapping[str, float]:
-        """Return each band's target share of the hand-outs while all bands have work."""
-        ...
-
-    def actual_share(self) -> Mapping[str, float]:
-        """Return each band's share of the hand-outs so far; empty before the first one."""
-        ...
-
-
-class Turns(Protocol):
-    """Chooses among the jobs that nothing holds back. `BandTurns` says what each method does."""
-
-    def pick(self, lanes: Lanes, open_groups: Mapping[str, Sequence[Group]]) -> Ticket | None: ...  # noqa: D102
-    def emptied(self, band: str, tenant: str) -> None: ...  # noqa: D102
-    def changed(self, band: str, tenant: str) -> None: ...  # noqa: D102
-    def save(self) -> Snapshot: ...  # noqa: D102
-    def load(self, snapshot: Snapshot) -> None: ...  # noqa: D102
 
 
 class LaneSnapshot(NamedTuple):
@@ -144,6 +66,8 @@ class LaneSchedule:
         self._maybe_emptied: set[tuple[str, str]] = set()
         self._handed_out = Counter[str]()
         self._promised = scheduler.promised_share()
+
+    # -- the ready jobs ----------------------------------------------------------------------------------
 
     def add(self, job: Job, now: int) -> None:
         """Add a ready job to its lane, or move it if aging has changed its band by `now`."""
@@ -180,6 +104,8 @@ class LaneSchedule:
         """Return the instant at which the job next moves up a band; None if it never will."""
         return next_age_at(band_of(job.priority), job.ready_since, now, self.aging_millis)
 
+    # -- handing out -------------------------------------------------------------------------------------
+
     def pick(self, types: Asked, tenants: Asked) -> int | None:
         """Return the next eligible job's number, or None; advance the turns and charge the job's cost."""
         ticket = self._turns.pick(self._lanes, self._open_groups(types, tenants))
@@ -206,6 +132,8 @@ class LaneSchedule:
             self._lanes.open(tenant)
             self._notify_tenant_changed(tenant)
 
+    # -- questions, which change nothing -----------------------------------------------------------------
+
     def next_up(self, most: int, spent: Spent) -> list[int]:
         """Return the numbers of the next `most` jobs, by making real picks and then undoing them."""
         turns_at_start = self._turns.save()
@@ -228,7 +156,12 @@ class LaneSchedule:
                 self._notify_tenant_changed(ticket.tenant)
             turns_before_pick = self._turns.save()
 
-        # Undo it all.
+        self._put_back(taken, passed)
+        self._turns.load(turns_at_start)
+        return [ticket.number for ticket in taken]
+
+    def _put_back(self, taken: list[Ticket], passed: list[Ticket]) -> None:
+        """Return the jobs of a trial run to their lanes, and stop counting the `taken` ones as running."""
         for ticket in passed:
             self._lanes.add(ticket)
         for ticket in reversed(taken):
@@ -236,8 +169,6 @@ class LaneSchedule:
             self._lanes.add(ticket)
             if not self.active.is_full(ticket.tenant):
                 self._lanes.open(ticket.tenant)
-        self._turns.load(turns_at_start)
-        return [ticket.number for ticket in taken]
 
     def why_not(self, job: Job, now: int, spent: Spent) -> str | None:
         """Return what holds a job back, or else how far its band, its tenant or the job is from being next."""
@@ -283,7 +214,7 @@ class LaneSchedule:
 
     def reload(self, tickets: Iterable[Ticket]) -> None:
         """Replace the ready jobs with these from the store; turns and credits stay."""
-        if self.keeps_credit:  # this ends a `Race`, which refers to the old lanes
+        if self.keeps_credit:  # saving ends a `Race` (see `deficit.py`), which refers to the old lanes
             self._turns.load(self._turns.save())
         self._lanes = Lanes(sums_up=False)
         self._picked.clear()
@@ -324,6 +255,8 @@ class LaneSchedule:
         self._handed_out = snapshot.handed_out
         self.active.load(snapshot.dispatch)
 
+    # -- shared steps ------------------------------------------------------------------------------------
+
     def _notify_tenant_changed(self, tenant: str) -> None:
         """Tell the turns that a tenant's lanes were closed or opened, in each band where it has ready jobs."""
         for band in BANDS:
@@ -346,10 +279,13 @@ class LaneSchedule:
         Under strict priority these come from all open lanes; otherwise from its tenant's lanes in its band.
         """
         for key, group in self._lanes.groups():
-            if (self.is_strict or key.band == ticket.group.band) and self.active.is_open(key):
-                for tenant in group.names if self.is_strict else {ticket.tenant}.intersection(group.lanes):
-                    earlier = group.lanes[tenant].before(ticket.rank)
-                    yield from (number for number in earlier if not (key.is_retry and spent(number)))
+            competes = self.is_strict or key.band == ticket.group.band
+            if not competes or not self.active.is_open(key):
+                continue
+            tenants = group.names if self.is_strict else {ticket.tenant}.intersection(group.lanes)
+            for tenant in tenants:
+                earlier = group.lanes[tenant].before(ticket.rank)
+                yield from (number for number in earlier if not (key.is_retry and spent(number)))
 
     def _open_groups(self, types: Asked, tenants: Asked) -> Mapping[str, list[Group]]:
         """Return the groups that can be served now, by band.

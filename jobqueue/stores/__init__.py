@@ -15,7 +15,7 @@ The fast path, for most submits, polls and completions, asks the rule first and 
     durable_queue     tries the fast path, and else takes the general one
     fast_calls        checks that the call is a usual one, and runs its transaction
     fast_path         asks the rules in advance
-    Dialect           `submit`, `claim` or `complete`: the engine's own SQL
+    Dialect           `submit`, `claim` or `complete`: the engine's own SQL, with parts from `fast_sql`
 
 **How does a database claim a job?** `claim` in `postgres/sql.py` or `sqlite/sql.py`; on the general path,
 `AT_NEXT` in `prefetch.py`. **In which order does a call take its locks?** See `lock_order.py`.

@@ -88,7 +88,8 @@ class DurableQueue(JobQueue):
         return self._connections.first.store
 
     # The inherited operations use these two attributes. Here each connection has its own, and a thread sees
-    # those of the connection that its transaction uses.
+    # those of the connection that its transaction uses. `_now` is the instant at which an operation acts: the
+    # latest reading of the clock on that connection.
 
     @property
     def _store(self) -> Store:
@@ -259,7 +260,7 @@ class DurableQueue(JobQueue):
             ((self._session.aging_millis,),) = self._session.read(statements.AGING)
         if newest is not None:
             self._now = max(self._now, newest)
-        self._has_unlogged_jobs = newest is not None
+        self._has_unlogged_jobs = newest is not None  # see `_fresh`
         if self._session.schedule.aging_millis is not None:
             self._use_own_aging()
 

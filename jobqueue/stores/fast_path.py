@@ -11,7 +11,7 @@ It assumes that nothing is due, nobody listens to events, and no rule would refu
 also assumes that none is paused. If that's wrong, it changes nothing and the general path does the call. A
 dialect can also answer a refused completion itself, which saves two round trips to a server.
 
-`FastCalls` chooses the path, and each `Dialect` has the statements. Skip this file on a first reading.
+`FastCalls` chooses the path, and each engine builds its statements from the parts in `fast_sql.py`.
 """
 
 import json
@@ -25,7 +25,7 @@ from jobqueue.ids import generation_in, id_of, number_of, token_of
 from jobqueue.lifecycle import Lifecycle
 from jobqueue.model import RUNNING, Job, Lease
 from jobqueue.stores.database import Columns, Completion, Row, Values, Written
-from jobqueue.stores.rows import ATTEMPT_COLUMNS, position_of, values_of
+from jobqueue.stores.rows import position_of, values_of
 from jobqueue.stores.used_columns import LEASE_COLUMNS
 from jobqueue.submission import JobRequest
 
@@ -61,7 +61,7 @@ def submitted(lifecycle: Lifecycle, kind: tuple[Any, ...], aging_millis: int | N
 def leased(lifecycle: Lifecycle, worker_id: str, lease_millis: int) -> Decision:
     """Return what a poll changes in a job's row."""
     changes = lifecycle.leased(_BLANK, 0, worker_id, lease_millis)
-    after = position_of(lifecycle, replace(_BLANK, **changes), 0, None)
+    after = position_of(lifecycle, replace(_BLANK, **changes), now=0, aging_millis=None)
     return _decision({**changes, "is_ready": after.is_ready, "due_at": after.due_at})
 
 
@@ -70,7 +70,8 @@ def completed(lifecycle: Lifecycle) -> Decision:
     """Return what a completion changes in a job's row."""
     changes = lifecycle.completed(replace(_BLANK, status=RUNNING), 0)
     del changes["result"]  # each report brings its own
-    return _decision({**changes, "due_at": position_of(lifecycle, replace(_BLANK, **changes), 0, None).due_at})
+    after = position_of(lifecycle, replace(_BLANK, **changes), now=0, aging_millis=None)
+    return _decision({**changes, "due_at": after.due_at})
 
 
 def _decision(columns: Values) -> Decision:
@@ -140,51 +141,3 @@ def completions_of(reports: Iterable[Report | ValueError]) -> list[Completion] |
             return None
         by_number[number] = Completion(number, generation, report.text)
     return [*by_number.values()]
-
-
-# -- parts of every engine's statements --------------------------------------------------------------------
-
-# The columns whose decided values are offsets. `rank2` is a new job's `run_at`: see `ticket_for`.
-_INSTANTS = {"submitted_at", "run_at", "pending_since", "rank2", "due_at"}
-_INSTANTS |= {"started_at", "lease_until", "ended_at", "finished_at"}
-_COUNTERS = {"attempts", "generation"}
-
-
-def _value(column: str, now: str) -> str:
-    """Return the SQL for a column's new value: instants are added to `now`, and counters to the row's."""
-    if column in _INSTANTS:
-        return f"{now} + :{column}"
-    return f"jobs.{column} + :{column}" if column in _COUNTERS else f":{column}"
-
-
-def insert_from(columns: Columns, now: str, *, is_batch: bool) -> str:
-    """Return an INSERT of a new job, up to its FROM; in a batch the payload is the `value` of a JSON array."""
-    values = {name: _value(name, now) if name in _INSTANTS else f":{name}" for name in columns}
-    if is_batch:
-        values["payload"] = "value"
-    return f"INSERT INTO jobs ({', '.join(columns)}) SELECT {', '.join(values.values())}"
-
-
-def assignments(columns: Iterable[str], now: str) -> str:
-    """Return the SET list of an UPDATE.
-
-    >>> assignments(["status", "attempts", "lease_until"], "now")
-    'status = :status, attempts = jobs.attempts + :attempts, lease_until = now + :lease_until'
-    """
-    return ", ".join(f"{column} = {_value(column, now)}" for column in columns)
-
-
-def nothing_due(now: str) -> str:
-    """Return the SQL condition that no job is due at `now`, which also means that no lease has expired."""
-    # Not NOT EXISTS: a planner that takes the table for small makes that a join, and reads the whole index.
-    return f"(SELECT due_at FROM jobs WHERE due_at <= {now} {{due_floor}} ORDER BY due_at LIMIT 1) IS NULL"
-
-
-NOTHING_PAUSED = "NOT EXISTS (SELECT 1 FROM paused)"
-
-# The record of a job's latest attempt, as `latest_attempt` has it, before the next one takes the row.
-KEEP_ATTEMPT = f"""
-    INSERT INTO past_attempts ({", ".join(ATTEMPT_COLUMNS)})
-    SELECT number, attempts + CAST(outcome = 'released' AS integer), generation, worker_id, started_at,
-        ended_at, outcome, CASE WHEN outcome <> 'released' THEN last_error END, redrive_count
-"""

@@ -12,8 +12,8 @@ can be next. So each pick takes four steps:
 import json
 
 from jobqueue.model import Job, Outcome
+from jobqueue.scheduling.active_limits import Running
 from jobqueue.scheduling.lanes import Asked, GroupKey, Ticket
-from jobqueue.scheduling.limits import Running
 from jobqueue.scheduling.schedule import LaneSchedule
 from jobqueue.scheduling.strict import MOST_COUNTED, Spent
 from jobqueue.stores import lane_queries, statements

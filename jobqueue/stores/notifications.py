@@ -3,7 +3,7 @@
 import threading
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
-from typing import Any
+from typing import Any, NamedTuple
 
 from jobqueue.clock import MonotonicClock
 from jobqueue.errors import StoreError
@@ -84,8 +84,16 @@ class DatabaseNotifier(Notifier):
             own.close()
 
 
-Post = tuple[int, EventKind, str | None, str | None, int, int, Mapping[str, Any]]
-"""The arguments of one call of `post`."""
+class Post(NamedTuple):
+    """An event that waits for its commit: the arguments of `EventDispatcher.post`, in their order."""
+
+    at: int
+    kind: EventKind
+    job_id: str | None
+    worker_id: str | None
+    attempt: int
+    generation: int
+    detail: Mapping[str, Any]
 
 
 class WaitingDispatcher(EventDispatcher):
@@ -106,7 +114,7 @@ class WaitingDispatcher(EventDispatcher):
         detail: Mapping[str, Any],
     ) -> None:
         """Keep an event until the end of the transaction."""
-        self._posts.append((at, kind, job_id, worker_id, attempt, generation, detail))
+        self._posts.append(Post(at, kind, job_id, worker_id, attempt, generation, detail))
 
     def release(self, *, happened: bool) -> None:
         """Post the buffered events if `happened` is true, as after a commit; otherwise discard them."""

@@ -181,8 +181,17 @@ VERSION_7 = (
 
 VERSION_8 = ("ALTER TABLE jobs ADD COLUMN traceback TEXT{by_bytes}",)
 
-MIGRATIONS: Sequence[Migration] = (VERSION_1, (), (), (), VERSION_5, (), VERSION_7, VERSION_8)
-"""The statements that lead to each version, from an empty store on; 2 to 4 had other indexes and counts."""
+MIGRATIONS: Sequence[Migration] = (
+    VERSION_1,
+    (),  # 2 to 4 had other indexes and counts, which version 5 removes
+    (),
+    (),
+    VERSION_5,
+    (),  # 6 changed only one engine
+    VERSION_7,
+    VERSION_8,
+)
+"""The statements that lead to each version, from an empty store on. A store's version counts these entries."""
 
 
 def is_newest(version: int) -> bool:
@@ -211,8 +220,9 @@ def migrate(database: Database, where: str, version: int, write_version: Callabl
     dialect = database.dialect
     for target, shared in enumerate(MIGRATIONS[version:], version + 1):
         for step in (*dialect.migrations.get(target, ()), *shared):
-            query, statement = step if isinstance(step, OnlyIf) else ("", step)
-            if not query or database.read(dialect.sql(query), {}):
-                database.write(dialect.sql(statement).strip(), {})
+            if isinstance(step, str):
+                database.write(dialect.sql(step).strip(), {})
+            elif database.read(dialect.sql(step.query), {}):
+                database.write(dialect.sql(step.statement).strip(), {})
     if version < newest:
         write_version(newest)

@@ -25,7 +25,7 @@ from jobqueue.lifecycle import Lifecycle
 from jobqueue.locks import FORKED, is_held, release_all
 from jobqueue.model import PENDING, Job
 from jobqueue.options import QueueOptions
-from jobqueue.scheduling.schedule import LaneSchedule, Snapshot
+from jobqueue.scheduling.schedule import LaneSchedule
 from jobqueue.scheduling.strict import PlainSchedule
 from jobqueue.store import READING, Access
 from jobqueue.stores import prefetch, statements
@@ -110,7 +110,7 @@ class Session:
         self.is_open = False  # until `_commit` or `_roll_back`
         self._can_write = False
         self._took_named_lock = False  # if so, it can have waited, and the clock must be read again
-        self._schedule_at_begin: Snapshot = None
+        self._schedule_at_begin: Any = None  # from `schedule.save`
 
         # What it has read, and has yet to write: `forget_rows` resets these at its beginning and its end.
         self.has_prefetched = False

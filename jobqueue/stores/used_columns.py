@@ -26,10 +26,12 @@ LEASE_COLUMNS = [
 # Column names are separated by spaces. Every operation also reads `_ALWAYS`.
 _ALWAYS = "number status due_at"
 _HOLDER = "generation worker_id lease_until outcome ended_at"  # to check a token, and to say why it's stale
+# To keep the latest attempt in the history, before a poll or a redrive overwrites it.
 _ATTEMPT = "attempts generation worker_id started_at ended_at outcome last_error redrive_count"
 _LEASE = " ".join(LEASE_COLUMNS)
 _RANK = "is_ready rank0 rank1 rank2"
-_BACK_IN_LINE = f"type priority tenant cost attempts deadline band is_retry {_RANK}"
+_BACK_IN_LINE = f"type priority tenant cost attempts deadline band is_retry {_RANK}"  # to wait again
+
 _USED = {
     "submit": "tenant request_key content_hash",
     "poll": f"{_ATTEMPT} {_LEASE} {_RANK} priority run_at pending_since",

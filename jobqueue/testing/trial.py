@@ -20,7 +20,7 @@ from unittest import mock
 
 from jobqueue import Context
 from jobqueue.arguments import error_text, json_text
-from jobqueue.handlers import by_type, handlers_in
+from jobqueue.handler_lookup import by_type, handlers_in
 from jobqueue.heartbeat import Heartbeat, HeldLease
 from jobqueue.testing.databases.connections import Connection, Session, database_of, engine_of
 from jobqueue.testing.databases.database import restore_later

@@ -216,7 +216,7 @@ def test_workers_operators_and_sweeps_meet_no_deadlock(postgres: Any) -> None:
 
 def test_one_adds_up_the_counts_while_others_go_on(postgres: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     """Somebody is in the middle of it: no commit waits, every figure is exact, and nothing piles up."""
-    monkeypatch.setattr("jobqueue.stores.postgres.messages.UPKEEP_AFTER", 1)
+    monkeypatch.setattr("jobqueue.stores.postgres.envelope.UPKEEP_AFTER", 1)
     queue, other = (postgres.open(ManualClock(), ONE_TRY, busy_timeout_millis=500) for _ in range(2))
     queue.submit_many(["mail"] * 3)
     slow = queue._database

@@ -127,7 +127,7 @@ def test_a_schema_of_somebody_else_is_left_as_it_is(postgres: Place, clock: Manu
 
 def test_a_new_store_opens_when_the_first_commit_is_due_for_upkeep(postgres, clock, monkeypatch):
     """The count towards the next upkeep starts at random, and the upkeep needs the tables."""
-    monkeypatch.setattr("jobqueue.stores.postgres.messages.UPKEEP_AFTER", 1)
+    monkeypatch.setattr("jobqueue.stores.postgres.envelope.UPKEEP_AFTER", 1)
     with open_queue(postgres.url, clock, POLICY, schema="upkeep_at_once") as queue:
         assert queue.submit("mail") == "J1"
         queue._database.write("DROP SCHEMA upkeep_at_once CASCADE", {})

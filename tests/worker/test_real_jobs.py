@@ -8,7 +8,7 @@ import pytest
 
 from jobqueue import EventLog, JobQueue, PermanentError, RetryAfter, RetryPolicy, WeightedBands, handler
 from jobqueue.handler_calls import LONGEST_TRACEBACK
-from jobqueue.handlers import handlers_in
+from jobqueue.handler_lookup import handlers_in
 from jobqueue.testing import crash_test
 from tests.databases import sqlite_place
 from tests.http.api_calls import served

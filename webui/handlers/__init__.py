@@ -18,15 +18,8 @@ from typing import Any
 
 from jobqueue.arguments import error_text
 from jobqueue.handler_calls import traceback_of
-from jobqueue.handlers import (
-    Context,
-    Handler,
-    PermanentError,
-    handlers_in,
-    listed_in,
-    missed_marks,
-    recording_marks,
-)
+from jobqueue.handler_lookup import handlers_in, listed_in, missed_marks
+from jobqueue.handlers import Context, Handler, PermanentError, recording_marks
 from jobqueue.installation import install_command
 
 _logger = logging.getLogger("jobqueue.handlers")

@@ -12,5 +12,6 @@ sequences.py    repairs the job numbers after a copy of the rows
 migrations.py   the version of a schema, and what each version adds for PostgreSQL alone
 counts.py       the triggers that count jobs
 messages.py     several prepared statements in one round trip
+envelope.py     the settings, locks and notices around them
 floors.py       keeps polls fast beside an old snapshot; read it last
 """

@@ -12,7 +12,8 @@ from psycopg.rows import tuple_row
 from jobqueue.errors import NEEDS_OPEN, NEEDS_WRITABLE, NOT_DONE, PERHAPS_DONE, REPEAT_TRANSACTION, StoreError
 from jobqueue.stores.database import Read, Row, other_database
 from jobqueue.stores.lock_order import ADMISSION_LOCK
-from jobqueue.stores.postgres.messages import Envelope, with_named
+from jobqueue.stores.postgres.envelope import Envelope
+from jobqueue.stores.postgres.messages import with_named
 
 IDENTITY = "SELECT current_database(), CAST(extract(epoch FROM pg_postmaster_start_time()) AS text)"
 """A query that identifies a database behind any address or pooler: its name and the server's start time."""

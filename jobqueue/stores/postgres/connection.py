@@ -1,4 +1,4 @@
-"""A connection to PostgreSQL: its transactions, its prepared statements and its errors.
+"""A connection to PostgreSQL: it runs transactions in as few messages as it can, and reconnects.
 
 Round trips cost most. With default options and nothing due, a call or a batch takes one or two messages:
 
@@ -20,12 +20,10 @@ Combining statements needs prepared ones (see `messages`), so behind a pooler ea
 It needs the extra `postgres`, which brings the driver.
 """
 
-import secrets
 import threading
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass, field
-from itertools import count
 from typing import Any
 
 import psycopg
@@ -40,14 +38,12 @@ from jobqueue.stores.database import Dialect, Read, Row, Write
 from jobqueue.stores.postgres.address import UrlError, hiding_password
 from jobqueue.stores.postgres.borrowed import IDENTITY, borrowed
 from jobqueue.stores.postgres.dialect import POSTGRES
+from jobqueue.stores.postgres.envelope import BEGIN, STILL_WRITABLE, Envelope
 from jobqueue.stores.postgres.failures import is_taken_number, store_error
 from jobqueue.stores.postgres.messages import (
-    BEGIN,
-    STILL_WRITABLE,
-    Envelope,
+    PreparedStatements,
     calling,
     can_be_prepared,
-    preparing,
     together,
     with_named,
 )
@@ -86,23 +82,6 @@ class _Transaction:
     notifies: bool = False
     locks: list[str] = field(default_factory=list)
     writes: list[tuple[Write, Mapping[str, Any]]] = field(default_factory=list)
-
-
-class _Prepared:
-    """The names of the statements that one connection has prepared on the server."""
-
-    def __init__(self) -> None:
-        # The statement that applies our settings. It's random, so that another session never has this name.
-        self.settings_name = f"jobkit_{secrets.token_hex(8)}"
-        self.names: dict[str, str] = {}  # of the other statements, by their SQL
-        self._numbers = count()
-
-    def add(self, connection: psycopg.Connection[Row], sql: str) -> None:
-        """Prepare a statement."""
-        # Always a new name: after Ctrl-C, the server can have a statement that `names` doesn't list.
-        name = f"{self.settings_name}_{next(self._numbers)}"
-        connection.execute(preparing(name, sql), prepare=False)
-        self.names[sql] = name
 
 
 class PostgresDatabase:
@@ -147,7 +126,7 @@ class PostgresDatabase:
         # The present connection, and what is known about it. `_connect` sets these again for each new one.
         self._connection: LimitedConnection | None = None
         self._is_direct = False  # no pooler is in between, so the server's session is ours alone
-        self._prepared = _Prepared()  # it stays empty unless `_is_direct`
+        self._prepared = PreparedStatements()  # it stays empty unless `_is_direct`
         self._listens = False  # LISTEN has been sent
         self._answered_at = 0
         FORKED.add(self)
@@ -273,14 +252,14 @@ class PostgresDatabase:
         with self._failing("begin"):
             self._connected()  # not in the `try`: a second attempt to connect would double the timeout
             try:
-                self._begin()
+                self._send_begin()
             except psycopg.OperationalError:
                 if not self._is_lost():
                     raise
                 self._connection = None
-                self._begin()
+                self._send_begin()
 
-    def _begin(self) -> None:
+    def _send_begin(self) -> None:
         """Send BEGIN by itself, and check that the session still has our prepared statements."""
         locks = self._transaction.locks
         self._trace(BEGIN, *locks)
@@ -301,7 +280,7 @@ class PostgresDatabase:
         self._trace(sql)
         if self._is_direct and can_be_prepared(sql):
             return self._send(self._call(sql, values))
-        if self._transaction.writes:
+        if self._transaction.writes:  # a statement with bound parameters can't share their message
             self._send()
         return self._connected().execute(with_named(sql), values or None)
 
@@ -336,10 +315,9 @@ class PostgresDatabase:
         opening = [BEGIN, *self._transaction.locks] if self._transaction.owes_begin else []
         rows = self._send(*opening, self._call(sql, values), *ending, answer=len(opening)).fetchall()
         self._envelope.sent += len(rows)
-        self._trace(*opening, sql, *ending[-1:])
-        self._transaction.owes_begin = bool(
-            ending
-        )  # after a COMMIT, a further statement would need a new BEGIN
+        self._trace(*opening, sql, *ending[-1:])  # of the ending, only the COMMIT
+        # After a COMMIT, a further statement would need a new BEGIN.
+        self._transaction.owes_begin = bool(ending)
         return rows
 
     def _is_alive(self) -> bool:
@@ -477,7 +455,7 @@ class PostgresDatabase:
         # A pooler makes up the process id that it gives its client. Without one, the session is ours alone.
         settings_if_direct = self._envelope.settings_if(connection.info.backend_pid)
         self._is_direct = bool(connection.execute(settings_if_direct).fetchall())
-        self._prepared = _Prepared()
+        self._prepared = PreparedStatements()
         self._listens = False
         if self._is_direct:
             connection.execute(f"PREPARE {self._prepared.settings_name} AS {self._envelope.settings}")

@@ -13,13 +13,9 @@ from functools import cache
 from jobqueue.clock import LONGEST_STANDSTILL_MILLIS
 from jobqueue.stores.database import Columns
 from jobqueue.stores.fast_path import (
-    KEEP_ATTEMPT,
     LEASED,
-    NOTHING_PAUSED,
-    assignments,
-    insert_from,
-    nothing_due,
 )
+from jobqueue.stores.fast_sql import KEEP_ATTEMPT, NOTHING_PAUSED, assignments, insert_from, nothing_due
 from jobqueue.stores.lane_queries import in_lane
 from jobqueue.stores.postgres.floors import DUE_FLOOR, LINE_FLOOR, NEWEST_FLOOR
 from jobqueue.stores.statements import LANE, ORDER, columns_of

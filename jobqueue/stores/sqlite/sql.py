@@ -15,16 +15,12 @@ from jobqueue.scheduling.lanes import Ticket
 from jobqueue.stores import statements
 from jobqueue.stores.database import Columns, Completion, Database, Dialect, Poll, Row, Values, Write, Written
 from jobqueue.stores.fast_path import (
-    KEEP_ATTEMPT,
     LEASED,
-    NOTHING_PAUSED,
-    assignments,
     claimed_jobs,
-    insert_from,
-    nothing_due,
     payload_values,
     submitted_jobs,
 )
+from jobqueue.stores.fast_sql import KEEP_ATTEMPT, NOTHING_PAUSED, assignments, insert_from, nothing_due
 from jobqueue.stores.prefetch import AT_NOTHING, NEXT_DUE, prefetch_of
 from jobqueue.stores.sqlite.counts import START_COUNTING
 from jobqueue.stores.sqlite.migrations import MIGRATIONS

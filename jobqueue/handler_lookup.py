@@ -1,0 +1,152 @@
+"""Finds the handler of each job type, and warns about a handler that would never run.
+
+`jobkit worker --handlers shop` imports that module, and passes its names to `handlers_in`. A module can name
+handlers in two ways, and both end in `by_type`, which `Worker` also uses for its argument:
+
+    handlers = {"mail": send_mail}
+
+    @handler("fax")
+    def send_fax(context): ...
+
+Most of the care here is for decorators. One that uses `functools.wraps` copies the types of `@handler` to its
+wrapper. One that doesn't hides the handler from the module, which `missed_marks` reports.
+"""
+
+import inspect
+import logging
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
+from functools import partial
+from typing import Any
+
+from jobqueue.arguments import check_name
+from jobqueue.handlers import NEVER_RUNS, Handler, Marks, marked_types
+
+_logger = logging.getLogger("jobqueue.handlers")
+
+Handlers = Mapping[str, Handler] | Iterable[Handler | tuple[str, Handler]]
+
+
+def handlers_in(names: Mapping[str, Any]) -> dict[str, Handler]:
+    """Return the handlers of a module, by type: those in its mapping `handlers`, and the marked callables.
+
+    Of two for one type the later one wins, with a warning; the mapping counts as the first.
+
+    Args:
+        names: what the module defines, as `vars(module)` has it.
+
+    >>> list(handlers_in({"greet": handler("hello")(lambda context: None)}))
+    ['hello']
+    """
+    return by_type(_named_in(names))
+
+
+def listed_in(names: Mapping[str, Any]) -> list[tuple[str, Handler]] | None:
+    """Return the pairs in a module's `handlers`, a mapping or a list of pairs; None if it is neither."""
+    listed = names.get("handlers", {})
+    with suppress(TypeError, ValueError):
+        if isinstance(listed, Mapping | list | tuple):
+            return list(dict(listed).items())
+    if listed is None or inspect.ismodule(listed):  # `from logging import handlers` isn't a mistake
+        return []
+    return None
+
+
+def _named_in(names: Mapping[str, Any]) -> list[tuple[str, Handler]]:
+    """Return the (type, handler) pairs in a module's namespace: its `handlers`, then marked callables."""
+    marked = [value for value in names.values() if marked_types(value)]
+    pairs = listed_in(names) or []
+    for value in marked:
+        # `functools.wraps` copies marks. If the module also names the original, and the wrapper has types of
+        # its own, the wrapper handles only those.
+        copied = []
+        for inner in _layers(value)[1:]:
+            if inner in marked:
+                copied += marked_types(inner)
+        own = [type_ for type_ in marked_types(value) if type_ not in copied]
+        pairs += [(type_, value) for type_ in own or marked_types(value)]
+    return pairs
+
+
+def by_type(handlers: Handlers) -> dict[str, Handler]:
+    """Return a dict from type to handler, given a mapping, pairs, or `@handler` callables.
+
+    If a type has two handlers, the last one wins, with a warning.
+    """
+    found: dict[str, Handler] = {}
+    for type_, function in _pairs_in(handlers):
+        check_name("a type", type_)
+        if not callable(function):
+            raise TypeError(f"handlers[{type_!a}] is no function")
+        body = _body_of(function)
+        if inspect.isgeneratorfunction(body) or inspect.isasyncgenfunction(body):
+            raise TypeError(f"{_name_of(function)} is a generator function, {NEVER_RUNS}")
+        if type_ in found and found[type_] != function:
+            _logger.warning("%s", _two_handlers(type_, found[type_], function))
+        found[type_] = function
+    return found
+
+
+def _pairs_in(handlers: Handlers) -> Iterator[tuple[str, Handler]]:
+    """Yield each type with its handler; a callable that has several types comes once for each."""
+    for item in handlers.items() if isinstance(handlers, Mapping) else handlers:
+        if not callable(item):
+            yield item
+            continue
+        types = marked_types(item)
+        if not types:
+            raise TypeError(f"handlers: {_name_of(item)} has no type; mark it with @handler")
+        for type_ in types:
+            yield type_, item
+
+
+def _two_handlers(type_: str, loser: Handler, winner: Handler) -> str:
+    """Return the warning for a type with two handlers, of which `winner` runs."""
+    if loser in _layers(winner):
+        return f"type {type_!a} has two handlers, {_name_of(loser)} and a wrapper of it; the wrapper runs"
+    if winner in _layers(loser):
+        return (
+            f"type {type_!a} has two handlers, {_name_of(winner)} and a wrapper of it; the wrapper won't run. "
+            "Put @handler only on the one that should run"
+        )
+    return f"type {type_!a} has two handlers; {_name_of(winner)} runs, and {_name_of(loser)} doesn't"
+
+
+def _body_of(function: Handler) -> object:
+    """Return the function behind a handler: unwrap any `partial`, and take `__call__` of a callable object."""
+    while isinstance(function, partial):
+        function = function.func
+    return function if inspect.isroutine(function) else type(function).__call__
+
+
+def _name_of(function: object) -> str:
+    name = getattr(function, "__qualname__", None)
+    return repr(function) if name is None else f"{function.__module__}.{name}"
+
+
+def missed_marks(marks: Marks, names: Mapping[str, Any]) -> list[str]:
+    """Return a warning for each `@handler` callable that won't run because no module name refers to it."""
+    named = _named_in(names)
+    warnings = []
+    for type_, function in marks:
+        reached = []  # the module's handlers for this type, and the functions that they wrap
+        for its_type, named_function in named:
+            if its_type == type_:
+                reached += _layers(named_function)
+        # If it's the only one marked for its type, a handler that isn't it is taken to be its wrapper.
+        has_rivals = any(its_type == type_ and other is not function for its_type, other in marks)
+        if not reached or (has_rivals and function not in reached):
+            warnings.append(
+                f"{_name_of(function)} is marked for type {type_!a}, but won't run: the module has no name for "
+                "it. Put @handler above other decorators, give each function its own name, import one from "
+                "another module by name, and list a method in the mapping `handlers`."
+            )
+    return warnings
+
+
+def _layers(function: Handler) -> list[Handler]:
+    """Return a callable, and from the outside in, those that it wraps with `functools.wraps`."""
+    layers = [function]
+    while (inner := inspect.getattr_static(layers[-1], "__wrapped__", None)) and inner not in layers:
+        layers.append(inner)
+    return layers

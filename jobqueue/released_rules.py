@@ -1,0 +1,91 @@
+"""The rules as functions that return a changed copy of the job, as earlier releases offered them.
+
+Today a rule is a method of `Lifecycle`, and returns only the changes. Learners' copies of old lessons call
+`lifecycle.leased(job, ...)` and the like, and `released.py` leads those names here. The kit itself uses none.
+"""
+
+from collections.abc import Callable
+from dataclasses import replace
+from inspect import signature
+from typing import Any, TypeVar
+
+from jobqueue.lifecycle import Lifecycle, _follow
+from jobqueue.model import Job, Outcome
+from jobqueue.retry import RetryPolicy, RetryRule
+
+F = TypeVar("F", bound=Callable[..., Any])
+_RULES = Lifecycle(RetryRule(RetryPolicy(1, 0, 0)))  # for the rules that use no policy
+
+
+def _shown_as(rule: Callable[..., Any]) -> Callable[[F], F]:
+    """Return a decorator that makes `inspect.getsource` show `rule` in place of the decorated function.
+
+    Learners' copies of old lessons print the source of these functions.
+    """
+
+    def decorate(function: F) -> F:
+        # `getsource` follows `__wrapped__`. So would `signature`, unless the function has its own.
+        vars(function).update(__signature__=signature(function), __wrapped__=rule)
+        return function
+
+    return decorate
+
+
+def follow(job: Job, verb: str, **changes: Any) -> Job:
+    """Return a copy of the job after one state transition."""
+    return replace(job, status=_follow(verb, job), **changes)
+
+
+@_shown_as(Lifecycle.leased)
+def leased(job: Job, now: int, worker_id: str, lease_millis: int, max_run_millis: int | None = None) -> Job:
+    """Return a copy of the job, changed by `Lifecycle.leased`: handed to a worker."""
+    return replace(job, **Lifecycle(_RULES.retry, max_run_millis).leased(job, now, worker_id, lease_millis))
+
+
+@_shown_as(Lifecycle.renewed)
+def renewed(
+    job: Job, now: int, lease_millis: int, checkpoint: str | None = None, max_run_millis: int | None = None
+) -> Job:
+    """Return a copy of the job, changed by `Lifecycle.renewed`: its lease is extended."""
+    return replace(job, **Lifecycle(_RULES.retry, max_run_millis).renewed(job, now, lease_millis, checkpoint))
+
+
+@_shown_as(Lifecycle.failed)
+def failed(
+    job: Job,
+    at: int,
+    error: str,
+    rule: RetryRule,
+    outcome: Outcome = Outcome.FAILED,
+    *,
+    permanent: bool = False,
+) -> Job:
+    """Return a copy of the job, changed by `Lifecycle.failed`: to be retried, or dead."""
+    return replace(job, **Lifecycle(rule).failed(job, at, error, outcome, permanent=permanent))
+
+
+@_shown_as(Lifecycle.expired)
+def expired(job: Job, rule: RetryRule) -> Job:
+    """Return a copy of the job, changed by `Lifecycle.expired`: its lease has expired."""
+    return replace(job, **Lifecycle(rule).expired(job, job.lease_until or 0))
+
+
+def _applying(rule: Callable[..., Any]) -> Callable[..., Job]:
+    """Wrap a rule that returns changes as a function that returns a changed copy of the job."""
+
+    def apply(job: Job, *args: Any, **options: Any) -> Job:
+        return replace(job, **rule(job, *args, **options))
+
+    vars(apply)["__wrapped__"] = rule
+    return apply
+
+
+brought_back = _applying(_RULES.redriven)
+cancelled = _applying(_RULES.cancelled)
+completed = _applying(_RULES.completed)
+missed = _applying(_RULES.missed)
+released = _applying(_RULES.released)
+to_bury = _applying(_RULES.to_bury)
+to_retry = _applying(_RULES.to_retry)
+check_token = _RULES.check_token
+due_at = _RULES.due_at

@@ -1,0 +1,237 @@
+"""Counts a queue's running jobs, and says what its limits, pauses and retry budget hold back right now.
+
+`LaneSchedule` calls `start` and `end` for each attempt. Before a pick it asks two questions, and neither needs
+a search: `is_full` about a tenant, and `is_open` about a group. A group is the ready jobs of one band and type,
+either first attempts or retries.
+
+In a database, other processes run jobs too. So there `LanePicker` replaces the counts with `reload` before each
+pick, and passes `closed` to its queries. The settings are in `limits.py` and `jobqueue/retry.py`.
+"""
+
+from collections import Counter
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+from typing import Any, NamedTuple
+
+from jobqueue.model import Outcome
+from jobqueue.retry import RetryBudget
+from jobqueue.scheduling.lanes import GroupKey
+from jobqueue.scheduling.limits import DispatchLimit, Limits
+
+
+@dataclass(slots=True)
+class _Dispatch:
+    """The current dispatch limit of one type."""
+
+    limit: int
+    successes: int = 0  # in a row, since the limit last changed
+    halved_at: int = 0  # the `order` of the latest hand-out when the limit was last halved
+
+
+class DispatchSnapshot(NamedTuple):
+    """What the adaptive dispatch limits have learnt: the number of hand-outs, and each type's limit."""
+
+    order: int
+    by_type: dict[str, _Dispatch]
+
+
+class Closed(NamedTuple):
+    """The bands, types and tenants that limits hold back now; `everyone` means all tenants."""
+
+    bands: list[str]
+    types: list[str]
+    types_of_retries: list[str]
+    tenants: list[str]
+    everyone: bool
+
+
+class Running(NamedTuple):
+    """A running job: the group and tenant that it counts against, and its hand-out's sequence number."""
+
+    group: GroupKey
+    tenant: str
+    order: int
+
+
+@dataclass(slots=True)
+class ActiveLimits:
+    """The settings of one queue, its running jobs, and how many of those each tenant, band and type has."""
+
+    limits: Limits
+    budget: RetryBudget | None = None
+    dispatch: DispatchLimit | None = None
+    paused: set[str] = field(default_factory=set)
+    running: dict[int, Running] = field(default_factory=dict)
+    by_tenant: Counter[str] = field(default_factory=Counter)
+    by_band: Counter[str] = field(default_factory=Counter)
+    by_type: Counter[tuple[str, bool]] = field(default_factory=Counter)  # by (type, is_retry)
+    _order: int = 0  # the number of hand-outs so far
+    _dispatched: dict[str, _Dispatch] = field(default_factory=dict)  # a type that isn't here is at the ceiling
+
+    @property
+    def counts_running(self) -> bool:
+        """Whether the jobs that are running can hold others back."""
+        return (
+            self.budget is not None
+            or self.dispatch is not None
+            or self.limits.max_running_per_tenant is not None
+            or bool(self.limits.max_running_per_band)
+        )
+
+    # -- counting ----------------------------------------------------------------------------------------
+
+    def start(self, number: int, group: GroupKey, tenant: str) -> None:
+        """Count a job that was handed out."""
+        self._order += 1
+        self.running[number] = Running(group, tenant, self._order)
+        self._count(group, tenant, 1)
+
+    def end(self, number: int, outcome: Outcome, *, permanent: bool = False) -> str:
+        """Stop counting a running job, adjust the dispatch limit by its outcome, and return its tenant."""
+        job = self.running.pop(number)
+        self._count(job.group, job.tenant, -1)
+        if self.dispatch is not None:
+            self._adjust_dispatch_limit(job, outcome, permanent=permanent)
+        return job.tenant
+
+    def undo(self, number: int) -> str:
+        """Undo `start` for a job, without adjusting the dispatch limit; return the job's tenant."""
+        job = self.running.pop(number)
+        self._count(job.group, job.tenant, -1)
+        self._order -= 1
+        return job.tenant
+
+    def _count(self, group: GroupKey, tenant: str, step: int) -> None:
+        """Count a job that starts to run (`step` 1), or stops (-1)."""
+        counters: tuple[tuple[Counter[Any], object], ...] = (
+            (self.by_tenant, tenant),
+            (self.by_band, group.band),
+            (self.by_type, (group.type, group.is_retry)),
+        )
+        for counter, key in counters:
+            counter[key] += step
+            if not counter[key]:
+                del counter[key]  # tenants and types come and go
+
+    def _adjust_dispatch_limit(self, job: Running, outcome: Outcome, *, permanent: bool) -> None:
+        """Adjust a type's dispatch limit to the outcome of one attempt, as `DispatchLimit` describes."""
+        assert self.dispatch is not None, "asked for only where there is one"  # noqa: S101 - for the type checker
+        type_ = job.group.type
+        state = self._dispatched.setdefault(type_, _Dispatch(self.dispatch.ceiling))
+        if outcome is Outcome.SUCCEEDED:
+            state.successes += 1
+            if state.successes >= state.limit:
+                state.limit = min(self.dispatch.ceiling, state.limit + 1)
+                state.successes = 0
+        elif outcome is not Outcome.RELEASED and not permanent:
+            state.successes = 0
+            # One outage fails all jobs that run during it. So halve again only for a job that started after the
+            # last halving.
+            if job.order > state.halved_at:
+                state.limit = max(self.dispatch.floor, state.limit // 2)
+                state.halved_at = self._order
+        runs = self.by_type[type_, False] + self.by_type[type_, True]
+        if state.limit == self.dispatch.ceiling and not runs:
+            del self._dispatched[type_]  # forget what was learnt; types come and go
+
+    # -- what is held back -------------------------------------------------------------------------------
+
+    def is_full(self, tenant: str) -> bool:
+        """Return whether a tenant is at its limit of running jobs."""
+        most = self.limits.max_running_per_tenant
+        return most is not None and self.by_tenant[tenant] >= most
+
+    def is_open(self, group: GroupKey) -> bool:
+        """Return whether jobs of a group can be handed out."""
+        return self.reason(group) is None
+
+    def reason(self, group: GroupKey) -> str | None:
+        """Return a message that names the pause or limit holding a group back; None if there is none."""
+        band, type_, is_retry = group
+        if type_ in self.paused:
+            return f"type {type_} is paused"
+        most = (self.limits.max_running_per_band or {}).get(band)
+        if most is not None and self.by_band[band] >= most:
+            return f"band {band} is at its limit, {self.by_band[band]} of {most} running"
+        if self.dispatch is None and self.budget is None:
+            return None
+        first = self.by_type[type_, False]
+        retries = self.by_type[type_, True]
+        if self.dispatch is not None and first + retries >= self.dispatch_limit(type_):
+            most = self.dispatch_limit(type_)
+            return f"type {type_} is at its dispatch limit, {first + retries} of {most} running"
+        if is_retry and self.budget is not None and not self.budget.allows(first, retries):
+            return f"the retry budget of type {type_} is used up: {retries} running beside {first} first tries"
+        return None
+
+    def is_all_open(self) -> bool:
+        """Return True if no type is paused and no band limit, dispatch limit or retry budget is set."""
+        return not (self.paused or self.dispatch or self.budget or self.limits.max_running_per_band)
+
+    def is_band_open(self, band: str) -> bool | None:
+        """Return whether a band's jobs can be handed out; None if that depends on each job's type."""
+        if self.paused or self.dispatch is not None or self.budget is not None:
+            return None
+        # Only the band's limit is left, so any type gives the same answer.
+        return self.is_open(GroupKey(band, "", is_retry=False))
+
+    def blocked_by_budget(self, type_: str) -> bool:
+        """Return whether the retries of a type wait for its budget."""
+        return self.budget is not None and not self.budget.allows(
+            self.by_type[type_, False], self.by_type[type_, True]
+        )
+
+    def tenant_reason(self, tenant: str) -> str | None:
+        """Return a message that says the tenant is at its limit of running jobs; None if it isn't."""
+        if not self.is_full(tenant):
+            return None
+        most = self.limits.max_running_per_tenant
+        return f"tenant {tenant} is at its limit, {self.by_tenant[tenant]} of {most} running"
+
+    def dispatch_limit(self, type_: str) -> int:
+        """Return a type's current adaptive limit: how many of its jobs can run at once."""
+        assert self.dispatch is not None, "asked for only where there is one"  # noqa: S101 - for the type checker
+        return self._dispatched[type_].limit if type_ in self._dispatched else self.dispatch.ceiling
+
+    # -- for a database, and its rollbacks ---------------------------------------------------------------
+
+    def closed(self) -> Closed:
+        """Return everything that is held back, for a store to leave out; see `reason` and `is_full`."""
+        limits = self.limits
+        bands = [
+            band for band, most in (limits.max_running_per_band or {}).items() if self.by_band[band] >= most
+        ]
+        running = {type_ for type_, _ in self.by_type}  # a type of which nothing runs is at no limit
+        full = [type_ for type_ in running if self._is_at_dispatch_limit(type_)]
+        held = [type_ for type_ in running if self.blocked_by_budget(type_)]
+        tenants = [tenant for tenant in self.by_tenant if self.is_full(tenant)]
+        return Closed(
+            bands=bands,
+            types=[*self.paused, *full],
+            types_of_retries=held,
+            tenants=tenants,
+            everyone=limits.max_running_per_tenant == 0,
+        )
+
+    def _is_at_dispatch_limit(self, type_: str) -> bool:
+        running = self.by_type[type_, False] + self.by_type[type_, True]
+        return self.dispatch is not None and running >= self.dispatch_limit(type_)
+
+    def reload(self, running: Mapping[int, Running]) -> None:
+        """Replace the running jobs with these from the store."""
+        self.running = dict(running)
+        for counter in (self.by_tenant, self.by_band, self.by_type):
+            counter.clear()
+        for job in running.values():
+            self._count(job.group, job.tenant, 1)
+
+    def save(self) -> DispatchSnapshot:
+        """Return a snapshot for `load`; running jobs aren't included."""
+        return DispatchSnapshot(
+            self._order, {type_: replace(state) for type_, state in self._dispatched.items()}
+        )
+
+    def load(self, snapshot: DispatchSnapshot) -> None:
+        """Restore a snapshot from `save`."""
+        self._order = snapshot.order
+        self._dispatched = snapshot.by_type

@@ -1,0 +1,108 @@
+"""The housekeeping SQL that a PostgreSQL connection sends around the queue's own statements.
+
+Before them come the settings and the named locks. After them, with the COMMIT, come the notice that wakes idle
+workers, and now and then the upkeep of `counts.py` and `floors.py`. `PostgresDatabase` sends them.
+"""
+
+from collections.abc import Iterable
+from random import randrange
+
+from jobqueue.stores.postgres.counts import ADD_UP
+from jobqueue.stores.postgres.floors import UPKEEP
+from jobqueue.stores.postgres.messages import literal
+
+# Read committed: each statement sees what was committed before it began, and what it waited for.
+BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED"
+
+SETTINGS = (
+    # Every statement is written for its index, and walks from few rows to few. What the planner knows of a
+    # table is some minutes old, and a queue may have grown from empty to full since: plans for a small table
+    # read it all, or read any index of the ready jobs and sort them.
+    *((f"enable_{name}", "off") for name in ("seqscan", "bitmapscan", "hashjoin", "mergejoin", "sort")),
+    ("jit", "off"),
+    # So a plan depends on no parameter, and need be made only once.
+    ("plan_cache_mode", "force_generic_plan"),
+)
+"""Planner settings: set once on a direct connection, and in each transaction behind a pooler."""
+
+CHANNEL = "jobkit"
+# Commits with a NOTIFY run one at a time, so notify only while a connection listens. Each listener holds this
+# advisory lock in shared mode. If NOTIFY can take it alone, nobody listens; that test takes a microsecond.
+LISTENERS = "hashtextextended({schema} || ' listeners', 0)"
+NOTIFY = f"""
+    SELECT CASE WHEN pg_try_advisory_lock({LISTENERS}) THEN pg_advisory_unlock({LISTENERS})
+        ELSE pg_notify('{CHANNEL}', {{schema}}) IS NULL END
+"""
+
+STILL_WRITABLE = "SELECT FROM totals WHERE false FOR UPDATE"
+"""A ping that locks no row, and fails on a server that has become read-only."""
+
+UPKEEP_AFTER = 1000
+"""After this many messages and jobs, a commit also adds up the counts and maintains the floor."""
+
+
+class Envelope:
+    """The housekeeping SQL for one schema.
+
+    Args:
+        schema: its name.
+        busy_timeout_millis: for how long a statement waits for a lock.
+        silence_millis: for how long the server lets us keep a transaction open without a message.
+
+    Attributes:
+        access_settings: the settings that a statement needs even over a caller's connection.
+        settings: applies all settings, until the transaction ends.
+        listen: makes a connection a listener.
+        notice: wakes the listeners, if there are any.
+    """
+
+    def __init__(self, schema: str, busy_timeout_millis: int, silence_millis: int) -> None:
+        self._schema = schema
+        self.quoted_schema = '"' + schema.replace('"', '""') + '"'
+        self.access_settings = {
+            # Temporary tables last: those of somebody who shares the session could have our tables' names.
+            "search_path": f"{self.quoted_schema}, pg_temp",
+            "lock_timeout": str(max(1, busy_timeout_millis)),
+        }
+        # If we go silent in a transaction, the server ends it: else other workers wait for our locks forever.
+        silence = "idle_in_transaction_session_timeout", str(silence_millis)
+        settings = (*self.access_settings.items(), silence, *SETTINGS)
+        self.settings = _setting(settings, until_commit=True)
+        self._session_settings = _setting(settings, until_commit=False)
+
+        self.listen = f"LISTEN {CHANNEL}; SELECT pg_advisory_lock_shared({LISTENERS})".format(
+            schema=literal(schema)
+        )
+        self.notice = NOTIFY.format(schema=literal(schema))
+        # Notifies even if nobody listens yet: a worker can start to listen before a joined submit is committed.
+        self.sure_notice = f"SELECT pg_notify('{CHANNEL}', {literal(schema)})"
+
+        self.add_up = ADD_UP.format(schema=literal(schema))
+        # The messages and jobs since the last upkeep; the connection adds to it. It starts at random, or
+        # programs that submit one job and exit would never do any upkeep.
+        self.sent = randrange(UPKEEP_AFTER)  # noqa: S311 - not a secret
+
+    def settings_if(self, pid: int) -> str:
+        """Return a statement that applies the settings to the session, only if its backend has this pid.
+
+        It then returns a row, which shows that no pooler is in between.
+        """
+        return f"{self._session_settings} WHERE pg_backend_pid() = {pid}"
+
+    def locking(self, name: str) -> str:
+        """Return the statement that waits for the lock of this name, and keeps it until the commit."""
+        return f"SELECT pg_advisory_xact_lock(hashtextextended({literal(f'{self._schema}:{name}')}, 0))"
+
+    def upkeep(self) -> list[str]:
+        """Return the maintenance statements for this commit: none, except once per `UPKEEP_AFTER`."""
+        if self.sent < UPKEEP_AFTER:
+            return []
+        self.sent = 0
+        return [self.add_up, UPKEEP]
+
+
+def _setting(settings: Iterable[tuple[str, str]], *, until_commit: bool) -> str:
+    """Return the statement that applies settings to one transaction, or to the whole session."""
+    is_local = "true" if until_commit else "false"
+    calls = [f"set_config('{name}', {literal(value)}, {is_local})" for name, value in settings]
+    return f"SELECT {', '.join(calls)}"
