@@ -39,7 +39,7 @@ from jobqueue.client_transport import Connecting, Transport
 from jobqueue.model import Attempt, JobView, Lease, Redrive, RedriveRow
 from jobqueue.statistics import Stats
 from jobqueue.submission import Submission
-from jobqueue.wire import LARGEST_BODY, Answered, from_wire
+from jobqueue.wire import LARGEST_BODY, JsonObject, from_wire
 
 _PREFIX = "/api/v1"
 _SENT_AS = {"run_at_millis": "runAt", "deadline_millis": "deadline", "request_key": "requestKey"}
@@ -386,7 +386,7 @@ class QueueClient:
         headers = {"Authorization": f"Bearer {self._token}", "Content-Type": "application/json"}
         status, answer = self._send(method, _PREFIX + path, body, headers)
         try:
-            answered = json.loads(answer, object_hook=Answered)
+            answered = json.loads(answer, object_hook=JsonObject)
         except ValueError:
             answered = None
         if status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE and not isinstance(answered, dict):

@@ -21,7 +21,7 @@ from jobqueue.batches import Report
 from jobqueue.ids import generation_in, token_of
 from jobqueue.model import Lease
 from jobqueue.submission import Submission
-from jobqueue.wire import Answered, from_wire, reference, snake
+from jobqueue.wire import JsonObject, from_wire, reference, snake
 
 _NO_GENERATION = LARGEST_INTEGER  # sent for a token that isn't the job's: no lease has this generation
 _LARGEST_ERROR = 240_000  # bytes of a request body that errors can take
@@ -141,7 +141,7 @@ def refusal_of(status: int, problem: Mapping[str, Any]) -> Exception:
 
 def lease_of(row: Mapping[str, Any]) -> Lease:
     """Build a `Lease` from its JSON object in a response."""
-    return from_wire(Lease, Answered(row, payload=payload_of(row)))
+    return from_wire(Lease, JsonObject(row, payload=payload_of(row)))
 
 
 def payload_of(row: Mapping[str, Any]) -> str:

@@ -27,7 +27,7 @@ from jobqueue.notifier import Notifier
 from jobqueue.options import QueueOptions
 from jobqueue.retention import Retention
 from jobqueue.scheduling.indexed_heap import IndexedHeap
-from jobqueue.scheduling.lanes import Asked
+from jobqueue.scheduling.lanes import NameFilter
 from jobqueue.scheduling.strict import PlainSchedule
 from jobqueue.statistics import Stats, stats_of
 from jobqueue.store import Access, Search
@@ -262,7 +262,10 @@ class MemoryStore:
     def next_due(self) -> int | None:
         """The next instant at which a job expires, becomes ready or ages; None if there is none."""
         first = self._timers.first()
-        return None if first is None else first[0][0]
+        if first is None:
+            return None
+        (instant, _number), _ = first
+        return int(instant)
 
     def due(self, now: int) -> Iterable[tuple[Job, int]]:
         """Yield each job whose lease or deadline has expired by `now`, with the instant of that expiry.
@@ -278,6 +281,7 @@ class MemoryStore:
         return ()  # as nearly always
 
     def _due(self, now: int) -> Iterator[tuple[Job, int]]:
+        """Take the timers that are due in order: yield a job that expires, and move any other on."""
         while (first := self._timers.first()) and first[0][0] <= now:
             (instant, number), _ = first
             self._is_sweeping = True
@@ -309,12 +313,12 @@ class MemoryStore:
 
     # -- who is next -------------------------------------------------------------------------------------
 
-    def pick(self, types: Asked, tenants: Asked, most_attempts: int | None = None) -> Job | None:
+    def pick(self, types: NameFilter, tenants: NameFilter, most_attempts: int | None = None) -> Job | None:
         """Return the next job to hand out, and move the scheduler on."""
         # A job with no attempts left dies instead of being handed out, so it must not use up a turn.
         retries = self._waiting_retries
-        can_be_spent = bool(retries) and most_attempts is not None and max(retries) >= most_attempts
-        turns = self.schedule.save() if can_be_spent else None
+        can_be_exhausted = bool(retries) and most_attempts is not None and max(retries) >= most_attempts
+        turns = self.schedule.save() if can_be_exhausted else None
         number = self.schedule.pick(types, tenants)
         job = None if number is None else self._jobs[id_of(number)]
         if turns is not None and job is not None and job.attempts >= (most_attempts or 0):
@@ -323,7 +327,7 @@ class MemoryStore:
 
     def next_up(self, most: int, most_attempts: int) -> list[int]:
         """Return the numbers of the next `most` jobs that polls would get, in order."""
-        return self.schedule.next_up(most, self._spent(most_attempts))
+        return self.schedule.next_up(most, self._exhaustion_check(most_attempts))
 
     def waiting_until(self, most: int, now: int) -> list[int]:
         """Return the instants at which the next jobs become ready."""
@@ -334,9 +338,9 @@ class MemoryStore:
         """Return what holds a ready job back; None if it's next."""
         if self.next_up(1, most_attempts) == [job.number]:
             return None
-        return self.schedule.why_not(job, now, self._spent(most_attempts))
+        return self.schedule.why_not(job, now, self._exhaustion_check(most_attempts))
 
-    def _spent(self, most_attempts: int) -> Callable[[int], bool]:
+    def _exhaustion_check(self, most_attempts: int) -> Callable[[int], bool]:
         """Return a test of whether the job with a given number has no attempts left."""
         return lambda number: self._jobs[id_of(number)].attempts >= most_attempts
 
@@ -389,7 +393,7 @@ class MemoryStore:
         self._keys = RequestKeys()
         self._queued = Counter[str]()  # PENDING jobs by tenant
         self._waiting_retries = Counter[int]()  # PENDING jobs by the attempts that they have had, if any
-        self._timers: IndexedHeap[int] = IndexedHeap()
+        self._timers: IndexedHeap[int] = IndexedHeap()  # job numbers, by (instant, number)
         self._dead: set[int] = set()
         self._retention = Retention(self._options.key_life_millis)
         self._is_sweeping = False

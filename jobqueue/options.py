@@ -43,7 +43,7 @@ class QueueOptions:
             check_integer("max_run_millis", self.max_run_millis, low=1)
         check_integer("key_life_millis", self.key_life_millis, low=0)
 
-    def again(self) -> Mapping[str, Any]:
+    def as_keywords(self) -> Mapping[str, Any]:
         """Return these options as keyword arguments, to create another queue like this one."""
         return {name: getattr(self, name) for name in self.__slots__}
 

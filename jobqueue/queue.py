@@ -84,7 +84,7 @@ class JobQueue(DeadLetterCalls, OperatorCalls, BatchCalls):
         )
         super().__init__(time, options, log)
         if log is not None:
-            log.attach(partial(rebuilt, self._fresh, self._now))
+            log.attach(partial(rebuilt, self._empty_copy, self._now))
 
     # -- events, and waiting for work ----------------------------------------------------------------------
 
@@ -117,9 +117,9 @@ class JobQueue(DeadLetterCalls, OperatorCalls, BatchCalls):
             return most
         return most if due_at is None else max(1, due_at - now)
 
-    def _fresh(self, clock: ManualClock) -> "JobQueue":
+    def _empty_copy(self, clock: ManualClock) -> "JobQueue":
         """Return an empty queue with the same options, for a replay."""
-        return JobQueue(clock, **self._options.again())
+        return JobQueue(clock, **self._options.as_keywords())
 
     def _redo(self, events: Iterable[Event]) -> None:
         """Repeat the changes that the events record."""
@@ -139,12 +139,12 @@ class JobQueue(DeadLetterCalls, OperatorCalls, BatchCalls):
 
 
 def rebuilt(
-    fresh: Callable[[ManualClock], JobQueue], began_at: int, events: Sequence[Event], now: int | None
+    make_empty: Callable[[ManualClock], JobQueue], began_at: int, events: Sequence[Event], now: int | None
 ) -> JobQueue:
     """Return a queue in the state that the events lead to; see `EventLog.replay`.
 
     Args:
-        fresh: makes an empty queue on a clock.
+        make_empty: makes an empty queue on a clock.
         began_at: when the queue that recorded the events was made.
         events: all events, from the first.
         now: the time on the new queue's clock; None for the last event's instant.
@@ -152,7 +152,7 @@ def rebuilt(
     last = events[-1].at if events else began_at
     end = last if now is None else now
     clock = ManualClock(min(began_at, end))
-    queue = fresh(clock)
+    queue = make_empty(clock)
     queue._redo(events)  # noqa: SLF001 - a second way to make a `JobQueue`
     clock.advance_to(max(began_at, end))
     return queue

@@ -104,10 +104,20 @@ class Recorder:
         self.dispatcher.post(at, EventKind.REFUSED, job_id, worker_id, attempt, generation, detail)
 
 
+# The event for an attempt that ended without success, and for each other change of state.
 _ENDINGS = {
     Outcome.FAILED: EventKind.FAILED,
     Outcome.EXPIRED: EventKind.LEASE_EXPIRED,
     Outcome.RELEASED: EventKind.RELEASED,
+}
+
+_KINDS = {
+    (PENDING, RUNNING): EventKind.LEASED,
+    (RUNNING, RUNNING): EventKind.RENEWED,
+    (RUNNING, SUCCEEDED): EventKind.COMPLETED,
+    (PENDING, DEAD): EventKind.DEAD_LETTERED,
+    (PENDING, CANCELLED): EventKind.CANCELLED,
+    (DEAD, PENDING): EventKind.REDRIVEN,
 }
 
 
@@ -124,16 +134,6 @@ def kinds_of(before: JobStatus, after: Job) -> tuple[EventKind, ...]:
         assert after.outcome is not None, "an attempt that ended has an outcome"  # noqa: S101
         return _ENDINGS[after.outcome], became
     return (_KINDS[change],)
-
-
-_KINDS = {
-    (PENDING, RUNNING): EventKind.LEASED,
-    (RUNNING, RUNNING): EventKind.RENEWED,
-    (RUNNING, SUCCEEDED): EventKind.COMPLETED,
-    (PENDING, DEAD): EventKind.DEAD_LETTERED,
-    (PENDING, CANCELLED): EventKind.CANCELLED,
-    (DEAD, PENDING): EventKind.REDRIVEN,
-}
 
 
 def detail_of(kind: EventKind, job: Job) -> dict[str, Any]:  # noqa: PLR0911 - one return per kind

@@ -16,7 +16,7 @@ from jobqueue.events import EventDispatcher
 from jobqueue.ids import number_of
 from jobqueue.model import Attempt, Job, JobStatus, Redrive
 from jobqueue.notifier import Notifier
-from jobqueue.scheduling.lanes import Asked
+from jobqueue.scheduling.lanes import NameFilter
 from jobqueue.statistics import Stats
 from jobqueue.submission import JobRequest
 from jobqueue.transitions import Changes
@@ -48,8 +48,8 @@ class Access(NamedTuple):
     operation: str = ""
     reads: bool = False
     polls: bool = False
-    types: Asked = None
-    tenants: Asked = None
+    types: NameFilter = None
+    tenants: NameFilter = None
     most: int = 1
     submits: bool = False
     adds: int = 0
@@ -138,13 +138,13 @@ class Search:
 
     def among(self, jobs: Iterable[Job]) -> list[Job]:
         """Return up to `limit` of these jobs that match, in the given order, which should be newest first."""
-        fitting = filter(self._fits, jobs)
+        matching = filter(self._matches_filters, jobs)
         if self.text is not None:
             most = SEARCHED_JOBS if number_of(self.text) is None else None
-            fitting = filter(self._has_text, islice(fitting, most))
-        return list(islice(fitting, self.limit))
+            matching = filter(self._has_text, islice(matching, most))
+        return list(islice(matching, self.limit))
 
-    def _fits(self, job: Job) -> bool:
+    def _matches_filters(self, job: Job) -> bool:
         """Return whether a job matches everything except the text."""
         return (
             (self.status is None or job.status is self.status)
@@ -277,7 +277,7 @@ class Store(Protocol):
         """Delete a finished job, with its history and its request key."""
         ...
 
-    def pick(self, types: Asked, tenants: Asked, most_attempts: int | None = None) -> Job | None:
+    def pick(self, types: NameFilter, tenants: NameFilter, most_attempts: int | None = None) -> Job | None:
         """Return the next job to hand out, and advance the scheduler; the caller stores it as RUNNING.
 
         A job that has used up `most_attempts` doesn't advance the scheduler; the caller stores it as DEAD.

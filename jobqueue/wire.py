@@ -58,7 +58,7 @@ def to_wire(value: Any) -> Any:
     return str(value) if isinstance(value, StrEnum) else value
 
 
-class Answered(dict[str, Any]):
+class JsonObject(dict[str, Any]):
     """A JSON object from an HTTP response, in which a missing field raises `StoreError`.
 
     A proxy can answer 200 with an object of its own, and a `KeyError` would end the worker.
@@ -91,7 +91,7 @@ def from_wire(kind: type[T], value: Any) -> T:
         raise _bad_answer(f"has no {kind.__name__} object where one is expected")
     hints: dict[str, Any] = _hints(kind)  # type: ignore[arg-type]
     needed = {field.name for field in fields(kind) if field.default is MISSING}  # type: ignore[arg-type]
-    # A needed field is looked up even if it's missing, so that `Answered` raises its error.
+    # A needed field is looked up even if it's missing, so that `JsonObject` raises its error.
     sent = {name: value[camel(name)] for name in hints if name in needed or camel(name) in value}
     return kind(**{name: _read(hints[name], field_value) for name, field_value in sent.items()})
 

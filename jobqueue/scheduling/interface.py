@@ -9,9 +9,9 @@ from collections.abc import Mapping, Sequence
 from typing import Any, Protocol
 
 from jobqueue.model import Job, Outcome
-from jobqueue.scheduling.lanes import Asked, Group, Lanes, Ticket
+from jobqueue.scheduling.lanes import Group, Lanes, NameFilter, Ticket
 from jobqueue.scheduling.strict import (
-    Spent,
+    IsExhausted,
 )
 
 Snapshot = Any
@@ -56,7 +56,7 @@ class Schedule(Protocol):
         """Return the instant at which a ready job next moves up a band, to be added again; or None."""
         ...
 
-    def pick(self, types: Asked, tenants: Asked) -> int | None:
+    def pick(self, types: NameFilter, tenants: NameFilter) -> int | None:
         """Return the next job's number, or None, and advance the turns; the caller hands the job out."""
         ...
 
@@ -68,11 +68,11 @@ class Schedule(Protocol):
         """Called when a job stops running."""
         ...
 
-    def next_up(self, most: int, spent: Spent) -> list[int]:
+    def next_up(self, most: int, is_exhausted: IsExhausted) -> list[int]:
         """Return the numbers of up to `most` jobs that polls would get next if none finished meanwhile."""
         ...
 
-    def why_not(self, job: Job, now: int, spent: Spent) -> str | None:
+    def why_not(self, job: Job, now: int, is_exhausted: IsExhausted) -> str | None:
         """Return what holds a ready job back, or how far it is from being next; None if unknown."""
         ...
 

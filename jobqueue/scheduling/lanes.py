@@ -23,7 +23,7 @@ MANY_GROUPS = 32
 _KINDS = [(band, is_retry) for band in BANDS for is_retry in (False, True)]
 """Every (band, is_retry) pair: the groups that one job type can have."""
 
-Asked = frozenset[str] | None
+NameFilter = frozenset[str] | None
 """Which types, or tenants, a poll asks for; None for all."""
 
 
@@ -92,11 +92,11 @@ class Lanes:
     """All ready jobs. It knows nothing about time, limits or turns: its caller closes and opens tenants.
 
     Args:
-        sums_up: whether many polls will come, so that summaries of many groups pay off.
+        uses_summaries: whether many polls will come, so that summaries of many groups pay off.
     """
 
-    def __init__(self, *, sums_up: bool = True) -> None:
-        self._sums_up = sums_up
+    def __init__(self, *, uses_summaries: bool = True) -> None:
+        self._uses_summaries = uses_summaries
         self.tickets: dict[int, Ticket] = {}
         self.ready = Counter[tuple[str, str]]()  # by band and tenant
         self._groups: dict[GroupKey, Group] = {}
@@ -168,7 +168,7 @@ class Lanes:
 
     # -- finding -----------------------------------------------------------------------------------------
 
-    def groups(self, types: Asked = None) -> list[tuple[GroupKey, Group]]:
+    def groups(self, types: NameFilter = None) -> list[tuple[GroupKey, Group]]:
         """Return the groups of some types, or of all, in which a tenant can be served."""
         found: Iterable[tuple[GroupKey, Group]] = self._groups.items()
         # Look up the groups that these types could have, if that's less work than checking every group.
@@ -179,7 +179,7 @@ class Lanes:
 
     def summaries(self) -> Mapping[str, Group] | None:
         """Return one merged group per band, for fast picks; None while summaries aren't worth keeping."""
-        if self._summaries is None and self._sums_up and len(self._groups) > MANY_GROUPS:
+        if self._summaries is None and self._uses_summaries and len(self._groups) > MANY_GROUPS:
             self._summaries = {}
             for key, group in self._groups.items():
                 for tenant in group.names:

@@ -18,10 +18,10 @@ from typing import TYPE_CHECKING, NamedTuple
 from jobqueue.model import BANDS, Job, Outcome, band_of
 from jobqueue.scheduling.active_limits import ActiveLimits, DispatchSnapshot
 from jobqueue.scheduling.bands import BandSnapshot, BandTurns, WeightedBands, band_at, next_age_at
-from jobqueue.scheduling.lanes import Asked, Group, GroupKey, Lanes, Ticket
+from jobqueue.scheduling.lanes import Group, GroupKey, Lanes, NameFilter, Ticket
 from jobqueue.scheduling.strict import (
+    IsExhausted,
     PlainSchedule,
-    Spent,
     StrictPriority,
     counted,
     place_in_line,
@@ -106,7 +106,7 @@ class LaneSchedule:
 
     # -- handing out -------------------------------------------------------------------------------------
 
-    def pick(self, types: Asked, tenants: Asked) -> int | None:
+    def pick(self, types: NameFilter, tenants: NameFilter) -> int | None:
         """Return the next eligible job's number, or None; advance the turns and charge the job's cost."""
         ticket = self._turns.pick(self._lanes, self._open_groups(types, tenants))
         if ticket is None:
@@ -134,7 +134,7 @@ class LaneSchedule:
 
     # -- questions, which change nothing -----------------------------------------------------------------
 
-    def next_up(self, most: int, spent: Spent) -> list[int]:
+    def next_up(self, most: int, is_exhausted: IsExhausted) -> list[int]:
         """Return the numbers of the next `most` jobs, by making real picks and then undoing them."""
         turns_at_start = self._turns.save()
         turns_before_pick = turns_at_start
@@ -143,7 +143,7 @@ class LaneSchedule:
         while len(taken) < most and (number := self.pick(None, None)) is not None:
             ticket = self._picked.pop(number)
             self._lanes.remove(number)
-            if ticket.group.is_retry and spent(number):
+            if ticket.group.is_retry and is_exhausted(number):
                 self._turns.load(turns_before_pick)
                 passed.append(ticket)
                 self._notify_job_left(ticket)
@@ -170,7 +170,7 @@ class LaneSchedule:
             if not self.active.is_full(ticket.tenant):
                 self._lanes.open(ticket.tenant)
 
-    def why_not(self, job: Job, now: int, spent: Spent) -> str | None:
+    def why_not(self, job: Job, now: int, is_exhausted: IsExhausted) -> str | None:
         """Return what holds a job back, or else how far its band, its tenant or the job is from being next."""
         ticket = ticket_for(job, now, self.aging_millis)
         kept_back = self.active.reason(ticket.group) or self.active.tenant_reason(ticket.tenant)
@@ -179,7 +179,7 @@ class LaneSchedule:
         label = band_of(job.priority)
         band = ticket.group.band
         shown = band if label == band else f"{label}, aged to {band}"
-        return self._slot_reason(band, shown) or self._line_reason(ticket, shown, spent)
+        return self._slot_reason(band, shown) or self._line_reason(ticket, shown, is_exhausted)
 
     def _slot_reason(self, band: str, shown: str) -> str | None:
         """Return a message on how long a band must wait for its slot; None if it's next or has no cycle."""
@@ -191,9 +191,9 @@ class LaneSchedule:
         slots = "slot" if away == 1 else "slots"
         return f"band {shown}: {away} {slots} away" if away else None
 
-    def _line_reason(self, ticket: Ticket, shown: str, spent: Spent) -> str | None:
+    def _line_reason(self, ticket: Ticket, shown: str, is_exhausted: IsExhausted) -> str | None:
         """Return a message on what is ahead of a job in its band: other jobs, or other tenants' turns."""
-        before = counted(self._before(ticket, spent))
+        before = counted(self._before(ticket, is_exhausted))
         if before or self.is_strict:
             return place_in_line(before, "" if self.is_strict else f" of tenant {ticket.tenant}")
         return f"it is the next of tenant {ticket.tenant} in band {shown}; other tenants have their turn first"
@@ -216,7 +216,7 @@ class LaneSchedule:
         """Replace the ready jobs with these from the store; turns and credits stay."""
         if self.keeps_credit:  # saving ends a `Race` (see `deficit.py`), which refers to the old lanes
             self._turns.load(self._turns.save())
-        self._lanes = Lanes(sums_up=False)
+        self._lanes = Lanes(uses_summaries=False)
         self._picked.clear()
         for ticket in tickets:
             self._lanes.add(ticket)
@@ -273,7 +273,7 @@ class LaneSchedule:
         else:
             self._maybe_emptied.add(place)
 
-    def _before(self, ticket: Ticket, spent: Spent) -> Iterator[int]:
+    def _before(self, ticket: Ticket, is_exhausted: IsExhausted) -> Iterator[int]:
         """Yield the numbers of the jobs ahead of `ticket`.
 
         Under strict priority these come from all open lanes; otherwise from its tenant's lanes in its band.
@@ -285,9 +285,9 @@ class LaneSchedule:
             tenants = group.names if self.is_strict else {ticket.tenant}.intersection(group.lanes)
             for tenant in tenants:
                 earlier = group.lanes[tenant].before(ticket.rank)
-                yield from (number for number in earlier if not (key.is_retry and spent(number)))
+                yield from (number for number in earlier if not (key.is_retry and is_exhausted(number)))
 
-    def _open_groups(self, types: Asked, tenants: Asked) -> Mapping[str, list[Group]]:
+    def _open_groups(self, types: NameFilter, tenants: NameFilter) -> Mapping[str, list[Group]]:
         """Return the groups that can be served now, by band.
 
         Their number grows with the types, not with jobs or tenants. If there are many and no limit depends on

@@ -12,7 +12,7 @@ from typing import Generic, TypeVar
 
 from jobqueue.model import BANDS, Job, Outcome, band_of
 from jobqueue.scheduling.indexed_heap import IndexedHeap
-from jobqueue.scheduling.lanes import Asked, Group, Lanes, Ticket
+from jobqueue.scheduling.lanes import Group, Lanes, NameFilter, Ticket
 
 Rank = tuple[int, int, int]
 Key = tuple[int, int, int, Job]
@@ -49,7 +49,7 @@ Line = tuple[str, str]
 MOST_COUNTED = 1000
 """How many jobs ahead of a job `why_not` counts at most, so that a long line doesn't make it slow."""
 
-Spent = Callable[[int], bool]
+IsExhausted = Callable[[int], bool]
 """Takes a ready job's number; returns whether the job has no attempts left, and so won't be handed out."""
 
 
@@ -98,7 +98,7 @@ class PlainSchedule:
         """Return None: strict priority has no aging."""
         return None
 
-    def pick(self, types: Asked, tenants: Asked) -> int | None:
+    def pick(self, types: NameFilter, tenants: NameFilter) -> int | None:
         """Return the number of the best ready job of these types and tenants, skipping paused types."""
         if types is None and tenants is None and not self.paused:
             # A heap's entries are (key, job number).
@@ -152,17 +152,17 @@ class PlainSchedule:
         """Return each band's share of the hand-outs so far."""
         return shares(self.handed_out)
 
-    def next_up(self, most: int, spent: Spent) -> list[int]:
+    def next_up(self, most: int, is_exhausted: IsExhausted) -> list[int]:
         """Return the numbers of the next `most` jobs that polls would get, in order."""
         best = self._lines_by_type().best(self.paused)
-        return list(islice((number for number in best if not spent(number)), most))
+        return list(islice((number for number in best if not is_exhausted(number)), most))
 
-    def why_not(self, job: Job, now: int, spent: Spent) -> str | None:  # noqa: ARG002
+    def why_not(self, job: Job, now: int, is_exhausted: IsExhausted) -> str | None:  # noqa: ARG002
         """Return a message: the job's type is paused, or how many jobs are ahead. None if it's next."""
         if job.type in self.paused:
             return f"type {job.type} is paused"
         before = self._lines_by_type().before(job.number, job.type, self.paused)
-        return place_in_line(counted(number for number in before if not spent(number)))
+        return place_in_line(counted(number for number in before if not is_exhausted(number)))
 
 
 def shares(handed_out: Mapping[str, int]) -> dict[str, float]:

@@ -119,7 +119,7 @@ class Connections:
         """Return one more connection. Fair scheduling and events stay on the first one."""
         first = self.first.session
         schedule = first.schedule if self._is_strict else self._options.schedule()
-        connection = self._build(first.database.again(), WaitingDispatcher(None), schedule)
+        connection = self._build(first.database.new_connection(), WaitingDispatcher(None), schedule)
         connection.session.record_refusal = first.record_refusal
         connection.session.aging_millis = first.aging_millis
         connection.now = self.first.now

@@ -280,7 +280,7 @@ class Database(Protocol):
         """
         ...
 
-    def again(self) -> "Database":
+    def new_connection(self) -> "Database":
         """Return another connection to the same store; it is opened on use."""
         ...
 

@@ -260,7 +260,7 @@ class DurableQueue(JobQueue):
             ((self._session.aging_millis,),) = self._session.read(statements.AGING)
         if newest is not None:
             self._now = max(self._now, newest)
-        self._has_unlogged_jobs = newest is not None  # see `_fresh`
+        self._has_unlogged_jobs = newest is not None  # see `_empty_copy`
         if self._session.schedule.aging_millis is not None:
             self._use_own_aging()
 
@@ -269,7 +269,7 @@ class DurableQueue(JobQueue):
         aging_millis = self._session.schedule.aging_millis
         if self._session.aging_millis != aging_millis:
             with self._session(CHANGING), self._database.patiently():
-                self._session.write(statements.PLACE_ANEW)
+                self._session.write(statements.RANK_AGAIN)
                 # `totals` is locked after the jobs: see the order of locks in `lock_order.py`.
                 self._session.write(statements.REMEMBER_AGING, aging_millis=aging_millis)
             for connection in self._connections.all:
@@ -291,14 +291,14 @@ class DurableQueue(JobQueue):
         if self._now == now:
             self._connections.current.session.clock.newest = now
 
-    def _fresh(self, clock: ManualClock) -> JobQueue:
+    def _empty_copy(self, clock: ManualClock) -> JobQueue:
         """Return an empty queue for a replay, unless the store has jobs of which the log knows nothing."""
         if self._has_unlogged_jobs:
             raise ValueError(
                 "replay: the store had jobs before this log began, or got one with connection=, "
                 "so the log cannot rebuild them"
             )
-        return super()._fresh(clock)
+        return super()._empty_copy(clock)
 
     def _submit_joined(self, connection: object, request: JobRequest) -> Submission:
         """Submit a job in the transaction of the caller's own connection."""

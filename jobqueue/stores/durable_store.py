@@ -19,7 +19,7 @@ from jobqueue.lifecycle import PERMANENT, Lifecycle
 from jobqueue.model import DEAD, FINISHED, RUNNING, Attempt, Job, Redrive, latest_attempt
 from jobqueue.notifier import Notifier
 from jobqueue.retention import Retention
-from jobqueue.scheduling.lanes import Asked
+from jobqueue.scheduling.lanes import NameFilter
 from jobqueue.statistics import Stats
 from jobqueue.store import Access, Search, Transactions
 from jobqueue.stores import job_counts, statements
@@ -328,7 +328,7 @@ class DurableStore:
 
     # -- who is next, and looking ------------------------------------------------------------------------
 
-    def pick(self, types: Asked, tenants: Asked, most_attempts: int | None = None) -> Job | None:
+    def pick(self, types: NameFilter, tenants: NameFilter, most_attempts: int | None = None) -> Job | None:
         """Lock and return the next job to hand out, and advance the scheduler."""
         job = self._picker.pick(types, tenants, most_attempts)
         if job is not None:

@@ -24,7 +24,7 @@ from jobqueue.lifecycle import Lifecycle
 from jobqueue.locks import release_all
 from jobqueue.model import Lease, band_of
 from jobqueue.options import QueueOptions
-from jobqueue.scheduling.lanes import Asked
+from jobqueue.scheduling.lanes import NameFilter
 from jobqueue.scheduling.schedule import LaneSchedule
 from jobqueue.scheduling.strict import PlainSchedule
 from jobqueue.store import SUBMITTING, Access
@@ -51,7 +51,7 @@ class _Wanted(NamedTuple):
     """What a poll asks for."""
 
     limit: int
-    types: Asked
+    types: NameFilter
 
 
 class FastCalls:

@@ -23,7 +23,7 @@ SINCE = "{greatest}(run_at, pending_since)"  # `Job.ready_since`
 HAS_MOVED = f"{counted_as('OLD.status')} <> {counted_as('NEW.status')}"
 # A job whose latest attempt ended without success. That attempt is in the job's own row, until the next attempt
 # or a redrive moves it to `past_attempts`.
-IN_VAIN = "outcome <> 'succeeded' AND worker_id IS NOT NULL"
+ENDED_WITHOUT_SUCCESS = "outcome <> 'succeeded' AND worker_id IS NOT NULL"
 
 # There are two kinds of row. ('DEAD', '', '', '', 7) is the total of a state. ('LIVE', 'acme', 'mail', 'N', 3)
 # counts the live jobs of one tenant, type and band; such a row is deleted once it's down to 0.
@@ -45,7 +45,7 @@ COUNTED = f"""
 COUNT_INDEXES = (
     # Each SUCCEEDED job has one attempt that succeeded; only the others need be counted.
     "CREATE INDEX attempts_in_vain ON past_attempts (outcome)",
-    f"CREATE INDEX jobs_in_vain ON jobs (outcome) WHERE {IN_VAIN}",
+    f"CREATE INDEX jobs_in_vain ON jobs (outcome) WHERE {ENDED_WITHOUT_SUCCESS}",
     # The job that has been ready for longest, of each tenant in each band.
     f"CREATE INDEX jobs_by_age ON jobs (tenant, ({SIGN}), ({SINCE})) WHERE is_ready = 1",
 )

@@ -39,7 +39,7 @@ def submit_joined(  # noqa: PLR0917 - the submit, then the queue's parts that it
     with database.borrowed(connection, locks) as read_borrowed:
 
         def read(text: str, **values: Any) -> list[Row]:
-            return read_borrowed(statements.in_words_of(database.dialect, text), values)
+            return read_borrowed(statements.sql_for(database.dialect, text), values)
 
         def queued(tenant: str | None) -> int:
             """Return how many jobs wait, in all or of one tenant, as `Limits.admit` asks."""

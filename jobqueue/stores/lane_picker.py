@@ -13,11 +13,11 @@ import json
 
 from jobqueue.model import Job, Outcome
 from jobqueue.scheduling.active_limits import Running
-from jobqueue.scheduling.lanes import Asked, GroupKey, Ticket
+from jobqueue.scheduling.lanes import GroupKey, NameFilter, Ticket
 from jobqueue.scheduling.schedule import LaneSchedule
-from jobqueue.scheduling.strict import MOST_COUNTED, Spent
+from jobqueue.scheduling.strict import MOST_COUNTED, IsExhausted
 from jobqueue.stores import lane_queries, statements
-from jobqueue.stores.picker import asked_values, rank_of, ticket_from
+from jobqueue.stores.picker import filter_values, rank_of, ticket_from
 from jobqueue.stores.rows import Position, ready_position
 from jobqueue.stores.transaction import Session
 
@@ -41,7 +41,9 @@ class LanePicker:
         # The running jobs that this object handed out: by (number, generation), which hand-out it was, from 1.
         self._order_of: dict[tuple[int, int], int] = {}
 
-    def pick(self, types: Asked, tenants: Asked, most_attempts: int | None = None) -> Job | None:
+    # -- picking -----------------------------------------------------------------------------------------
+
+    def pick(self, types: NameFilter, tenants: NameFilter, most_attempts: int | None = None) -> Job | None:
         """Return the next job that no other transaction has locked.
 
         The holder of a locked job can be frozen, so the poll never waits for it, or tries the same job again.
@@ -85,13 +87,13 @@ class LanePicker:
         lane = lane_queries.lane_of(head)._asdict()
         return self._session.job(lane_queries.LOCK_FIRST_FREE, **lane, swept_until=self._session.swept_until)
 
-    def take_turns(self, types: Asked, most: int) -> list[Ticket] | None:
+    def take_turns(self, types: NameFilter, most: int) -> list[Ticket] | None:
         """Pick up to `most` jobs by round robin, from one query and without locks, for the fast path to claim.
 
         Return None if one lane gets so many of the picks that the query hasn't read enough of it.
         """
         query = lane_queries.NEXT_HEADS if most == 1 else lane_queries.NEXT_TICKETS
-        values = lane_queries.NOTHING_CLOSED | asked_values(types, None) | self._last_served()
+        values = lane_queries.NOTHING_CLOSED | filter_values(types, None) | self._last_served()
         rows = self._session.read(query, **values, most=most)
         self._schedule.paused.clear()  # the query has left out the types that are paused now
         self._schedule.reload(map(ticket_from, rows))
@@ -103,18 +105,20 @@ class LanePicker:
                 return None
         return picked
 
+    # -- questions ---------------------------------------------------------------------------------------
+
     def next_up(self, most: int, most_attempts: int) -> list[int]:
         """Return the numbers of the next `most` jobs, by making real picks and then undoing them."""
-        spent = self._spent(most_attempts)
-        depth = most
+        is_exhausted = self._exhaustion_check(most_attempts)
+        depth = most  # how many jobs of each lane to read; more, if some of them are passed over
         while True:
             self._count_running()
             # A retry that its budget holds may be next once a first attempt has been handed out.
             tickets = self._read_open(lane_queries.FIRST_TICKETS, most=depth, held_types="[]")
             self._schedule.reload(tickets)
-            found = self._schedule.next_up(most, spent)
+            found = self._schedule.next_up(most, is_exhausted)
             # Jobs that have had all their attempts are passed over, and others of their lanes come after them.
-            passed = sum(1 for ticket in tickets if ticket.group.is_retry and spent(ticket.number))
+            passed = sum(1 for ticket in tickets if ticket.group.is_retry and is_exhausted(ticket.number))
             if depth >= most + passed:
                 return found
             depth = most + passed
@@ -131,11 +135,16 @@ class LanePicker:
         )
         tickets = self._heads(None, None) | {ticket.number: ticket for ticket in before}
         self._schedule.reload(tickets.values())
-        return self._schedule.why_not(job, now, self._spent(most_attempts))
+        return self._schedule.why_not(job, now, self._exhaustion_check(most_attempts))
 
-    def _spent(self, most_attempts: int) -> Spent:
+    def _exhaustion_check(self, most_attempts: int) -> IsExhausted:
         """Return a function that says whether the job with a number has used all its attempts."""
-        return lambda number: self._session.jobs(statements.JOB, number=number)[0].attempts >= most_attempts
+
+        def is_exhausted(number: int) -> bool:
+            job = self._session.jobs(statements.JOB, number=number)[0]
+            return job.attempts >= most_attempts
+
+        return is_exhausted
 
     def blocked_by_budget(self, job: Job) -> bool:
         """Return whether a ready job waits for the retry budget of its type."""
@@ -143,6 +152,8 @@ class LanePicker:
             return False
         self._count_running()
         return self._schedule.blocked_by_budget(job)
+
+    # -- changes of jobs ---------------------------------------------------------------------------------
 
     def started(self, job: Job) -> None:
         """Count a running job, and remember its number among this object's hand-outs."""
@@ -158,11 +169,13 @@ class LanePicker:
 
     def left(self, tenant: str, place: Position) -> None:
         """Reset a tenant's credit once it has no ready job in a band: idle tenants don't keep credit."""
-        band = place.band
-        if self._schedule.keeps_credit and not self._session.read(
-            lane_queries.HAS_READY, band=band, tenant=tenant
-        ):
-            self._schedule.emptied(str(band), tenant)
+        if not self._schedule.keeps_credit:
+            return
+        has_ready_jobs = self._session.read(lane_queries.HAS_READY, band=place.band, tenant=tenant)
+        if not has_ready_jobs:
+            self._schedule.emptied(str(place.band), tenant)
+
+    # -- reading -----------------------------------------------------------------------------------------
 
     def _count_running(self) -> None:
         """Read the running jobs of all processes, and the paused types."""
@@ -181,7 +194,7 @@ class LanePicker:
         active.paused.clear()
         active.paused.update(row[0] for row in self._session.read(statements.PAUSED))
 
-    def _heads(self, types: Asked, tenants: Asked, *, all_lanes: bool = False) -> dict[int, Ticket]:
+    def _heads(self, types: NameFilter, tenants: NameFilter, *, all_lanes: bool = False) -> dict[int, Ticket]:
         """Return the first job of each open lane that could be next, or of all open lanes, by number."""
         last_served = self._last_served()
         if tenants is not None:
@@ -190,7 +203,7 @@ class LanePicker:
             query = lane_queries.NEXT_HEADS
         else:
             query = lane_queries.LANE_HEADS
-        heads = self._read_open(query, **asked_values(types, tenants), **last_served)
+        heads = self._read_open(query, **filter_values(types, tenants), **last_served)
         return {head.number: head for head in heads}
 
     def _last_served(self) -> dict[str, object]:
@@ -203,13 +216,14 @@ class LanePicker:
         closed = self._schedule.active.closed()
         if closed.everyone:
             return []
-        closed_now = {
+        closed_now: dict[str, object] = {
             "full_bands": json.dumps(closed.bands),
             "full_tenants": json.dumps(closed.tenants),
             "closed_types": json.dumps(closed.types),
             "held_types": json.dumps(closed.types_of_retries),
         }
-        all_open = int(set(closed_now.values()) == {"[]"})
-        # Defaults for every parameter first; what is closed now, and then the caller's values, override them.
-        asked = lane_queries.NOTHING_CLOSED | asked_values(None, None) | closed_now | {"all_open": all_open}
-        return list(map(ticket_from, self._session.read(text, **asked | values)))
+        is_all_open = not (closed.bands or closed.tenants or closed.types or closed.types_of_retries)
+        closed_now["all_open"] = int(is_all_open)
+        defaults = lane_queries.NOTHING_CLOSED | filter_values(types=None, tenants=None)
+        parameters = defaults | closed_now | values  # the caller's own values come last, and win
+        return list(map(ticket_from, self._session.read(text, **parameters)))

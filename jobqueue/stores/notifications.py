@@ -66,7 +66,7 @@ class DatabaseNotifier(Notifier):
 
     def _run(self, listens: threading.Event) -> None:
         """Wake the waiting threads at each change, until none has waited for a while or the database fails."""
-        own = self._database.again()
+        own = self._database.new_connection()
         slices_left = _IDLE_SLICES
         try:
             # The first wait subscribes to changes. `close` ends the loop by setting `_thread` to None.

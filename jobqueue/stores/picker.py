@@ -9,7 +9,7 @@ import json
 from typing import Protocol
 
 from jobqueue.model import Job, Outcome
-from jobqueue.scheduling.lanes import Asked, GroupKey, Ticket
+from jobqueue.scheduling.lanes import GroupKey, NameFilter, Ticket
 from jobqueue.stores.database import Row
 from jobqueue.stores.rows import Position
 from jobqueue.stores.transaction import Session
@@ -18,7 +18,7 @@ from jobqueue.stores.transaction import Session
 class Picker(Protocol):
     """Chooses the next job to hand out. It is called when jobs start, end and stop being ready."""
 
-    def pick(self, types: Asked, tenants: Asked, most_attempts: int | None = None) -> Job | None:
+    def pick(self, types: NameFilter, tenants: NameFilter, most_attempts: int | None = None) -> Job | None:
         """Lock and return the next job, or None. A job with `most_attempts` attempts uses up no turn."""
         ...
 
@@ -54,7 +54,7 @@ def rank_of(session: Session, job: Job) -> tuple[int, ...]:
     return tuple(stored.position.rank(job.number).values())
 
 
-def asked_values(types: Asked, tenants: Asked) -> dict[str, object]:
+def filter_values(types: NameFilter, tenants: NameFilter) -> dict[str, object]:
     """Return the parameters that say which types and tenants are asked for."""
     return {
         "any_type": int(types is None),

@@ -10,10 +10,10 @@ from dataclasses import replace
 from operator import attrgetter
 
 from jobqueue.model import Job, Outcome
-from jobqueue.scheduling.lanes import Asked
+from jobqueue.scheduling.lanes import NameFilter
 from jobqueue.scheduling.strict import MOST_COUNTED, PlainSchedule, place_in_line
 from jobqueue.stores import lane_queries, statements
-from jobqueue.stores.picker import asked_values, rank_of, ticket_from
+from jobqueue.stores.picker import filter_values, rank_of, ticket_from
 from jobqueue.stores.rows import Position
 from jobqueue.stores.statements import ORDER
 from jobqueue.stores.transaction import Session
@@ -95,7 +95,7 @@ class PlainPicker:
         self._session = session
         self._schedule = schedule
 
-    def pick(self, types: Asked, tenants: Asked, most_attempts: int | None = None) -> Job | None:  # noqa: ARG002 - no turns
+    def pick(self, types: NameFilter, tenants: NameFilter, most_attempts: int | None = None) -> Job | None:  # noqa: ARG002 - no turns
         """Return the best ready job of these types that are not paused, and of these tenants."""
         session = self._session
         if tenants is None:
@@ -115,7 +115,7 @@ class PlainPicker:
                 return None
         return self._best_of(types, tenants)
 
-    def _best_of(self, types: Asked, tenants: Asked) -> Job | None:
+    def _best_of(self, types: NameFilter, tenants: NameFilter) -> Job | None:
         """Lock and return the best job that no other transaction has locked.
 
         It reads the head of each type, or for some tenants of each lane, and takes the best. If that one is
@@ -127,7 +127,7 @@ class PlainPicker:
             heads_query, lock_query = HEADS_OF_SOME_TYPES, LOCK_FIRST_FREE_OF_TYPE
         else:
             heads_query, lock_query = HEADS_OF_ALL_TYPES, LOCK_FIRST_FREE_OF_TYPE
-        rows = self._session.read(heads_query, **lane_queries.NOTHING_CLOSED, **asked_values(types, tenants))
+        rows = self._session.read(heads_query, **lane_queries.NOTHING_CLOSED, **filter_values(types, tenants))
 
         free_by_rank: dict[tuple[int, ...], Job] = {}
         for head in sorted(map(ticket_from, rows), key=attrgetter("rank")):

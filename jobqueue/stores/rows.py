@@ -41,7 +41,7 @@ class Position(NamedTuple):
 FIELDS = Job.__slots__
 COLUMNS = (*FIELDS, *Position._fields)
 ATTEMPT_COLUMNS = ("number", *Attempt.__dataclass_fields__)
-NOWHERE = Position()
+NO_POSITION = Position()
 
 
 def _sql_type(annotation: Any) -> str:
@@ -65,7 +65,7 @@ _OUTCOMES = {None: None} | {outcome.value: outcome for outcome in Outcome}
 
 
 def position_of(
-    lifecycle: Lifecycle, job: Job, now: int, aging_millis: int | None, before: Position = NOWHERE
+    lifecycle: Lifecycle, job: Job, now: int, aging_millis: int | None, before: Position = NO_POSITION
 ) -> Position:
     """Return a job's `Position` at the instant `now`, given its previous position."""
     if not lifecycle.is_ready(job, now):
@@ -127,8 +127,8 @@ def stored_job_from(row: Row, columns: tuple[str, ...] = COLUMNS) -> StoredJob:
     else:
         job = Job.__new__(Job)  # without `__init__`, whose defaults would pass for stored values
         values = dict(zip(columns, row, strict=True))
-        # Take the position's columns out of `values`; one that wasn't read gets its default from `NOWHERE`.
-        position = Position._make(map(values.pop, Position._fields, NOWHERE))
+        # Take the position's columns out of `values`; one that wasn't read gets its default from `NO_POSITION`.
+        position = Position._make(map(values.pop, Position._fields, NO_POSITION))
         for name, value in values.items():
             setattr(job, name, value)
     job.status = _STATUSES[job.status]

@@ -1,7 +1,7 @@
 """The SQL over jobs that all engines share, with what each clause prevents. Nothing is decided here.
 
 A statement has two kinds of gaps. `:number` is a parameter, which the caller passes to `Session.read`. `{lock}`
-stands for SQL in which engines differ, and `in_words_of` fills it in from the engine's `Dialect`. An f-string
+stands for SQL in which engines differ, and `sql_for` fills it in from the engine's `Dialect`. An f-string
 writes it `{{lock}}`. For example:
 
     as written      ORDER BY number {lock}
@@ -39,7 +39,7 @@ def columns_of(table: str, names: str) -> str:
 
 
 @lru_cache(maxsize=512)
-def in_words_of(dialect: Dialect, text: str, used: tuple[str, ...] = ()) -> str:
+def sql_for(dialect: Dialect, text: str, used: tuple[str, ...] = ()) -> str:
     """Return a statement in a dialect's SQL; if `used` is given, it selects only those job columns."""
     if used:
         text = text.replace(columns(), ", ".join(used))  # so a statement must list them with `columns()`
@@ -191,7 +191,7 @@ WAITING = """
 AGING = "SELECT aging_millis FROM totals"
 REMEMBER_AGING = "UPDATE totals SET aging_millis = :aging_millis"
 # Makes each ready job due from the instant at which it became ready, so the next sweep ranks it again.
-PLACE_ANEW = """
+RANK_AGAIN = """
     UPDATE jobs SET due_at = {greatest}(run_at, pending_since) WHERE number IN (
         SELECT number FROM jobs WHERE is_ready = 1 ORDER BY number {lock})
 """

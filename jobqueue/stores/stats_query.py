@@ -25,7 +25,7 @@ from jobqueue.scheduling.schedule import LaneSchedule
 from jobqueue.scheduling.strict import PlainSchedule
 from jobqueue.statistics import Stats
 from jobqueue.stores.database import Row
-from jobqueue.stores.job_counts import IN_VAIN, SIGN, SINCE
+from jobqueue.stores.job_counts import ENDED_WITHOUT_SUCCESS, SIGN, SINCE
 
 # `totals` has the figures of the jobs that were deleted.
 STATS = f"""
@@ -43,7 +43,7 @@ STATS = f"""
     UNION ALL
     SELECT 'attempts', outcome, '', '', count(*) FROM past_attempts GROUP BY outcome
     UNION ALL
-    SELECT 'attempts', outcome, '', '', count(*) FROM jobs WHERE {IN_VAIN} GROUP BY outcome
+    SELECT 'attempts', outcome, '', '', count(*) FROM jobs WHERE {ENDED_WITHOUT_SUCCESS} GROUP BY outcome
     UNION ALL SELECT 'attempts', 'succeeded', '', '', succeeded FROM totals
     UNION ALL SELECT 'attempts', 'failed', '', '', failed FROM totals
     UNION ALL SELECT 'attempts', 'expired', '', '', expired FROM totals

@@ -244,7 +244,7 @@ class Session:
 
     def read(self, text: str, /, **values: Any) -> list[Row]:
         """Return the rows of a statement."""
-        return self.database.read(statements.in_words_of(self.database.dialect, text), values)
+        return self.database.read(statements.sql_for(self.database.dialect, text), values)
 
     def read_counts(self, text: str, /, **values: Any) -> list[Row]:
         """Run a query over `counts`; if the store keeps no counts yet, compute them from all jobs."""
@@ -253,11 +253,11 @@ class Session:
 
     def write(self, text: str, /, **values: Any) -> int:
         """Run a statement and return how many rows it changed."""
-        return self.database.write(statements.in_words_of(self.database.dialect, text), values)
+        return self.database.write(statements.sql_for(self.database.dialect, text), values)
 
     def write_one(self, text: str, /, **values: Any) -> None:
         """Change one row; the write can be deferred until the commit."""
-        self.database.write_last(Write(statements.in_words_of(self.database.dialect, text)), values)
+        self.database.write_last(Write(statements.sql_for(self.database.dialect, text)), values)
 
     def write_at_commit(self, text: str, /, **values: Any) -> None:
         """Change a row that others need too, as late as possible: nobody can freeze while holding its lock."""
@@ -268,7 +268,7 @@ class Session:
     def jobs(self, text: str, /, **values: Any) -> list[Job]:
         """Return the jobs of a statement that selects `COLUMNS`, with the fields that this transaction uses."""
         columns = self._columns()
-        rows = self.database.read(statements.in_words_of(self.database.dialect, text, columns), values)
+        rows = self.database.read(statements.sql_for(self.database.dialect, text, columns), values)
         return [self.keep(stored_job_from(row, columns)) for row in rows]
 
     def job(self, text: str, /, **values: Any) -> Job | None:
@@ -352,7 +352,7 @@ class Session:
         The queue's own transactions never deadlock with each other, but another program's can cause a deadlock.
         If the database then rolls this transaction back, it starts again.
         """
-        sql = statements.in_words_of(self.database.dialect, text, columns)
+        sql = statements.sql_for(self.database.dialect, text, columns)
         for _ in range(TRIES_AGAINST_DEADLOCK):
             try:
                 return self.database.read(sql, values)

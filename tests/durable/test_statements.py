@@ -229,14 +229,14 @@ def filled(place: Any, clock: Any) -> Any:
     return database
 
 
-def in_words_of(dialect: Any, text: Any) -> Any:
+def sql_for(dialect: Any, text: Any) -> Any:
     """Return a statement for one database; some have a text for each."""
     return dialect.sql(text if isinstance(text, str) else text(dialect))
 
 
 def plan_of(database: Any, text: Any, values: Any, explain: str = "EXPLAIN") -> Any:
     """Return the lines of the plan of a statement, made as it is for the queue: without knowing the values."""
-    sql = in_words_of(database.dialect, text)
+    sql = sql_for(database.dialect, text)
     database.begin()
     if database.dialect is SQLITE:
         rows = database.read(f"EXPLAIN QUERY PLAN {sql}", values)
@@ -316,7 +316,7 @@ def test_the_words_of_a_database_leave_no_gap() -> None:
     """Each statement is complete in each dialect."""
     for dialect in (SQLITE, POSTGRES):
         for text, _, _ in PLANS.values():
-            assert not re.search(r"[{}]", in_words_of(dialect, text))
+            assert not re.search(r"[{}]", sql_for(dialect, text))
 
 
 def test_figures_read_no_jobs_that_wait_or_have_finished(postgres: Any, clock: ManualClock) -> None:

@@ -368,7 +368,7 @@ class PostgresDatabase:
         On a mismatch it reads its own identity again, because a server restart changes it.
         """
         if identity != self._identity:
-            with closing(self.again()) as own:
+            with closing(self.new_connection()) as own:
                 own.begin_reading()
                 (self._identity,) = own.read(IDENTITY, {})
                 own.commit()
@@ -376,7 +376,7 @@ class PostgresDatabase:
 
     # -- changes by others -------------------------------------------------------------------------------
 
-    def again(self) -> "PostgresDatabase":
+    def new_connection(self) -> "PostgresDatabase":
         """Return another connection to the same schema."""
         return PostgresDatabase(
             self._url,
@@ -476,7 +476,7 @@ class PostgresDatabase:
     def _refuse_taken_number(self, error: BaseException | None) -> None:
         """If a new job got a number that is taken, move the sequence forward, and raise to say so."""
         if is_taken_number(error):
-            with closing(self.again()) as own:
+            with closing(self.new_connection()) as own:
                 raise StoreError(f"cannot submit in PostgreSQL: {after_collision(own)}") from error
 
     @contextmanager

@@ -31,7 +31,7 @@ from jobqueue.stores.sqlite.settings import (
     NEEDS_LOCAL_DISK,
     check_it_is_ours,
     configure,
-    lack_of_library,
+    library_problem,
 )
 from jobqueue.stores.sqlite.sql import SQLITE
 from jobqueue.wording import masked
@@ -242,7 +242,7 @@ class SqliteDatabase:
 
     # -- changes by others -------------------------------------------------------------------------------
 
-    def again(self) -> "SqliteDatabase":
+    def new_connection(self) -> "SqliteDatabase":
         """Return another connection to the same file."""
         return SqliteDatabase(
             self._real_path, synchronous=self._synchronous, busy_timeout_millis=self._busy_timeout_millis
@@ -310,9 +310,9 @@ class SqliteDatabase:
 
     def open(self) -> None:
         """Create the tables, or migrate those of an older version, in one transaction."""
-        if lack := lack_of_library():
+        if problem := library_problem():
             raise StoreError(
-                f"cannot open {self._path}: this Python has SQLite {sqlite3.sqlite_version}, {lack}; "
+                f"cannot open {self._path}: this Python has SQLite {sqlite3.sqlite_version}, {problem}; "
                 "use a Python with a newer SQLite, such as one from python.org or conda-forge, or PostgreSQL"
             )
         self.begin()

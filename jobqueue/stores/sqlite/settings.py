@@ -23,7 +23,7 @@ _SECONDS_BETWEEN_TRIES = 0.05
 _LARGEST_LOG_BYTES = 2**24
 
 
-def lack_of_library() -> str | None:
+def library_problem() -> str | None:
     """Return a message part on why this SQLite library is unusable (too old, or no JSON); else None."""
     if sqlite3.sqlite_version_info < OLDEST_SQLITE:
         return f"and the queue needs {'.'.join(map(str, OLDEST_SQLITE))} or newer"

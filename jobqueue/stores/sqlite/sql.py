@@ -38,6 +38,54 @@ _HEAD = f"""
 class SqliteDialect(Dialect):
     """The SQL in which SQLite differs; `Dialect` says what each member is for."""
 
+    name = "SQLite"
+    # BEGIN IMMEDIATE has locked the whole file.
+    lock = ""
+    skip = ""
+    light_lock = ""
+    materialized = ""
+    wanted_or_null = "wanted"  # for a join it would copy them into a table first
+    clock = "NULL"
+    now = ":now"
+    greatest = "max"
+    position = "instr"
+    lock_all = ()
+    names = "SELECT value FROM json_each(:{0})"
+    is_listed = "number IN (SELECT value FROM json_each(:numbers))"
+    line_floor = ""
+    due_floor = ""
+    next_ending = "(SELECT coalesce(max(finish_order), 0) + 1 FROM jobs WHERE finish_order IS NOT NULL)"
+    has_index = "EXISTS (SELECT 1 FROM sqlite_master WHERE name = :name)"
+    last_number = "coalesce((SELECT seq FROM sqlite_sequence WHERE name = 'jobs'), 0)"
+    oldest_transaction = "NULL"
+    job_of_head = "jobs"
+    jobs_of_heads = "jobs WHERE jobs.number IN (SELECT number FROM head)"
+    commits_cost_most = True
+    why_writes_wait = (
+        "SQLite has one write lock for the whole file, so a long transaction blocks the heartbeat. If it's the "
+        "handler's own, its work is committed and the attempt still fails. Commit in short transactions, or "
+        "use a lease that is twice as long as the longest one."
+    )
+    compares_rows = False  # it looks up the first column, and walks on from there
+
+    # AUTOINCREMENT: the number of a job that was dropped is not given again. A rollback gives it back.
+    number_key = "INTEGER PRIMARY KEY AUTOINCREMENT"
+    by_bytes = ""
+    keyed = " WITHOUT ROWID"
+    columns_of_jobs = "SELECT name FROM pragma_table_info('jobs')"
+
+    prefetch_of_types = prefetch_of(f"SELECT {statements.columns()} FROM jobs WHERE number IN ({_HEAD})", "0")
+    prefetch_to_add = AT_NOTHING
+    prefetch_of_requests = f"""
+        SELECT {NEXT_DUE}, NULL, NULL, wanted.* FROM json_each(:requests) AS asked
+        LEFT JOIN (SELECT {statements.columns()} FROM jobs) AS wanted
+            ON tenant = json_extract(asked.value, '$.tenant')
+            AND request_key = json_extract(asked.value, '$.key')
+    """
+    draw_numbers = ""
+    start_counting = START_COUNTING
+    migrations = MIGRATIONS
+
     def claim(
         self, database: Database, columns: Columns, values: Values, poll: Poll
     ) -> Written[list[Row]] | None:
@@ -90,54 +138,6 @@ class SqliteDialect(Dialect):
         """Return the statement that changes one job, and a second one for its past attempt."""
         update = update_job(changed, ":", self.next_ending if finishes else "")
         return Write(update, also=INSERT_ATTEMPT if keeps_past else "")
-
-    name = "SQLite"
-    # BEGIN IMMEDIATE has locked the whole file.
-    lock = ""
-    skip = ""
-    light_lock = ""
-    materialized = ""
-    wanted_or_null = "wanted"  # for a join it would copy them into a table first
-    clock = "NULL"
-    now = ":now"
-    greatest = "max"
-    position = "instr"
-    lock_all = ()
-    names = "SELECT value FROM json_each(:{0})"
-    is_listed = "number IN (SELECT value FROM json_each(:numbers))"
-    line_floor = ""
-    due_floor = ""
-    next_ending = "(SELECT coalesce(max(finish_order), 0) + 1 FROM jobs WHERE finish_order IS NOT NULL)"
-    has_index = "EXISTS (SELECT 1 FROM sqlite_master WHERE name = :name)"
-    last_number = "coalesce((SELECT seq FROM sqlite_sequence WHERE name = 'jobs'), 0)"
-    oldest_transaction = "NULL"
-    job_of_head = "jobs"
-    jobs_of_heads = "jobs WHERE jobs.number IN (SELECT number FROM head)"
-    commits_cost_most = True
-    why_writes_wait = (
-        "SQLite has one write lock for the whole file, so a long transaction blocks the heartbeat. If it's the "
-        "handler's own, its work is committed and the attempt still fails. Commit in short transactions, or "
-        "use a lease that is twice as long as the longest one."
-    )
-    compares_rows = False  # it looks up the first column, and walks on from there
-
-    # AUTOINCREMENT: the number of a job that was dropped is not given again. A rollback gives it back.
-    number_key = "INTEGER PRIMARY KEY AUTOINCREMENT"
-    by_bytes = ""
-    keyed = " WITHOUT ROWID"
-    columns_of_jobs = "SELECT name FROM pragma_table_info('jobs')"
-
-    prefetch_of_types = prefetch_of(f"SELECT {statements.columns()} FROM jobs WHERE number IN ({_HEAD})", "0")
-    prefetch_to_add = AT_NOTHING
-    prefetch_of_requests = f"""
-        SELECT {NEXT_DUE}, NULL, NULL, wanted.* FROM json_each(:requests) AS asked
-        LEFT JOIN (SELECT {statements.columns()} FROM jobs) AS wanted
-            ON tenant = json_extract(asked.value, '$.tenant')
-            AND request_key = json_extract(asked.value, '$.key')
-    """
-    draw_numbers = ""
-    start_counting = START_COUNTING
-    migrations = MIGRATIONS
 
 
 SQLITE = SqliteDialect()
