@@ -35,6 +35,7 @@ def handlers_in(names: Mapping[str, Any]) -> dict[str, Handler]:
     Args:
         names: what the module defines, as `vars(module)` has it.
 
+    >>> from jobqueue import handler
     >>> list(handlers_in({"greet": handler("hello")(lambda context: None)}))
     ['hello']
     """
