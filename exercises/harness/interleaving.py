@@ -28,15 +28,14 @@ class Interleaving:
     """Counts one client's SQL statements from 1, and runs other clients' calls just before a chosen one.
 
     A check calls `arm`, adds the actions with `then`, and makes the client's call. Afterwards it calls
-    `disarm`, and reads each action's `outcome`. The subclasses are in databases/. The one in
-    postgres_database.py also uses `_is_next`, `_acting` and the counters.
+    `disarm`, and reads each action's `outcome`. The subclasses are in databases/.
     """
 
     def __init__(self) -> None:
         self._caller = ""  # the client whose statements are counted
         self._place = 0  # the number of the statement before which the actions run
         self._number = 0  # the number of its latest statement
-        self._acting = False  # whether the actions are running now
+        self.are_actions_running = False
         self._actions: list[Action] = []
         self._before: list[str] = []  # its statements before the actions, as a trace shows them
         self._after: list[str] = []
@@ -56,16 +55,11 @@ class Interleaving:
 
     def statement(self, caller: str, text: str) -> None:
         """Record an SQL statement that is about to run. If it is the chosen one, run the actions first."""
-        if self._acting or caller != self._caller:  # the actions' own statements arrive here too
+        if self.are_actions_running or caller != self._caller:  # the actions' own statements arrive here too
             return
         self._number += 1
         if self._number == self._place:
-            self._acting = True
-            try:
-                for action in self._actions:
-                    self._act(action)
-            finally:
-                self._acting = False
+            self.run_actions()
 
         line = " ".join(text.split())
         if len(line) > LONGEST_STATEMENT:
@@ -75,9 +69,19 @@ class Interleaving:
         else:
             self._after.append(line)
 
-    def _is_next(self, caller: str) -> bool:
-        """Return whether the actions will run before this caller's next statement."""
-        return not self._acting and caller == self._caller and self._number + 1 == self._place
+    def run_actions(self) -> None:
+        """Run the other clients' calls. An error is kept for `outcome`, away from the interrupted client."""
+        self.are_actions_running = True
+        for action in self._actions:
+            try:
+                action.value = action.call(*action.args)
+            except BaseException as error:
+                action.error = error
+        self.are_actions_running = False
+
+    def has_been_interrupted(self, caller: str) -> bool:
+        """Return whether this is the client whose statements are counted, and it has reached the chosen one."""
+        return caller == self._caller and self._number >= self._place
 
     def disarm(self) -> list[Any]:
         """Stop counting. Return [whether the actions ran, the statements before them, those after them]."""
@@ -105,14 +109,6 @@ class Interleaving:
     def is_waiting(self, error: BaseException) -> bool:
         """Return whether an error means that the call would have blocked on another client's lock."""
         raise NotImplementedError
-
-    @staticmethod
-    def _act(action: Action) -> None:
-        """Run an action. Its error is kept for `outcome`, so that the interrupted client doesn't get it."""
-        try:
-            action.value = action.call(*action.args)
-        except BaseException as error:
-            action.error = error
 
 
 class Caller:

@@ -3,11 +3,10 @@
 This module knows nothing about queues or exercises. A script is a list of steps. Each step must stay
 meaningful, or be skipped, when others are dropped. If steps have times, the gaps between them shrink too.
 
-To draw a script is to generate it at random. To tell it is to run it on the answer. `story` is another word for
-a script. A check passes one function for each of the two to `tell_drawn`:
+A check passes two functions to `tell_drawn`:
 
-    draw(chance)       returns the steps; `drawn` and `around` help to write it
-    tell(case, story)  runs the steps on a new object, and raises `Broken` at a wrong result
+    draw(chance)        returns the steps; `drawn` and `around` help to write it
+    tell(case, script)  runs the steps on a new object, and raises `Broken` at a wrong result
 
 `shortest` does the shrinking, also for scripts that come from elsewhere.
 """
@@ -67,9 +66,10 @@ def drawn(
     """
     now = 0
     for _ in range(steps):
-        when = [now := next_instant(now)] if next_instant else []  # a list, so that `*when` can add nothing
-        (act,) = chance.choices([*acts], [*acts.values()])
-        yield act, *when, *details(act)
+        if next_instant is not None:
+            now = next_instant(now)
+        act = chance.choices(list(acts), weights=list(acts.values()))[0]
+        yield (act, *details(act)) if next_instant is None else (act, now, *details(act))
 
 
 def around(chance: random.Random, now: int, due: Iterable[int]) -> int:
@@ -77,7 +77,9 @@ def around(chance: random.Random, now: int, due: Iterable[int]) -> int:
     if chance.random() < SAME_INSTANT_SHARE:
         return now
     # The exact instant is listed three times, so it's three times as likely as the millisecond on either side.
-    near = [at + shift for at in due for shift in (-1, 0, 0, 0, 1) if at + shift >= now]
+    near: list[int] = []
+    for at in due:
+        near += [instant for instant in (at - 1, at, at, at, at + 1) if instant >= now]
     return chance.choice([now + 1_000, now + 2_000, *near])
 
 
@@ -94,19 +96,19 @@ def tell_drawn(
         timed: The accessors for the steps' times, if they have times.
     """
     for seed in seeds:
-        story = list(draw(random.Random(seed)))  # noqa: S311  a script, no secret
-        LOG.info("seed %d: a script of %d steps", seed, len(story))
-        broken = _broken_by(case, story, tell)
+        script = list(draw(random.Random(seed)))  # noqa: S311  a script, no secret
+        LOG.info("seed %d: a script of %d steps", seed, len(script))
+        broken = _failure_of(case, script, tell)
         if broken is not None:
-            kept, broken, trace = shortest(case, story, tell, broken, timed)
+            kept, broken, trace = shortest(case, script, tell, broken, timed)
             enough = "this 1 is" if len(kept) == 1 else f"these {len(kept)} are"
-            case.retell((f"(drawn with seed {seed}; of its {len(story)} steps {enough} enough)", *trace))
+            case.retell((f"(drawn with seed {seed}; of its {len(script)} steps {enough} enough)", *trace))
             raise broken
 
 
 def shortest(
     case: Case,
-    story: Sequence[Step],
+    script: Sequence[Step],
     tell: Tell[Step],
     broken: Broken,
     timed: Timed[Step] | None = None,
@@ -118,7 +120,7 @@ def shortest(
     With `same`, it must keep failing in the same way. Return the remaining steps, their failure and their
     trace.
     """
-    shrinker = _Shrinker(case, tell, list(story), broken, case.trace)
+    shrinker = _Shrinker(case, tell, list(script), broken, case.trace)
     how = broken.how if same else None
     shrinker.drop_chunks(how)
     shrinker.drop_pairs(how)
@@ -126,7 +128,7 @@ def shortest(
         shrinker.shorten_gaps(timed)
     # Run the result once more, so that the report shows only what the answer prints during this script.
     case.begin_output()
-    shrinker.adopt(shrinker.kept, shrinker.broken.how)
+    shrinker.try_script(shrinker.kept, shrinker.broken.how)
     return shrinker.kept, shrinker.broken, shrinker.trace
 
 
@@ -134,18 +136,18 @@ def shortest(
 class _Shrinker(Generic[Step]):
     """The shortest failing script so far, with its failure and trace, and the ways to make it shorter.
 
-    `kept`, `broken` and `trace` always describe the same run, and only `adopt` replaces them. A method's `how`
-    is the label that the failure must keep (`Broken.how`); with None, any failure will do.
+    `kept`, `broken` and `trace` always describe the same run, and only `try_script` replaces them. A method's
+    `how` is the label that the failure must keep (`Broken.how`); with None, any failure will do.
     """
 
     case: Case
-    tell: Tell[Step]
+    run: Tell[Step]
     kept: list[Step]
     broken: Broken
     trace: tuple[str, ...]
     tries: int = 0
 
-    def adopt(self, story: list[Step], how: str | None) -> bool:
+    def try_script(self, script: list[Step], how: str | None) -> bool:
         """Run a candidate script, and make it the new `kept` if it still fails. Return whether it did.
 
         With too little time left, nothing is run, and the shortest script so far stays.
@@ -153,10 +155,12 @@ class _Shrinker(Generic[Step]):
         self.tries += 1
         if self.case.seconds_left() < SPARE_SECONDS:
             return False
-        broken = _broken_by(self.case, story, self.tell, how)
+        broken = _failure_of(self.case, script, self.run, how)
         if broken is None:
             return False
-        self.kept, self.broken, self.trace = story, broken, self.case.trace
+        self.kept = script
+        self.broken = broken
+        self.trace = self.case.trace
         return True
 
     def drop_chunks(self, how: str | None) -> None:
@@ -167,7 +171,7 @@ class _Shrinker(Generic[Step]):
             # From the end, so that dropping a chunk doesn't move those still to try. The last one tried
             # can start before index 0, and is then shorter.
             for start in range(length_before - size, -size, -size):
-                self.adopt(self.kept[: max(start, 0)] + self.kept[start + size :], how)
+                self.try_script(self.kept[: max(start, 0)] + self.kept[start + size :], how)
             if size == 1 and len(self.kept) == length_before:
                 return
             size = max(size // 2, 1)
@@ -176,40 +180,41 @@ class _Shrinker(Generic[Step]):
         """Try without any two steps: they may need each other, while the failure needs neither."""
         while self.tries < MOST_TRIES and len(self.kept) <= SHORT:
             for pair in combinations(range(len(self.kept)), 2):
-                if self.adopt([step for place, step in enumerate(self.kept) if place not in pair], how):
+                if self.try_script([step for index, step in enumerate(self.kept) if index not in pair], how):
                     break
             else:  # no pair can be dropped
                 return
 
     def shorten_gaps(self, timed: Timed[Step]) -> None:
         """Let each step come as soon after the one before it as the failure allows."""
-        for place in range(len(self.kept)):
-            for sooner in _sooner(self.kept, place, timed):
-                if self.adopt(sooner, self.broken.how):
+        for index in range(len(self.kept)):
+            for sooner in _with_shorter_gap(self.kept, index, timed):
+                if self.try_script(sooner, self.broken.how):
                     break
 
 
-def _sooner(story: Sequence[Step], place: int, timed: Timed[Step]) -> Iterator[list[Step]]:
-    """Yield copies of the script with a shorter gap before the step at index `place`, shortest first."""
-    now = timed.now(story[place])
+def _with_shorter_gap(script: Sequence[Step], index: int, timed: Timed[Step]) -> Iterator[list[Step]]:
+    """Yield copies of the script with a shorter gap before the step at this index, shortest first."""
+    now = timed.now(script[index])
     if now is None:
         return
-    gap = now - max((timed.now(step) or 0 for step in story[:place]), default=0)
+    gap = now - max((timed.now(step) or 0 for step in script[:index]), default=0)
     # Besides the `GAPS`, try this gap rounded down to whole seconds. All later steps move by as much.
     for shorter in sorted({*GAPS, gap // 1_000 * 1_000}):
         if shorter < gap:
             less = gap - shorter
             moved = [
-                step if (at := timed.now(step)) is None else timed.at(step, at - less) for step in story[place:]
+                step if (at := timed.now(step)) is None else timed.at(step, at - less)
+                for step in script[index:]
             ]
-            yield [*story[:place], *moved]
+            yield [*script[:index], *moved]
 
 
-def _broken_by(case: Case, story: Sequence[Step], tell: Tell[Step], how: str | None = None) -> Broken | None:
+def _failure_of(case: Case, script: Sequence[Step], tell: Tell[Step], how: str | None = None) -> Broken | None:
     """Run the script and return its failure; None if it passes, or fails in a way other than `how`."""
     case.retell(())
     try:
-        tell(case, story)
+        tell(case, script)
     except Broken as broken:
         return broken if how in {None, broken.how} else None
     return None

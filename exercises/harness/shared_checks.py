@@ -5,44 +5,50 @@ queues/whole_queue_races.py. An exercise's checks file then calls `bound_to` wit
 """
 
 from collections.abc import Callable, Container
-from functools import partial
-from typing import Any
+from functools import wraps
+from typing import Any, NamedTuple
 
 from exercises.grader.judging.case import Case
 from exercises.grader.judging.check import Check, check
 
-Shared = Callable[[Case, Any], None]
+Shared = Callable[[Case, Any], None]  # a check's function, with the second argument
+
+
+class _Declared(NamedTuple):
+    function: Shared
+    needs: tuple[str, ...]
+    details: dict[str, Any]  # the other arguments of `check`
 
 
 class SharedChecks:
     """A list of checks whose functions take a second argument, which each exercise supplies."""
 
     def __init__(self) -> None:
-        self._declared: list[tuple[Shared, tuple[str, ...], dict[str, Any]]] = []
+        self._declared: list[_Declared] = []
 
     def check(self, *, needs: tuple[str, ...], **details: Any) -> Callable[[Shared], Shared]:
         """Add a function to the list; the arguments are those of the plain `check`."""
 
         def add(function: Shared) -> Shared:
-            self._declared.append((function, needs, details))
+            self._declared.append(_Declared(function, needs, details))
             return function
 
         return add
 
-    def bound_to(self, argument: Any, without: Container[str] = ()) -> tuple[Check, ...]:
+    def bound_to(self, argument: object, without: Container[str] = ()) -> tuple[Check, ...]:
         """Return the checks for one exercise, except for those named in `without`."""
         checks = []
-        for function, needs, details in self._declared:
-            if function.__name__ in without:
-                continue
-            # `check` takes a check's name and description from its function.
-            run: Any = partial(_run, function, argument)
-            run.__name__ = function.__name__
-            run.__doc__ = function.__doc__
-            remaining_needs = tuple(name for name in needs if name not in without)
-            checks.append(check(needs=remaining_needs, **details)(run))
+        for declared in self._declared:
+            if declared.function.__name__ not in without:
+                needs = tuple(name for name in declared.needs if name not in without)
+                as_check = check(needs=needs, **declared.details)
+                checks.append(as_check(_bind(declared.function, argument)))
         return tuple(checks)
 
 
-def _run(function: Shared, argument: Any, case: Case) -> None:
-    function(case, argument)
+def _bind(function: Shared, argument: object) -> Callable[[Case], None]:
+    @wraps(function)  # `check` takes a check's name and description from its function
+    def run(case: Case) -> None:
+        function(case, argument)
+
+    return run

@@ -16,7 +16,7 @@ from exercises.grader.judging.misconceptions import Written, read_verdicts
 from exercises.grader.judging.records import WITHOUT_END, CheckResult, Verdict
 from exercises.grader.reports import report
 from exercises.grader.verify.grading_pool import graded
-from exercises.grader.verify.verify import as_text
+from exercises.grader.verify.verdicts_file import as_text
 from tests.exercises.graded_answers import need_server_for
 
 EXERCISES = catalogue()

@@ -9,8 +9,9 @@ import pytest
 from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import Exercise, catalogue, load
 from exercises.grader.judging.misconceptions import read_verdicts
-from exercises.grader.verify import verify as verifying
-from exercises.grader.verify.verify import PARTS, QUICK_PARTS, as_text, verify
+from exercises.grader.verify import verify_files
+from exercises.grader.verify.verdicts_file import as_text
+from exercises.grader.verify.verify import PARTS, QUICK_PARTS, verify
 from tests.exercises.graded_answers import EXERCISE, need_server_for
 
 
@@ -64,7 +65,7 @@ def test_verification_runs_every_part_and_tells_it(copy: Path) -> None:
 @pytest.fixture
 def two_will_do(monkeypatch: pytest.MonkeyPatch, copy: Path) -> None:
     """Two misconceptions are enough for this exercise."""
-    monkeypatch.setattr(verifying, "FEWEST_MISCONCEPTIONS", 2)
+    monkeypatch.setattr(verify_files, "FEWEST_MISCONCEPTIONS", 2)
     keep_only(copy, "late_by_one", "fail_unchecked")
 
 

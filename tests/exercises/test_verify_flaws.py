@@ -65,8 +65,8 @@ def test_a_spoilt_flaw_is_found_out(copy: Path, fault: Fault) -> None:
 def _without_running(exercise: Exercise) -> Iterator[str]:
     """The findings that need no test to be run."""
     known = subjects(exercise.folder)
-    yield from verify_flaws._texts(exercise, known)
-    yield from dict(verify_flaws._unfit(known)).values()
+    yield from verify_flaws._text_problems(exercise, known)
+    yield from dict(verify_flaws._edit_problems(known)).values()
 
 
 @pytest.mark.long
@@ -121,7 +121,9 @@ def test_every_draw_must_be_caught_not_only_one(copy: Path, new: str, says: str)
     both = [flaw for flaw in known.flaws if "no_cap" in {flaw.id, flaw.variant_of}]
     assert len(both) == 2
     assert says in list(
-        verify_flaws._draws(replace(EXERCISE, folder=copy, misconceptions=tuple(wrong)), known, both)
+        verify_flaws._catching_problems(
+            replace(EXERCISE, folder=copy, misconceptions=tuple(wrong)), known, both
+        )
     )
 
 

@@ -13,7 +13,7 @@ from exercises.grader.progress import portable
 from exercises.grader.progress.outlook import Outlook, outlook
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
-from exercises.grader.reports import report
+from exercises.grader.reports.progress_table import progress_table
 from webui.cli.checking import is_rehearsed
 from webui.cli.common import one_line_errors, warn
 from webui.cli.terminal import examples, say, show
@@ -60,7 +60,7 @@ def progress(target: Path | None, source: Path | None, path: str | None = None) 
         say(f"Written: {target}")
 
     rehearsed = [exercise.id for exercise in catalogue() if is_rehearsed(saved, exercise)]
-    show(report.table(catalogue(), saved, rehearsed))
+    show(progress_table(catalogue(), saved, rehearsed))
     show(_lessons(saved.course))
     show(_next_step(outlook(saved)))
     warn(saved.warning)

@@ -1,7 +1,9 @@
 """Formats a grading result as text for the learner.
 
-report.py     what `jobkit check` prints
-trace.py      the steps of a failed check, and the learner's own line
-interview.py  the interviewer's part, after a pass of ex17
-hints.py      what `jobkit hint` prints
+report.py          what `jobkit check` prints
+problem.py         its middle: the problem to work on next
+trace.py           the steps of a failed check, and the learner's own line
+interview.py       the interviewer's part, after a pass of ex17
+hints.py           what `jobkit hint` prints
+progress_table.py  what `jobkit progress` prints
 """

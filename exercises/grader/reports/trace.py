@@ -1,29 +1,48 @@
-"""Formats a failed check for the report: its steps, the step that failed, and the learner's source line."""
+"""Formats a failed check for the report: its steps, the step that failed, and the learner's source line.
+
+     0.0 s  A polls -> J1
+    ... 4 more steps, see --all
+    10.0 s  A completes J1 -> accepted   <-- here
+
+    expected   refused with StaleTokenError
+    got        accepted
+    your line  answers/ex03_tokens.py:41, in complete
+
+A check's trace is plain text, so the patterns below depend on how the harness words its steps.
+"""
 
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from itertools import groupby, pairwise
+from itertools import groupby
+from typing import NamedTuple
 
 from exercises.grader.judging.records import CheckResult, Result, SourceLine
 from exercises.grader.lines import Line
 from jobqueue.wording import plural
 
-MANY = 3  # steps in a row that are alike become one line
-PRINTED_LINES = 10
 HERE = "   <-- here"
 AGAIN = "  again      "
-TIME_PASSES = "time passes"
-# In a race's trace (races/two_column_trace.py): a row with a line of source, and the rule at a thread switch.
-OWN_LINE = re.compile(r" +(\d+|\.\.\.)  \S")
-RULE = "- - "
+PRINTED_LINES = 10
+FEWEST_REPEATS = 3  # this many equal calls in a row become one line
+OPENING_STEPS = 2  # a shortened trace keeps them, since they set the scene
+MOST_FAULTS = 2  # it also keeps the last steps that inject a fault, since later steps depend on them
+
+TIME_PASSES = "time passes"  # from `Driver.at`
+# From the crash test, the database drivers and the shop.
 FAULT = re.compile(
     r"crashes before|freezes;|raises; no effect|the reply is lost|the power (fails|will fail)|is restarted"
 )
-"""Matches a step that injects a fault. A shortened trace keeps it, since later steps depend on it."""
-MOST_FAULTS = 2  # how many such steps a shortened trace keeps
+# From races/two_column_trace.py: a row like "  12  job.status = RUNNING", and the divider at a thread switch.
+SOURCE_ROW = re.compile(r" +(\d+|\.\.\.)  \S")
+DIVIDER = "- - "
 
-Row = tuple[str, bool]  # its text, and whether the promise is broken there
+
+class Step(NamedTuple):
+    """One row of a trace."""
+
+    text: str
+    is_failing: bool = False
 
 
 def story(
@@ -53,82 +72,83 @@ def story(
         yield from (Line(f"    {text}", "quiet") for text in check.printed.strip().splitlines()[:printed])
 
 
-def _step_lines(check: CheckResult, where: str, most: int | None) -> Iterator[Line]:
-    """Yield a line for each step of a trace, or for at most `most` of them."""
-    last = len(check.trace) - 1
-    broken = last if check.here is None else min(check.here, last)
-    # Leave out "time passes": the next step shows the new time anyway.
-    steps = [
-        (step, place == broken)
-        for place, step in enumerate(check.trace)
-        if place == broken or not step.endswith(TIME_PASSES)
-    ]
-    if not check.schedule:
-        steps = list(_alike_in_one(steps))
+def _step_lines(check: CheckResult, marker: str, most: int | None) -> Iterator[Line]:
+    """Yield a line for each step of a trace, or for about `most` of them with a note at each gap."""
+    # The step after "time passes" shows the new time anyway.
+    steps = [step for step in _steps_of(check) if step.is_failing or not step.text.endswith(TIME_PASSES)]
+    is_race = bool(check.schedule)
+    if not is_race:
+        steps = list(_collapse_repeats(steps))
 
-    here = [is_broken for _, is_broken in steps].index(True)
-    faults = [place for place, (step, _) in enumerate(steps[:here]) if FAULT.search(step)]
-    opening_steps = 0 if check.schedule else 2  # in a race test, the setup steps matter least
-    for place in _shown_steps(len(steps), here, most, opening_steps, faults[-MOST_FAULTS:]):
-        if isinstance(place, str):
-            yield Line(f"  {place}", "quiet")
+    shown = set(range(len(steps)))
+    if most is not None and len(steps) > most:
+        failing = next(index for index, step in enumerate(steps) if step.is_failing)
+        faults = [index for index in range(failing) if FAULT.search(steps[index].text)]
+        opening = 0 if is_race else OPENING_STEPS  # in a race test, the setup steps matter least
+        shown = _choose_steps(len(steps), failing, most, opening, faults[-MOST_FAULTS:])
+
+    for is_shown, indexes in groupby(range(len(steps)), key=lambda index: index in shown):
+        run = [steps[index] for index in indexes]
+        if not is_shown:
+            yield Line(f"  ... {plural(len(run), 'more step')}, see --all", "quiet")
             continue
-        step, is_broken = steps[place]
-        if is_broken and where:
-            yield Line(f"  {step}{where}", "strong")
-        else:
-            yield Line(f"  {step}")
+        for step in run:
+            yield (
+                Line(f"  {step.text}{marker}", "strong")
+                if step.is_failing and marker
+                else Line(f"  {step.text}")
+            )
 
 
-def _alike_in_one(steps: list[Row]) -> Iterator[Row]:
-    """Collapse each run of `MANY` or more steps that differ only in their result into one line.
+def _steps_of(check: CheckResult) -> list[Step]:
+    last = len(check.trace) - 1
+    failing = last if check.here is None else min(check.here, last)
+    return [Step(text, is_failing=index == failing) for index, text in enumerate(check.trace)]
 
-    >>> list(_alike_in_one([("poll -> J1", False), ("poll -> J2", False), ("poll -> J3", False)]))
-    [('poll, 3 times -> J1 ... J3', False)]
+
+def _collapse_repeats(steps: Sequence[Step]) -> Iterator[Step]:
+    """Collapse each run of steps that differ only in their result into one. The failing step stays apart.
+
+    >>> list(_collapse_repeats([Step("poll -> J1"), Step("poll -> J2"), Step("poll -> J3")]))
+    [Step(text='poll, 3 times -> J1 ... J3', is_failing=False)]
     """
-    for (words, is_broken), run in groupby(steps, lambda step: (step[0].partition(" -> ")[0], step[1])):
-        same = [step for step, _ in run]
-        if len(same) < MANY:
-            yield from ((step, is_broken) for step in same)
-        else:
-            first, last = (step.removeprefix(f"{words} -> ") for step in (same[0], same[-1]))
-            yield f"{words}, {len(same)} times -> {first}{'' if first == last else f' ... {last}'}", is_broken
+
+    def without_result(step: Step) -> Step:
+        return step._replace(text=step.text.partition(" -> ")[0])
+
+    for call, group in groupby(steps, key=without_result):
+        repeats = list(group)
+        if len(repeats) < FEWEST_REPEATS:
+            yield from repeats
+            continue
+        first = repeats[0].text.removeprefix(f"{call.text} -> ")
+        last = repeats[-1].text.removeprefix(f"{call.text} -> ")
+        results = first if first == last else f"{first} ... {last}"
+        yield Step(f"{call.text}, {len(repeats)} times -> {results}")
 
 
-def _shown_steps(
-    steps: int, broken: int, most: int | None, first: int = 2, kept: Sequence[int] = ()
-) -> list[int | str]:
-    """Return the indexes of the steps to show, with a "... more steps" note in place of each gap.
+def _choose_steps(count: int, failing: int, most: int, opening: int, required: Sequence[int] = ()) -> set[int]:
+    """Return the indexes of the steps to show: the `opening` ones, and those that lead up to the failing one.
 
-    The first steps set the scene, and the last ones before the broken step lead to it.
-
-    >>> _shown_steps(4, 3, None)
-    [0, 1, 2, 3]
-    >>> _shown_steps(9, 8, 5)
-    [0, 1, '... 4 more steps, see --all', 6, 7, 8]
-    >>> _shown_steps(9, 4, 5)
-    [0, 1, 2, 3, 4, '... 4 more steps, see --all']
-    >>> _shown_steps(12, 11, 5, kept=[4])
-    [0, '... 3 more steps, see --all', 4, '... 5 more steps, see --all', 10, 11]
+    >>> sorted(_choose_steps(9, failing=8, most=5, opening=2))
+    [0, 1, 6, 7, 8]
+    >>> sorted(_choose_steps(9, failing=3, most=5, opening=2))
+    [0, 1, 2, 3, 4]
+    >>> sorted(_choose_steps(12, failing=11, most=5, opening=2, required=[4]))
+    [0, 4, 10, 11]
     """
-    if most is None or steps <= most:
-        return list(range(steps))
-    # Show the opening steps below `before`, and the window from `since` to `until` with the broken step in it.
-    before = min(first, broken)
-    until = min(steps, max(broken + 1, most))
-    since = max(before, until - (most - before))
-    places = [*range(before), *range(since, until)]
-    if any(place not in places for place in kept):
-        # Each kept step takes the place of another, and so does the gap behind it.
-        room = max(1, most - 2 * len(kept) - min(before, 1))
-        places = sorted({*range(min(before, 1)), *kept, *range(max(0, broken + 1 - room), broken + 1)})
-    # The added -1 and `steps` reveal a gap at either end. `steps` is no index, so it's cut off again.
-    shown: list[int | str] = []
-    for last, place in pairwise([-1, *places, steps]):
-        if place - last > 1:
-            shown.append(f"... {plural(place - last - 1, 'more step')}, see --all")
-        shown.append(place)
-    return shown[:-1]
+    opening = min(opening, failing)
+    end = min(count, max(failing + 1, most))  # past the failing step only if there is room to spare
+    start = max(opening, end - (most - opening))
+    chosen = {*range(opening), *range(start, end)}
+    if chosen.issuperset(required):
+        return chosen
+
+    # Make room. Each required step costs two lines: its own, and the note for the gap behind it.
+    opening = min(opening, 1)
+    room = max(1, most - opening - 2 * len(required))
+    start = max(0, failing + 1 - room)
+    return {*range(opening), *required, *range(start, failing + 1)}
 
 
 def own_line(line: SourceLine | None, path: str) -> Iterator[Line]:
@@ -142,28 +162,26 @@ def own_line(line: SourceLine | None, path: str) -> Iterator[Line]:
 def folded(check: CheckResult) -> CheckResult:
     """Return a copy of a failed race check with a shorter trace that ends at the failing row.
 
-    Of the learner's source lines, it keeps the last before a thread switch and the first after it.
+    Of the learner's lines, it keeps the last before a thread switch, and the first after a switch or a result.
     """
-    here = len(check.trace) - 1 if check.here is None else check.here
-    kept = list(_folded([(text, place == here) for place, text in enumerate(check.trace) if place <= here]))
-    return replace(check, trace=tuple(text for text, _ in kept), here=len(kept) - 1)
+    steps = _steps_of(check)
+    if check.here is not None:
+        steps = steps[: check.here + 1]
+    runs = [list(run) for _, run in groupby(steps, key=_is_source_row)]
 
-
-def _folded(rows: list[Row]) -> Iterator[Row]:
-    """Yield the rows, keeping of each run of source lines only the one next to a thread switch or a result."""
-    runs = [list(run) for _, run in groupby(rows, _is_source_line)]
-    for place, run in enumerate(runs):
-        if not _is_source_line(run[0]) or place == len(runs) - 1:
-            yield from run
+    kept: list[Step] = []
+    for index, run in enumerate(runs):
+        if not _is_source_row(run[0]) or run is runs[-1]:
+            kept += run
             continue
-        text_after, _ = runs[place + 1][0]
-        text_before, _ = runs[place - 1][-1] if place else ("", False)
-        if text_after.startswith(RULE):
-            yield run[-1]
-        elif text_before.strip().startswith(("->", RULE)):
-            yield run[0]
+        row_before = runs[index - 1][-1].text.strip() if index > 0 else ""
+        row_after = runs[index + 1][0].text
+        if row_after.startswith(DIVIDER):
+            kept.append(run[-1])
+        elif row_before.startswith(("->", DIVIDER)):
+            kept.append(run[0])
+    return replace(check, trace=tuple(step.text for step in kept), here=len(kept) - 1)
 
 
-def _is_source_line(row: Row) -> bool:
-    text, _ = row
-    return OWN_LINE.match(text) is not None
+def _is_source_row(step: Step) -> bool:
+    return SOURCE_ROW.match(step.text) is not None

@@ -3,6 +3,8 @@
 The key covers the answer's source and everything that decides its grade: the exercise's checks and limits, the
 kit's files that these and the grader import, and the Python version. An unreadable entry counts as a miss. So
 it's safe to delete the cache, or to use it from several processes at once.
+
+An entry is the file .jobkit-cache/<exercise>/<version>/<hash of the answer and the kind of result>.json.
 """
 
 import ast
@@ -26,6 +28,8 @@ PACKAGES = ("exercises", "jobqueue")
 GRADER = EXERCISES / "grader"
 DAYS_KEPT = 14  # after its last use, so that switching branches keeps the results of both
 
+_in_memory: dict[tuple[str, str], Any] = {}  # by version and entry; used where there is no cache folder
+
 
 def cache_folder() -> Path | None:
     """Return the cache folder of a source checkout; None for an installed kit, which caches only in memory."""
@@ -35,45 +39,43 @@ def cache_folder() -> Path | None:
 class GradingCache:
     """The cached grading results for the current version of one exercise."""
 
-    _in_memory: dict[tuple[str, str], Any] = {}  # noqa: RUF012  shared by all: for where nothing is kept on disk
-
     def __init__(self, exercise: Exercise, folder: Path | None = None) -> None:
         self._version = version(exercise)
         root = folder or cache_folder()
         self._folder = root / exercise.id / self._version if root else None
 
-    def get(self, what: str, text: str) -> Any:
-        """Return the cached result of kind `what` for the source `text`, or None if there is none."""
-        name = _hash(what, text)
+    def get(self, kind: str, text: str) -> Any:
+        """Return the cached result of this kind for the source `text`, or None if there is none."""
+        name = _hash(kind, text)
         if self._folder is None:
-            return self._in_memory.get((self._version, name))
+            return _in_memory.get((self._version, name))
         try:
-            os.utime(self._folder)  # marks this version as used, so that `_drop_old` keeps it
+            os.utime(self._folder)  # marks this version as used, so that `_drop_old_versions` keeps it
             return json.loads((self._folder / f"{name}.json").read_text(encoding="utf-8"))
         except (OSError, ValueError):
             return None
 
-    def put(self, what: str, text: str, found: Any) -> None:
-        """Cache a JSON-serializable result of kind `what` for the source `text`. Write errors are ignored."""
-        name = _hash(what, text)
+    def put(self, kind: str, text: str, result: Any) -> None:
+        """Cache a JSON-serializable result of this kind for the source `text`. Write errors are ignored."""
+        name = _hash(kind, text)
         if self._folder is None:
-            self._in_memory[self._version, name] = found
+            _in_memory[self._version, name] = result
             return
         try:
             if not self._folder.is_dir():
                 self._folder.mkdir(parents=True, exist_ok=True)
-                self._drop_old()
-            write_whole(self._folder / f"{name}.json", json.dumps(found))
+                _drop_old_versions(self._folder.parent)
+            write_whole(self._folder / f"{name}.json", json.dumps(result))
         except OSError:  # no room, or no right to write: then it is graded again next time
             return
 
-    def _drop_old(self) -> None:
-        """Delete the results of this exercise's versions that haven't been used for `DAYS_KEPT` days."""
-        assert self._folder is not None  # noqa: S101  for the type checker
-        oldest = time.time() - DAYS_KEPT * 24 * 3600
-        for cached in self._folder.parent.iterdir():
-            if cached.stat().st_mtime < oldest:
-                shutil.rmtree(cached, ignore_errors=True)
+
+def _drop_old_versions(exercise_folder: Path) -> None:
+    """Delete the results of an exercise's versions that haven't been used for `DAYS_KEPT` days."""
+    oldest = time.time() - DAYS_KEPT * 24 * 3600
+    for cached in exercise_folder.iterdir():
+        if cached.stat().st_mtime < oldest:
+            shutil.rmtree(cached, ignore_errors=True)
 
 
 def version(exercise: Exercise) -> str:

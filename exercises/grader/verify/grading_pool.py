@@ -27,12 +27,11 @@ MORE_PATIENCE = 4  # multiplies that limit, and each call's, when a stopped or u
 # A reused process is replaced after this long, before it reaches the system's limit on its processor time.
 SECONDS_OF_A_PROCESS = 15.0
 SEED = 1  # what is found about a mutant must be the same tomorrow
-OPEN = {Verdict.INCONCLUSIVE, Verdict.GRADER_FAULT}  # a rerun may end differently, so these aren't cached
-STOPPED = OPEN | {Verdict.STOPPED}
+UNSETTLED = {Verdict.INCONCLUSIVE, Verdict.GRADER_FAULT}  # a rerun may end differently, so these aren't cached
 
-Asked = TypeVar("Asked")
-Found = TypeVar("Found")
-Run = Callable[[Exercise], tuple[CheckResult, ...]]
+Input = TypeVar("Input")
+Output = TypeVar("Output")
+Run = Callable[[Exercise], tuple[CheckResult, ...]]  # grades one answer, with the limits of this exercise
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,7 +42,7 @@ class Text:
     only: frozenset[str] = frozenset()
 
     @property
-    def what(self) -> str:
+    def cache_key(self) -> str:
         """The name under which this answer's results are cached; it includes the checks in `only`."""
         return " ".join(["checks", *sorted(self.only)])
 
@@ -59,22 +58,27 @@ def graded(exercise: Exercise, texts: Sequence[str | Text], hosts: int | None = 
         hosts: How many answers are graded in parallel; see `grading_pool`.
     """
     cache = GradingCache(exercise)
-    asked = [Text(text) if isinstance(text, str) else text for text in texts]
-    known = {}
-    for text in asked:
+    answers = [Text(text) if isinstance(text, str) else text for text in texts]
+    known: dict[Text, tuple[CheckResult, ...]] = {}
+    for text in answers:
         # The results of all checks also serve a text that asks for only some.
-        cached = cache.get("checks", text.source) or cache.get(text.what, text.source)
-        known[text] = _checks_from_cache(cached)
-    missing = [text for text, checks in known.items() if checks is None]
+        cached = cache.get("checks", text.source) or cache.get(text.cache_key, text.source)
+        if (checks := _checks_from_cache(cached)) is not None:
+            known[text] = checks
+
+    missing = [text for text in dict.fromkeys(answers) if text not in known]  # each only once
     if missing:
         with grading_pool(exercise, hosts) as pool:
             for text, checks in zip(missing, pool.grade(missing), strict=True):
                 known[text] = checks
-                if not _has_verdict(checks, OPEN):
-                    cache.put(text.what, text.source, [asdict(check) for check in checks])
+                if not _has_verdict(checks, UNSETTLED):
+                    cache.put(text.cache_key, text.source, [asdict(check) for check in checks])
+
     path = str(shown_path(exercise))
-    found = [known[text] or () for text in asked]
-    return [Result(exercise.id, path, checks, diagnose(checks, exercise.misconceptions)) for checks in found]
+    return [
+        Result(exercise.id, path, known[text], diagnose(known[text], exercise.misconceptions))
+        for text in answers
+    ]
 
 
 def refuted(exercise: Exercise, texts: Sequence[str]) -> list[bool]:
@@ -106,8 +110,8 @@ def _has_verdict(checks: Iterable[CheckResult], verdicts: set[Verdict]) -> bool:
 def _check_from_cache(
     *, verdict: str, trace: Sequence[str], line: dict[str, Any] | None, **others: Any
 ) -> CheckResult:
-    place = SourceLine(**line) if line is not None else None
-    return CheckResult(verdict=Verdict(verdict), trace=tuple(trace), line=place, **others)
+    source_line = SourceLine(**line) if line is not None else None
+    return CheckResult(verdict=Verdict(verdict), trace=tuple(trace), line=source_line, **others)
 
 
 def _run_only(names: frozenset[str], run: Run, exercise: Exercise) -> tuple[CheckResult, ...]:
@@ -156,23 +160,23 @@ class GradingPool:
             )
             if _has_verdict(checks, runner.REFUTING):
                 return True
-            return None if _has_verdict(checks, OPEN) else False
+            return None if _has_verdict(checks, UNSETTLED) else False
 
         return self._on_free_hosts(refute_on, texts)
 
     def _run_with_retries(self, run: Run) -> tuple[CheckResult, ...]:
         """Run the checks, and rerun them with higher time limits if any was stopped or inconclusive."""
         checks = run(self._exercise)
-        # A stop is accepted once it repeats with more time. An undecided check gets a third run.
-        for verdicts in (STOPPED, OPEN):
-            if _has_verdict(checks, verdicts):
-                checks = run(self._with_more_time)
+        if _has_verdict(checks, UNSETTLED | {Verdict.STOPPED}):
+            checks = run(self._with_more_time)
+        if _has_verdict(checks, UNSETTLED):  # a stop is accepted once it repeats, but this gets a third run
+            checks = run(self._with_more_time)
         return checks
 
-    def _on_free_hosts(self, work: Callable[[Asked, Host], Found], texts: Iterable[Asked]) -> Iterator[Found]:
+    def _on_free_hosts(self, work: Callable[[Input, Host], Output], texts: Iterable[Input]) -> Iterator[Output]:
         """Call `work` on each text in parallel, lending it a host that no other thread is using."""
 
-        def on_a_host(text: Asked) -> Found:
+        def on_a_host(text: Input) -> Output:
             at = self._hosts.get()
             try:
                 return work(text, at)

@@ -2,6 +2,9 @@
 
 The misconceptions in mutants.toml are the mistakes that an author thought of. These mutants cover the rest: a
 change that no check notices points to a missing check.
+
+To add a kind of change, add a case to `_changes`. The description of a change is also its key among the
+`[[equivalent]]` entries of mutants.toml, so its wording has to stay.
 """
 
 import ast
@@ -57,33 +60,39 @@ def order_slips(source: str) -> list[Mechanical]:
 def _mutants(source: str, rules: Rules) -> list[Mechanical]:
     """Return one mutant for each change that the rules allow at any node of the source."""
     tree = parse(source)
-    original_parents = _parents(tree)
+    parents = _parents(tree)
     by_line: dict[int, list[Mechanical]] = {}
-    for place, node in enumerate(ast.walk(tree)):
-        change_count = len(list(rules(node, original_parents)))
-        for number in range(change_count):
-            changed = parse(source)  # each change is made in a tree of its own, at the node in the same place
-            parents = _parents(changed)
-            target = _node_at(changed, place)
-            statement = _enclosing_statement(target, parents)
-            where = _scope_name(target, parents)
-            before = _first_line(statement)
-            breaks = _count_breaks(statement)
-
-            make_change = list(rules(target, parents))[number]
-            make_change()
-
-            # Adding a `break` to the statement, or removing the statement, leaves its first line as it was.
-            after = "break" if _count_breaks(statement) > breaks else _first_line(statement)
-            if after == before:
-                after = "dropped"
-            mutant = Mechanical(f"{where}: {before} -> {after}", ast.unparse(changed) + "\n")
-            by_line.setdefault(statement.lineno, []).append(mutant)
+    for node_index, node in enumerate(ast.walk(tree)):
+        for change_index, _ in enumerate(rules(node, parents)):
+            line = _enclosing_statement(node, parents).lineno
+            by_line.setdefault(line, []).append(_mutant(source, rules, node_index, change_index))
 
     mutants: list[Mechanical] = []
     for line in sorted(by_line):
         mutants += by_line[line]
     return mutants
+
+
+def _mutant(source: str, rules: Rules, node_index: int, change_index: int) -> Mechanical:
+    """Make one change to one node, in a syntax tree of its own, and describe it."""
+    tree = parse(source)
+    parents = _parents(tree)
+    node = _node_at(tree, node_index)
+    statement = _enclosing_statement(node, parents)
+    before = _first_line(statement)
+    breaks_before = _count_breaks(statement)
+
+    make_change = list(rules(node, parents))[change_index]
+    make_change()
+
+    # Adding a `break` to the statement, or removing the statement, leaves its first line as it was.
+    if _count_breaks(statement) > breaks_before:
+        after = "break"
+    elif _first_line(statement) == before:
+        after = "dropped"
+    else:
+        after = _first_line(statement)
+    return Mechanical(f"{_scope_name(node, parents)}: {before} -> {after}", ast.unparse(tree) + "\n")
 
 
 def split_blocks(source: str) -> list[Mechanical]:
@@ -94,26 +103,20 @@ def split_blocks(source: str) -> list[Mechanical]:
     """
     tree = parse(source)
     found = []
-    for place, node in enumerate(ast.walk(tree)):
+    for index, node in enumerate(ast.walk(tree)):
         if not isinstance(node, ast.With):
             continue
         for number in range(1, len(node.body)):
             changed = copy.deepcopy(tree)
-            block = _node_at(changed, place)
+            block = _node_at(changed, index)
             assert isinstance(block, ast.With)  # noqa: S101  it is the copy of one
             parents = _parents(changed)
             where = f"{_scope_name(block, parents)}: {_first_line(block.body[number])}"
             second = ast.With(copy.deepcopy(block.items), block.body[number:], lineno=block.lineno)
             del block.body[number:]
-            _insert_after(block, second, parents[block])
+            _replace(block, parents, [block, second])
             found.append(Mechanical(f"{where} -> in a block of its own", ast.unparse(changed) + "\n"))
     return found
-
-
-def _insert_after(step: ast.stmt, other: ast.stmt, parent: ast.AST) -> None:
-    for _, steps in ast.iter_fields(parent):
-        if isinstance(steps, list) and step in steps:
-            steps.insert(steps.index(step) + 1, other)
 
 
 def _changes(node: ast.AST, parents: Parents) -> Iterator[Change]:
@@ -124,14 +127,14 @@ def _changes(node: ast.AST, parents: Parents) -> Iterator[Change]:
             | ast.Assign(targets=[ast.Attribute()])
             | ast.AugAssign(target=ast.Attribute())
         ):
-            yield lambda: _drop(node, parents[node])
+            yield lambda: _replace(node, parents, [ast.Pass()])  # drop a call, or the update of an attribute
         case ast.With():
-            yield lambda: _unwrap(node, parents[node])
+            yield lambda: _replace(node, parents, node.body)  # usually, this removes a lock
         case ast.Compare(ops=[op]) if type(op) in NEIGHBOURS:
-            yield lambda: setattr(node, "ops", [NEIGHBOURS[type(op)]()])
+            yield lambda: setattr(node, "ops", [NEIGHBOURS[type(op)]()])  # off by one
             yield lambda: _swap(node)
         case ast.For() | ast.While():
-            yield lambda: node.body.append(ast.Break())
+            yield lambda: node.body.append(ast.Break())  # only the first round
         case ast.Constant(value=int(number)) if not isinstance(number, bool):
             yield lambda: setattr(node, "value", number + 1)
         case _:
@@ -142,9 +145,9 @@ def _condition_changes(node: ast.AST, parents: Parents) -> Iterator[Change]:
     """Yield the mutations of a node with conditions: each one negated, and a `break` in a loop's `if`."""
     match node:
         case ast.BoolOp():
-            yield from (_negation(node.values, place) for place in range(len(node.values)))
+            yield from (_negation(node.values, index) for index in range(len(node.values)))
         case ast.comprehension():
-            yield from (_negation(node.ifs, place) for place in range(len(node.ifs)))
+            yield from (_negation(node.ifs, index) for index in range(len(node.ifs)))
         case ast.IfExp():
             yield lambda: setattr(node, "test", _not(node.test))
         case ast.If():
@@ -171,27 +174,21 @@ def _call_method(call: ast.Call, owner: ast.expr, method: str, argument: ast.exp
     call.keywords = []
 
 
-def _drop(step: ast.stmt, parent: ast.AST) -> None:
-    for _, steps in ast.iter_fields(parent):
-        if isinstance(steps, list) and step in steps:
-            steps[steps.index(step)] = ast.Pass()
-
-
-def _unwrap(block: ast.With, parent: ast.AST) -> None:
-    """Replace a `with` statement by its body, which usually removes a lock."""
-    for _, steps in ast.iter_fields(parent):
-        if isinstance(steps, list) and block in steps:
-            place = steps.index(block)
-            steps[place : place + 1] = block.body
+def _replace(statement: ast.stmt, parents: Parents, replacement: list[ast.stmt]) -> None:
+    """Put other statements in the place of this one, in whichever block of its parent it is."""
+    for _, block in ast.iter_fields(parents[statement]):
+        if isinstance(block, list) and statement in block:
+            index = block.index(statement)
+            block[index : index + 1] = replacement
 
 
 def _swap(node: ast.Compare) -> None:
     node.left, node.comparators = node.comparators[0], [node.left]
 
 
-def _negation(conditions: list[ast.expr], place: int) -> Change:
+def _negation(conditions: list[ast.expr], index: int) -> Change:
     def negate() -> None:
-        conditions[place] = _not(conditions[place])
+        conditions[index] = _not(conditions[index])
 
     return negate
 
@@ -201,18 +198,23 @@ def _not(condition: ast.expr) -> ast.expr:
 
 
 def _parents(tree: ast.AST) -> Parents:
-    return {child: node for node in ast.walk(tree) for child in ast.iter_child_nodes(node)}
+    parents: Parents = {}
+    for node in ast.walk(tree):
+        parents.update(dict.fromkeys(ast.iter_child_nodes(node), node))
+    return parents
 
 
 def _enclosing_nodes(node: ast.AST, parents: Parents) -> Iterator[ast.AST]:
     """Yield the nodes that enclose this node, innermost first, up to but excluding its function."""
-    while (node := parents[node]) in parents and not isinstance(node, ast.FunctionDef):
-        yield node
+    outer = parents[node]
+    while not isinstance(outer, ast.FunctionDef | ast.Module):
+        yield outer
+        outer = parents[outer]
 
 
-def _node_at(tree: ast.AST, place: int) -> ast.AST:
+def _node_at(tree: ast.AST, index: int) -> ast.AST:
     """Return the node at this index of `ast.walk`. Equal trees have the same node there."""
-    return list(ast.walk(tree))[place]
+    return list(ast.walk(tree))[index]
 
 
 def _enclosing_statement(node: ast.AST, parents: Parents) -> ast.stmt:
@@ -236,4 +238,4 @@ def _first_line(statement: ast.AST) -> str:
 
 
 def _count_breaks(statement: ast.AST) -> int:
-    return sum(isinstance(node, ast.Break) for node in ast.walk(statement))
+    return len([node for node in ast.walk(statement) if isinstance(node, ast.Break)])

@@ -6,7 +6,7 @@ from pathlib import Path
 from exercises.grader import ExerciseError
 from exercises.grader.judging.catalogue import EXERCISES, FOLDER_NAME, Exercise, folders, load
 from exercises.grader.judging.misconceptions import FILE
-from exercises.grader.verify.verify import found_verdicts
+from exercises.grader.verify.verify_mistakes import found_verdicts
 
 TEMPLATE = Path(__file__).parent / "template"
 FIRST_OWN = 51  # the lower numbers are left for the kit

@@ -7,8 +7,8 @@ one. `Subjects` holds the correct and the flawed queues, and `Trials` runs tests
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
-from itertools import pairwise
-from operator import itemgetter
+from itertools import chain
+from typing import NamedTuple
 
 from exercises.grader import BadExerciseError
 from exercises.grader.judging import runner
@@ -33,8 +33,15 @@ from exercises.grader.verify.mechanical import Mechanical, mechanical_mutants
 
 FILES = {RIGHT, OTHERS, FLAWS}
 FEWEST_HIDDEN = 12
-FEWEST_OTHERS = 2
+FEWEST_OTHER_QUEUES = 2
 PATIENCE_SECONDS = 60.0
+
+
+class _Findings(NamedTuple):
+    """What an experiment with a file of tests has found."""
+
+    names: list[str]  # of the flaws or mutants that it asked about
+    problems: list[str]  # why the tests couldn't be run
 
 
 def flaws(exercise: Exercise) -> Iterator[str]:
@@ -49,10 +56,10 @@ def flaws(exercise: Exercise) -> Iterator[str]:
     hidden = known.hidden()
     if len(hidden) < FEWEST_HIDDEN:
         yield f"there are {len(hidden)} hidden flaws, not {FEWEST_HIDDEN} or more"
-    if len(known.rights) <= FEWEST_OTHERS:  # `rights` also has the main queue
-        yield f"there are fewer than {FEWEST_OTHERS} right queues that are built otherwise"
-    yield from _texts(exercise, known)
-    broken = dict(_unfit(known))
+    if len(known.rights) <= FEWEST_OTHER_QUEUES:  # `rights` also has the main queue
+        yield f"there are fewer than {FEWEST_OTHER_QUEUES} right queues that are built otherwise"
+    yield from _text_problems(exercise, known)
+    broken = dict(_edit_problems(known))
     yield from broken.values()
     usable = [flaw for flaw in known.flaws if flaw.id not in broken]
 
@@ -63,10 +70,10 @@ def flaws(exercise: Exercise) -> Iterator[str]:
     failing, problems = _run_with_tests(exercise, "worked example", exercise.text("solution.py"), experiment)
     yield from problems
     yield from (f"{name} does not even pass the worked example" for name in failing)
-    yield from _draws(exercise, known, usable)
+    yield from _catching_problems(exercise, known, usable)
 
 
-def _draws(exercise: Exercise, known: Subjects, usable: list[Flaw]) -> Iterator[str]:
+def _catching_problems(exercise: Exercise, known: Subjects, usable: list[Flaw]) -> Iterator[str]:
     """Yield a message for each flaw that a correct answer misses, or whose variants grade unequally."""
     for path in [exercise.folder / "solution.py", *exercise.alternatives()]:
         caught, problems = _caught(exercise, path.read_text(encoding="utf-8"), usable)
@@ -90,13 +97,12 @@ def _draws(exercise: Exercise, known: Subjects, usable: list[Flaw]) -> Iterator[
                     yield f"{wrong.id} shows at only one of {first} and {flaw.id}"
 
 
-def _caught(exercise: Exercise, tests: str, flaws: Sequence[Flaw]) -> tuple[set[str], list[str]]:
+def _caught(exercise: Exercise, tests: str, flaws: Sequence[Flaw]) -> _Findings:
     """Return the ids of the flaws that these tests catch, and any problems in running the tests."""
-    what = f"caught of {' '.join(flaw.id for flaw in flaws)}"
-    caught, problems = _run_with_tests(
-        exercise, what, tests, lambda trials: [flaw.id for flaw in flaws if trials.catches(flaw)]
+    cache_key = f"caught of {' '.join(flaw.id for flaw in flaws)}"
+    return _run_with_tests(
+        exercise, cache_key, tests, lambda trials: [flaw.id for flaw in flaws if trials.catches(flaw)]
     )
-    return set(caught), problems
 
 
 def unnoticed(exercise: Exercise) -> Iterator[str]:
@@ -109,8 +115,8 @@ def unnoticed(exercise: Exercise) -> Iterator[str]:
     def experiment(trials: Trials) -> list[str]:
         return [mutant.change for mutant in mutants if _is_noticed(trials, mutant)]
 
-    what = "\n".join(["noticed of", *(mutant.change for mutant in mutants)])
-    noticed, problems = _run_with_tests(exercise, what, exercise.text("solution.py"), experiment)
+    cache_key = "\n".join(["noticed of", *(mutant.change for mutant in mutants)])
+    noticed, problems = _run_with_tests(exercise, cache_key, exercise.text("solution.py"), experiment)
     yield from problems
     if problems:
         return
@@ -125,21 +131,21 @@ def unnoticed(exercise: Exercise) -> Iterator[str]:
 def _is_noticed(trials: Trials, mutant: Mechanical) -> bool:
     """Return whether any of the tests fails on a mutant of the correct queue."""
     try:
-        made = maker(mutant.text, "mechanical")
-        made()
+        make_queue = maker(mutant.text, "mechanical")
+        make_queue()
     except Exception:  # the queue can't even be created
         return True
-    return next(iter(trials.catching(made)), None) is not None
+    return next(trials.catching(make_queue), None) is not None
 
 
-def _texts(exercise: Exercise, known: Subjects) -> Iterator[str]:
+def _text_problems(exercise: Exercise, known: Subjects) -> Iterator[str]:
     """Yield a message for each mismatch between the flaws, their families and the task's text."""
     task = exercise.text("task.md")
-    names = {name for methods in known.methods.values() for name in methods}
+    names = set(chain.from_iterable(known.methods.values()))
     yield from (f"task.md does not mention {name}" for name in sorted(names) if name not in task)
-    firsts = {(flaw.id, flaw.family) for flaw in known.flaws if flaw.hidden and not flaw.variant_of}
+    main_variants = {(flaw.id, flaw.family) for flaw in known.flaws if flaw.hidden and not flaw.variant_of}
     for flaw in known.flaws:
-        if flaw.variant_of and (flaw.variant_of, flaw.family) not in firsts:
+        if flaw.variant_of and (flaw.variant_of, flaw.family) not in main_variants:
             yield f"{flaw.id} is a variant of no hidden flaw of its family"
         if flaw.family not in known.families:
             yield f"{flaw.id} is of no family that {FLAWS} knows"
@@ -148,44 +154,44 @@ def _texts(exercise: Exercise, known: Subjects) -> Iterator[str]:
             yield f"{flaw.id} is hidden, and yet its name is shown"
 
 
-def _unfit(known: Subjects) -> Iterator[tuple[str, str]]:
+def _edit_problems(known: Subjects) -> Iterator[tuple[str, str]]:
     """Yield (flaw id, message) for each flaw whose edit doesn't apply, or duplicates another flaw's."""
-    made: list[tuple[str, Flaw]] = []
+    flaw_by_source: dict[str, Flaw] = {}
     for flaw in known.flaws:
         try:
-            made.append((flaw.applied_to(known.text), flaw))
+            source = flaw.applied_to(known.text)
         except BadExerciseError as problem:
             yield flaw.id, str(problem)
-    made.sort(key=itemgetter(0))  # by text, so that equal ones are neighbours
-    for (text, flaw), (other_text, other) in pairwise(made):
-        if text == other_text:
-            yield other.id, f"{other.id} is the same queue as {flaw.id}"
+            continue
+        if source in flaw_by_source:
+            yield flaw.id, f"{flaw.id} is the same queue as {flaw_by_source[source].id}"
+        flaw_by_source[source] = flaw
 
 
 def _run_with_tests(
-    exercise: Exercise, what: str, tests: str, experiment: Callable[[Trials], list[str]]
-) -> tuple[list[str], list[str]]:
+    exercise: Exercise, cache_key: str, tests: str, experiment: Callable[[Trials], list[str]]
+) -> _Findings:
     """Load the `tests` and call `experiment` on them. Return its result, and any problems in running them.
 
-    A result without problems is cached under `what`, so `what` must tell this experiment from all others.
+    A result without problems is cached under `cache_key`, which must tell this experiment from all others.
     """
     cache = GradingCache(exercise)
-    known = cache.get(what, tests)
+    known = cache.get(cache_key, tests)
     if isinstance(known, list):
-        return known, []
+        return _Findings(known, [])
     found: list[str] = []
 
-    def story(case: Case) -> None:
+    def run_experiment(case: Case) -> None:
         trials = Trials(case, subjects(exercise.folder))
         found.extend(experiment(trials))
         trials.demand_tried()  # a test for which there was no time has not let a flaw pass
 
     # The experiment is the only check of a copy of the exercise, so the tests load as a learner's do.
-    check = Check("tests", "The tests can be run.", task=1, points=1, needs=(), about="", run=story)
+    check = Check("tests", "The tests can be run.", task=1, points=1, needs=(), about="", run=run_experiment)
     patient = replace(exercise.limits, total_seconds=PATIENCE_SECONDS)
     alone = replace(exercise, checks=(check,), misconceptions=(), limits=patient)
     result = runner.run(alone, tests.encode(), shown_path(exercise), copies=False)
     problems = [outcome.reason for outcome in result.checks if outcome.verdict is not Verdict.PASS]
     if not problems:
-        cache.put(what, tests, found)
-    return found, problems
+        cache.put(cache_key, tests, found)
+    return _Findings(found, problems)

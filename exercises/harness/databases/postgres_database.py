@@ -8,8 +8,7 @@ whose statements aren't counted. Job "J7" is the row with number 7.
 """
 
 import re
-from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import suppress
 from typing import Any
 
 import psycopg
@@ -17,6 +16,7 @@ from psycopg import sql
 from psycopg.errors import LockNotAvailable
 from psycopg.pq import TransactionStatus
 
+from exercises.harness.databases.watched_connection import Watched, WatchedCursor
 from exercises.harness.interleaving import Interleaving
 
 # Matches `UPDATE jobs`, also with a schema, as in `update app.jobs`.
@@ -60,52 +60,7 @@ NOW = "SELECT round(extract(epoch FROM clock_timestamp()) * 1000)::bigint"
 
 # Connections outlive a `Database`: a check makes a new one for each script, and reuses them.
 _admins: dict[str, psycopg.Connection[Any]] = {}  # by schema
-_opened: dict[str, "Watched"] = {}  # by client
-
-
-class WatchedCursor(psycopg.Cursor[Any]):
-    """A cursor that reports each statement before it is sent, and each lock timeout, to its connection."""
-
-    def execute(self, query: Any, *args: Any, **options: Any) -> Any:
-        """Run a statement."""
-        connection: Any = self.connection
-        text = query if isinstance(query, str) else str(query)
-        connection.sends(text)
-        try:
-            return super().execute(query, *args, **options)
-        except LockNotAvailable:
-            connection.waited()
-            raise
-
-
-class Watched(psycopg.Connection[Any]):
-    """A connection whose statements are recorded, also those that psycopg sends itself."""
-
-    database: "Database | None" = None
-    name = ""
-
-    def sends(self, text: str) -> None:
-        """Report a statement that is about to be sent to the check's `Database`."""
-        if self.database is not None:
-            self.database.statement(self.name, text)
-
-    def waited(self) -> None:
-        """Report a lock timeout to the check's `Database`."""
-        if self.database is not None:
-            self.database.waited()
-
-    def commit(self) -> None:
-        """Report a COMMIT statement, then commit."""
-        self.sends("COMMIT")
-        super().commit()
-
-    @contextmanager
-    def transaction(self, *args: Any, **options: Any) -> Iterator[psycopg.Transaction]:
-        """Run a transaction block, and report its BEGIN and COMMIT as statements."""
-        self.sends("BEGIN")
-        with super().transaction(*args, **options) as begun:
-            yield begun
-            self.sends("COMMIT")
+_opened: dict[str, Watched] = {}  # by client
 
 
 class Database(Interleaving):
@@ -129,14 +84,15 @@ class Database(Interleaving):
 
     def connection(self, name: str) -> Watched:
         """Return the named client's connection, in autocommit mode, and open it if needed."""
-        found = _opened.get(name)
+        connection = _opened.get(name)
         # The answer may have closed the connection, or switched autocommit off.
-        if found is None or found.closed or not found.autocommit:
-            found = _opened[name] = self._connect(Watched)
-            found.cursor_factory = WatchedCursor
-        found.database = self
-        found.name = name
-        return found
+        if connection is None or connection.closed or not connection.autocommit:
+            connection = self._connect(Watched)
+            _opened[name] = connection
+            connection.cursor_factory = WatchedCursor
+        connection.watcher = self
+        connection.name = name
+        return connection
 
     def submit(self, type: str, payload: str, due_millis: int) -> str:
         """Insert a job that is ready in `due_millis` milliseconds, which can be negative. Return its id."""
@@ -160,14 +116,14 @@ class Database(Interleaving):
 
     def look(self, job_id: str) -> list[Any]:
         """Return a job's committed row: status, attempts, error, worker, run_at from now, lease expiry."""
-        rows = self._run(LOOK, (int(job_id[1:]),))
+        rows = self._run(LOOK, (_number_of(job_id),))
         return list(rows[0]) if rows else []
 
     def lock_row(self, job_id: str) -> None:
         """Lock a row, as a worker does in the middle of its claim."""
         holder = self.connection(HOLDER)
         holder.execute("BEGIN")
-        holder.execute("SELECT 1 FROM jobs WHERE number = %s FOR UPDATE", (int(job_id[1:]),))
+        holder.execute("SELECT 1 FROM jobs WHERE number = %s FOR UPDATE", (_number_of(job_id),))
 
     def statuses(self) -> list[str]:
         """Return the committed status of every job, in submission order."""
@@ -198,24 +154,26 @@ class Database(Interleaving):
         """Return the ids of the jobs that another client had locked when it timed out waiting for a lock."""
         return self._locked_by_others
 
-    def waited(self) -> None:
+    def on_lock_timeout(self) -> None:
         """Record a lock timeout, so that `held_while_waiting` keeps the rows locked just before it."""
         self._has_waited = True
 
     def statement(self, caller: str, text: str) -> None:
         """Record a statement and the row locks around it, and run the actions if it is the chosen statement."""
-        # `_acting`, `_is_next`, `_caller`, `_number` and `_place` are `Interleaving`'s.
         # While the actions run, any statement may be the one that times out, so note the locks before each.
-        if self._acting and not self._has_waited:
+        if self.are_actions_running and not self._has_waited:
             self._locked_by_others = [f"J{number}" for number in sorted(self._locked() - self._locked_before)]
-        if self._is_next(caller):  # the actions are about to run
-            self._locked_before = self._locked()
-            self._locked_by_others = []
-            self._has_waited = False
-            self._has_updated_since = False
         super().statement(caller, text)
-        if caller == self._caller and self._number >= self._place and WRITES.search(text):
+        if self.has_been_interrupted(caller) and WRITES.search(text):
             self._has_updated_since = True
+
+    def run_actions(self) -> None:
+        """Note which rows the interrupted client has locked, and then run the other clients' calls."""
+        self._locked_before = self._locked()
+        self._locked_by_others = []
+        self._has_waited = False
+        self._has_updated_since = False
+        super().run_actions()
 
     def is_waiting(self, error: BaseException) -> bool:
         """Whether an error means that somebody else holds the lock."""
@@ -252,6 +210,10 @@ class Database(Interleaving):
         opened = kind.connect(self._url, autocommit=True, application_name=self._schema, connect_timeout=5)
         opened.execute(f"SET search_path TO {self._schema}; SET lock_timeout = {lock_millis}")
         return opened
+
+
+def _number_of(job_id: str) -> int:
+    return int(job_id[1:])
 
 
 def open_connection(database: Database, name: str) -> Watched:

@@ -1,7 +1,7 @@
 """Judges answers that are a job, with the crash test (ex14 to ex16).
 
 checks.py   makes an exercise's checks, in the grader's process
-search.py   runs the crash test, in the answer's process
+search.py   runs the crash test, in the answer's process; failing_run.py formats a run for the report
 world.py    the base of a world: the fake services that a job calls, and checks of the outcome
 charging.py, importing.py, syncing.py   the worlds of ex14, ex15 and ex16
 """

@@ -9,7 +9,6 @@ import copy
 import io
 import os
 import random
-import re
 import sqlite3
 import sys
 import traceback
@@ -21,6 +20,7 @@ from unittest import mock
 
 from exercises.grader.judging.records import How
 from exercises.harness.jobs.charging import Shop
+from exercises.harness.jobs.failing_run import line_to_mark, report_rows, until_it_repeats
 from exercises.harness.jobs.importing import Import
 from exercises.harness.jobs.syncing import Sync
 from exercises.harness.jobs.world import Harm, World
@@ -38,12 +38,6 @@ WORLDS: dict[str, type[World]] = {"shop": Shop, "import": Import, "sync": Sync}
 HANG_MILLIS = 3_600_000
 EPOCH_SECONDS = 1_800_000_000  # any fixed date will do
 BETWEEN_ATTEMPTS_SECONDS = 400 * 86_400 + 3_660  # a retry can come in another minute, hour, day, month and year
-# Widths in the report, in characters. The marked step is shorter, to leave room for its mark.
-WIDEST_STEP = 98
-WIDEST_MARKED_STEP = 87
-WIDEST_OUTCOME = 44
-MOST_LINES = 40
-BEFORE_A_FAULT = 3  # how many steps are shown before the first fault
 # Errors that point to a mistake in the job's code. A job that keeps raising one is reported as crashed.
 CODING_ERRORS = (
     AttributeError,
@@ -94,7 +88,7 @@ def search(
     """
     test = _Test(load, function, WORLDS[world], judge, inputs, before_run)
     try:
-        crash_test(test.play if bounds else test.play_once, hang_millis=HANG_MILLIS, **bounds).report()
+        crash_test(test.run if bounds else test.run_once, hang_millis=HANG_MILLIS, **bounds).report()
     except _Passed:
         return None
     except Harm:
@@ -118,7 +112,7 @@ class _Test:
     judge: str
     inputs: list[Any]
     before_run: Callable[[], object]
-    # The rest describes the latest run, and `play` resets it.
+    # The rest describes the latest run, and `run` resets it.
     story: Story = field(default_factory=lambda: Story(()))
     harm: Harm | None = None
     error: BaseException | None = None  # the last one that the job raised
@@ -126,7 +120,7 @@ class _Test:
     # Each attempt's arguments. The list counts the attempts, and keeps the objects alive, so no `id` repeats.
     attempts: list[object] = field(default_factory=list)
 
-    def play(self, trial: Trial) -> None:
+    def run(self, trial: Trial) -> None:
         """Deliver the jobs, and judge the outcome."""
         self.before_run()
         world = self.world(trial, self.inputs)
@@ -143,9 +137,9 @@ class _Test:
             self.harm = harm
             raise
 
-    def play_once(self, trial: Trial) -> None:
+    def run_once(self, trial: Trial) -> None:
         """Run the jobs once without a fault, then raise `_Passed` to end the search."""
-        self.play(trial)
+        self.run(trial)
         raise _Passed
 
     def _deliver(self, trial: Trial, world: World) -> None:
@@ -181,6 +175,11 @@ def _as_new_processes(trial: Trial, attempts: list[object]) -> Iterator[None]:
     `random` is seeded the same for every run, and sleeping takes no time.
     """
     random.seed(0)
+    real_getpid = os.getpid
+
+    def getpid() -> int:
+        is_in_attempt = bool(owner.get())  # the crash test itself has to see the real pid
+        return real_getpid() + len(attempts) if is_in_attempt else real_getpid()
 
     def millis() -> int:
         return (EPOCH_SECONDS + len(attempts) * BETWEEN_ATTEMPTS_SECONDS) * 1000 + trial.now()
@@ -190,8 +189,7 @@ def _as_new_processes(trial: Trial, attempts: list[object]) -> Iterator[None]:
             "time", time=lambda: millis() / 1000, time_ns=lambda: millis() * 1_000_000, sleep=lambda _: None
         ),
         mock.patch("datetime.datetime", StoryDatetime),
-        # `owner` is set only inside an attempt, so the crash test itself sees the real pid.
-        mock.patch("os.getpid", lambda real=os.getpid: real() + (len(attempts) if owner.get() else 0)),
+        mock.patch("os.getpid", getpid),
     ):
         yield
 
@@ -206,11 +204,11 @@ def _finding(test: _Test, path: str, harm: Harm) -> Finding:
         raise test.error
     # Only the failing run's output goes into the report.
     sys.stdout.write(test.printed.getvalue())
-    lines = _until_it_repeats(test.story.lines)
-    marked = _line_to_mark(lines, harm)
+    lines = until_it_repeats(test.story.lines)
+    marked = line_to_mark(lines, harm)
     suspects = [marked, *(line for line in lines if line.fault), *reversed(lines)]
     faults = " and ".join(FAULT_WORDS[fault] for fault in faults_of(test.story.plan))
-    story, here = _story_text(lines, marked)
+    story, here = report_rows(lines, marked)
     return Finding(
         story=story,
         here=here,
@@ -219,58 +217,6 @@ def _finding(test: _Test, path: str, harm: Harm) -> Finding:
         got=f"after {faults}, {harm.got}" if faults and harm.how != How.CRASHED else harm.got,
         how=str(harm.how),
     )
-
-
-def _line_to_mark(lines: list[Line], harm: Harm) -> Line:
-    """Return the last step that matches the harm, preferably one that changed something; else the last line."""
-    matching = [line for line in lines if harm.step and re.search(harm.step, f"{line.words} {line.outcome}")]
-    changing = [line for line in matching if line.changed]
-    candidates = changing or matching or lines
-    return candidates[-1]
-
-
-def _until_it_repeats(lines: list[Line]) -> list[Line]:
-    """Cut a run's lines where later attempts only repeat a failure, or `MOST_LINES` past its last fault."""
-    last_fault = max((place for place, line in enumerate(lines) if line.fault), default=0)
-    texts = [line.words for line in lines]
-    # "fails ..." and "takes ..." are how the crash test words the end and the start of an attempt.
-    if texts[-1].startswith("fails"):
-        first_such_failure = texts.index(texts[-1], last_fault)
-        lines = lines[: first_such_failure + 1]
-    lines = lines[: last_fault + MOST_LINES]
-    # That the first worker takes the first job goes without saying, and a report has little room.
-    if len(lines) > 1 and lines[0].words.startswith("takes"):
-        return lines[1:]
-    return lines
-
-
-def _story_text(lines: list[Line], marked: Line) -> tuple[list[str], int]:
-    """Return the report's rows, and the marked row's index. A long start without faults becomes one row."""
-    rows = [_row_text(line, WIDEST_MARKED_STEP if line is marked else WIDEST_STEP) for line in lines]
-    here = lines.index(marked)
-    first_fault = next((place for place, line in enumerate(lines) if line.fault), 0)
-    skipped = min(first_fault, here) - BEFORE_A_FAULT
-    if skipped < BEFORE_A_FAULT:  # too few to be worth the row that replaces them
-        return rows, here
-    return [f"... {skipped} steps without a fault", *rows[skipped:]], here - skipped + 1
-
-
-def _row_text(line: Line, width: int) -> str:
-    """Format a line for the report, indented by worker. A long call is cut in the middle to keep its values."""
-    indent = "" if line.worker == "A" else "    "
-    worker = f"{indent}{line.worker}  "
-
-    outcome = line.outcome
-    if len(outcome) > WIDEST_OUTCOME:
-        outcome = f"{outcome[: WIDEST_OUTCOME - 3]}..."
-
-    words = line.words
-    room = width - len(worker) - len(outcome) - 1
-    if len(words) > room:
-        tail = room // 3
-        head = room - tail - len("...")
-        words = f"{words[:head]}...{words[-tail:]}"
-    return f"{worker}{words} {outcome}".rstrip()
 
 
 def _line_to_blame(test: _Test, path: str, harm: Harm, suspects: list[Line]) -> tuple[int, str]:

@@ -1,0 +1,111 @@
+"""Formats the middle of a report: the one problem that the learner should work on next.
+
+For a failed check, that is a headline, the trace, and the diagnosis with a first hint. For a task that isn't
+begun, it's what to write and how to start. `report.py` says how many lines there is room for.
+"""
+
+from collections.abc import Iterator
+
+from exercises.grader.judging.catalogue import Exercise, Task
+from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Verdict
+from exercises.grader.lines import WIDTH, Line, wrapped
+from exercises.grader.reports.hints import hint_line
+from exercises.grader.reports.trace import HERE, folded, own_line, story
+
+FEWEST_STEPS = 5  # a trace is never shortened below this
+PRINTED_LINES_IF_SHORTENED = 2
+
+
+def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints: bool) -> list[Line]:
+    """Return the lines about the first problem, at most `room` of them; with None, however many it takes."""
+    check = result.reported_check
+    if check is None:
+        return [Line("There is nothing to check here.")]
+
+    if check.verdict is Verdict.NOT_ATTEMPTED:
+        task = next(task for task in exercise.tasks if task.number == check.task)
+        above = _next_task(check, task, exercise)
+        first_step = list(_indented(f"A first step: {task.first_step}")) if hints else []
+        if not check.trace:  # it reached a stub, whose location says enough
+            location = list(own_line(check.line, result.path))[:1]
+            return [*above, *location, *first_step]
+        below = [Line(), *first_step] if hints else []
+    else:
+        above = [*headline(check), *_note_on_earlier_task(result, check)]
+        below = [Line(), *_diagnosis(result.diagnosis, check)] if hints and _breaks_its_promise(check) else []
+
+    if room is None:
+        return [*above, *story(check, result), *below]
+    trace = _fitted_trace(check, result, room - len(above) - len(below))
+    return [_truncate(line) for line in [*above, *trace, *below][:room]]
+
+
+def headline(check: CheckResult) -> Iterator[Line]:
+    """Yield the first lines about a check that didn't pass: its obvious cause, its promise or its reason."""
+    if check.cause:
+        return wrapped(check.cause, "bad")
+    return wrapped(check.promise if _breaks_its_promise(check) else check.reason, "bad")
+
+
+def _breaks_its_promise(check: CheckResult) -> bool:
+    """Return whether a check failed with a trace or an expected value, unlike a file that can't load."""
+    return check.verdict is Verdict.FAIL and bool(check.trace or check.expected)
+
+
+def _fitted_trace(check: CheckResult, result: Result, room: int) -> list[Line]:
+    """Return a check's trace, with fewer and fewer steps until it fits or can't be shortened any more."""
+    lines = list(story(check, result))
+    if check.schedule and len(lines) > room:
+        check = folded(check)
+    for most in range(len(check.trace), FEWEST_STEPS - 1, -1):
+        if len(lines) <= room:
+            break
+        lines = list(story(check, result, most=most, printed=PRINTED_LINES_IF_SHORTENED))
+    return lines
+
+
+def _truncate(line: Line) -> Line:
+    """Truncate a report line to the screen's width, keeping its "<-- here" marker."""
+    if len(line.text) <= WIDTH:
+        return line
+    end = f"...{HERE}" if line.text.endswith(HERE) else "..."
+    return Line(line.text[: WIDTH - len(end)] + end, line.tone)
+
+
+def _next_task(check: CheckResult, task: Task, exercise: Exercise) -> list[Line]:
+    reason = check.reason.replace(f"{exercise.short}, task {task.number}: ", "")  # as a stub's message starts
+    return [Line(f"Next: task {task.number}, {task.title}.", "strong"), *_indented(reason)]
+
+
+def _note_on_earlier_task(result: Result, check: CheckResult) -> Iterator[Line]:
+    """Yield a note that an earlier task fails too, if the report shows a check of a later task."""
+    first = min((other.task for other in result.checks if other.verdict is Verdict.FAIL), default=check.task)
+    if not result.diagnosis or first >= check.task:
+        return
+    why = "" if check.hides_its_script else f" This check of task {check.task} shows the mistake best."
+    yield Line(f"(Task {first} fails too.{why})", "quiet")
+
+
+def _diagnosis(diagnosis: Diagnosis | None, check: CheckResult) -> Iterator[Line]:
+    if diagnosis is None and check.cause:
+        yield from wrapped(
+            f"Start with that line of your code. What the check wants: {check.promise}", "strong"
+        )
+    elif diagnosis is None:
+        yield Line("This matches no single known mistake. What the check is about:", "strong")
+        yield from _indented(check.about)
+    elif diagnosis.rivals:
+        yield Line("It's one of these mistakes. Your code so far doesn't show which one:", "strong")
+        for mistake in (f"{diagnosis.title}. {diagnosis.sentence}", *diagnosis.rivals):
+            yield from _indented(f"- {mistake}")
+    else:
+        yield Line(f"{'The mistake' if diagnosis.exact else 'Probable mistake'}: {diagnosis.title}.", "strong")
+        yield from _indented(diagnosis.sentence)
+        if diagnosis.against:
+            names = ", ".join(name.replace("_", " ") for name in diagnosis.against)
+            yield from _indented(f"But this mistake would also break checks that pass here: {names}.")
+        yield from _indented(hint_line(1, diagnosis.hints))
+
+
+def _indented(text: str) -> Iterator[Line]:
+    return wrapped(text, indent="  ")

@@ -1,0 +1,59 @@
+"""What `jobkit progress` prints: the points in each exercise, and the mistakes that the learner has made."""
+
+from collections.abc import Collection, Iterator
+
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.lines import Line
+from exercises.grader.progress.exercise_progress import wins_line
+from exercises.grader.progress.progress_file import ExerciseProgress, Progress
+
+
+def progress_table(
+    exercises: list[Exercise], progress: Progress, rehearsed: Collection[str] = ()
+) -> list[Line]:
+    """Return the progress table of all exercises, with totals. Mistakes in `rehearsed` ones aren't named."""
+    names = {exercise.id: f"{exercise.short} {exercise.title}" for exercise in exercises}
+    width = max(map(len, ["exercise", *names.values()])) + 1
+    rows = [Line(f"{'exercise':<{width}}{'now':>5}{'best':>6}{'of':>5}  state", "strong")]
+    total = 0
+    for exercise in exercises:
+        begun = progress.exercises.get(exercise.id)
+        reached = begun or ExerciseProgress()
+        state = _state_words(exercise, begun)
+        name = names[exercise.id]
+        rows.append(Line(f"{name:<{width}}{reached.points:>5}{reached.best:>6}{exercise.points:>5}  {state}"))
+        total += reached.best
+    possible = sum(exercise.points for exercise in exercises)
+    sums = [Line(f"{total} of {possible} points.", "strong"), wins_line(progress.missions)]
+    unrehearsed = [exercise for exercise in exercises if exercise.id not in rehearsed]
+    return [*rows, *sums, *_mistakes_so_far(unrehearsed, progress)]
+
+
+def _state_words(exercise: Exercise, begun: ExerciseProgress | None) -> str:
+    if begun is None:
+        return "-"
+    if not begun.has_passed:
+        return "begun"
+    if begun.best < exercise.points:
+        return f"done; new checks: jobkit check {exercise.short}"
+    return "done"
+
+
+def _mistakes_so_far(exercises: list[Exercise], progress: Progress) -> Iterator[Line]:
+    """Yield lines with the number of checks that the learner has failed so far, and the diagnosed mistakes."""
+    broken = 0
+    mistakes = []
+    for exercise in exercises:
+        # It has the names of failed checks as well as the ids of diagnosed mistakes.
+        met = progress.exercises.get(exercise.id, ExerciseProgress()).met
+        mistakes += [
+            f"{exercise.short}  {mistake.title}" for name in met if (mistake := exercise.mistake(name))
+        ]
+        broken += len([check for check in exercise.checks if check.name in met])
+    if broken:
+        yield Line()
+        yield Line(
+            f"Promises that you have seen broken: {broken}. Mistakes that you have met: {len(mistakes)}.",
+            "strong",
+        )
+        yield from (Line(f"  {words}") for words in mistakes)

@@ -1,0 +1,114 @@
+"""Verifies an exercise's files without running any: nothing is missing, and the texts agree with each other.
+
+Each public function yields a sentence for each problem that it finds. `verify.py` calls them.
+"""
+
+import ast
+import re
+from collections.abc import Iterator
+from pathlib import Path
+
+from exercises.grader.judging.catalogue import Exercise, check_files, folders, own_folder
+from exercises.grader.judging.misconceptions import FILE
+from exercises.grader.judging.syntax import parse
+from exercises.grader.verify import verify_flaws
+from jobqueue.simulation import SCENARIOS
+
+FILES = {"task.md", "starter.py", "checks.py", "solution.py", "exercise.toml", "mutants.toml", "alternatives"}
+IGNORED = {"__pycache__"}
+SHORTEST_QUOTE = 12  # characters; a hint can contain a shorter line of the solution
+FEWEST_ALTERNATIVES = 2
+FEWEST_MISCONCEPTIONS = 8
+
+
+def file_problems(exercise: Exercise) -> Iterator[str]:
+    """Yield a message for each file that is missing or out of place, and for too few answers to test with."""
+    present = {path.name for path in exercise.folder.iterdir()} - IGNORED
+    wanted = FILES | verify_flaws.FILES if exercise.kind == "tests" else FILES
+    # The kit holds its own exercises to more than a teacher has to do.
+    is_teachers_own = exercise.folder.parent == own_folder()
+    missing = wanted - present
+    if is_teachers_own:
+        missing.discard("alternatives")
+    yield from (f"{name} is missing" for name in sorted(missing))
+    if not is_teachers_own:
+        checks = {path.name for path in check_files(exercise.folder)}
+        yield from (f"{name} does not belong here" for name in sorted(present - wanted - checks - {FILE}))
+        if len(exercise.alternatives()) < FEWEST_ALTERNATIVES:
+            yield f"there are fewer than {FEWEST_ALTERNATIVES} right answers that are built otherwise"
+        if len(exercise.misconceptions) < FEWEST_MISCONCEPTIONS:
+            yield f"there are fewer than {FEWEST_MISCONCEPTIONS} misconceptions"
+    yield from _reference_problems(exercise, root=None if is_teachers_own else exercise.folder.parent)
+
+
+def _reference_problems(exercise: Exercise, root: Path | None) -> Iterator[str]:
+    """Yield a message for each scenario or exercise that is named and doesn't exist."""
+    scenarios = {"exercise.toml": exercise.scenario, **exercise.scenarios}
+    scenarios |= {mistake.id: mistake.scenario for mistake in exercise.misconceptions}
+    for where, scenario in scenarios.items():
+        if scenario and scenario not in SCENARIOS:
+            yield f"{where}: no scenario is named {scenario!r}"
+
+    existing = {folder.name.partition("_")[0] for folder in folders(root)}
+    for name in exercise.prerequisites:
+        if name not in existing or name >= exercise.short:
+            yield f"prerequisite {name!r} is no earlier exercise"
+    for path in sorted(file for file in exercise.folder.iterdir() if file.suffix in {".py", ".md", ".toml"}):
+        named = set(re.findall(r"\bex\d\d", path.read_text(encoding="utf-8")))
+        yield from (f"{path.name} names {name}, which does not exist" for name in sorted(named - existing))
+
+
+def text_problems(exercise: Exercise) -> Iterator[str]:
+    """Yield a message for each mismatch in names, titles or signatures among task, starter and solutions."""
+    task_text = exercise.text("task.md")
+    starter = exercise.text("starter.py")
+    wanted = _public_methods(starter)
+    names: set[str] = set()  # of the classes and their methods
+    for dotted_name in wanted:
+        names.update(dotted_name.split("."))
+    names.discard("__init__")
+    yield from (f"task.md does not mention {name}" for name in sorted(names) if name not in task_text)
+    titles = [f"Task {task.number}: {task.title}" for task in exercise.tasks]
+    yield from (f"task.md does not say '{title}'" for title in titles if title not in task_text)
+    yield from _hole_problems(exercise, starter)
+    for path in [exercise.folder / "solution.py", *exercise.alternatives()]:
+        other = _public_methods(path.read_text(encoding="utf-8"))
+        for method, parameters in wanted.items():
+            if other.get(method) != parameters:
+                yield f"{path.name}: {method} differs from the starter's"
+
+
+def _hole_problems(exercise: Exercise, starter: str) -> Iterator[str]:
+    """Yield a message unless the starter has stubs, each like `NotImplementedError("ex01, task 2: ...")`."""
+    holes = re.findall(r'NotImplementedError\("(.*)"\)', starter)
+    tasks = {task.number for task in exercise.tasks}
+    for hole in holes:
+        match = re.match(rf"{exercise.short}, task (\d+): ", hole)
+        if match is None or int(match[1]) not in tasks:
+            yield f"a hole in the starter does not name exercise and task: {hole!r}"
+    if not holes:
+        yield "the starter has no holes"
+
+
+def hint_problems(exercise: Exercise) -> Iterator[str]:
+    """Yield a message for each hint or diagnosis that quotes a line of the solution."""
+    lines = {line.strip() for line in exercise.text("solution.py").splitlines()}
+    quotes = sorted(line for line in lines if len(line) >= SHORTEST_QUOTE)
+    for mistake in exercise.misconceptions:
+        for text in (mistake.sentence, *mistake.hints):
+            yield from (f"{mistake.id} quotes the solution: {quote}" for quote in quotes if quote in text)
+
+
+def _public_methods(source: str) -> dict[str, str]:
+    r"""Find the public methods of a text's classes, each with its parameters.
+
+    >>> _public_methods("class Q:\n    def poll(self, worker_id, lease_millis): ...")
+    {'Q.poll': 'self, worker_id, lease_millis'}
+    """
+    found: dict[str, str] = {}
+    classes = [node for node in parse(source).body if isinstance(node, ast.ClassDef)]
+    for class_node in classes:
+        for node in class_node.body:
+            if isinstance(node, ast.FunctionDef) and (node.name == "__init__" or node.name[0] != "_"):
+                found[f"{class_node.name}.{node.name}"] = ", ".join(arg.arg for arg in node.args.args)
+    return found

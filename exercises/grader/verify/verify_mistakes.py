@@ -1,0 +1,131 @@
+"""Verifies an exercise's known mistakes: each fails its check, is diagnosed rightly, and is recorded rightly.
+
+Each variant (`Form`) of each mistake is built into the solution, and graded like a learner's answer. Both
+`mistake_problems` and `verdicts_problems` do that; the second gets its results from the cache.
+"""
+
+import difflib
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from itertools import islice
+from typing import NamedTuple
+
+from exercises.grader import BadExerciseError
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.diagnosis import diagnose
+from exercises.grader.judging.misconceptions import FILE, Form, Misconception, Written
+from exercises.grader.judging.records import Result, Verdict
+from exercises.grader.reports import report
+from exercises.grader.verify.grading_pool import Text, graded
+from exercises.grader.verify.verdicts_file import as_text
+
+MOST_DIFF_LINES = 40
+WHOLE_ONE_IN = 8  # even in a quick run, every eighth wrong answer takes all checks
+
+
+class _Graded(NamedTuple):
+    """One variant of a mistake, and what grading it has shown."""
+
+    mistake: Misconception
+    form: Form
+    result: Result
+
+    @property
+    def is_first_form(self) -> bool:
+        return self.form is self.mistake.forms[0]
+
+    @property
+    def failures(self) -> dict[str, str]:
+        """How each failed check failed, by the check's name."""
+        return {check.name: check.how for check in self.result.checks if check.verdict is Verdict.FAIL}
+
+
+def mistake_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
+    """Yield a message for each mistake that survives its check, is misdiagnosed, or fails like another."""
+    solution = exercise.text("solution.py")
+    unusable = set()  # their edits don't apply, so the rest goes on without them
+    for mistake, form in _all_forms(exercise):
+        try:
+            form.applied_to(solution)
+        except BadExerciseError as problem:
+            yield f"{mistake.id}: {problem}"
+            unusable.add(mistake.id)
+    usable = tuple(mistake for mistake in exercise.misconceptions if mistake.id not in unusable)
+
+    variants = _grade_variants(replace(exercise, misconceptions=usable), quick=quick)
+    known = _as_observed(usable, variants)
+    mistake_by_failures: dict[frozenset[tuple[str, str]], str] = {}
+    for variant in variants:
+        name = variant.mistake.id
+        if variant.is_first_form and exercise.happy_path not in variant.result.named(Verdict.PASS):
+            yield f"{name} does not even pass the happy path"
+        if variant.form.killed_by not in variant.failures:
+            yield f"{name} survives {variant.form.killed_by}"
+        diagnosis = diagnose(variant.result.checks, known, variant.form.applied_to(solution))
+        if diagnosis is None or diagnosis.misconception != name or not diagnosis.exact:
+            yield f"{name} is diagnosed as {diagnosis.misconception if diagnosis else 'nothing'}"
+        failures = frozenset(variant.failures.items())
+        if twin := mistake_by_failures.get(failures):
+            yield f"{name} fails in the same way as {twin}: add a check that tells them apart"
+        mistake_by_failures[failures] = name
+
+
+def verdicts_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
+    """Yield a diff if verdicts.toml differs from the checks that the known mistakes really fail."""
+    try:
+        found = found_verdicts(exercise, quick=quick)
+    except BadExerciseError:
+        return  # an edit doesn't apply, which `mistake_problems` reports
+    path = exercise.folder / FILE
+    written = path.read_text(encoding="utf-8") if path.is_file() else ""
+    if found == written:
+        return
+    changes = difflib.unified_diff(
+        written.splitlines(), found.splitlines(), f"{FILE}, as written", f"{FILE}, as found", n=2, lineterm=""
+    )
+    shown = list(islice(changes, MOST_DIFF_LINES))
+    yield "\n".join(
+        [f"{FILE} says something else; if that is wanted: jobkit verify {exercise.short} --write", *shown]
+    )
+
+
+def found_verdicts(exercise: Exercise, *, quick: bool = False) -> str:
+    """Grade every known mistake, and return the text that verdicts.toml should have."""
+    variants = _grade_variants(exercise, quick=quick)
+    known = _as_observed(exercise.misconceptions, variants)
+    verdicts: dict[str, list[Written]] = {}
+    for variant in variants:
+        head = ""
+        if variant.is_first_form:
+            head = report.head(replace(variant.result, diagnosis=diagnose(variant.result.checks, known)))
+        verdicts.setdefault(variant.mistake.id, []).append(Written(variant.failures, head))
+    return as_text(exercise.short, verdicts)
+
+
+def _all_forms(exercise: Exercise) -> Iterator[tuple[Misconception, Form]]:
+    for mistake in exercise.misconceptions:
+        for form in mistake.forms:
+            yield mistake, form
+
+
+def _grade_variants(exercise: Exercise, *, quick: bool) -> list[_Graded]:
+    """Grade each variant of each known mistake. With `quick`, most skip the checks they are known to pass."""
+    solution = exercise.text("solution.py")
+    forms = list(_all_forms(exercise))
+    texts = []
+    for number, (_, form) in enumerate(forms):
+        takes_all_checks = not quick or not form.fails or number % WHOLE_ONE_IN == 0
+        only = () if takes_all_checks else (exercise.happy_path, form.killed_by, *form.fails)
+        texts.append(Text(form.applied_to(solution), frozenset(only)))
+    results = graded(exercise, texts)
+    return [_Graded(mistake, form, result) for (mistake, form), result in zip(forms, results, strict=True)]
+
+
+def _as_observed(mistakes: Sequence[Misconception], variants: Sequence[_Graded]) -> list[Misconception]:
+    """Return the mistakes with the failures just observed. verdicts.toml may be out of date, or missing."""
+    observed = []
+    for mistake in mistakes:
+        own_variants = [variant for variant in variants if variant.mistake is mistake]
+        forms = tuple(replace(variant.form, written=Written(variant.failures)) for variant in own_variants)
+        observed.append(replace(mistake, forms=forms))
+    return observed

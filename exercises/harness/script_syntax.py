@@ -1,0 +1,210 @@
+"""Parses the text of a script into steps. `scripts.py` runs them.
+
+    9_999: poll A 10_000 -> J1 attempt=2; fail A "disk full"
+
+A line can start with a time, and its steps are separated by semicolons. A step is a method, its arguments, and
+the expected result after `->`. Words are split as in a shell. A word is None, True, False, an integer, a float,
+a list such as [J1, J2], or else a string.
+
+A list can contain spaces, so lists and floats are swapped for placeholders before the line is split. They stay
+strings where the starter's type hints say `str`, so that a version number like 1.10 isn't changed to 1.1.
+"""
+
+import ast
+import re
+import shlex
+from collections.abc import Collection, Iterator
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, NamedTuple
+
+CONSTANTS = {"None": None, "True": True, "False": False}
+
+TypeHints = Collection[tuple[str, int | str]]
+"""The type hints of a starter that matter in a script. For `def rate(self, name: str) -> float`, they are:
+
+    ("rate", 0), ("rate", "name")   this parameter is a string, whether it's passed by position or by name
+    ("rate", FLOAT)                 the result is a float, so that a script's 0 matches 0.0
+
+A result that is a string would be ("rate", "gives").
+"""
+FLOAT = "-> float"
+
+_QUOTED_OR_LITERAL = re.compile(
+    r"""
+    "(?:\\.|[^"])*" | '[^']*'   # quoted text, matched so that nothing inside it counts as a literal
+    | (?<![^\s=])               # or, at the start of a word or after "=":
+      (?P<literal>
+          \[                                          # the start of a list
+          | -?\d[\d_]*\.\d+ (?:e-?\d+)? (?=[\s;]|$)   # or a float that ends the word
+      )
+    """,
+    re.VERBOSE,
+)
+_LIST_END = re.compile(r"\](?=[\s;]|$)")  # a bracket that ends a word
+_PLACEHOLDER = "\ue000"  # a character for private use, so no word of a script begins with it
+
+
+class _Literal(NamedTuple):
+    """An unquoted float or list in a script."""
+
+    value: Any
+    text: str
+
+
+@dataclass(frozen=True, slots=True)
+class Step:
+    """One call of a driver's method. `named` holds the expected result, as `gives` or by field name."""
+
+    method: str
+    args: tuple[Any, ...]
+    named: dict[str, Any]
+
+
+def steps_of(story: str, texts: TypeHints = ()) -> Iterator[Step]:
+    r"""Parse the text of a script, and yield its steps. `texts` comes from `type_hints_in`.
+
+    >>> for step in steps_of('9_999: poll A 10_000 -> J1 attempt=2\nfail A "disk full"; dead ->'): print(step)
+    Step(method='at', args=(9999,), named={})
+    Step(method='poll', args=('A', 10000), named={'gives': 'J1', 'attempt': 2})
+    Step(method='fail', args=('A', 'disk full'), named={})
+    Step(method='dead', args=(), named={'gives': ()})
+    """
+    for line in story.strip().splitlines():
+        calls = line
+        instant, colon, rest = line.strip().partition(": ")
+        if colon and _is_integer(instant):
+            yield Step("at", (int(instant),), {})
+            calls = rest
+
+        calls, literals = _extract_literals(calls)
+        words: list[str] = []
+        for word in [*_split(calls), ";"]:  # the added ";" ends the line's last step
+            if word == ";":
+                yield _parse_step(words, literals, texts)
+                words = []
+            else:
+                words.append(word)
+
+
+def type_hints_in(starter: Path) -> TypeHints:
+    """Return the type hints of all methods in a starter."""
+    found: set[tuple[str, int | str]] = set()
+    with suppress(OSError, SyntaxError):  # `jobkit verify` says what is wrong with the starter
+        for node in ast.walk(ast.parse(starter.read_text(encoding="utf-8"))):
+            if isinstance(node, ast.FunctionDef):
+                found.update(_type_hints_of(node))
+    return found
+
+
+def _type_hints_of(method: ast.FunctionDef) -> Iterator[tuple[str, int | str]]:
+    """Yield one method's entries of `TypeHints`."""
+    if _is_typed_as(method.returns, "str"):
+        yield method.name, "gives"
+    if _is_typed_as(method.returns, "float"):
+        yield method.name, FLOAT
+    for index, parameter in enumerate(method.args.args[1:]):  # without `self`
+        if _is_typed_as(parameter.annotation, "str"):
+            yield method.name, index
+            yield method.name, parameter.arg
+
+
+def _is_typed_as(annotation: ast.expr | None, type_name: str) -> bool:
+    return annotation is not None and ast.unparse(annotation) in {type_name, f"{type_name} | None"}
+
+
+def _extract_literals(line: str) -> tuple[str, dict[str, _Literal]]:
+    """Replace each unquoted float or list by a placeholder, which stays one word when the line is split.
+
+    Return the new line, and the literals by their placeholders.
+    """
+    literals: dict[str, _Literal] = {}
+    position = 0
+    while match := _QUOTED_OR_LITERAL.search(line, position):
+        position = match.end()
+        literal = _literal_at(match)
+        if literal is None:
+            continue
+        placeholder = f"{_PLACEHOLDER}{len(literals)}"
+        literals[placeholder] = literal
+        start = match.start()
+        line = line[:start] + placeholder + line[start + len(literal.text) :]
+        position = start + len(placeholder)
+    return line, literals
+
+
+def _literal_at(match: re.Match[str]) -> _Literal | None:
+    """Return the float or list that begins at a match; None for quoted text, and for what isn't Python."""
+    if not match["literal"]:
+        return None
+    line = match.string
+    ends = [match.end()]
+    if match["literal"] == "[":  # lists can nest, so it ends at the first bracket up to which it parses
+        ends = [bracket.end() for bracket in _LIST_END.finditer(line, match.end())]
+    for end in ends:
+        text = line[match.start() : end]
+        with suppress(SyntaxError, ValueError):
+            return _Literal(_evaluate(ast.parse(text, mode="eval").body), text)
+    return None
+
+
+def _evaluate(node: ast.expr) -> Any:
+    """Read a Python value; in a list, a bare word is text."""
+    if isinstance(node, ast.List | ast.Tuple):  # an answer's tuple arrives as a list
+        return [_evaluate(item) for item in node.elts]
+    return node.id if isinstance(node, ast.Name) else ast.literal_eval(node)
+
+
+def _split(line: str) -> list[str]:
+    """Split a line into words as a shell does. A semicolon is a word of its own, and # starts no comment."""
+    lexer = shlex.shlex(line, posix=True, punctuation_chars=";")
+    lexer.whitespace_split = True
+    lexer.commenters = ""
+    return list(lexer)
+
+
+def _parse_step(words: list[str], literals: dict[str, _Literal], hints: TypeHints) -> Step:
+    """Parse the words `method arguments -> results`. A `name=value` can stand on either side of the arrow."""
+    method, *given = words
+    wanted: list[str] = []
+    has_arrow = "->" in given
+    if has_arrow:
+        arrow = given.index("->")
+        wanted = given[arrow + 1 :]
+        given = given[:arrow]
+
+    def read(word: str, parameter: int | str) -> Any:
+        """Return a word's value. A float or list stays text where the starter types it as `str`."""
+        if word not in literals:
+            return _value_of(word)
+        literal = literals[word]
+        return literal.text if (method, parameter) in hints else literal.value
+
+    named = {}
+    for word in given + wanted:
+        name, equals, value = word.partition("=")
+        if equals:
+            named[name] = read(value, name)
+
+    positional = [word for word in given if "=" not in word]
+    args = tuple(read(word, index) for index, word in enumerate(positional))
+
+    results = tuple(read(word, "gives") for word in wanted if "=" not in word)
+    if (method, FLOAT) in hints:
+        results = tuple(float(result) if type(result) is int else result for result in results)
+    expects_empty_result = has_arrow and not wanted  # as in `dead ->`
+    if results or expects_empty_result:
+        named = {"gives": results[0] if len(results) == 1 else results, **named}
+    return Step(method, args, named)
+
+
+def _value_of(word: str) -> Any:
+    """Parse a word of a script as None, True, False or an integer; return any other word as a string."""
+    if word in CONSTANTS:
+        return CONSTANTS[word]
+    return int(word) if _is_integer(word) else word
+
+
+def _is_integer(word: str) -> bool:
+    return word.replace("_", "").lstrip("-").isdigit()
