@@ -10,9 +10,8 @@ from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.misconceptions import edited
 from exercises.grader.judging.records import Verdict
-from exercises.grader.reports import report
 from exercises.harness.random_scripts import SPARE_SECONDS, shortest
-from tests.exercises.graded_answers import built, patient, up_to
+from tests.exercises.graded_answers import built, patient, report_text, up_to
 
 HEAPS = {
     "ex02": "alternatives/heap_of_ends.py",
@@ -65,7 +64,7 @@ def test_a_broken_heap_fails_and_is_named_with_a_script_that_fits_the_report(sho
     walks = tuple(replace(check, needs=()) for check in exercise.checks if check.name in WALKS)
     result = graded(replace(exercise, checks=walks), changed(short, HEAPS[short], (old, new)))
     assert result.diagnosis.misconception == "broken_heap"
-    said = report.plain(result, exercise)
+    said = report_text(result, exercise)
     assert "<-- here" in said
     assert "more step" not in said
 
@@ -260,7 +259,7 @@ def test_a_report_shows_a_script_that_fails_rather_than_a_hidden_one():
     shown_by_hidden = replace(wrong, forms=(replace(wrong.forms[0], killed_by="order"),))
     result = graded(replace(exercise, misconceptions=(shown_by_hidden,)), built(exercise, wrong.id))
     assert "order" in result.named(Verdict.FAIL)
-    said = report.plain(result, exercise)
+    said = report_text(result, exercise)
     assert "J10 before J2" in said
     assert "job id 'J10'" in said
     assert "hidden script" not in said

@@ -12,12 +12,11 @@ from click.testing import CliRunner
 from exercises import postgres_server
 from exercises.grader.judging import catalogue, runner
 from exercises.grader.judging.records import How, Result, Verdict
-from exercises.grader.reports import report
 from exercises.grader.verify.verify import skipped, verify
 from exercises.harness.databases import sqlite_database
 from exercises.harness.interleaving import WAITS, Interleaving
 from tests.cases import one_in
-from tests.exercises.graded_answers import named, need_server_for
+from tests.exercises.graded_answers import named, need_server_for, report_text
 from webui.cli.verify import verify_
 
 SQLITE = catalogue.find("ex10")
@@ -143,7 +142,7 @@ def test_without_a_server_nothing_is_red(monkeypatch: pytest.MonkeyPatch) -> Non
     text = POSTGRES.text("solution.py").encode()
     result = runner.run(POSTGRES, text, PurePosixPath("answers/ex11_skip_locked.py"), copies=False)
     assert {check.verdict for check in result.checks} == {Verdict.INCONCLUSIVE}
-    assert report.plain(result, POSTGRES).splitlines()[2] == NONE
+    assert report_text(result, POSTGRES).splitlines()[2] == NONE
 
 
 def test_verify_leaves_out_what_needs_a_server(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -19,7 +19,7 @@ from exercises.harness.jobs.importing import MOST_READS
 from exercises.harness.scripts import steps_of
 from jobqueue.testing.workers.delivery import USUAL_ATTEMPTS
 from tests.cases import one_in
-from tests.exercises.graded_answers import need_server_for
+from tests.exercises.graded_answers import need_server_for, report_text
 
 EXERCISES = catalogue()
 every = pytest.mark.parametrize("exercise", EXERCISES, ids=lambda exercise: exercise.short)
@@ -111,7 +111,7 @@ def test_what_looks_like_doing_nothing_is_no_mistake(exercise: Exercise, task: i
     wrong = next(one for one in exercise.misconceptions if one.id == name)
     text = wrong.applied_to(exercise.text("solution.py"))
     result = runner.run(exercise, text.encode(), PurePosixPath(f"answers/{exercise.id}.py"))
-    reported = report.plain(result, exercise)
+    reported = report_text(result, exercise)
     assert result.diagnosis is None
     assert not result.named(Verdict.FAIL)
     assert f"\nNext: task {task}, {exercise.tasks[task - 1].title}.\n" in reported
@@ -130,7 +130,7 @@ def test_the_first_task_alone_is_followed_by_the_second() -> None:
     )
     path = PurePosixPath("answers/ex02.py")
     result = runner.run(exercise, first.encode(), path)
-    assert "Next: task 2, the end of a lease." in report.plain(result, exercise)
+    assert "Next: task 2, the end of a lease." in report_text(result, exercise)
     late = runner.run(
         exercise, solution.replace("now >= job.lease_until", "now > job.lease_until").encode(), path
     )

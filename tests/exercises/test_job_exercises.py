@@ -11,6 +11,7 @@ from exercises.grader.judging.records import Verdict
 from exercises.grader.reports import report
 from tests.cases import one_in
 from tests.exercises.classes import jobkit, table_in
+from tests.exercises.graded_answers import report_text
 
 _, *_PARTS = Path(__file__).with_name("job_answers.txt").read_text(encoding="utf-8").split("\n=== ")
 HEADS = [tuple(part.partition("\n")[0].split()) for part in _PARTS]
@@ -38,7 +39,7 @@ def test_an_answer_earns_its_points_and_is_told_its_mistake(short, name, points,
         Verdict.SKIPPED,
         Verdict.NOT_ATTEMPTED,
     }
-    assert len(report.plain(result, find(short)).splitlines()) <= report.MOST_LINES
+    assert len(report_text(result, find(short)).splitlines()) <= report.MOST_LINES
 
 
 @pytest.mark.parametrize("short", JOBS)

@@ -16,10 +16,9 @@ from exercises.grader.judging.queues_under_test import subjects
 from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.process.answer_process import Stopped
 from exercises.grader.process.remote_objects import MOST_CALLS, Asked, RemoteObjects
-from exercises.grader.reports import report
 from exercises.grader.wire import pack
 from tests.cases import one_in
-from tests.exercises.graded_answers import named, verdicts
+from tests.exercises.graded_answers import named, report_text, verdicts
 
 EXERCISE = catalogue.find("ex13")
 SUBJECTS = subjects(EXERCISE.folder)
@@ -52,7 +51,7 @@ def graded(text: str, seed: int | None = None) -> Result:
 
 def words(result: Result) -> str:
     """The report in one line."""
-    return " ".join(report.plain(result, EXERCISE).split())
+    return " ".join(report_text(result, EXERCISE).split())
 
 
 def with_test(body: str) -> str:

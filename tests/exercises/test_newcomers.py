@@ -3,16 +3,15 @@
 import pytest
 
 from exercises.grader.judging.records import Result, Verdict
-from exercises.grader.reports import report
 from tests.cases import one_in
 from tests.exercises import newcomers
-from tests.exercises.graded_answers import EXERCISE, grade, named
+from tests.exercises.graded_answers import EXERCISE, grade, named, report_text
 
 
 def reported(text: str) -> tuple[Result, str]:
     """The result and the words about it, without the breaks of lines."""
     result = grade(text)
-    return result, " ".join(report.plain(result, EXERCISE).split())
+    return result, " ".join(report_text(result, EXERCISE).split())
 
 
 @pytest.mark.parametrize(

@@ -15,8 +15,8 @@ from exercises.grader.classroom.single import grade
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.judging.provenance import shape_of
-from exercises.grader.reports import report
 from tests.exercises.classes import EX01, RIGHT, STARTER, WRONG, sorted_out
+from tests.exercises.graded_answers import report_text
 from webui.jupyter.exercise_notebooks import write_exercise_notebooks
 
 MAGIC = "%%exercise ex01\n"
@@ -102,7 +102,7 @@ def test_the_grade_says_which_cell_it_is_for():
 
 def test_the_points_are_read_from_the_kits_own_report():
     result = runner.run(EX01, WRONG.encode(), PurePosixPath("ex01.py"))
-    cell = code(WRONG) | {"outputs": [{"data": {"text/plain": report.plain(result, EX01)}}]}
+    cell = code(WRONG) | {"outputs": [{"data": {"text/plain": report_text(result, EX01)}}]}
     assert cells_in(saved(cell))[0].shown_points == result.points > 0
 
 

@@ -13,9 +13,8 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.provenance import objection
 from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.judging.syntax import parse
-from exercises.grader.reports import report
 from tests.exercises import newcomers
-from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER, SHOWN_PATH, SOLUTION, grade
+from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER, SHOWN_PATH, SOLUTION, grade, report_text
 
 BUILD = "Build it yourself: from jobqueue you can import only ManualClock, SystemClock, TimeSource."
 OWN_FILES = "The answer opens the exercise's own files. Write your own; the hints help."
@@ -39,7 +38,7 @@ def test_a_wrapper_around_the_library_is_refused_in_one_plain_line() -> None:
     result = checked(WRAPPER)
     assert {check.verdict for check in result.checks} == {Verdict.NOT_ATTEMPTED}
     assert {check.reason for check in result.checks} == {BUILD}
-    text = report.plain(result, EXERCISE)
+    text = report_text(result, EXERCISE)
     assert f"  {BUILD}" in text.splitlines()
     assert "answers/ex03_tokens.py:2" in text
 

@@ -17,7 +17,16 @@ from exercises.grader.process import answer_process
 from exercises.grader.reports import report
 from exercises.grader.reports.trace import HERE, folded
 from tests.cases import differences
-from tests.exercises.graded_answers import EXERCISE, LAST_TASK, SOLUTION, grade, known, named, with_fail
+from tests.exercises.graded_answers import (
+    EXERCISE,
+    LAST_TASK,
+    SOLUTION,
+    grade,
+    known,
+    named,
+    report_text,
+    with_fail,
+)
 
 WRONG = EXERCISE.misconceptions
 LOST_AT_THE_THIRD = """job = self._held(job_id, token)
@@ -37,7 +46,7 @@ ENDS = {
 
 def test_the_other_ends_are_reported_in_the_agreed_words(rewrite: bool) -> None:
     """Nothing written, nothing that Python reads, nothing that ends, nothing that is known, not one's own."""
-    reports = {name: report.plain(grade(text), EXERCISE) for name, text in ENDS.items()}
+    reports = {name: report_text(grade(text), EXERCISE) for name, text in ENDS.items()}
     assert differences(Path(__file__).parent / "reports_of_ex03.txt", reports, rewrite=rewrite) == []
 
 
@@ -51,11 +60,11 @@ def test_a_report_fits_a_screen_and_shows_the_broken_step(steps: int, place: flo
     trace = tuple(f"t={number}.0 s     step {number}" for number in range(steps))
     long = replace(first, trace=trace, here=here, printed="loud\n" * 50)
     checks = tuple(long if check is first else check for check in result.checks)
-    lines = report.plain(replace(result, checks=checks), EXERCISE, "Watch it on the board").splitlines()
+    lines = report_text(replace(result, checks=checks), EXERCISE, "Watch it on the board").splitlines()
     assert len(lines) <= report.MOST_LINES
     assert [line for line in lines if line.endswith(HERE)] == [f"  {trace[here]}{HERE}"]
     assert WRONG[0].title in "\n".join(lines)
-    whole = report.plain(replace(result, checks=checks), EXERCISE, every=True).splitlines()
+    whole = report_text(replace(result, checks=checks), EXERCISE, every=True).splitlines()
     assert {f"  {step}" for step in trace} - {*whole} == {f"  {trace[here]}"}
     assert sum(line.startswith("  pass  ") for line in whole) == len(result.named(Verdict.PASS))
 
@@ -73,7 +82,7 @@ def test_a_forgotten_return_is_reported_as_such(method: str, headline: str) -> N
     head, body = SOLUTION.split(f"    def {method}(", 1)
     mine, following, rest = body.partition("\n    def ")
     text = f"{head}    def {method}({re.sub(r'return (?!None)', '', mine)}{following}{rest}"
-    assert report.plain(grade(text), EXERCISE).splitlines()[2] == headline
+    assert report_text(grade(text), EXERCISE).splitlines()[2] == headline
 
 
 def test_what_has_nothing_to_return_forgets_no_return() -> None:
@@ -118,7 +127,7 @@ def test_an_error_is_shown_by_its_deepest_own_line() -> None:
 
 def test_what_the_answer_printed_stands_in_the_report() -> None:
     """Whoever debugs with print finds it again."""
-    text = report.plain(grade(with_fail("print('here I am')")), EXERCISE)
+    text = report_text(grade(with_fail("print('here I am')")), EXERCISE)
     assert "    here I am" in text.splitlines()
 
 
@@ -155,10 +164,10 @@ def test_partial_points_are_given_for_each_check_that_passes() -> None:
 
 def test_not_attempted_and_skipped_are_explained_where_they_occur() -> None:
     """One line says what the words mean; a report without them does not speak of them."""
-    both = report.plain(known(EXERCISE.text("starter.py")), EXERCISE, every=True)
+    both = report_text(known(EXERCISE.text("starter.py")), EXERCISE, every=True)
     explained = "(not attempted = this part is still to write; skipped = a check that it builds on"
     assert both.count(explained) == 1
-    assert "skipped" not in report.plain(known(SOLUTION), EXERCISE, every=True)
+    assert "skipped" not in report_text(known(SOLUTION), EXERCISE, every=True)
 
 
 def test_several_possible_misconceptions_are_all_reported_and_none_of_them_is_hinted_at() -> None:
@@ -166,7 +175,7 @@ def test_several_possible_misconceptions_are_all_reported_and_none_of_them_is_hi
     result = known(WRONG[0].applied_to(SOLUTION))
     assert result.diagnosis is not None
     torn = replace(result, diagnosis=replace(result.diagnosis, exact=False, rivals=("Another. So it is.",)))
-    text = report.plain(torn, EXERCISE)
+    text = report_text(torn, EXERCISE)
     assert "It's one of these mistakes. Your code so far doesn't show which one:" in text
     assert f"  - {WRONG[0].title}." in text
     assert "  - Another. So it is." in text
@@ -179,7 +188,7 @@ def test_what_speaks_against_a_diagnosis_is_reported() -> None:
     result = known(WRONG[0].applied_to(SOLUTION))
     assert result.diagnosis is not None
     unsure = replace(result, diagnosis=replace(result.diagnosis, exact=False, against=("zombie_fails",)))
-    words = " ".join(report.plain(unsure, EXERCISE).split())
+    words = " ".join(report_text(unsure, EXERCISE).split())
     assert f"Probable mistake: {WRONG[0].title}." in words
     assert "this mistake would also break checks that pass here: zombie fails." in words
 
@@ -289,7 +298,7 @@ def test_a_loop_is_shown_by_its_line_although_nobody_asked_in_time(monkeypatch: 
 def test_a_report_about_a_later_task_says_so() -> None:
     """Where a story of a later task shows the mistake best, the reader learns which task fails first."""
     by_clock = next(wrong for wrong in WRONG if wrong.id == "token_from_the_clock")
-    said = [report.plain(known(form.applied_to(SOLUTION)), EXERCISE) for form in by_clock.forms]
+    said = [report_text(known(form.applied_to(SOLUTION)), EXERCISE) for form in by_clock.forms]
     assert [", task 4 of 4" in text for text in said] == [True, True, True]
     assert ["(Task 2 fails too. This check of task 4 " in text for text in said] == [False, True, True]
 

@@ -10,7 +10,16 @@ from exercises.grader import ExerciseError
 from exercises.grader.judging import runner
 from exercises.grader.judging.records import Verdict
 from exercises.grader.reports import report
-from tests.exercises.graded_answers import SHARED, WHOLE, built, grade_patiently, meeting, named, patient
+from tests.exercises.graded_answers import (
+    SHARED,
+    WHOLE,
+    built,
+    grade_patiently,
+    meeting,
+    named,
+    patient,
+    report_text,
+)
 
 
 @pytest.mark.long
@@ -91,7 +100,7 @@ def test_a_hidden_family_that_fails_is_named_and_nothing_else_is_reported() -> N
         "",
         None,
     )
-    words = report.plain(result, WHOLE)
+    words = report_text(result, WHOLE)
     assert "Hidden family 'renewals'" in words
     assert "submitted" not in words
     assert "checks pass" not in words

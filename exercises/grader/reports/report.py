@@ -82,11 +82,6 @@ def replayed(result: Result) -> list[Line]:
     return [Line(why, "bad"), *story(check, result)]
 
 
-def plain(result: Result, exercise: Exercise, watch: str | None = None, *, every: bool = False) -> str:
-    """The report as text without colour."""
-    return "\n".join(line.text for line in lines(result, exercise, watch, every=every)) + "\n"
-
-
 def head(result: Result) -> str:
     """Return a compact text of a failure's report without the diagnosis, to record in verdicts.toml."""
     check = result.reported_check
