@@ -67,6 +67,12 @@ def test_one_good_test_catches_what_it_is_about_and_nothing_else() -> None:
     assert caught == {"by_id_and_running"}
 
 
+def test_a_headline_does_not_read_as_if_a_test_had_caught_the_flaw() -> None:
+    """The promise alone, "One of your tests fails on ...", says the opposite of what happened."""
+    headline = report_text(graded(ZOMBIE), EXERCISE).splitlines()[2]
+    assert headline.startswith("Not true yet: One of your tests fails on a queue")
+
+
 @dataclass(frozen=True, slots=True)
 class Trick:
     """The body of a test, the verdict of the check that tries it on the right queue, and what it says."""

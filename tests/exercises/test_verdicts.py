@@ -46,7 +46,7 @@ def test_a_mistake_in_each_exercise_does_what_is_written(exercise: Exercise) -> 
     assert failed == wrong.forms[0].fails
     assert result.diagnosis is not None
     assert (result.diagnosis.misconception, result.diagnosis.exact) == (wrong.id, True)
-    assert report.head(result) == wrong.forms[0].written.report
+    assert report.head(result, exercise) == wrong.forms[0].written.report
     assert 0 < result.points < exercise.points
 
 

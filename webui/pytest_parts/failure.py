@@ -4,9 +4,8 @@
 that one gets the whole report, and each other gets a short one that points to it.
 """
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
-from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Result
 from exercises.grader.lines import Line, wrapped
 from exercises.grader.reports import report
@@ -20,19 +19,13 @@ def failure_report(checked: Checked, check: CheckResult) -> list[Line]:
     if first is None or first.name == check.name:
         return checked.report()
 
-    chosen = replace(check, promise=broken_promise(checked.exercise, check))
-    about_this = _AboutOneCheck(result.exercise, result.path, result.checks, chosen=chosen)
+    about_this = _AboutOneCheck(result.exercise, result.path, result.checks, chosen=check)
     lines = report.lines(about_this, checked.exercise, hints=False, commands=False)
     advice = f"Start with the check {first.name}."
     if result.diagnosis and not result.diagnosis.rivals:
         likelihood = "the" if result.diagnosis.exact else "a probable"
         advice += f" It shows {likelihood} mistake: {result.diagnosis.title}."
     return [*lines, *wrapped(advice)]
-
-
-def broken_promise(exercise: Exercise, check: CheckResult) -> str:
-    """Return a failed check's promise. "One of your tests fails on ..." would read as what has happened."""
-    return f"Not true yet: {check.promise}" if exercise.kind == "tests" else check.promise
 
 
 @dataclass(frozen=True, slots=True)

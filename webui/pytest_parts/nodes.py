@@ -20,9 +20,10 @@ from exercises.grader.judging.answers import FOLDER, AnswerFile
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.lines import Line
+from exercises.grader.reports.problem import broken_promise
 from webui.cli.checking import Checked, check_answer
 from webui.pytest_parts.debugger import can_step_through, debug, wants_debugger
-from webui.pytest_parts.failure import broken_promise, failure_report
+from webui.pytest_parts.failure import failure_report
 
 CHECKED_ANSWERS = pytest.StashKey[list[Checked]]()
 """Where pytest's configuration keeps the answers that were graded, for the summary at the end."""
@@ -123,7 +124,7 @@ class CheckItem(pytest.Item):
         failure = super().repr_failure(excinfo, style)
         crash = getattr(failure, "reprcrash", None)  # the one line for that list, and its place
         if crash is not None and excinfo.errisinstance(pytest.fail.Exception):
-            promise = broken_promise(self.parent.exercise, self.result)
+            promise = broken_promise(self.result, self.parent.exercise)
             crash.message = plain_text(self.result.reason or self.result.cause or promise)
             crash.path = str(self.path)
             crash.lineno = self.result.line.number if self.result.line else 1

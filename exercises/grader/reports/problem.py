@@ -31,7 +31,7 @@ def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints
             return [*above, *location, *first_step]
         below = [Line(), *first_step] if hints else []
     else:
-        above = [*headline(check), *_note_on_earlier_task(result, check)]
+        above = [*headline(check, exercise), *_note_on_earlier_task(result, check)]
         below = [Line(), *_diagnosis(result.diagnosis, check)] if hints and _breaks_its_promise(check) else []
 
     if room is None:
@@ -40,11 +40,16 @@ def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints
     return [_truncate(line) for line in [*above, *trace, *below][:room]]
 
 
-def headline(check: CheckResult) -> Iterator[Line]:
+def headline(check: CheckResult, exercise: Exercise) -> Iterator[Line]:
     """Yield the first lines about a check that didn't pass: its obvious cause, its promise or its reason."""
     if check.cause:
         return wrapped(check.cause, "bad")
-    return wrapped(check.promise if _breaks_its_promise(check) else check.reason, "bad")
+    return wrapped(broken_promise(check, exercise) if _breaks_its_promise(check) else check.reason, "bad")
+
+
+def broken_promise(check: CheckResult, exercise: Exercise) -> str:
+    """Return a failed check's promise. "One of your tests fails on ..." alone would read as a finding."""
+    return f"Not true yet: {check.promise}" if exercise.kind == "tests" else check.promise
 
 
 def _breaks_its_promise(check: CheckResult) -> bool:

@@ -97,7 +97,8 @@ def found_verdicts(exercise: Exercise, *, quick: bool = False) -> str:
     for variant in variants:
         head = ""
         if variant.is_first_form:
-            head = report.head(replace(variant.result, diagnosis=diagnose(variant.result.checks, known)))
+            diagnosis = diagnose(variant.result.checks, known)
+            head = report.head(replace(variant.result, diagnosis=diagnosis), exercise)
         verdicts.setdefault(variant.mistake.id, []).append(Written(variant.failures, head))
     return as_text(exercise.short, verdicts)
 
