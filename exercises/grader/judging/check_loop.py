@@ -56,7 +56,7 @@ def run_checks(
 
 
 def unloadable_results(checks: Sequence[Check], problem: Unloadable) -> list[CheckResult]:
-    """Return the results of checks that can't run at all."""
+    """Return the results of checks on a file that can't be executed."""
     return [_result(check, problem.verdict, problem.reason, line=problem.line) for check in checks]
 
 
