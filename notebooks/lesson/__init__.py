@@ -4,12 +4,16 @@ Nothing is computed here. The queue decides, `jobqueue.simulation` describes its
 chooses how a notebook shows them. Every picture has words too, for a terminal and for screen readers.
 
     questions.py    `predict`, `reveal` and `quiz`; their texts are in `notebooks/feedback/`
-    views.py        a run as a timeline, as sentences or as a diagram; the kit's code; the board in a frame
-    scenes.py       pictures in the stage's language, above a guess and after it; scene.css has their looks
+    views.py        a run as a timeline, as sentences or as a diagram
+    embedding.py    the board in a frame; references.py shows the kit's code, and links to the manual
+    scenes.py       a still picture of a queue and its workers; job_lanes.py and lanes.py make its left half
+    scene_parts.py  a scene's halves and rows, and `setup`; scene.css has their looks
     charts.py       bars and tiles
-    drawings.py     pictures made of boxes
-    tiny_queue.py   a queue that is small enough to change in a cell
-    display.py      `Shown`, cards and sliders: what every output is made of
+    drawings.py     pictures made of boxes; shapes.py has the shapes
+    tiny_queue.py   a queue that is small enough to change in a cell; tiny_play.py runs it
+    own_function.py checks a function that a learner writes in a cell
+    display.py      `Shown` and cards: what every output is made of
+    widgets.py      shows widgets, with a still picture for a saved notebook; slider.py has `drag`
     progress.py     `course` and `finish`: the learner's path, and the next lesson
     magic.py        `%%exercise`; exercise_report.py has its Hint button, and the link to an exercise
     definitions.py  defines an answer's classes and functions in the kernel
@@ -18,7 +22,7 @@ chooses how a notebook shows them. Every picture has words too, for a terminal a
     workplace.py    the folder with the learner's answers
     imports.py      keeps a learner's files from replacing the kit's packages
     runner.py       runs a lesson without Jupyter, for its page and for the tests
-    released.py     what learners' copies of older lessons call
+    released.py     what learners' copies of older lessons call; keyed_questions.py has their questions
     props/          what only one lesson needs
 """
 
@@ -28,46 +32,40 @@ from lesson import imports  # noqa: F401 - first: it keeps a learner's files fro
 from jobqueue.simulation.units import seconds
 from lesson.cell_errors import explain_errors
 from lesson.charts import bars, tiles
-from lesson.display import Drag, Shown, drag, shell
+from lesson.display import Shown, shell
 from lesson.drawings import crashes, parts, rounds
+from lesson.embedding import board, load_lab, mission
 from lesson.endings import explain
 from lesson.exercise_report import exercise_link
+from lesson.keyed_questions import compare
 from lesson.magic import register
+from lesson.own_function import own
 from lesson.progress import course, finish
 from lesson.props.l00_follow import follow
+from lesson.props.l00_pictures import slow_report, three_programs, two_requests
 from lesson.props.l00_recording import replay
-from lesson.props.l00_setup import installed, problems, slow_report, three_programs, two_requests
+from lesson.props.l00_setup import installed, problems
 from lesson.props.l00_worker import fresh_folder, start
 from lesson.props.l01b_shop import DjangoShop
 from lesson.props.l06_threads import meeting, race, two_threads
 from lesson.props.l08_processes import PostOffice
 from lesson.props.l08b_shop import Bank, Cache, shop_database, verdict, without_advice
 from lesson.props.l08c_submitting import Shop, judge_producer
-from lesson.props.l09_sessions import Sessions, recorded_claims
+from lesson.props.l09_recording import recorded_claims
+from lesson.props.l09_sessions import Sessions
 from lesson.props.l10_load import load, load_chart
 from lesson.props.l12_other_queues import all_real_runs, real_run, real_runs, real_task
 from lesson.props.l13_design import DesignRound
 from lesson.props.l13_partitions import Partitions
 from lesson.questions import Box, Quiz, Reveal, predict, quiz, reveal
-from lesson.released import compare
-from lesson.scenes import scene, setup
-from lesson.tiny_queue import TinyQueue, own, play
-from lesson.views import (
-    attempt,
-    board,
-    code,
-    done_by,
-    facts,
-    got,
-    life,
-    load_lab,
-    mission,
-    read_more,
-    same,
-    scenario,
-    story,
-    timeline,
-)
+from lesson.references import code, read_more
+from lesson.released import add_old_names
+from lesson.scene_parts import setup
+from lesson.scenes import scene
+from lesson.slider import Drag, drag
+from lesson.tiny_play import play
+from lesson.tiny_queue import TinyQueue
+from lesson.views import attempt, done_by, facts, got, life, same, scenario, story, timeline
 
 __all__ = [
     "Bank",
@@ -140,6 +138,8 @@ __all__ = [
     "verdict",
     "without_advice",
 ]
+
+add_old_names()
 
 _SHELL = shell()
 register(_SHELL)

@@ -1,12 +1,13 @@
 """Explains in a sentence why a cell failed, if it ran twice, out of order, or in a new kernel.
 
-`endings.py` adds the errors that the queue can explain. All other errors keep their traceback. `import lesson`
-turns this on, and so does `startup.py` before any cell has run. That's why this module imports the kit only
-when it has something to show.
+`explain_errors` installs a handler in IPython, which shows the sentence in place of a traceback. `endings.py`
+adds the errors that the queue can explain, and all other errors keep their traceback.
 
-Throughout, `ran` is the source of each cell that this kernel has run, with the current cell last. The kernel
-doesn't say which notebook is open, so `_lesson_of` guesses it from those sources. A *step* is a cell that
-changes the lesson's state, so its order matters; a *place* is an index in a list of cells.
+`startup.py` runs this file by itself in every new kernel, before `import lesson`. So it has to be one file, and
+imports the kit only when it has something to show.
+
+Throughout, `ran` is the source of each cell that this kernel has run, with the current cell last, and `cells`
+is the lesson's own code cells. A *step* is a cell that changes the lesson's state, so that its order matters.
 """
 
 import ast
@@ -33,14 +34,22 @@ _MACHINE_ERRORS = (ImportError, OSError, MemoryError)
 """Errors caused by the machine, not by the order of cells. A plain `RuntimeError` counts as one too."""
 _STARTS_AFRESH = re.compile(r"^(import lesson|\w+ = JobQueue\()", re.MULTILINE)
 """Matches a cell that starts a lesson or makes a new queue. What ran before it no longer matters."""
-_STANDS_APART = re.compile(
-    r"\A(# Guess|# Compare|# Draw|class Mine)\b|lesson\.(play|own|drag|quiz|mission|read_more)\("
+_INDEPENDENT_CELL = re.compile(
+    r"""
+    \A(\#\ Guess|\#\ Compare|\#\ Draw|class\ Mine)\b       # how it begins
+    | lesson\.(play|own|drag|quiz|mission|read_more)\(     # or what it calls
+    """,
+    re.VERBOSE,
 )
-"""Matches a cell that leaves the lesson's story alone, such as a question, a slider or an optional task."""
+"""Matches a cell that leaves the lesson's state alone, such as a question, a slider or an optional task."""
+_SHOWING_STATEMENT = re.compile(
+    r"lesson\.(predict|reveal|scene|timeline|life|story|board|code)\(|display\(|\w+$"
+)
+"""Matches a statement such as `lesson.timeline(log)` or `display(x)`, or a bare name."""
 _RUN_ALL_SECONDS = 1.5
 """How long a browser may need to send all cells of a lesson."""
-_FAILED: set[int] = set()
-"""The places, in the kernel's history, of the cells that failed."""
+_FAILED_CELLS: set[int] = set()
+"""The indexes, in the kernel's history, of the cells that failed."""
 
 
 class LessonError(RuntimeError):
@@ -69,7 +78,7 @@ def explain_errors(shell: Any, explain: Explainer = explain_order) -> None:
         shell: Any, kind: type, error: BaseException, trace: TracebackType, tb_offset: int | None = None
     ) -> None:
         words = error.message if isinstance(error, LessonError) else explain(error, history(shell))
-        _FAILED.add(len(shell.history_manager.input_hist_raw) - 1)
+        _FAILED_CELLS.add(len(shell.history_manager.input_hist_raw) - 1)
         if words is None:
             shell.showtraceback((kind, error, trace), tb_offset=tb_offset)
         else:
@@ -96,7 +105,7 @@ def history(shell: Any) -> list[str]:
     """Return the sources of the cells that have run, up to the current one, without its own failed tries."""
     sources = list(shell.history_manager.input_hist_raw)
     # While the entry before the last is this same cell and failed, drop one: a second try is no repetition.
-    while len(sources) - 2 in _FAILED and sources[-2] == sources[-1]:
+    while len(sources) - 2 in _FAILED_CELLS and sources[-2] == sources[-1]:
         sources.pop()
     return sources[1:] or [""]  # IPython's first entry is empty, and callers need a last one
 
@@ -112,8 +121,9 @@ def reason(error: BaseException, ran: Sequence[str]) -> str | None:
     if isinstance(error, NameError):
         return _missing_name(error.name, ran)
     if clock := CLOCK_ERROR.search(str(error)):
-        now, wanted = (f"{int(millis) / 1000} s" for millis in clock.groups())
-        too_late = f"This cell belongs at {wanted}, but the clock is already at {now}"
+        now = int(clock[1]) / 1000
+        wanted = int(clock[2]) / 1000
+        too_late = f"This cell belongs at {wanted} s, but the clock is already at {now} s"
         return f"{too_late}: a cell ran twice or too early." if disorder(ran) else None
     is_edited = ran[-1] not in _lesson_of(ran)
     # An edited cell can have a mistake of its own, which needs the traceback.
@@ -125,7 +135,7 @@ def reason(error: BaseException, ran: Sequence[str]) -> str | None:
 def _missing_name(name: str | None, ran: Sequence[str]) -> str | None:
     """Return a sentence on a name that a cell above defines; None for any other name."""
     cells = _lesson_of(ran)
-    above = cells[: _place_in_lesson(ran[-1], cells) or 0]
+    above = cells[: _index_in_lesson(ran[-1], cells) or 0]
     if name != "lesson" and not any(name in _names_defined_by(cell) for cell in above):
         return None
     if any(name in _names_defined_by(source) for source in ran[:-1]):
@@ -139,29 +149,32 @@ def disorder(ran: Sequence[str]) -> str | None:
     A cell that was edited still counts as its lesson's cell. A cell that only asks or draws can run any time.
     """
     ran = [source.strip() for source in ran]
-    start = max((place for place, source in enumerate(ran) if _STARTS_AFRESH.search(source)), default=0)
     cells = _lesson_of(ran)
     current = ran[-1]
+    fresh_start = max((index for index, source in enumerate(ran) if _STARTS_AFRESH.search(source)), default=0)
+    earlier_steps = [source for source in ran[fresh_start:-1] if _is_step(source, cells)]
 
-    def is_step(source: str) -> bool:
-        return not _only_shows(source) and cells.count(source) <= 1  # we can't tell equal cells apart
-
-    steps = [source for source in ran[start:-1] if is_step(source)]
-    if current in steps:
+    if current in earlier_steps:
         return "This cell has run before, and the lesson has moved on since."
+    can_locate_current = _index_in_lesson(current, cells) is not None and cells.count(current) <= 1
+    if can_locate_current and not _follows_lesson([*earlier_steps, current], cells):
+        return "This cell builds on the cells above, but one of them ran twice or out of order."
+    return None
 
-    found = [_place_in_lesson(source, cells) for source in (*steps, current)]
-    # Without a sure place for the current cell, there is no order to judge.
-    if found[-1] is None or cells.count(current) > 1:
-        return None
-    places = [place for place in found if place is not None]
-    is_in_order = places == sorted(set(places))
-    skipped = [place for place in range(places[0], places[-1]) if place not in places]
-    # A cell that we don't recognise may stand for one that looks skipped.
-    is_none_skipped = None in found or not any(is_step(cells[place]) for place in skipped)
-    if is_in_order and is_none_skipped:
-        return None
-    return "This cell builds on the cells above, but one of them ran twice or out of order."
+
+def _follows_lesson(sources: Sequence[str], cells: Sequence[str]) -> bool:
+    """Return whether these cells ran in the lesson's order, each once, and without skipping a step."""
+    indexes = [index for source in sources if (index := _index_in_lesson(source, cells)) is not None]
+    if indexes != sorted(set(indexes)):
+        return False
+    if len(indexes) < len(sources):  # a cell that we don't recognise may stand for one that looks skipped
+        return True
+    skipped = [cells[index] for index in range(indexes[0], indexes[-1]) if index not in indexes]
+    return not any(_is_step(source, cells) for source in skipped)
+
+
+def _is_step(source: str, cells: Sequence[str]) -> bool:
+    return not _only_shows(source) and cells.count(source) <= 1  # we can't tell equal cells apart
 
 
 def is_changed(ran: Sequence[str]) -> bool:
@@ -170,26 +183,24 @@ def is_changed(ran: Sequence[str]) -> bool:
     cells = _lesson_of(ran)
     if ran[-1] not in cells:  # a cell of the learner's own, or a copy from another release
         return False
-    latest = {_place_in_lesson(source, cells): source for source in ran}
-    steps = [place for place in range(cells.index(ran[-1])) if not _only_shows(cells[place])]
-    return any(latest[place] != cells[place] for place in steps if place in latest)
+    latest = {_index_in_lesson(source, cells): source for source in ran}
+    steps = [index for index in range(cells.index(ran[-1])) if not _only_shows(cells[index])]
+    return any(latest[index] != cells[index] for index in steps if index in latest)
 
 
 def _only_shows(source: str) -> bool:
     """Return whether all that a cell does is to ask, to draw, or to run something of its own."""
-    if _STANDS_APART.search(source):
+    if _INDEPENDENT_CELL.search(source):
         return True
     try:
         statements = ast.parse(source).body
     except SyntaxError:  # a cell with a magic
         return False
-    # Matches a statement such as `lesson.timeline(log)` or `display(x)`, or a bare name.
-    shows = r"(lesson\.(predict|reveal|scene|timeline|life|story|board|code)\(|display\(|\w+$)"
-    return all(re.match(shows, ast.unparse(statement)) for statement in statements)
+    return all(_SHOWING_STATEMENT.match(ast.unparse(statement)) for statement in statements)
 
 
-def _place_in_lesson(source: str, cells: Sequence[str]) -> int | None:
-    """Return the place of a cell in its lesson, also if it was edited; None if no cell is like it."""
+def _index_in_lesson(source: str, cells: Sequence[str]) -> int | None:
+    """Return the index of a cell in its lesson, also if it was edited; None if no cell is like it."""
     if source in cells:
         return cells.index(source)
     similar = get_close_matches(source, cells, n=1, cutoff=0.8)
@@ -197,7 +208,7 @@ def _place_in_lesson(source: str, cells: Sequence[str]) -> int | None:
 
 
 def _lesson_of(ran: Sequence[str]) -> list[str]:
-    """Guess which lesson is open, and return its cells.
+    """Guess which lesson is open, since a kernel doesn't know its notebook, and return that lesson's cells.
 
     It's the lesson that contains most of the cells that ran. In a tie, it's the one with a cell that shares
     most lines with the current cell.

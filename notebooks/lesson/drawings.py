@@ -1,58 +1,52 @@
-"""Box diagrams for lessons: a queue's parts, a band cycle's rounds, a crash between steps, and row locks.
+"""Box diagrams for lessons: a queue's parts, a band cycle's rounds, and a crash between a worker's steps.
 
-They use the board's colours: a box's body says its state, and its cap says who it is.
-
-Numbers are SVG pixels from the top left. The helpers at the end take them in this order:
-`_box(words, x, y, width, height, look)`, `_text(words, x, y)` and `_arrow(words, from x, to x, y)`.
+They use the board's colours: a box's body says its state, and its cap says who it is. Numbers are pixels from
+the top left; `shapes.py` has the shapes and their looks.
 """
 
-import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from math import ceil
-from textwrap import wrap
 
-from jobqueue.simulation.drawing.svg import frame, style_sheet, tag
-from lesson.display import Shown, picture
+from jobqueue.simulation.drawing.svg import tag
+from lesson.display import Shown
+from lesson.shapes import arrow, box, centred, drawing, text
 
-_WIDTH = 920
-_STYLE = style_sheet("""
-.dr-text{font:14px system-ui,"DejaVu Sans",sans-serif;fill:var(--ink)}
-.dr-code{font:13px ui-monospace,"DejaVu Sans Mono",monospace}.dr-bold{font-weight:700}
-.dr-quiet{font-size:12px;fill:var(--ink-2)}.dr-red{fill:var(--dead)}.dr-green{fill:var(--ok)}
-.dr-pink{fill:var(--cap-follow)}.dr-plain{fill:var(--bg);stroke:var(--edge)}
-.dr-ready{fill:var(--ready-bg);stroke:var(--ready)}.dr-run{fill:var(--run-bg);stroke:var(--run)}
-.dr-ok{fill:var(--ok-bg);stroke:var(--ok)}.dr-bad{fill:var(--dead-bg);stroke:var(--dead)}
-.dr-never{fill:none;stroke:var(--edge);stroke-dasharray:4 3}
-.dr-ring{fill:none;stroke:var(--cap-follow);stroke-width:3}
-.dr-line{fill:none;stroke:var(--ink-2);stroke-width:1.5}.dr-crack{fill:none;stroke:var(--dead);stroke-width:3}
-.dr-locked{fill:none;stroke:var(--ink);stroke-width:2}.dr-lock{fill:var(--ink)}
-""")
+# The distances from one box to the next, in `rounds` and in `crashes`.
+_SLOT_SPACING = 60
+_ROUND_SPACING = 56
+_STEP_SPACING = 104
+_RETRY_STEP_SPACING = 92
+_ORDER_SPACING = 112
 
 
 def parts() -> Shown:
     """Draw the parts of a system with a job queue, and the calls between them."""
+    jobs = [
+        box(job, x=256 + 58 * index, y=72, width=50, height=44, look="dr-ready")
+        for index, job in enumerate(["J3", "J2", "J1"])
+    ]
     shapes = [
-        _box("Producer", 16, 66, 120, 56, "dr-plain"),
-        _text("your web app", 76, 142, "dr-quiet", "middle"),
-        _arrow("submit", 140, 226, 94),
-        _box("", 230, 24, 220, 140, "dr-plain"),
-        _text("Queue", 340, 48, "dr-bold", "middle"),
-        *(_box(f"J{3 - place}", 256 + 58 * place, 72, 50, 44, "dr-ready") for place in range(3)),
-        _text("in memory or in a database", 340, 146, "dr-quiet", "middle"),
-        _arrow("poll", 586, 454, 56),
-        _arrow("job and lease", 454, 586, 98),
-        _arrow("complete or fail", 586, 454, 140),
-        _box("Worker A", 590, 40, 110, 50, "dr-run"),
-        _box("Worker B", 590, 100, 110, 50, "dr-run"),
-        _arrow("effect", 704, 776, 94),
-        _box("Receiver", 780, 66, 124, 56, "dr-plain"),
-        _text("mail server, bank", 842, 142, "dr-quiet", "middle"),
+        box("Producer", x=16, y=66, width=120, height=56, look="dr-plain"),
+        centred("your web app", x=76, y=142, look="dr-quiet"),
+        arrow("submit", from_x=140, to_x=226, y=94),
+        box(x=230, y=24, width=220, height=140, look="dr-plain"),
+        centred("Queue", x=340, y=48, look="dr-bold"),
+        *jobs,
+        centred("in memory or in a database", x=340, y=146, look="dr-quiet"),
+        arrow("poll", from_x=586, to_x=454, y=56),
+        arrow("job and lease", from_x=454, to_x=586, y=98),
+        arrow("complete or fail", from_x=586, to_x=454, y=140),
+        box("Worker A", x=590, y=40, width=110, height=50, look="dr-run"),
+        box("Worker B", x=590, y=100, width=110, height=50, look="dr-run"),
+        arrow("effect", from_x=704, to_x=776, y=94),
+        box("Receiver", x=780, y=66, width=124, height=56, look="dr-plain"),
+        centred("mail server, bank", x=842, y=142, look="dr-quiet"),
     ]
     words = (
         "A producer submits jobs to the queue. Workers poll it, get a job with a lease, and report. "
         "Their work has an effect on a receiver, such as a mail server or a bank."
     )
-    return _drawing(shapes, 188, words)
+    return drawing(shapes, words, height=188)
 
 
 def rounds(cycle: str, bands: str, yours: int | None = None) -> Shown:
@@ -61,39 +55,54 @@ def rounds(cycle: str, bands: str, yours: int | None = None) -> Shown:
     Args:
         cycle: the slots, such as "HHHNNL".
         bands: the band of each job that the queue handed out, in order.
-        yours: the place in `bands` of a job to point out.
+        yours: the index in `bands` of a job to point out.
     """
     if not set(bands) <= set(cycle):
         raise ValueError(f"rounds: the cycle {cycle} has no slot for each of {bands}")
-    slots: list[int | None] = []  # for each slot, the place in `bands` of the job that took it
-    for place, band in enumerate(bands):
+    slots = _fill_slots(cycle, bands)
+    row_width = _SLOT_SPACING * len(cycle)
+
+    shapes = []
+    for slot, job_index in enumerate(slots):
+        row, column = divmod(slot, len(cycle))
+        x = 100 + _SLOT_SPACING * column
+        y = 14 + _ROUND_SPACING * row
+        if column == 0:
+            shapes.append(text(f"round {row + 1}", x=16, y=y + 28, look="dr-quiet"))
+        shapes += _draw_slot(cycle[column], job_index, x, y)
+        if yours is not None and job_index == yours:
+            shapes.append(box(x=x - 3, y=y - 3, width=56, height=52, look="dr-ring"))
+            shapes.append(text("yours", x=104 + row_width, y=y + 28, look="dr-bold dr-pink"))
+    height = 18 + _ROUND_SPACING * ceil(len(slots) / len(cycle))
+    return drawing(shapes, f"Hand-outs: {' '.join(bands)}", height=height, width=170 + row_width)
+
+
+def _fill_slots(cycle: str, bands: str) -> list[int | None]:
+    """Return for each slot the index in `bands` of the job that took it, or None if it was skipped.
+
+    >>> _fill_slots("HHL", "HLH")
+    [0, None, 1, 2]
+    """
+    slots: list[int | None] = []
+    for job_index, band in enumerate(bands):
         while cycle[len(slots) % len(cycle)] != band:
             slots.append(None)
-        slots.append(place)
-    shapes = []
-    for slot, taken_by in enumerate(slots):
-        row, column = divmod(slot, len(cycle))
-        x, y = 100 + 60 * column, 14 + 56 * row
-        band = cycle[column]
-        if column == 0:
-            shapes.append(_text(f"round {row + 1}", 16, y + 28, "dr-quiet"))
-        if taken_by is None:
-            shapes += [
-                _box("", x, y, 50, 46, "dr-never"),
-                _text(f"no {band}", x + 25, y + 28, "dr-quiet", "middle"),
-            ]
-            continue
-        shapes += [
-            _box("", x, y, 50, 46, "dr-ok"),
-            tag("rect", cls=f"cap-{band}", x=x + 2, y=y + 2, width=46, height=19, rx=4),
-            _text(band, x + 25, y + 17, f"on-cap on-{band}", "middle"),
-            _text(f"#{taken_by + 1}", x + 25, y + 39, "dr-code", "middle"),
+        slots.append(job_index)
+    return slots
+
+
+def _draw_slot(band: str, job_index: int | None, x: int, y: int) -> list[str]:
+    if job_index is None:
+        return [
+            box(x=x, y=y, width=50, height=46, look="dr-never"),
+            centred(f"no {band}", x=x + 25, y=y + 28, look="dr-quiet"),
         ]
-        if taken_by == yours:
-            label = _text("yours", 104 + 60 * len(cycle), y + 28, "dr-bold dr-pink")
-            shapes += [_box("", x - 3, y - 3, 56, 52, "dr-ring"), label]
-    height = 18 + 56 * ceil(len(slots) / len(cycle))
-    return _drawing(shapes, height, f"Hand-outs: {' '.join(bands)}", 170 + 60 * len(cycle))
+    return [
+        box(x=x, y=y, width=50, height=46, look="dr-ok"),
+        tag("rect", cls=f"cap-{band}", x=x + 2, y=y + 2, width=46, height=19, rx=4),
+        centred(band, x=x + 25, y=y + 17, look=f"on-cap on-{band}"),
+        centred(f"#{job_index + 1}", x=x + 25, y=y + 39, look="dr-code"),
+    ]
 
 
 def crashes(orders: Mapping[str, Sequence[str]], survived: int, effect: str = "send") -> Shown:
@@ -104,108 +113,47 @@ def crashes(orders: Mapping[str, Sequence[str]], survived: int, effect: str = "s
         survived: how many steps A finishes.
         effect: the step that sends the email.
     """
-
-    def look_of(step: str) -> str:
-        return "dr-run" if step == effect else "dr-plain"
-
-    shapes, lines = [], []
+    shapes = []
+    sentences = []
     for row, (name, steps) in enumerate(orders.items()):
-        y = 48 + 112 * row
-        done = steps[:survived]
-        again = [] if "report" in done else list(steps)
-        sent = [*done, *again].count(effect)
-        shapes += [_text(name, 16, y - 24, "dr-bold"), _text("A", 16, y + 25, "dr-bold")]
-        for place, step in enumerate(steps):
-            look = look_of(step) if place < survived else "dr-never"
-            shapes.append(_box(step, 38 + 104 * place, y, 82, 40, look))
-        crack = 27 + 104 * survived
-        shapes += [
-            tag("path", cls="dr-crack", d=f"M{crack + 4} {y - 8}l-8 18l8 8l-8 14l6 16"),
-            _text("crash", crack, y + 63, "dr-bold dr-red", "middle"),
-        ]
-        left = 80 + 104 * len(steps)
-        if again:
-            shapes += [_text("the lease expires, and B gets the job", left, y - 8, "dr-quiet")]
-            shapes += [_text("B", left, y + 25, "dr-bold")]
-        else:
-            shapes.append(_text("The queue has A's report: no retry.", left, y + 25, "dr-quiet"))
-        for place, step in enumerate(again):
-            shapes.append(_box(step, left + 22 + 92 * place, y, 82, 40, look_of(step)))
-        outcome = {0: "✗ no email: lost", 1: "✓ 1 email"}.get(sent, f"✗ {sent} emails: duplicate")
-        shapes.append(_box(outcome, 714, y, 192, 40, "dr-ok" if sent == 1 else "dr-bad"))
-        lines.append(
-            f"{name}: A does {', '.join(done)} and crashes; B does {', '.join(again) or 'nothing'}. {outcome}"
+        by_a = steps[:survived]
+        by_b = [] if "report" in by_a else steps
+        emails = [*by_a, *by_b].count(effect)
+        outcome = {0: "✗ no email: lost", 1: "✓ 1 email"}.get(emails, f"✗ {emails} emails: duplicate")
+
+        y = 48 + _ORDER_SPACING * row
+        shapes.append(text(name, x=16, y=y - 24, look="dr-bold"))
+        shapes += _draw_crashed_attempt(steps, survived, effect, y)
+        shapes += _draw_retry(by_b, effect, x=80 + _STEP_SPACING * len(steps), y=y)
+        shapes.append(box(outcome, x=714, y=y, width=192, height=40, look="dr-ok" if emails == 1 else "dr-bad"))
+        sentences.append(
+            f"{name}: A does {', '.join(by_a)} and crashes; B does {', '.join(by_b) or 'nothing'}. {outcome}"
         )
-    return _drawing(shapes, 12 + 112 * len(orders), "\n".join(lines))
+    return drawing(shapes, "\n".join(sentences), height=12 + _ORDER_SPACING * len(orders))
 
 
-def locks(said: Sequence[Sequence[str]], rows: Sequence[Sequence[str]]) -> Shown:
-    """Draw the database sessions' SQL statements beside the resulting table and its row locks.
-
-    Args:
-        said: each statement's session, SQL and result.
-        rows: each committed row's number, status and worker, and the session that holds its lock.
-    """
-    shapes = [_text("Statements", 16, 24, "dr-bold")]
-    lines = []
-    y = 52
-    for who, sql, result in said:
-        statement = _in_brief(sql)
-        if result not in {"", "done"}:
-            statement += f"  → {result}"
-        # A normal result is "done" or numbers, such as "1, 2". Anything else, like "waits", is drawn in red.
-        is_trouble = sql == "crash" or not re.fullmatch(r"done|[\d, ]+", result)
-        shapes += [tag("rect", cls="cap-other", x=16, y=y - 15, width=24, height=20, rx=4)]
-        shapes += [_text(who, 28, y, "on-cap", "middle")]
-        for line in wrap(statement, 56):
-            shapes.append(_text(line, 50, y, "dr-code dr-red dr-bold" if is_trouble else "dr-code"))
-            y += 24
-        lines.append(f"{who}  {statement}")
-    if rows:
-        shapes.append(_text("Table jobs now, as committed", 520, 24, "dr-bold"))
-    for place, (number, status, worker, holder) in enumerate(rows):
-        top = 36 + 32 * place
-        state = f"{number}  {status}, worker {worker}" if worker else f"{number}  {status}"
-        shapes += [_box("", 520, top, 230, 27, "dr-ready" if status == "PENDING" else "dr-run")]
-        shapes += [_text(state, 532, top + 18, "dr-code")]
-        if holder:
-            shapes += [
-                _box("", 520, top, 230, 27, "dr-locked"),
-                tag("path", cls="dr-locked", d=f"M764 {top + 12}v-3a4 4 0 0 1 8 0v3"),
-                tag("rect", cls="dr-lock", x=761, y=top + 12, width=14, height=10, rx=2),
-                _text(f"locked by {holder}", 782, top + 19, "dr-bold"),
-            ]
-        lines.append(f"row {state}" + (f", locked by {holder}" if holder else ""))
-    return _drawing(shapes, max(y - 8, 44 + 32 * len(rows)), "\n".join(lines))
+def _draw_crashed_attempt(steps: Sequence[str], survived: int, effect: str, y: int) -> list[str]:
+    shapes = [text("A", x=16, y=y + 25, look="dr-bold")]
+    for index, step in enumerate(steps):
+        look = _look_of(step, effect) if index < survived else "dr-never"
+        shapes.append(box(step, x=38 + _STEP_SPACING * index, y=y, width=82, height=40, look=look))
+    crash_x = 27 + _STEP_SPACING * survived
+    zigzag = tag("path", cls="dr-crack", d=f"M{crash_x + 4} {y - 8}l-8 18l8 8l-8 14l6 16")
+    return [*shapes, zigzag, centred("crash", x=crash_x, y=y + 63, look="dr-bold dr-red")]
 
 
-def _in_brief(sql: str) -> str:
-    """Return a statement's verb and its locking clause: the cell above the picture has the rest.
-
-    >>> _in_brief("SELECT number FROM jobs LIMIT 1 FOR UPDATE"), _in_brief("COMMIT")
-    ('SELECT … FOR UPDATE', 'COMMIT')
-    """
-    verb, _, rest = sql.partition(" ")
-    clauses = re.findall(r"count\(\*\)|FOR UPDATE(?: SKIP LOCKED| NOWAIT)?", rest, re.IGNORECASE)
-    return " ".join([verb, "…", *clauses]) if rest else verb
-
-
-def _drawing(shapes: Iterable[str], height: int, words: str, width: int = _WIDTH) -> Shown:
-    svg = frame(shapes, width, height, words, _STYLE)
-    return Shown(picture(svg, min(1, width / _WIDTH)), words)
+def _draw_retry(steps: Sequence[str], effect: str, *, x: int, y: int) -> list[str]:
+    if not steps:
+        return [text("The queue has A's report: no retry.", x=x, y=y + 25, look="dr-quiet")]
+    shapes = [
+        text("the lease expires, and B gets the job", x=x, y=y - 8, look="dr-quiet"),
+        text("B", x=x, y=y + 25, look="dr-bold"),
+    ]
+    for index, step in enumerate(steps):
+        left = x + 22 + _RETRY_STEP_SPACING * index
+        shapes.append(box(step, x=left, y=y, width=82, height=40, look=_look_of(step, effect)))
+    return shapes
 
 
-def _box(words: str, x: int, y: int, width: int, height: int, look: str) -> str:  # noqa: PLR0917 - a rectangle
-    shape = tag("rect", cls=look, x=x, y=y, width=width, height=height, rx=6)
-    looks = "dr-quiet" if look == "dr-never" else ""
-    return shape + (_text(words, x + width // 2, y + height // 2 + 5, looks, "middle") if words else "")
-
-
-def _arrow(words: str, start: int, tip: int, y: int) -> str:
-    back = -8 if tip > start else 8
-    line = tag("path", cls="dr-line", d=f"M{start} {y}H{tip}m{back} -5L{tip} {y}l{back} 5")
-    return line + _text(words, (start + tip) // 2, y - 8, "dr-quiet", "middle")
-
-
-def _text(words: str, x: int, y: int, looks: str = "", anchor: str = "start") -> str:
-    return tag("text", words, cls=f"dr-text {looks}".strip(), x=x, y=y, **{"text-anchor": anchor})
+def _look_of(step: str, effect: str) -> str:
+    return "dr-run" if step == effect else "dr-plain"

@@ -12,8 +12,9 @@ from exercises.grader.judging.catalogue import Exercise, folders
 from exercises.grader.progress.outlook import Outlook, outlook
 from exercises.grader.progress.progress_file import Progress
 from jobqueue.simulation.drawing.svg import tag
-from lesson.display import PRE, Shown, card, show_widget, widgets_work
-from lesson.views import read_more
+from lesson.display import PRE, Shown, card, widgets_work
+from lesson.references import read_more
+from lesson.widgets import show_widget
 
 _WATCH = re.compile(r"(?m)^(Watch [\w ]+:\s)(http://[\w.:/?=-]+)$")
 

@@ -1,8 +1,11 @@
-"""Guess, run, reveal: questions before an experiment, and questions at a lesson's end.
+"""Multiple-choice questions: a guess before an experiment, its answer after it, and a quiz at a lesson's end.
 
-A click on a guess only records it. The experiment's own cell reveals the answer with what the queue just said,
-says whether the guess held, and brings the explanation; so no explanation stands before its experiment. Words
-and answers are data in `feedback/`; a test runs each lesson and compares every answer with its experiment.
+A lesson asks with `predict("03/lease_end")`, which returns a `Box`. A click only records the guess. The next
+cell runs the experiment and passes its result to `reveal`, which judges the guess and explains the answer. A
+`Quiz` has no experiment, so it judges at once.
+
+The texts and answers are TOML files in `notebooks/feedback/`, one for each lesson. A test runs each lesson, and
+compares every answer with its experiment.
 """
 
 import tomllib
@@ -13,9 +16,10 @@ from typing import Any, Self
 
 from jobqueue.simulation.drawing.svg import tag
 from lesson.cell_errors import disorder, history, is_changed
-from lesson.display import GO_ON, Shown, card, rich, shell, show_widget, widgets_work
+from lesson.display import GO_ON, Shown, card, rich, shell, widgets_work
 from lesson.progress import keep_answer, kept_answers, note_guess
-from lesson.scenes import setup
+from lesson.scene_parts import setup
+from lesson.widgets import show_widget
 
 FEEDBACK = Path(__file__).parents[1] / "feedback"
 """The folder with each lesson's questions, answers and explanations, kept out of the notebooks' sight."""
@@ -35,14 +39,14 @@ class Box:
     picture: Shown | None = None
 
     def __init__(self, name: str) -> None:
-        words = written(name)
+        entry = written(name)
         self.name = name
-        self.question: str = words["question"]
-        self.options = tuple(map(str, words["options"]))
-        self.answer = str(words["answer"])
-        self.why: Mapping[str, str] = words.get("why", {})
-        if "picture" in words:
-            facts = words["picture"]
+        self.question: str = entry["question"]
+        self.options = tuple(map(str, entry["options"]))
+        self.answer = str(entry["answer"])
+        self.why: Mapping[str, str] = entry.get("why", {})
+        if "picture" in entry:
+            facts = entry["picture"]
             if _lesson_is_changed():  # a picture from `feedback/` can't follow the run
                 facts = {**facts, "titles": ["In the lesson as written", "Meanwhile"]}
             self.picture = setup(facts)
@@ -70,9 +74,12 @@ class Box:
         said = _matching_option(str(answer), self.options)
         if said not in self.options:
             return _card(f"“{said}” isn't one of the options: {self._quoted_options()}.")
-        _ANSWERS[self.name] = said
+        self._remember(said)
         keep_answer(self.name, said)
         return self.heard()
+
+    def _remember(self, said: str) -> None:
+        _ANSWERS[self.name] = said
 
     def heard(self) -> Shown:
         """Return a card that confirms the recorded guess, without saying whether it's right."""
@@ -204,28 +211,35 @@ def reveal(name: str, found: object) -> Reveal:
         found: what the experiment of this cell just showed. If that is not the lesson's answer, the cell was
             changed or run out of order, and then no guess is judged.
     """
-    box, words = Box(name), written(name)
+    box = Box(name)
     if str(found) != box.answer:
-        words_found = f"Here it is “**{found}**”; in the lesson as written it is “{box.answer}”."
-        if shell() is not None and (wrong_order := disorder(history(shell()))):
-            words_found += f" {wrong_order} To go on, {GO_ON}."
-        shown = _card(words_found)
-        return Reveal(shown.html, shown.text)
-    is_right = box.said == box.answer
+        return _unexpected_result(box, found)
+
     box.note_for_review()
     if box.said is None:
+        is_right = None
         verdict = "You made no guess this time."
-    elif is_right:
+    elif box.said == box.answer:
+        is_right = True
         verdict = "That's what you guessed."
     else:
+        is_right = False
         verdict = f"You guessed “**{box.said}**”. {box.why[box.said]}"
-    why = [part for part in words["because"].strip().split("\n\n") if part]
+
+    paragraphs = [f"The answer is “**{box.answer}**”. {verdict}"]
     if _lesson_is_changed():  # a changed story can reach the same answer for another reason
-        why.insert(0, "A cell above differs from the lesson as written. There, this is the reason:")
-    shown = _card(
-        f"The answer is “**{box.answer}**”. {verdict}", *why, right=None if box.said is None else is_right
-    )
+        paragraphs.append("A cell above differs from the lesson as written. There, this is the reason:")
+    paragraphs += filter(None, written(name)["because"].strip().split("\n\n"))
+    shown = _card(*paragraphs, right=is_right)
     return Reveal(shown.html, shown.text, name)
+
+
+def _unexpected_result(box: Box, found: object) -> Reveal:
+    message = f"Here it is “**{found}**”; in the lesson as written it is “{box.answer}”."
+    if shell() is not None and (wrong_order := disorder(history(shell()))):
+        message += f" {wrong_order} To go on, {GO_ON}."
+    shown = _card(message)
+    return Reveal(shown.html, shown.text)
 
 
 def _lesson_is_changed() -> bool:
@@ -237,7 +251,7 @@ def written(name: str) -> Mapping[str, Any]:
 
     The table has the `question`, its `options`, the right `answer`, and in `why` what each wrong option
     overlooks. A prediction also has `because`, which `reveal` shows, and can have a `picture` for
-    `scenes.setup`.
+    `scene_parts.setup`.
     """
     number, _, section = name.partition("/")
     (path,) = FEEDBACK.glob(f"{number}_*.toml")

@@ -1,6 +1,13 @@
 """Runs a lesson's cells without Jupyter, for its page on the board and for the tests.
 
-As a program, `python -m lesson.runner NOTEBOOK FILE` writes what each cell shows into FILE, as JSON.
+As a program, `python -m lesson.runner NOTEBOOK FILE` writes each code cell's outputs into FILE as JSON, by the
+cell's id. `webui/reading/essay.py` turns them into the page. An output is a pair of a kind and a content:
+
+    "text", "html"              what the cell printed or displayed
+    "guess", "reveal", "quiz"   a question's name
+    "picture"                   the HTML that goes above the next "guess"
+    "slider"                    a dict with its label, and its frames that were drawn in advance
+    "whole"                     None; it tells the page to show every line of this cell
 """
 
 import ast
@@ -14,9 +21,12 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from lesson.display import Drag, Shown
+from lesson.display import Shown
 from lesson.props.l00_recording import is_recorded, recorded_outputs
 from lesson.questions import Box, Questions, Reveal
+from lesson.slider import Drag
+
+Output = tuple[str, Any]
 
 _MOST_FRAMES = 9
 """How many of a slider's pictures are drawn in advance for the page, which has no kernel to draw more."""
@@ -33,58 +43,73 @@ class Session:
     def run(self, cell_id: str, source: str) -> None:
         """Run a cell, and store its outputs, with the printed text last. An exception is stored, not raised."""
         shown = self.shown[cell_id] = []
-        if is_recorded(cell_id, source):  # these cells need a kernel
+        if is_recorded(cell_id, source):  # lesson 00's cells that need a kernel
             shown += [*recorded_outputs(cell_id), ""]
             return
-        if source.startswith("%%shop "):  # there are no magics here, so call the magic's function
-            name, _, file_text = source.removeprefix("%%shop ").partition("\n")
-            source = f"lesson.DjangoShop.write({name!r}, {file_text!r})"
 
-        self.names["display"] = shown.append
-        file = f"{cell_id}/cell"  # a crash test's story shows only the part after the slash
+        source = _without_magic(source)
+        file = f"{cell_id}/cell"  # a crash test's report shows only the part after the slash
         # As IPython does, so that a traceback or a race's trace can quote the cell's lines.
         linecache.cache[file] = (len(source), None, source.splitlines(keepends=True), file)
-        *statements, last = ast.parse(source).body
+        statements = ast.parse(source).body
+        self.names["display"] = shown.append
         try:
             with contextlib.redirect_stdout(io.StringIO()) as printed:
-                if isinstance(last, ast.Expr):  # as in Jupyter, a cell shows its last expression
-                    exec(compile(ast.Module(statements, []), file, "exec"), self.names)  # noqa: S102
-                    shown.append(eval(compile(ast.Expression(last.value), file, "eval"), self.names))  # noqa: S307
-                else:
-                    exec(compile(ast.Module([*statements, last], []), file, "exec"), self.names)  # noqa: S102
+                shown += self._execute(statements, file)
         except Exception as error:
             self.failed[cell_id] = error
         shown.append(printed.getvalue())
+
+    def _execute(self, statements: list[ast.stmt], file: str) -> list[object]:
+        """Execute a cell. If it ends with an expression, return its value in a list: Jupyter would show it."""
+        *leading, last = statements
+        if not isinstance(last, ast.Expr):
+            exec(compile(ast.Module(statements, []), file, "exec"), self.names)  # noqa: S102
+            return []
+        exec(compile(ast.Module(leading, []), file, "exec"), self.names)  # noqa: S102
+        return [eval(compile(ast.Expression(last.value), file, "eval"), self.names)]  # noqa: S307
 
     def text(self, cell_id: str) -> str:
         """Return everything that a cell showed, as text."""
         return "\n".join(map(str, self.shown[cell_id]))
 
 
-def outputs_of(notebook: Path) -> dict[str, list[tuple[str, Any]]]:
-    """Run a lesson, and return each code cell's outputs by its id. An output is its kind and its content.
+def _without_magic(source: str) -> str:
+    """Replace lesson 01b's cell magic `%%shop` with a call of the function behind it."""
+    if not source.startswith("%%shop "):
+        return source
+    name, _, file_text = source.removeprefix("%%shop ").partition("\n")
+    return f"lesson.DjangoShop.write({name!r}, {file_text!r})"
 
-    The kinds are "text", "html" and "picture"; "guess", "reveal" and "quiz", each with a question's name;
-    "slider", with its frames; and "whole", which has no content.
-    """
-    session, outputs = Session(), {}
-    for cell in json.loads(notebook.read_text(encoding="utf-8"))["cells"]:
-        if cell["cell_type"] == "code":
-            source = "".join(cell["source"])
-            session.run(cell["id"], source)
-            if cell["id"] in session.failed:
-                raise session.failed[cell["id"]]
-            *values, printed = session.shown[cell["id"]]
-            outputs[cell["id"]] = [("text", printed.rstrip())] if printed.strip() else []
-            if is_recorded(cell["id"], source) and not cell["metadata"] and not source.startswith("%%"):
-                outputs[cell["id"]].append(("whole", None))  # the page shows every line of this cell
-            for value in values:
-                outputs[cell["id"]] += _outputs(value)
+
+def outputs_of(notebook: Path) -> dict[str, list[Output]]:
+    """Run a lesson, and return each code cell's outputs by its id. Raise what a cell raises."""
+    session = Session()
+    cells = json.loads(notebook.read_text(encoding="utf-8"))["cells"]
+    return {cell["id"]: _run_cell(session, cell) for cell in cells if cell["cell_type"] == "code"}
+
+
+def _run_cell(session: Session, cell: dict[str, Any]) -> list[Output]:
+    cell_id = cell["id"]
+    source = "".join(cell["source"])
+    session.run(cell_id, source)
+    if cell_id in session.failed:
+        raise session.failed[cell_id]
+
+    *values, printed = session.shown[cell_id]
+    outputs: list[Output] = []
+    if printed.strip():
+        outputs.append(("text", printed.rstrip()))
+    is_folded = bool(cell["metadata"])
+    if is_recorded(cell_id, source) and not is_folded and not source.startswith("%%"):
+        outputs.append(("whole", None))
+    for value in values:
+        outputs += _outputs(value)
     return outputs
 
 
-def _outputs(value: object) -> Iterator[tuple[str, Any]]:
-    """Yield the outputs for one value that a cell showed, each as its kind and its content."""
+def _outputs(value: object) -> Iterator[Output]:
+    """Yield the outputs for one value that a cell showed."""
     if isinstance(value, Questions):
         yield from (("quiz", question.name) for question in value)
     elif isinstance(value, Box):

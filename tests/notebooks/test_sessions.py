@@ -6,7 +6,7 @@ from typing import Any
 
 import lesson  # type: ignore[import-not-found]
 import pytest
-from lesson.props.l09_sessions import CLAIMS, PAGES, RECORDED  # type: ignore[import-not-found]
+from lesson.props.l09_recording import CLAIMS, PAGES, RECORDED  # type: ignore[import-not-found]
 
 from tests.databases import need_postgres
 from tests.notebooks.conftest import code_cells, prose, run

@@ -222,7 +222,7 @@ def test_a_database_driver_is_known_to_its_engine_alone(driver: Any) -> None:
     }
     engine = {"sqlite3": "sqlite", "psycopg": "postgres"}[driver]
     others = (
-        {"exercises.postgres_server", "notebooks.lesson.props.l09_sessions", LIBRARIES["psycopg"]}
+        {"exercises.postgres_server", "notebooks.lesson.props.l09_server", LIBRARIES["psycopg"]}
         if driver == "psycopg"
         else set()
     )

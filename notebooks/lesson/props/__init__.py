@@ -1,14 +1,18 @@
 """Helpers that only one lesson needs. A file's name begins with that lesson's number.
 
-l00_setup.py         two requests, three parts; is everything installed?
-l00_worker.py        a real worker; l00_follow.py draws its job, and l00_recording.py replays a recorded run
+l00_pictures.py      two requests, three parts
+l00_setup.py         is everything installed?
+l00_worker.py        a real worker; l00_recording.py replays a recorded run of it
+l00_follow.py        watches the worker's job; l00_moment.py draws it
 l01b_shop.py         a Django app with Celery, written in cells; l01b_process.py runs it
 l06_threads.py       threads that meet on the learner's own class
 l08_processes.py     a worker process that is really killed
 l08b_shop.py         a fake bank, cache and database
 l08c_submitting.py   a shop whose orders submit jobs
-l09_sessions.py      PostgreSQL sessions, step by step
+l09_sessions.py      PostgreSQL sessions, step by step; l09_locks.py draws their table
+l09_server.py        their connections to a real server; l09_recording.py answers without one
 l10_load.py          a run of the load lab
 l12_other_queues.py  runs on Celery, RQ and others
-l13_design.py        the interviewer; l13_partitions.py and l13_architecture.py draw for it
+l13_design.py        the interviewer; l13_stages.py has what it asks, and l13_architecture.py its diagram
+l13_partitions.py    several queues under an uneven load
 """

@@ -1,46 +1,24 @@
-"""Lesson 00's live picture: one job in the queue, beside the worker's process."""
+"""`lesson.follow`: watches one job of lesson 00's real queue and worker, and keeps its picture up to date.
+
+Twenty times a second it reads the job from the queue and the workers' logs (`l00_worker.py`) into a `Moment`,
+which `l00_moment.py` draws. It returns when the job has ended, and raises if the job can't end.
+"""
 
 import time
-from typing import Any, NamedTuple
+from itertools import chain
+from typing import Any
 
 from jobqueue import Attempt, JobQueue, JobStatus, JobView
-from jobqueue.simulation.drawing.svg import tag
 from lesson.cell_errors import LessonError
-from lesson.display import PRE, Shown, card, rich, shell
-from lesson.props.l00_worker import WORKERS
-from lesson.scenes import setup
+from lesson.display import shell
+from lesson.props.l00_moment import Moment, draw
+from lesson.props.l00_worker import WORKERS, WorkerProcess
 
-_LOOK_SECONDS = 0.05
+_POLL_SECONDS = 0.05
 _LONGEST_SECONDS = 300
 _MOST_LOG_LINES = 60
-_PLACES = {
-    JobStatus.PENDING: ("pending", "ready"),
-    JobStatus.RUNNING: ("running", "run"),
-    JobStatus.SUCCEEDED: ("done", "ok"),
-    JobStatus.DEAD: ("dead", "dead"),
-    JobStatus.CANCELLED: ("cancelled", "wait"),
-}
-"""For each status, its name in pictures and its colour."""
 _BACKOFFS: dict[Attempt, int] = {}
 """The backoff after each failed attempt, in milliseconds. The queue keeps only the latest."""
-
-
-class Moment(NamedTuple):
-    """One frame of lesson 00's live picture of a job and its worker. It's plain data, so it can be recorded.
-
-    Attributes:
-        remark: what stands beside the job's id, such as its result.
-        worker: its state as `lesson.setup` draws it, a title and a remark.
-        attempts: a sentence for each attempt that has ended.
-        log: what the workers have printed about the job.
-    """
-
-    job: str
-    status: str
-    remark: str
-    worker: list[str]
-    attempts: list[str]
-    log: list[str]
 
 
 def follow(queue: JobQueue, job: str, until: str = "") -> None:
@@ -54,30 +32,19 @@ def follow(queue: JobQueue, job: str, until: str = "") -> None:
     Raises:
         LessonError: the worker has exited by itself, has no handler for the job, or takes too long.
     """
-    from IPython.display import display  # noqa: PLC0415 - only a notebook calls this
-
     deadline = time.monotonic() + _LONGEST_SECONDS
-    output = None  # IPython's handle on the picture, to redraw it in place
-    drawn = None  # the moment that the picture shows
+    picture = _LivePicture()
     while True:
-        has_worker = any(worker.is_running for worker in WORKERS.values())
+        # Before the job is read: a worker that exits in between can still have finished it.
+        has_worker = bool(_running_workers())
         view = queue.view(job)
         moment = _moment(queue, view)
         has_ended = view.status not in {JobStatus.PENDING, JobStatus.RUNNING}
         is_stuck = view.status is JobStatus.PENDING and not has_worker
-        has_said_it = bool(until) and until in "\n".join([*moment.attempts, *moment.log])
-        is_over = has_ended or is_stuck or has_said_it
+        has_reached_until = bool(until) and until in "\n".join([*moment.attempts, *moment.log])
+        is_over = has_ended or is_stuck or has_reached_until
 
-        if shell() is None:  # outside a notebook nothing can be redrawn, so print only the last moment
-            if is_over:
-                print(draw(moment).text)
-        elif moment != drawn:
-            for_recording: dict[str, Any] = {"metadata": {"jobkit": {"moment": moment._asdict()}}}
-            if output is None:
-                output = display(draw(moment), display_id=True, **for_recording)
-            else:
-                output.update(draw(moment), **for_recording)
-            drawn = moment
+        picture.show(moment, is_last=is_over)
         if not has_ended:
             _raise_for_trouble(view)
         if is_over:
@@ -87,12 +54,40 @@ def follow(queue: JobQueue, job: str, until: str = "") -> None:
                 f"{job} hasn't ended after {_LONGEST_SECONDS} s. Does its handler have an endless loop? "
                 "Fix it, and run `worker.restart()`."
             )
-        time.sleep(_LOOK_SECONDS)
+        time.sleep(_POLL_SECONDS)
+
+
+class _LivePicture:
+    """A cell's output that is redrawn in place. Outside a notebook, only the last moment is printed."""
+
+    def __init__(self) -> None:
+        self._handle: Any = None  # IPython's handle on the output
+        self._shown: Moment | None = None
+
+    def show(self, moment: Moment, *, is_last: bool) -> None:
+        if shell() is None:
+            if is_last:
+                print(draw(moment).text)
+            return
+        if moment == self._shown:
+            return
+        from IPython.display import display  # noqa: PLC0415 - only a notebook gets here
+
+        metadata = {"jobkit": {"moment": moment._asdict()}}  # the lesson's recording is made from this
+        if self._handle is None:
+            self._handle = display(draw(moment), display_id=True, metadata=metadata)
+        else:
+            self._handle.update(draw(moment), metadata=metadata)
+        self._shown = moment
+
+
+def _running_workers() -> list[WorkerProcess]:
+    return [worker for worker in WORKERS.values() if worker.is_running]
 
 
 def _raise_for_trouble(view: JobView) -> None:
     """Raise `LessonError` with the worker's log if the worker has exited, or has no handler for the job."""
-    running = [worker for worker in WORKERS.values() if worker.is_running]
+    running = _running_workers()
     for worker in WORKERS.values():
         if not running and not worker.was_killed:
             raise LessonError(
@@ -112,17 +107,19 @@ def _raise_for_trouble(view: JobView) -> None:
 def _moment(queue: JobQueue, view: JobView) -> Moment:
     history = queue.history(view.id)[: view.generation]  # the worker may have gone on since `view`
     ended = history[:-1] if view.status is JobStatus.RUNNING else history
-    attempts = [_sentence(attempt, is_last=attempt is history[-1], view=view) for attempt in ended]
+    attempts = [_describe_attempt(attempt, is_last=attempt is history[-1], view=view) for attempt in ended]
     remark = {
         JobStatus.PENDING: "backing off" if view.attempts else "ready",
         JobStatus.RUNNING: f"attempt {view.attempts}",
         JobStatus.SUCCEEDED: f"result {view.result}",
     }.get(view.status, "")
-    log = [line for worker in WORKERS.values() for line in _log_since_lease(view.id, worker.log)]
+    log = []
+    for worker in WORKERS.values():
+        log += _log_since_lease(view.id, worker.log)
     return Moment(view.id, str(view.status), remark, _worker_row(view), attempts, log[-_MOST_LOG_LINES:])
 
 
-def _sentence(attempt: Attempt, *, is_last: bool, view: JobView) -> str:
+def _describe_attempt(attempt: Attempt, *, is_last: bool, view: JobView) -> str:
     """Return a sentence on how an attempt ended, and what the queue did next.
 
     It saves the latest attempt's backoff in `_BACKOFFS`, so that the sentence stays the same after the retry.
@@ -144,14 +141,15 @@ def _sentence(attempt: Attempt, *, is_last: bool, view: JobView) -> str:
 
 def _worker_row(view: JobView) -> list[str]:
     """Return the worker process's real state for the picture: an icon or state, a title and a remark."""
-    running = [worker for worker in WORKERS.values() if worker.is_running]
+    running = _running_workers()
     is_leased = view.status is JobStatus.RUNNING
     if not running:
         if any(worker.log for worker in WORKERS.values()):
             return ["crashed", "The worker crashed", "start a new one with `worker.start()`"]
         return ["clock", "No worker", "has been started"]
-    leased = f"{view.id} leased: {view.type}, attempt {view.attempts},"
-    if is_leased and any(line.startswith(leased) for worker in running for line in worker.log):
+    leased = f"{view.id} leased: {view.type}, attempt {view.attempts},"  # as a worker logs it
+    log = chain.from_iterable(worker.log for worker in running)
+    if is_leased and any(line.startswith(leased) for line in log):
         return ["working", "The worker is working", "it runs your function"]
     return ["idle", "The worker is idle", "it waits for a lease to expire" if is_leased else "it polls"]
 
@@ -163,37 +161,3 @@ def _log_since_lease(job: str, log: list[str]) -> list[str]:
         if line.startswith(f"{job} leased"):
             return lines[place:]
     return []
-
-
-def draw(moment: Moment) -> Shown:
-    """Draw a job's state beside its worker, with the attempts and the worker's log on a card below."""
-    now = JobStatus(moment.status)
-    place, look = _PLACES[now]
-    box, state = f"{look}: **{place}**", f"{moment.job} is {place}"
-    if moment.remark:
-        box += f" · {moment.remark}"
-        state += f" ({moment.remark})"
-
-    boxes = []
-    for status, (other_place, _) in _PLACES.items():
-        if status is now:
-            boxes.append(box)
-        elif status is not JobStatus.CANCELLED:
-            boxes.append(f"open: {other_place}")
-    html = setup({"left": [["report", f"Job {moment.job}", *boxes]], "right": [moment.worker]}).html
-
-    below = [tag("div", raw=rich(sentence)) for sentence in moment.attempts]
-    if moment.log:
-        below.append(_folded_log(moment.log))
-    if below:
-        html += card(below)
-    return Shown(html, "\n".join([f"{state}. {moment.worker[1]}.", *moment.attempts, *moment.log]))
-
-
-def _folded_log(log: list[str]) -> str:
-    """Return the worker's log as HTML. It starts open, unless a traceback makes it long."""
-    has_traceback = any(line.lstrip().startswith("Traceback") for line in log)
-    lines = tag("pre", "\n".join(log), style=f"{PRE};overflow-wrap:anywhere")
-    summary = tag("summary", "The worker's own log")
-    is_open = "" if has_traceback else " open"
-    return f'<details class="tex2jax_ignore mathjax_ignore"{is_open}>{summary}{lines}</details>'

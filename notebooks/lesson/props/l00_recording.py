@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from lesson.display import IN_BROWSER, Shown, card, rich, shell
-from lesson.props.l00_follow import Moment, draw
+from lesson.props.l00_moment import Moment, draw
 from lesson.questions import reveal
 
 RECORDED = Path(__file__).parents[2] / "recorded" / "00_cells.json"

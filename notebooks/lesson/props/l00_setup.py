@@ -1,4 +1,4 @@
-"""Lesson 00's opening pictures, and its check that everything the lessons need is installed."""
+"""Lesson 00's check that everything the lessons need is installed, with advice for what is missing."""
 
 import sys
 from collections.abc import Callable, Iterable
@@ -8,12 +8,10 @@ from typing import NamedTuple
 
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import IN_BROWSER, Shown, card
-from lesson.scenes import Bar, Lane, halves, lanes
 
-_SAVE_MILLIS = 100
 _OLDEST_PYTHON = (3, 11)
-_WITH_JUPYTER = "Stop Jupyter, and start it from the kit's folder with: make lab"
-_AGAIN = "In the kit's folder, run: make clean, then: make lab"
+_RESTART_ADVICE = "Stop Jupyter, and start it from the kit's folder with: make lab"
+_REINSTALL_ADVICE = "In the kit's folder, run: make clean, then: make lab"
 
 
 class Finding(NamedTuple):
@@ -23,56 +21,6 @@ class Finding(NamedTuple):
     needed_for: str
     found: str | None
     advice: str
-
-
-def two_requests(mail_millis: int, *, work: str = "sends the email", icon: str = "mail") -> Shown:
-    """Draw a request that does slow work itself, and one that leaves it to a worker."""
-    save = Bar("plain", 0, _SAVE_MILLIS, "save")
-    mail = Bar("run", _SAVE_MILLIS, _SAVE_MILLIS + mail_millis, "")
-    later = mail._replace(words=f"the worker {work}")
-    page = ("ok", "✓ page")
-    rows = [
-        Lane(
-            "person",
-            "No queue",
-            f"waits {mail.end / 1000} s",
-            [save, mail._replace(words=f"your site {work}")],
-            page,
-        ),
-        Lane("person", "With a queue", f"waits {save.end / 1000} s", [save], page),
-        Lane(icon, "Meanwhile", "nobody waits", [later], ("run", "")),
-    ]
-    return halves(lanes(rows), [], ["When does Ada see the next page?"])
-
-
-def slow_report(report_millis: int) -> Shown:
-    """Draw a request that makes a report itself, and one that leaves it to a worker."""
-    return two_requests(report_millis, work="makes the report", icon="report")
-
-
-def three_programs() -> Shown:
-    """Draw your site, the queue and a worker, with the four calls between them."""
-    alone = "a program of its own"
-    rows = [
-        ("plain", "Your site", alone),
-        ("", "↓ 1. submits a job", "↑ 4. reads the result"),
-        ("ready", "The queue (a database)", "keeps the jobs, in a file or on a server"),
-        ("", "↓ 2. gives a job when the worker asks", "↑ 3. the worker reports the result"),
-        ("run", "A worker", alone),
-    ]
-    html = []
-    for look, first, second in rows:
-        if look:
-            note = tag("div", second, style="font-weight:400")
-            html.append(tag("div", raw=tag("b", first) + note, cls=f"jk-bar jk-{look}", style="padding:8px"))
-        else:
-            arrows = "".join(tag("span", words, style="flex:1;text-align:center") for words in (first, second))
-            html.append(tag("div", raw=arrows, style="display:flex;gap:12px"))
-    text = (
-        "Your site submits a job to the queue, a database. A worker asks the queue for a job, and reports the "
-        "result to it. Your site reads the result there. The site and the worker are separate programs."
-    )
-    return halves(Shown("".join(html), text), [], ["Three parts"])
 
 
 def problems() -> Shown | None:
@@ -96,16 +44,16 @@ def look() -> list[Finding]:
     new_enough = sys.version_info >= _OLDEST_PYTHON
     always = [
         Finding("Python", "everything", python if new_enough else None, "Install Python 3.11 or newer."),
-        _package("jobkit", "the queue itself", _AGAIN),
+        _package("jobkit", "the queue itself", _REINSTALL_ADVICE),
     ]
     if IN_BROWSER:  # the board and the exercises need an installed kit, and the lesson says so there
         return always
     return [
         *always,
-        _package("jupyterlab", "these notebooks", _WITH_JUPYTER),
-        _package("ipywidgets", "buttons; without it you type your guesses", _WITH_JUPYTER),
-        _working("board", "watching a queue", lambda: import_module("webui").create_app() and "ready", _AGAIN),
-        _working("exercises", "building one yourself", _exercises, _AGAIN),
+        _package("jupyterlab", "these notebooks", _RESTART_ADVICE),
+        _package("ipywidgets", "buttons; without it you type your guesses", _RESTART_ADVICE),
+        _working("board", "watching a queue", _try_board, _REINSTALL_ADVICE),
+        _working("exercises", "building one yourself", _list_exercises, _REINSTALL_ADVICE),
     ]
 
 
@@ -117,17 +65,23 @@ def _package(name: str, needed_for: str, advice: str) -> Finding:
 
 
 def _working(what: str, needed_for: str, attempt: Callable[[], str], advice: str) -> Finding:
+    """Check a part of the kit by using it. `attempt` returns what it found, or raises."""
     try:
         return Finding(what, needed_for, attempt(), advice)
     except Exception as problem:  # whatever is broken, the learner needs a sentence and no traceback
         return Finding(what, needed_for, None, f"{advice} ({type(problem).__name__}: {problem})")
 
 
-def _exercises() -> str:
-    every = import_module("exercises.grader.judging.catalogue").catalogue()
-    if not every:
+def _try_board() -> str:
+    import_module("webui").create_app()
+    return "ready"
+
+
+def _list_exercises() -> str:
+    exercises = import_module("exercises.grader.judging.catalogue").catalogue()
+    if not exercises:
         raise LookupError("no exercise was found")
-    return ", ".join(exercise.short for exercise in every)
+    return ", ".join(exercise.short for exercise in exercises)
 
 
 def _line(finding: Finding) -> str:

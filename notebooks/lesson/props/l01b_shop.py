@@ -16,7 +16,7 @@ from typing import Any, ClassVar
 from jobqueue.installation import install_command
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import IN_BROWSER, PRE, Shown, card, status_line
-from lesson.scenes import setup
+from lesson.scene_parts import setup
 
 RECORDED = Path(__file__).parents[2] / "recorded" / "01b_shop.json"
 FILES = ("models.py", "views.py", "celery.py", "tasks.py", "tests.py")

@@ -24,7 +24,7 @@ from exercises.grader.races.two_column_trace import WIDTH, Row, two_column_trace
 from jobqueue.simulation.drawing.columns import Step, worker_columns
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import PRE, Shown, card, coloured, not_in_browser
-from lesson.scenes import setup
+from lesson.scene_parts import setup
 
 _TINTS = ("rgba(36,86,199,.11)", "rgba(168,31,114,.11)", "rgba(11,95,107,.14)")
 """The background of each thread's column."""

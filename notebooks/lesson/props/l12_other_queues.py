@@ -1,11 +1,20 @@
-"""Lesson 12's runs on real queues, as pictures. `webui.compare` plays them, or has them recorded."""
+"""Lesson 12's experiments on real queues, such as Celery and RQ, as pictures and as a table.
 
-from importlib import import_module
-from typing import Any
+`webui/compare/` does the work: it plays an experiment (a *story*, such as "crash") on a *system*, or has a
+recording of that, and returns a `Run`. This module only displays runs. `import lesson` imports it, also in a
+browser, where there is no `webui`. So each function checks for that, and only then imports what it needs.
+"""
+
+from collections.abc import Mapping
+from typing import TYPE_CHECKING
 
 from jobqueue.simulation.drawing.svg import PALETTE, tag
-from lesson.display import Drag, Shown, card, coloured, not_in_browser, status_line
+from lesson.display import Shown, card, coloured, not_in_browser, status_line
+from lesson.slider import Drag
 from lesson.views import drawn
+
+if TYPE_CHECKING:
+    from webui.compare.outcome import Run
 
 _GRID = "border-collapse:separate;border-spacing:2px;table-layout:auto;margin:0"
 _CELL = "text-align:left;padding:3px 10px;white-space:nowrap;border-radius:4px"
@@ -25,20 +34,23 @@ _LISTING = "font:12px/1.45 ui-monospace,'DejaVu Sans Mono',monospace;white-space
 class RealRun(Shown):
     """One experiment on a real queue, shown as a timeline. `outcome` is its short result, such as "lost"."""
 
-    def __init__(self, run: Any, guess: str | None = None) -> None:
-        self.outcome: str = run.outcome
+    def __init__(self, run: "Run", guess: str | None = None) -> None:
+        self.outcome = run.outcome
         is_right = None if guess is None else guess == run.outcome
-        said = {None: "", True: " That's what you guessed.", False: f" You guessed “{guess}”."}[is_right]
-        lines = "\n".join(map(run.sentence, run.lines))
+        summary = run.summary()
+        if guess is not None:
+            summary += " That's what you guessed." if is_right else f" You guessed “{guess}”."
+
+        journal = "\n".join(run.sentence(line) for line in run.lines)
         parts = [
             tag("b", run.title),
-            drawn(run.timeline(), (), "", ()).html(),
-            tag("div", run.summary() + said),
-            tag("details", raw=tag("summary", "What happened") + tag("pre", lines, style=_LISTING)),
+            drawn(run.timeline(), events=(), by="", follow=()).html(),
+            tag("div", summary),
+            tag("details", raw=tag("summary", "What happened") + tag("pre", journal, style=_LISTING)),
             tag("details", raw=tag("summary", "The task that ran") + real_task(run.system).html),
             tag("small", run.source, style="white-space:pre-line"),
         ]
-        super().__init__(card(parts, right=is_right), f"{run.title}\n{run.summary()}{said}\n{run.source}")
+        super().__init__(card(parts, right=is_right), f"{run.title}\n{summary}\n{run.source}")
 
 
 class NoRun(Shown):
@@ -62,9 +74,11 @@ def real_run(
         guess: the outcome that you expect.
         settings: changes to the system's settings.
     """
+    not_in_browser("processes")
+    from webui.compare import outcome, recorded, systems  # noqa: PLC0415
+
     if guess is not None:
-        _compare_module("systems").find("outcome", guess, _compare_module("outcome").OUTCOMES)
-    recorded = _compare_module("recorded")
+        systems.find("outcome", guess, outcome.OUTCOMES)  # it raises for an unknown one, before the long run
     try:
         with status_line() as say:
             run = recorded.live_or_recorded(system.lower(), story, settings, safer=safer, progress=say)
@@ -75,55 +89,56 @@ def real_run(
 
 def real_task(system: str) -> Shown:
     """Show the source code of the task that a queue system runs in the experiments."""
-    source = _compare_module("source").task_source(system.lower())
+    not_in_browser("processes")
+    from webui.compare.source import task_source  # noqa: PLC0415
+
+    source = task_source(system.lower())
     return Shown(card([tag("pre", raw=coloured(source), style=_LISTING)]), source)
 
 
 def real_runs(story: str, *, safer: bool = False) -> Drag:
     """Let the reader choose a queue system, and show its recorded run of this experiment."""
-    systems = _compare_module("systems").SYSTEMS
+    not_in_browser("processes")
+    from webui.compare.recorded import recorded  # noqa: PLC0415
+    from webui.compare.systems import SYSTEMS  # noqa: PLC0415
 
-    def draw(name: str) -> RealRun:
-        return RealRun(
-            _compare_module("recorded").recorded(name, story, systems[name].settings({}, safer=safer))
-        )
+    def draw(system: str) -> RealRun:
+        settings = SYSTEMS[system].settings({}, safer=safer)
+        return RealRun(recorded(system, story, settings))
 
-    return Drag(draw, "system", list(systems), lambda name: systems[name].title, start="celery")
+    return Drag(draw, "system", list(SYSTEMS), words=lambda system: SYSTEMS[system].title, start="celery")
 
 
 def all_real_runs() -> Shown:
     """Show the outcomes of all recorded runs as a table, and say what each system's "safer" is."""
-    stories, table = _compare_module("systems").STORIES, _compare_module("recorded").table()
-    rows = ["".join(tag("th", name, scope="col", style=_CELL) for name in ("system", *stories))]
-    rows += [
-        tag("th", title, scope="row", style=_CELL) + "".join(map(_outcome_cell, runs))
-        for title, runs in table.items()
-    ]
-    grid = tag("table", raw="".join(tag("tr", raw=row) for row in rows), style=_GRID)
-    safer = [
-        f"{system.title}, safer: it {system.safer_words}."
-        for system in _compare_module("systems").SYSTEMS.values()
-    ]
+    not_in_browser("processes")
+    from webui.compare import driver, recorded, systems  # noqa: PLC0415
+
+    table = _outcome_table(list(systems.STORIES), recorded.table())
+    safer = [f"{system.title}, safer: it {system.safer_words}." for system in systems.SYSTEMS.values()]
     note = (
         "Recorded runs; `jobkit compare` names the versions. *: the zombie's result replaces the new holder's. "
-        f"“Stuck”: not handed out again in the {_compare_module('driver').WATCH_SECONDS} s that we watched."
+        f"“Stuck”: not handed out again in the {driver.WATCH_SECONDS} s that we watched."
     )
     parts = [
-        tag("div", raw=grid, style="overflow-x:auto;contain:inline-size", tabindex=0),
-        tag("ul", raw="".join(tag("li", words) for words in safer)),
+        tag("div", raw=table.html, style="overflow-x:auto;contain:inline-size", tabindex=0),
+        tag("ul", raw="".join(tag("li", sentence) for sentence in safer)),
         tag("small", note.replace("`", "")),
     ]
-    lines = [" | ".join(["", *stories])]
-    lines += [" | ".join([title, *(run.brief for run in runs)]) for title, runs in table.items()]
-    return Shown(card(parts), "\n".join([*lines, *safer, note]))
+    return Shown(card(parts), "\n".join([table.text, *safer, note]))
 
 
-def _outcome_cell(run: Any) -> str:
+def _outcome_table(stories: list[str], runs_by_system: Mapping[str, list["Run"]]) -> Shown:
+    """Return a table with a column for each story and a row for each system."""
+    html_rows = ["".join(tag("th", title, scope="col", style=_CELL) for title in ("system", *stories))]
+    text_rows = [" | ".join(["", *stories])]
+    for system, runs in runs_by_system.items():
+        html_rows.append(tag("th", system, scope="row", style=_CELL) + "".join(map(_outcome_cell, runs)))
+        text_rows.append(" | ".join([system, *(run.brief for run in runs)]))
+    html = tag("table", raw="".join(tag("tr", raw=row) for row in html_rows), style=_GRID)
+    return Shown(html, "\n".join(text_rows))
+
+
+def _outcome_cell(run: "Run") -> str:
     look = _LOOKS[run.outcome]
     return tag("td", run.brief, style=f"{_CELL};color:{PALETTE[look]};background:{PALETTE[f'{look}-bg']}")
-
-
-def _compare_module(name: str) -> Any:
-    """Import a module of `webui.compare` on demand. A `run` in this file is a result from that package."""
-    not_in_browser("processes")  # the site that runs in a browser has no webui
-    return import_module(f"webui.compare.{name}")

@@ -1,13 +1,14 @@
 """Lesson 13's interviewer: it times each stage, checks the learner's numbers, and shows worked answers.
 
-Stages, numbers and answers are data in `feedback/worked/`, so that nobody reads them before answering.
+    interview = lesson.DesignRound()
+    interview.begin(1)                  # starts a countdown
+    interview.finish(1, workers=200)    # checks the estimates, and shows the worked answer with checkboxes
+    interview.score()
 
-A stage's `words` are its table there: a `title`, its `minutes`, the `numbers` to estimate and the `points` of
-its worked answer. A number's table (`wanted`) has the `answer`, the `working` and the `lesson` that teaches it.
-It can also list pairs of a value and a remark: `also` for other right values, and `slips` for likely mistakes.
+Stages, numbers and answers are data in `feedback/worked/`, so that nobody reads them before answering.
+`l13_stages.py` has their types, and judges an estimate.
 """
 
-import math
 import time
 import tomllib
 from collections.abc import Callable, Mapping
@@ -16,20 +17,20 @@ from typing import Any
 
 from jobqueue.simulation.drawing.svg import tag
 from lesson.cell_errors import LessonError
-from lesson.display import Shown, card, rich, show_widget, widgets_work
+from lesson.display import Shown, card, rich, widgets_work
 from lesson.props.l13_architecture import architecture
+from lesson.props.l13_stages import Estimate, StageText
 from lesson.questions import FEEDBACK
+from lesson.widgets import show_widget
 
 WORKED = FEEDBACK / "worked" / "13_the_design_round.toml"
-TOLERANCE = 0.1
-"""The relative error within which an estimate counts as right: in an interview you round."""
 DEPTHS = ("foundation", "senior", "staff")
 
 _LISTING = (
     "font:12px/1.45 ui-monospace,'DejaVu Sans Mono',monospace;white-space:pre;overflow-x:auto;margin:6px 0"
 )
 _CELL = "text-align:left;padding:3px 14px 3px 0"
-_TICKS = """
+_COUNTDOWN = """
 const face = this.parentNode.querySelector("[role=timer]")
 face.endsAt ??= Date.now() + 60000 * face.dataset.minutes
 face.ticks ??= setInterval(() => {
@@ -41,7 +42,7 @@ window.jobkitStopClock?.(face)
 window.jobkitStopClock = next => next === face || clearInterval(face.ticks)
 """
 """JavaScript for a stage's countdown, so that the kernel stays free. Only one countdown runs at a time."""
-_STOPS = "this.stopped ??= window.jobkitStopClock?.() ?? true"
+_STOP_COUNTDOWN = "this.stopped ??= window.jobkitStopClock?.() ?? true"
 """JavaScript that stops the countdown, only once: a notebook reloads an output that scrolls into view."""
 
 
@@ -59,10 +60,10 @@ class Stage:
 
     Attributes:
         right: for each number, whether the first one given was right. Later ones were read, not worked out.
-        covered: the places of the worked answer's points that the learner has ticked.
+        covered: the numbers of the worked answer's points that the learner has ticked.
     """
 
-    words: Mapping[str, Any]
+    text: StageText
     began_at: float | None = None
     took_minutes: int | None = None
     right: dict[str, bool] = field(default_factory=dict)
@@ -71,9 +72,12 @@ class Stage:
     @property
     def time_used(self) -> str:
         """The time used as text, such as "7 of 10 min"."""
-        return (
-            "not timed" if self.took_minutes is None else f"{self.took_minutes} of {self.words['minutes']} min"
-        )
+        return "not timed" if self.took_minutes is None else f"{self.took_minutes} of {self.text.minutes} min"
+
+    @property
+    def right_count(self) -> int:
+        """How many of the learner's first estimates were right."""
+        return list(self.right.values()).count(True)
 
 
 class Finished(Shown):
@@ -91,13 +95,13 @@ class Finished(Shown):
 
         boxes = [
             ipywidgets.Checkbox(
-                place in self._stage.covered, description=point["title"], indent=False, layout={"width": "auto"}
+                number in self._stage.covered, description=point.title, indent=False, layout={"width": "auto"}
             )
-            for place, point in enumerate(self._stage.words["points"], start=1)
+            for number, point in enumerate(self._stage.text.points, start=1)
         ]
 
         def note(_change: object) -> None:
-            self._stage.covered = {place for place, box in enumerate(boxes, start=1) if box.value}
+            self._stage.covered = {number for number, box in enumerate(boxes, start=1) if box.value}
 
         for box in boxes:
             box.observe(note, "value")
@@ -122,8 +126,9 @@ class DesignRound:
 
     def __init__(self, now: Callable[[], float] = time.monotonic) -> None:
         self._now = now
-        self._words = tomllib.loads(WORKED.read_text(encoding="utf-8"))
-        self._stages = [Stage(words) for words in self._words["stages"]]
+        data = tomllib.loads(WORKED.read_text(encoding="utf-8"))
+        self._follow_ups = data["follow_ups"]
+        self._stages = [Stage(StageText.from_toml(table)) for table in data["stages"]]
 
     def begin(self, number: int) -> Shown:
         """Start a stage's clock, or restart it."""
@@ -131,11 +136,11 @@ class DesignRound:
         stage.began_at = self._now()
         stage.took_minutes = None
 
-        title = f"Stage {number}: {stage.words['title']}"
-        minutes = stage.words["minutes"]
+        title = f"Stage {number}: {stage.text.title}"
+        minutes = stage.text.minutes
         style = "font-size:1.8em;font-variant-numeric:tabular-nums"
-        face = tag("div", f"{minutes}:00 left", role="timer", style=style, **{"data-minutes": minutes})
-        html = card([tag("b", title), face, tag("style", raw=" ", onload=_TICKS)])
+        face = tag("div", f"{minutes}:00 left", role="timer", style=style, **{"data-minutes": str(minutes)})
+        html = card([tag("b", title), face, tag("style", raw=" ", onload=_COUNTDOWN)])
         return Shown(html, f"{title}. You have {minutes} minutes.", essay="")
 
     def finish(self, number: int, **numbers: object) -> Shown:
@@ -144,34 +149,32 @@ class DesignRound:
         While a number is still `...`, the clock runs on and the worked answer stays folded.
         """
         stage = self._stage(number)
-        asked = stage.words["numbers"]
-        answer = _worked_answer(stage.words)
-        if unknown := sorted(set(numbers) - set(asked)):
-            raise WrongNameError(f"Stage {number} asks for {', '.join(asked)}, not for {', '.join(unknown)}.")
-        given = {name: value for name, value in numbers.items() if isinstance(value, int | float)}
-        if missing := [f"`{name}`" for name in asked if name not in given]:
-            words = (
-                f"Put in a number for {' and '.join(missing)}, and run this cell again. A rough guess will do."
+        estimates = stage.text.estimates
+        if unknown := sorted(set(numbers) - set(estimates)):
+            raise WrongNameError(
+                f"Stage {number} asks for {', '.join(estimates)}, not for {', '.join(unknown)}."
             )
-            working = "".join(_paragraph(f"`{name}`: {wanted['working']}") for name, wanted in asked.items())
-            skip = _folded("Skip to the worked answer", working + answer.html)
-            essay = card([_folded("The worked answer", working + answer.html)])
-            return Shown(card([rich(words), skip]), words, essay=essay)
+        answer = _worked_answer(stage.text)
+        given = {name: value for name, value in numbers.items() if isinstance(value, int | float)}
+        if missing := [name for name in estimates if name not in given]:
+            return _ask_for_numbers(missing, estimates, answer)
+
         if stage.began_at is not None and stage.took_minutes is None:
             stage.took_minutes = round((self._now() - stage.began_at) / 60)
+        is_right = {name: estimate.accepts(given[name]) for name, estimate in estimates.items()}
+        stage.right = is_right | stage.right  # a first verdict stays
+
         lines = [f"**Time:** {stage.time_used}."]
-        for name, wanted in asked.items():
-            stage.right.setdefault(name, _is_right(given[name], wanted))
-            lines.append(_verdict(name, given[name], wanted))
-        all_right = all(_is_right(given[name], wanted) for name, wanted in asked.items())
-        checked = card([*map(_paragraph, lines), tag("style", raw=" ", onload=_STOPS)], right=all_right)
+        lines += [estimate.feedback(given[name]) for name, estimate in estimates.items()]
+        stop_countdown = tag("style", raw=" ", onload=_STOP_COUNTDOWN)
+        verdicts = card([*map(_paragraph, lines), stop_countdown], right=all(is_right.values()))
         text = "\n".join([*lines, "", answer.text]).replace("**", "")
-        return Finished(Shown(checked + card([answer.html]), text), number, stage)
+        return Finished(Shown(verdicts + card([answer.html]), text), number, stage)
 
     def covered(self, number: int, *points: int) -> Shown:
         """Record which points of a stage's worked answer you made. Use this if the checkboxes don't show."""
         stage = self._stage(number)
-        count = len(stage.words["points"])
+        count = len(stage.text.points)
         if not set(points) <= set(range(1, count + 1)):
             raise WrongValueError(f"Stage {number} has the points 1 to {count}, and you gave {points}.")
         stage.covered = set(points)
@@ -181,7 +184,7 @@ class DesignRound:
     def follow_ups(self) -> Shown:
         """Show the follow-up questions, each with three folded answers."""
         cards, lines = [], []
-        for follow_up in self._words["follow_ups"]:
+        for follow_up in self._follow_ups:
             depths = [_folded(depth.capitalize(), _paragraph(follow_up[depth])) for depth in DEPTHS]
             cards.append(card([tag("b", follow_up["question"]), *depths]))
             lines += [follow_up["question"], *(f"  {depth}: {follow_up[depth]}" for depth in DEPTHS)]
@@ -189,26 +192,15 @@ class DesignRound:
 
     def score(self) -> Shown:
         """Add up numbers and ticked points, and name the lessons for the points that are missing."""
-        rows = [("Stage", "Time", "Numbers", "Points", "Lessons to revisit")]
-        reached = possible = 0
-        for stage in self._stages:
-            numbers = stage.words["numbers"]
-            points = stage.words["points"]
-            right = list(stage.right.values()).count(True)
-            missed = [point for place, point in enumerate(points, start=1) if place not in stage.covered]
-            missed += [wanted for name, wanted in numbers.items() if not stage.right.get(name)]
-            lessons = ", ".join(sorted({topic["lesson"] for topic in missed}))
-            counts = f"{right} of {len(numbers)}", f"{len(stage.covered)} of {len(points)}"
-            rows.append((stage.words["title"], stage.time_used, *counts, lessons or "none"))
-            reached += right + len(stage.covered)
-            possible += len(numbers) + len(points)
+        reached = sum(stage.right_count + len(stage.covered) for stage in self._stages)
+        possible = sum(len(stage.text.estimates) + len(stage.text.points) for stage in self._stages)
         total = f"Your score: {reached} of {possible}."
-        table = "".join(
-            tag("tr", raw="".join(tag("td" if place else "th", cell, style=_CELL) for cell in row))
-            for place, row in enumerate(rows)
-        )
-        html = card([tag("b", total), tag("div", raw=tag("table", raw=table), style="overflow-x:auto")])
-        return Shown(html, "\n".join([total, *map(" | ".join, rows)]), essay="")
+
+        header = ["Stage", "Time", "Numbers", "Points", "Lessons to revisit"]
+        rows = [_score_row(stage) for stage in self._stages]
+        table = tag("table", raw=_table_row("th", header) + "".join(_table_row("td", row) for row in rows))
+        html = card([tag("b", total), tag("div", raw=table, style="overflow-x:auto")])
+        return Shown(html, "\n".join([total, *map(" | ".join, [header, *rows])]), essay="")
 
     def _stage(self, number: int) -> Stage:
         if number not in range(1, len(self._stages) + 1):
@@ -216,42 +208,48 @@ class DesignRound:
         return self._stages[number - 1]
 
 
-def _is_near(given: float, answer: float) -> bool:
-    return math.isclose(given, answer, rel_tol=0, abs_tol=TOLERANCE * answer)
+def _ask_for_numbers(missing: list[str], estimates: Mapping[str, Estimate], answer: Shown) -> Shown:
+    """Return a card that asks for the missing numbers, with the worked answer folded away."""
+    names = " and ".join(f"`{name}`" for name in missing)
+    words = f"Put in a number for {names}, and run this cell again. A rough guess will do."
+    workings = "".join(_paragraph(f"`{name}`: {estimate.working}") for name, estimate in estimates.items())
+    html = card([rich(words), _folded("Skip to the worked answer", workings + answer.html)])
+    return Shown(html, words, essay=card([_folded("The worked answer", workings + answer.html)]))
 
 
-def _is_right(given: float, wanted: Mapping[str, Any]) -> bool:
-    others = (value for value, _ in wanted.get("also", []))
-    return any(_is_near(given, value) for value in (wanted["answer"], *others))
-
-
-def _verdict(name: str, given: float, wanted: Mapping[str, Any]) -> str:
-    """Return feedback on an estimate: whether it's right, the likely slip if not, and how to work it out."""
-    if _is_right(given, wanted):
-        why = next((f"{words} " for value, words in wanted.get("also", []) if _is_near(given, value)), "")
-        return f"✓ `{name}`: {why}{wanted['working']}"
-    slips = [*wanted.get("slips", [])]
-    for factor in (10**3, 10**6, 10**9):
-        units = f"That's off by a factor of {factor:,}: check the units."
-        slips += [(wanted["answer"] * factor, units), (wanted["answer"] / factor, units)]
-    why = next((f"{words} " for value, words in slips if _is_near(given, value)), "")
-    return f"✗ `{name}`: you said {given:,}. {why}{wanted['working']}"
-
-
-def _worked_answer(stage: Mapping[str, Any]) -> Shown:
-    html, text = [tag("b", "A worked answer", style="font-size:1.15em")], ["A worked answer"]
-    if stage.get("diagram"):
-        drawn = architecture()
-        html.append(drawn.html)
-        text.append(drawn.text)
-    for place, point in enumerate(stage["points"], start=1):
-        words = f"**{place}. {point['title']}.** {point['text']}"
+def _worked_answer(stage: StageText) -> Shown:
+    html = [tag("b", "A worked answer", style="font-size:1.15em")]
+    text = ["A worked answer"]
+    if stage.has_diagram:
+        diagram = architecture()
+        html.append(diagram.html)
+        text.append(diagram.text)
+    for number, point in enumerate(stage.points, start=1):
+        words = f"**{number}. {point.title}.** {point.text}"
         html.append(_paragraph(words))
         text.append(words)
-        if listing := point.get("listing"):
-            html.append(tag("pre", listing, style=f"{_LISTING};contain:inline-size"))
-            text.append(listing)
+        if point.listing:
+            html.append(tag("pre", point.listing, style=f"{_LISTING};contain:inline-size"))
+            text.append(point.listing)
     return Shown("".join(html), "\n".join(text).replace("**", ""))
+
+
+def _score_row(stage: Stage) -> list[str]:
+    estimates = stage.text.estimates
+    points = stage.text.points
+    lessons = {point.lesson for number, point in enumerate(points, start=1) if number not in stage.covered}
+    lessons |= {estimate.lesson for name, estimate in estimates.items() if not stage.right.get(name)}
+    return [
+        stage.text.title,
+        stage.time_used,
+        f"{stage.right_count} of {len(estimates)}",
+        f"{len(stage.covered)} of {len(points)}",
+        ", ".join(sorted(lessons)) or "none",
+    ]
+
+
+def _table_row(cell_tag: str, cells: list[str]) -> str:
+    return tag("tr", raw="".join(tag(cell_tag, cell, style=_CELL) for cell in cells))
 
 
 def _paragraph(words: str) -> str:

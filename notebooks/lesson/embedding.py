@@ -1,0 +1,92 @@
+"""Embeds pages of the board in a notebook, each in an iframe: a story, a mission, the load lab.
+
+Python in a browser (`IN_BROWSER`) can't serve the board, so there each function shows a substitute.
+"""
+
+from urllib.parse import urlencode
+
+from jobqueue.simulation import find_scenario
+from jobqueue.simulation.drawing.svg import tag
+from jobqueue.simulation.missions import find_mission
+from jobqueue.simulation.units import seconds
+from lesson.display import IN_BROWSER, Shown, card
+from lesson.slider import Drag, drag
+from lesson.views import scenario, story, timeline
+from lesson.workplace import folder
+
+_BOARD_HEIGHT = "680px"
+_LAB_HEIGHT = "980px"
+# In these two, the factor 999 makes `clamp` jump between its bounds as the notebook's width (100cqw) changes.
+_MISSION_HEIGHT = "clamp(760px, (801px - 100cqw) * 999, 1130px)"
+"""The CSS height of a mission's frame; taller in a narrow notebook, where the moves are below the picture."""
+
+
+_PLAY_HEIGHT = "clamp(900px, (1024px - 100cqw) * 999, 1240px)"
+"""The CSS height of the front page's frame; taller if the frame is less than 1024 px wide."""
+
+
+def board(name: str | None = None) -> Shown | Drag:
+    """Embed the board in the notebook: the story `name`, or else the front page's queue to break.
+
+    It uses the board at JOBKIT_BOARD if that is set, or else the one below Jupyter's base URL, or else it
+    starts one in the notebook's process.
+    """
+    if IN_BROWSER:
+        return _as_slider(name or "life_of_a_job")
+    if name is None:
+        return _framed("play", "The board", _PLAY_HEIGHT)
+    return _framed(f"scenarios/{find_scenario(name).name}", f"The board: {name}", query="?bare=1")
+
+
+def mission(name: str) -> Shown:
+    """Embed a mission in the notebook, in which the reader makes a flawed queue break a guarantee."""
+    chosen = find_mission(name)
+    if IN_BROWSER:
+        how = f"Python in a browser has no board to play it on. In a terminal: jobkit mission {name}"
+        return Shown(card([tag("b", chosen.goal), tag("div", how)]), f"{chosen.goal}\n{how}")
+    return _linked(f"missions/{name}", f"Mission: {chosen.goal}", _MISSION_HEIGHT)
+
+
+def load_lab(preset: str) -> Shown:
+    """Embed the board's load lab in the notebook, with one of its presets."""
+    if IN_BROWSER:
+        how = f'Python in a browser has no board. Try lesson.load_chart(lesson.load("{preset}", workers=40)).'
+        return Shown(card([tag("div", how)]), how)
+    return _linked(f"load?{urlencode({'preset': preset})}", "The load lab", _LAB_HEIGHT)
+
+
+def board_url(path: str) -> str:
+    """Return the URL of a page of the board, and start a board if none is running."""
+    from webui.jupyter.embed import board_address  # noqa: PLC0415 - Python in a browser has no server
+
+    return board_address(folder()) + path
+
+
+def _linked(path: str, title: str, height: str) -> Shown:
+    """Show a whole page of the board: in a notebook in a frame, and on the board itself as a link."""
+    shown = _framed(path, title, height)
+    shown.essay = tag("a", f"{title} →", href=board_url(path), cls="b big")
+    return shown
+
+
+def _framed(path: str, title: str, height: str = _BOARD_HEIGHT, query: str = "") -> Shown:
+    """Embed a page of the board in an iframe, with a link to it below. Only the iframe's URL gets `query`."""
+    address = board_url(path)
+    style = f"border:1px solid #dcd8cc;border-radius:8px;background:#f6f5f1;width:100%;height:{height}"
+    frame = tag("iframe", src=address + query, title=title, style=style)
+    link = tag("a", "Open it in a tab of its own", href=address, target="_blank", rel="noopener")
+    page = tag("div", raw=f"{frame}<p><small>{link}</small></p>", style="container-type:inline-size")
+    return Shown(page, f"{title.partition(':')[0]}: {address}")
+
+
+def _as_slider(name: str) -> Drag:
+    """Show a story as a slider over its instants, for a browser's Python, which can't serve the board."""
+    instants = list(dict.fromkeys(event.at for event in scenario(name).chronicle.entries))
+
+    def draw(now: int) -> Shown:
+        world = scenario(name, until=now)
+        lanes = timeline(world)
+        latest = story(world, last=4)
+        return Shown(lanes.html + latest.html, f"{lanes.text}\n{latest.text}")
+
+    return drag(draw, "time", instants, words=seconds)

@@ -1,0 +1,86 @@
+"""Turns a queue's log into a lane for each job: a bar for each wait and each attempt, and how the job stands.
+
+`scenes.py` calls `job_lanes`, and `lanes.py` draws the result. A scene often stands above a question, so it
+shows the end of a running lease or backoff only with `leases=True`: that end can be what the question asks for.
+"""
+
+from collections.abc import Sequence
+
+from jobqueue import Event, EventKind
+from jobqueue.simulation.drawing.icons import SYMBOLS, kind_of
+from jobqueue.simulation.timeline import Bar as Attempt
+from jobqueue.simulation.timeline import Life, Timeline
+from lesson.lanes import Bar, EndLabel, Lane
+
+_ENDINGS = {
+    "done": EndLabel("ok", "✓ done"),
+    "dead": EndLabel("dead", "✗ dead"),
+    "cancelled": EndLabel("wait", "cancelled"),
+}
+_WAITS = {
+    "scheduled": ("wait", "scheduled"),
+    "backoff": ("wait", "backs off"),
+    "ready": ("ready", "ready"),
+    "dead": ("dead", "dead"),
+}
+"""For each kind of wait between attempts, the look and the label of its bar."""
+
+
+def job_lanes(events: Sequence[Event], history: Timeline, *, leases: bool) -> dict[str, Lane]:
+    """Return a lane for each job, by its id. `history` is the timeline of `events`."""
+    submits = (event for event in events if event.kind is EventKind.SUBMITTED)
+    priorities = {event.job_id: event.detail["priority"] for event in submits}
+    lanes = {}
+    for job in history.jobs:
+        notes = []
+        if leases:
+            notes.append(f"job {job.job_id}")
+        if any(priorities.values()):
+            notes.append(f"priority {priorities[job.job_id]}")
+        lanes[job.job_id] = _lane(job, history, ", ".join(notes), leases=leases)
+    return lanes
+
+
+def _lane(job: Life, history: Timeline, note: str, *, leases: bool) -> Lane:
+    now = history.now
+    bars = _wait_bars(job, now, leases=leases)
+    end_label = _ENDINGS.get(job.ending, EndLabel("ready"))
+    for attempt in history.bars:
+        if attempt.job_id != job.job_id:
+            continue
+        if attempt.end is None:
+            running_bars, end_label = _running_attempt(attempt, now, leases=leases)
+            bars += running_bars
+        else:
+            outcome = {"succeeded": " works", "failed": " fails"}.get(attempt.outcome, "'s lease")
+            bars.append(Bar("run", attempt.start, attempt.end, attempt.worker + outcome))
+
+    bars = sorted((bar for bar in bars if bar.end > bar.start), key=lambda bar: bar.start)
+    if not bars and not end_label.word:  # a job that was submitted just now
+        end_label = EndLabel("ready", "ready")
+    icon = job.type if f"icon-{job.type}" in SYMBOLS else kind_of(job.type)[0]
+    return Lane(icon, f"The {job.type}", note, bars, end_label)
+
+
+def _wait_bars(job: Life, now: int, *, leases: bool) -> list[Bar]:
+    bars = []
+    for gap in job.gaps:
+        look, words = _WAITS[gap.kind]
+        hides_end = gap.kind == "backoff" and not leases
+        bars.append(Bar(look, gap.start, min(gap.end, now) if hides_end else gap.end, words))
+    return bars
+
+
+def _running_attempt(attempt: Attempt, now: int, *, leases: bool) -> tuple[list[Bar], EndLabel]:
+    """Draw an attempt that the log hasn't ended. The time after its lease's end gets a question mark."""
+    until = attempt.lease_until
+    lease = Bar("run", attempt.start, until, f"{attempt.worker}'s lease")
+    if until < now:
+        return [lease, Bar("open", until, now, "?")], EndLabel("plain")
+    if until == now:  # a bar with the question mark would have no length yet
+        return [lease], EndLabel("open", "?")
+    if leases:
+        return [lease], EndLabel("run")
+    return [Bar("run", attempt.start, now, f"{attempt.worker} works")], EndLabel(
+        "run", f"{attempt.worker} has it"
+    )

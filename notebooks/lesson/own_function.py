@@ -1,0 +1,58 @@
+"""`lesson.own`: checks a function that a learner has written in a cell, against what a real queue does."""
+
+from collections.abc import Callable, Mapping
+from copy import deepcopy
+from dataclasses import dataclass
+from typing import Any
+
+from lesson.display import Shown, message_card
+
+
+@dataclass(frozen=True, slots=True)
+class _Raised:
+    """Takes the place of a result if the learner's function raised an exception."""
+
+    error: Exception
+
+
+def own(answer: Callable[..., Any], key: Callable[..., Any], cases: Mapping[str, tuple[Any, ...]]) -> Shown:
+    """Compare a learner's function with the queue, case by case, and show the first one that differs.
+
+    Args:
+        answer: what the learner wrote; as long as it returns None for every case it counts as not written.
+        key: asks a queue for what is right, and never returns None.
+        cases: arguments for both, by a few words that say what is special about them.
+    """
+    results = {name: _call(answer, arguments) for name, arguments in cases.items()}
+    if all(result is None for result in results.values()):
+        return message_card(
+            ["Not written yet. Fill in your function above, run its cell, and then run this one again."]
+        )
+
+    for number, (name, arguments) in enumerate(cases.items(), start=1):
+        result = results[name]
+        expected = key(*deepcopy(arguments))
+        if type(result) is not type(expected) or result != expected:  # by `==` alone, 1 would pass for True
+            call = f"{answer.__name__}({', '.join(map(repr, arguments))})"
+            lines = [
+                f"✗ Not yet. Case “{name}”:",
+                f"Yours: {call} {_describe(result)}.",
+                f"The queue says: {expected!r}.",
+                f"That's case {number} of {len(cases)}.",
+            ]
+            return message_card(lines, right=False)
+    return message_card([f"✓ All {len(cases)} cases match the queue. Well done."], right=True)
+
+
+def _call(answer: Callable[..., Any], arguments: tuple[Any, ...]) -> object:
+    """Call the learner's function on a copy of the arguments, since it may change them."""
+    try:
+        return answer(*deepcopy(arguments))
+    except Exception as error:  # whatever goes wrong in there is the learner's to see, and in a sentence
+        return _Raised(error)
+
+
+def _describe(result: object) -> str:
+    if isinstance(result, _Raised):
+        return f"stops with {type(result.error).__name__}: {result.error}"
+    return f"gives {result!r}"

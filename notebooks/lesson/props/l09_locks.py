@@ -1,0 +1,75 @@
+"""Lesson 09's picture: the sessions' SQL statements on the left, the table with its row locks on the right.
+
+`Sessions.table` calls `locks`. Numbers are pixels from the top left; `shapes.py` has the shapes.
+"""
+
+import re
+from collections.abc import Sequence
+from textwrap import wrap
+
+from jobqueue.simulation.drawing.svg import tag
+from lesson.display import Shown
+from lesson.shapes import box, centred, drawing, text
+
+_LINE_HEIGHT = 24
+_LINE_LENGTH = 56  # characters
+_TABLE_LEFT = 520
+_ROW_SPACING = 32
+_NORMAL_RESULT = re.compile(r"done|[\d, ]+")
+"""Matches "done", or numbers such as "1, 2". Any other result, such as "waits", is drawn in red."""
+
+
+def locks(said: Sequence[Sequence[str]], rows: Sequence[Sequence[str]]) -> Shown:
+    """Draw the database sessions' SQL statements beside the resulting table and its row locks.
+
+    Args:
+        said: each statement's session, SQL and result.
+        rows: each committed row's number, status and worker, and the session that holds its lock.
+    """
+    shapes = [text("Statements", x=16, y=24, look="dr-bold")]
+    lines = []
+    y = 52
+    for session, sql, result in said:
+        statement = _in_brief(sql) if result in {"", "done"} else f"{_in_brief(sql)}  → {result}"
+        is_trouble = sql == "crash" or not _NORMAL_RESULT.fullmatch(result)
+        shapes.append(tag("rect", cls="cap-other", x=16, y=y - 15, width=24, height=20, rx=4))
+        shapes.append(centred(session, x=28, y=y, look="on-cap"))
+        for line in wrap(statement, _LINE_LENGTH):
+            shapes.append(text(line, x=50, y=y, look="dr-code dr-red dr-bold" if is_trouble else "dr-code"))
+            y += _LINE_HEIGHT
+        lines.append(f"{session}  {statement}")
+
+    if rows:
+        shapes.append(text("Table jobs now, as committed", x=_TABLE_LEFT, y=24, look="dr-bold"))
+    for index, (number, status, worker, holder) in enumerate(rows):
+        label = f"{number}  {status}, worker {worker}" if worker else f"{number}  {status}"
+        shapes += _draw_row(label, status, holder, top=36 + _ROW_SPACING * index)
+        lines.append(f"row {label}, locked by {holder}" if holder else f"row {label}")
+
+    table_bottom = 44 + _ROW_SPACING * len(rows)
+    return drawing(shapes, "\n".join(lines), height=max(y - 8, table_bottom))
+
+
+def _draw_row(label: str, status: str, holder: str, top: int) -> list[str]:
+    """Draw a row of the table. If a session holds its lock, add an outline and a padlock."""
+    shapes = [
+        box(x=_TABLE_LEFT, y=top, width=230, height=27, look="dr-ready" if status == "PENDING" else "dr-run"),
+        text(label, x=_TABLE_LEFT + 12, y=top + 18, look="dr-code"),
+    ]
+    if holder:
+        outline = box(x=_TABLE_LEFT, y=top, width=230, height=27, look="dr-locked")
+        shackle = tag("path", cls="dr-locked", d=f"M764 {top + 12}v-3a4 4 0 0 1 8 0v3")
+        body = tag("rect", cls="dr-lock", x=761, y=top + 12, width=14, height=10, rx=2)
+        shapes += [outline, shackle, body, text(f"locked by {holder}", x=782, y=top + 19, look="dr-bold")]
+    return shapes
+
+
+def _in_brief(sql: str) -> str:
+    """Return a statement's verb and its locking clause: the cell above the picture has the rest.
+
+    >>> _in_brief("SELECT number FROM jobs LIMIT 1 FOR UPDATE"), _in_brief("COMMIT")
+    ('SELECT … FOR UPDATE', 'COMMIT')
+    """
+    verb, _, rest = sql.partition(" ")
+    clauses = re.findall(r"count\(\*\)|FOR UPDATE(?: SKIP LOCKED| NOWAIT)?", rest, re.IGNORECASE)
+    return " ".join([verb, "…", *clauses]) if rest else verb

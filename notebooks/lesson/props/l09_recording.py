@@ -1,0 +1,53 @@
+"""Lesson 09's recorded run, which answers the lesson's statements where there is no PostgreSQL server.
+
+The recording is the list `Sessions.steps` of a run on a real server. A test compares it with a fresh run,
+and can rewrite it. Each step is three strings:
+
+    ["begin", "", ""]                       the table was set up
+    ["A", "SELECT ... FOR UPDATE", "1"]     a session, its statement and the result
+    ["A", "crash", ""]                      a session was ended
+    ["table", "", "[[...], ...]"]           the table was drawn; the result is its rows, as JSON
+    ["pages", "SELECT ...", "3"]            the pages that a statement reads were counted
+"""
+
+import json
+from collections.abc import Sequence
+from pathlib import Path
+
+RECORDED = Path(__file__).parents[2] / "recorded" / "09_skip_locked.json"
+CLAIMS = Path(__file__).parents[2] / "recorded" / "09_claims.json"
+
+Step = list[str]
+
+# What a step has in place of a session, if it isn't a session's statement.
+BEGIN = "begin"
+TABLE = "table"
+PAGES = "pages"
+
+
+def recorded_result(earlier_steps: Sequence[Step], session: str, sql: str) -> str | None:
+    """Return a statement's recorded result; None unless the recording has it after the same earlier steps."""
+    recording: list[Step] = json.loads(RECORDED.read_text(encoding="utf-8"))
+    context = _statements_since_begin(earlier_steps)
+    for index, (recorded_session, recorded_sql, result) in enumerate(recording):
+        is_same_statement = recorded_session == session and recorded_sql == sql
+        if is_same_statement and _statements_since_begin(recording[:index]) == context:
+            return result
+    return None
+
+
+def _statements_since_begin(steps: Sequence[Step]) -> list[tuple[str, str]]:
+    """Return the session and SQL of each step that can have changed the table since it was last set up."""
+    statements: list[tuple[str, str]] = []
+    for session, sql, _result in steps:
+        if session == BEGIN:
+            statements = []
+        elif session != TABLE:
+            statements.append((session, sql))
+    return statements
+
+
+def recorded_claims() -> dict[str, dict[int, int]]:
+    """Return the recorded benchmark: for each way to lock, the claims per second by number of workers."""
+    benchmark = json.loads(CLAIMS.read_text(encoding="utf-8"))
+    return {way: {int(workers): claims for workers, claims in row.items()} for way, row in benchmark.items()}

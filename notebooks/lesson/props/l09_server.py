@@ -1,0 +1,146 @@
+"""Lesson 09's connections to a real PostgreSQL server. `l09_sessions.py` uses them when there is a server.
+
+Each session is a connection with a name, such as "A", and is opened on first use. One more session, `_ADMIN`,
+makes the table, inspects it and ends the others. Results are short texts, as the lesson shows them.
+"""
+
+import time
+from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor, wait
+from typing import Any
+
+from exercises.postgres_server import schema
+
+_ADMIN = "setup"
+_LOCK_TIMEOUT_MILLIS = 300
+"""A statement that has to wait for another session is ended after this time, so that the cell goes on."""
+
+_ROWS_WITH_LOCKS = """SELECT number, status, coalesce(worker, ''), pid
+FROM jobs LEFT JOIN pg_stat_activity ON backend_xid = jobs.xmax ORDER BY number"""
+"""SQL for each row and the session that locks it: `xmax` is the transaction that locked or changed the row."""
+
+_CLAIM = """UPDATE crowd SET taken = true
+WHERE number = (SELECT number FROM crowd WHERE NOT taken ORDER BY number LIMIT 1 {locking})
+RETURNING pg_sleep(0.005)::text || number"""
+"""SQL that claims a row and holds its lock for 5 ms. `pg_sleep` as text is empty: the number remains."""
+
+
+class Server:
+    """Named sessions on one PostgreSQL server, which all use the lesson's own schema."""
+
+    def __init__(self, url: str) -> None:
+        self._url = url
+        self._connections: dict[str, Any] = {}  # psycopg's, by the session's name
+
+    def reset(self, setup: Sequence[str]) -> None:
+        """Empty the schema, and run the statements that make the table."""
+        name = f'"{schema()}"'
+        for statement in (f"DROP SCHEMA IF EXISTS {name} CASCADE; CREATE SCHEMA {name}", *setup):
+            self._connection(_ADMIN).execute(statement)
+
+    def run(self, session: str, sql: str, values: Sequence[object] = ()) -> str:
+        """Execute a statement, and return its rows as text, "done", "no row", "waits" or the server's error."""
+        import psycopg  # noqa: PLC0415 - an extra
+
+        try:
+            cursor = self._connection(session).execute(sql, values or None)  # with None, % is just a character
+        except psycopg.errors.LockNotAvailable as error:
+            return str(error) if "NOWAIT" in sql.upper() else "waits"
+        except psycopg.Error as error:
+            return str(error).partition("\n")[0]
+        if cursor.description is None:
+            return "done"
+        rows = [" ".join(map(str, row)) for row in cursor.fetchall()]
+        return ", ".join(rows) or "no row"
+
+    def run_and_unblock(
+        self, session: str, sql: str, values: Sequence[object], other: str, other_sql: str
+    ) -> str:
+        """Execute a statement in a thread. If it waits for the session `other`, that one runs `other_sql`."""
+        is_blocked = f"SELECT {self._pid(other)} = ANY(pg_blocking_pids({self._pid(session)}))"
+        self.run(session, "SET lock_timeout = '5s'")
+        waited = ""
+        with ThreadPoolExecutor(1) as thread:
+            result = thread.submit(self.run, session, sql, values)
+            try:
+                while not wait([result], timeout=0.01).done:
+                    if not waited and self.run(_ADMIN, is_blocked) == "True":
+                        other_result = self.run(other, other_sql)
+                        cause = other_sql if other_result == "done" else other_result
+                        waited = f"waits for {other}'s {cause}, then "
+            except KeyboardInterrupt:
+                self._connection(session).cancel()
+                raise
+        self.run(session, "RESET lock_timeout")
+        return waited + result.result()
+
+    def rows_with_locks(self) -> list[list[str]]:
+        """Return each committed row of `jobs`: its number, status and worker, and the session that locks it."""
+        sessions_by_pid = {self._pid(session): session for session in self._connections}
+        rows = self._connection(_ADMIN).execute(_ROWS_WITH_LOCKS).fetchall()
+        return [
+            [str(number), status, worker, sessions_by_pid.get(pid, "")] for number, status, worker, pid in rows
+        ]
+
+    def pages_read(self, select: str) -> int:
+        """Vacuum `jobs`, and return how many pages a SELECT then reads."""
+        admin = self._connection(_ADMIN)
+        # Autovacuum can hold the table's lock, and takes a second to yield.
+        admin.execute("SET lock_timeout = '10s'")
+        admin.execute("VACUUM (ANALYZE, TRUNCATE false) jobs")
+        (explained,) = admin.execute(f"EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) {select}").fetchone()
+        plan = explained[0]["Plan"]
+        return int(plan["Shared Hit Blocks"] + plan["Shared Read Blocks"])
+
+    def claims_per_second(self, workers: int, *, skip_locked: bool) -> int:
+        """Let workers claim rows of a new table for a second, each in a thread and a session of its own."""
+        admin = self._connection(_ADMIN)
+        admin.execute("DROP TABLE IF EXISTS crowd")
+        admin.execute("CREATE TABLE crowd AS SELECT generate_series(1, 50000) AS number, false AS taken")
+        admin.execute("CREATE INDEX ON crowd (number) WHERE NOT taken")
+        claim = _CLAIM.format(locking="FOR UPDATE SKIP LOCKED" if skip_locked else "FOR UPDATE")
+        sessions = [f"worker {number}" for number in range(workers)]
+        for session in sessions:  # connecting mustn't count towards the second
+            self._connection(session)
+        deadline = time.monotonic() + 1
+
+        def count_claims(session: str) -> int:
+            claimed = 0
+            while time.monotonic() < deadline:
+                if self.run(session, claim).isdigit():
+                    claimed += 1
+            return claimed
+
+        with ThreadPoolExecutor(workers) as threads:
+            return sum(threads.map(count_claims, sessions))
+
+    def major_version(self) -> str:
+        """Return the server's version, such as "16"."""
+        return self.run(_ADMIN, "SHOW server_version_num")[:2]  # such as "160004"
+
+    def end(self, session: str) -> None:
+        """End a session if it's open, and wait until the server has noticed, so that its locks are gone."""
+        connection = self._connections.pop(session, None)
+        if connection is None:
+            return
+        if session != _ADMIN:
+            self.run(_ADMIN, f"SELECT pg_terminate_backend({connection.info.backend_pid}, 5000)")
+        connection.close()
+
+    def end_all(self) -> None:
+        """End all sessions."""
+        for session in [name for name in self._connections if name != _ADMIN]:
+            self.end(session)
+        self.end(_ADMIN)  # last, because it ends the others
+
+    def _pid(self, session: str) -> int:
+        return int(self._connection(session).info.backend_pid)
+
+    def _connection(self, session: str) -> Any:
+        import psycopg  # noqa: PLC0415 - an extra
+
+        if session not in self._connections:
+            options = f"-c search_path={schema()} -c lock_timeout={_LOCK_TIMEOUT_MILLIS}"
+            options += " -c client_min_messages=error"
+            self._connections[session] = psycopg.connect(self._url, autocommit=True, options=options)
+        return self._connections[session]

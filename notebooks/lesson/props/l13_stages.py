@@ -1,0 +1,80 @@
+"""What lesson 13's interview asks in each stage, and how an estimate is judged. `l13_design.py` runs it.
+
+These classes mirror the tables of `feedback/worked/13_the_design_round.toml`.
+"""
+
+import math
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any, Self
+
+TOLERANCE = 0.1
+"""The relative error within which an estimate counts as right: in an interview you round."""
+
+
+@dataclass(frozen=True, slots=True)
+class Estimate:
+    """A number that the learner has to estimate."""
+
+    name: str
+    answer: float
+    working: str  # how to work it out
+    lesson: str  # the one that teaches it
+    also: Sequence[tuple[float, str]] = ()  # other right values, each with a remark
+    slips: Sequence[tuple[float, str]] = ()  # likely mistakes, each with a remark
+
+    def accepts(self, given: float) -> bool:
+        """Return whether a number is near the answer, or near another right value."""
+        right_values = [self.answer, *(value for value, _remark in self.also)]
+        return any(_is_near(given, value) for value in right_values)
+
+    def feedback(self, given: float) -> str:
+        """Say whether a number is right, name the likely slip if it isn't, and show how to work it out."""
+        if self.accepts(given):
+            return f"✓ `{self.name}`: {_remark_on(given, self.also)}{self.working}"
+        slips = list(self.slips)
+        for factor in (10**3, 10**6, 10**9):
+            remark = f"That's off by a factor of {factor:,}: check the units."
+            slips += [(self.answer * factor, remark), (self.answer / factor, remark)]
+        return f"✗ `{self.name}`: you said {given:,}. {_remark_on(given, slips)}{self.working}"
+
+
+@dataclass(frozen=True, slots=True)
+class Point:
+    """One point of a stage's worked answer."""
+
+    title: str
+    text: str
+    lesson: str  # the one that teaches it
+    listing: str = ""  # code to show below it
+
+
+@dataclass(frozen=True, slots=True)
+class StageText:
+    """One stage of the interview."""
+
+    title: str
+    minutes: int
+    estimates: dict[str, Estimate]  # by name
+    points: list[Point]
+    has_diagram: bool  # whether its worked answer starts with the architecture diagram
+
+    @classmethod
+    def from_toml(cls, table: Mapping[str, Any]) -> Self:
+        """Read one of the file's `stages`."""
+        return cls(
+            title=table["title"],
+            minutes=table["minutes"],
+            estimates={name: Estimate(name, **fields) for name, fields in table["numbers"].items()},
+            points=[Point(**fields) for fields in table["points"]],
+            has_diagram=bool(table.get("diagram")),
+        )
+
+
+def _is_near(given: float, answer: float) -> bool:
+    return math.isclose(given, answer, rel_tol=0, abs_tol=TOLERANCE * answer)
+
+
+def _remark_on(given: float, remarks: Iterable[tuple[float, str]]) -> str:
+    """Return the remark on the first value that is near `given`, with a space after it; "" if there is none."""
+    return next((f"{remark} " for value, remark in remarks if _is_near(given, value)), "")

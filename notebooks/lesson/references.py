@@ -1,0 +1,76 @@
+"""Points from a lesson into the kit: shows a function's source, and links to files and pages of the manual.
+
+The links lead to the board, which can show those files. Python in a browser has no board, and gets no links.
+"""
+
+import inspect
+import re
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from jobqueue.simulation.drawing.svg import tag
+from lesson.display import IN_BROWSER, PRE, Shown, card, coloured, rich
+from lesson.embedding import board_url
+
+_LISTING = f"{PRE};font-size:12px;word-break:normal"
+"""The CSS for code listings: a font small enough for the kit's longest lines, and no breaks inside words."""
+
+
+def code(part: Callable[..., Any]) -> Shown:
+    """Show the source code of one of the kit's functions, with a link to its file and line."""
+    lines, first = inspect.getsourcelines(part)
+    file = f"{part.__module__.replace('.', '/')}.py"
+    where = f"{file}, line {first}"
+    text = inspect.cleandoc("\n" + "".join(lines))  # the newline makes it dedent the first line with the rest
+    # Drop the linter's markers. A marker's reason stays as a comment, and a comment without one goes.
+    text = re.sub(r"# noqa: \w+( - )?", "# ", text)
+    text = re.sub(r" +# $", "", text, flags=re.MULTILINE)
+    html = tag("small", raw=_link(file, where, f"#L{first}")) + tag("pre", raw=coloured(text), style=_LISTING)
+    return Shown(html, f"{where}\n\n{text}")
+
+
+def read_more(files: Mapping[str, str]) -> Shown:
+    """Link to pages of the manual and to the queue's source files, which the board shows.
+
+    Args:
+        files: what each file has, by its name, such as "docs/crash-test.md" or "jobqueue/queue.py".
+    """
+    items = []
+    for file, words in files.items():
+        title = _title_of(file)
+        link = _link(file, title)
+        items.append(tag("li", raw=link if words == title else f"{link}: {rich(words)}"))
+    html = card([tag("b", "Read more"), tag("ul", raw="".join(items), style="margin:4px 0")])
+    return Shown(html, "\n".join(f"{file}: {words}" for file, words in files.items()))
+
+
+def _title_of(file: str) -> str:
+    """Return the heading of a page or a section of the manual; else the file's name."""
+    if IN_BROWSER or not file.startswith("docs/"):
+        return file
+    from webui.reading.manual import manual_folder  # noqa: PLC0415 - Python in a browser has no board
+    from webui.reading.sections import sections  # noqa: PLC0415 - see above
+
+    name, _, anchor = file.partition("#")
+    folder = manual_folder()
+    if folder is None or not (folder / name).is_file():
+        return file
+    for section in sections((folder / name).read_text(encoding="utf-8")):
+        if section.heading and anchor in {"", section.anchor}:  # without an anchor, it's the page's title
+            return section.heading
+    return file
+
+
+def _link(file: str, words: str, anchor: str = "") -> str:
+    """Return an HTML link to a file's page on the board; plain text if the board has no such page."""
+    if IN_BROWSER:
+        return tag("span", words)
+    from webui.reading.source import source_files  # noqa: PLC0415 - Python in a browser has no board
+
+    if file.startswith("docs/"):
+        path = f"manual/{file.removesuffix('.md')}"
+    elif file in {f"jobqueue/{name}" for name in source_files()}:
+        path = f"code/{file}"
+    else:
+        return tag("span", words)
+    return tag("a", words, href=board_url(path) + anchor, target="_blank", rel="noopener")

@@ -1,0 +1,124 @@
+"""Draws a scene's two halves and their rows, and `lesson.setup`, a scene from a list of facts.
+
+Scenes are HTML, so that their words wrap on a phone. `scene.css` has their classes, which begin with "jk-". A
+*look* is the name of a colour there, such as "ready" or "dead". An *actor* is a row of the right half: a
+worker, or a receiver such as a bank.
+"""
+
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from jobqueue.simulation.drawing.icons import SYMBOLS, symbol
+from jobqueue.simulation.drawing.svg import PALETTE, tag
+from lesson.display import Shown, rich
+
+_ICON_NAMES = {"code": "source"}
+"""Icons that lessons name differently: there "code" is source code, and on the board a login code."""
+
+
+class WorkerStyle(NamedTuple):
+    """How a worker's state is drawn: its face icon, its description, and the style of its line to the queue."""
+
+    face: str
+    words: str
+    line: str
+
+
+WORKER_STATES = {
+    "idle": WorkerStyle("idle", "is idle", ""),
+    "polls": WorkerStyle("idle", "polls", "asks"),
+    "working": WorkerStyle("working", "is working", "holds"),
+    "reports": WorkerStyle("working", "reports", "asks"),
+    "failed": WorkerStyle("failed", "reports a failure", "asks"),
+    "frozen": WorkerStyle("frozen", "is frozen", "hangs"),
+    "crashed": WorkerStyle("crashed", "crashed", "hangs"),
+    "zombie": WorkerStyle("zombie", "is a zombie", "snapped"),
+}
+
+
+_RECEIVER = WorkerStyle(face="", words="", line="")
+
+_LOOKS = ("ready", "run", "ok", "dead", "wait", "ghost", "open", "plain")
+
+
+_TITLES = ("What the queue knows", "What really happens")
+
+
+_COLOURS = "".join(
+    f"--jk-{name}:var(--{name},{colour});" for name, colour in PALETTE.items() if "cap" not in name
+)
+
+
+_STYLE = f".jk-scene{{{_COLOURS}}}" + " ".join(Path(__file__).with_name("scene.css").read_text("utf-8").split())
+"""The CSS of a scene. It uses the board's theme colours, and the light ones in a notebook."""
+
+
+def setup(facts: Mapping[str, Any]) -> Shown:
+    """Draw the situation that a question is about, from the rows of facts in its feedback file.
+
+    Args:
+        facts: `left` has rows of an icon, a title and boxes; a box such as "ready: 12 photos" names its colour,
+            and "→" is an arrow. `right` has rows of a worker's state or an icon, a title and a remark.
+            `titles` can replace the headings of the two halves.
+    """
+    rows = [_row_of_boxes(icon, title, boxes) for icon, title, *boxes in facts["left"]]
+    left = Shown("".join(row.html for row in rows), "\n".join(row.text for row in rows))
+    right = [actor_row(*actor) for actor in facts["right"]]
+    return halves(left, right, facts.get("titles", _TITLES))
+
+
+def _row_of_boxes(icon: str, title: str, boxes: Sequence[str]) -> Shown:
+    parsed = [_parse_box(box) for box in boxes]
+    spans = "".join(tag("span", raw=rich(words), cls=f"jk-bar jk-{look}") for look, words in parsed)
+    html = tag("div", raw=label_html(icon, title) + tag("div", raw=spans, cls="jk-boxes"), cls="jk-row")
+    text = ", ".join(words for _look, words in parsed).replace(", →,", " →")
+    return Shown(html, f"{title}: {text}.")
+
+
+def _parse_box(box: str) -> tuple[str, str]:
+    """Return a box's look and words: "ready: 12 photos" becomes ("ready", "12 photos")."""
+    look, _, words = box.partition(": ")
+    if look in _LOOKS:
+        return look, words
+    return ("arrow" if box == "→" else "plain"), box
+
+
+def halves(left: Shown, right: Sequence[Shown], titles: Sequence[str] = _TITLES) -> Shown:
+    """Combine the queue's half and the workers' half into one picture. If `right` is empty, it's left out."""
+    html = tag("div", raw=tag("small", titles[0]) + left.html, cls="jk-left")
+    if right:
+        actors = "".join(actor.html for actor in right)
+        html += tag("div", raw=tag("small", titles[1]) + actors, cls="jk-right")
+    text = "\n".join([left.text, *(actor.text for actor in right)])
+    whole = tag("div", raw=tag("div", raw=html), cls="jk-scene", role="img", **{"aria-label": text})
+    return Shown(tag("style", raw=_STYLE) + whole, text)
+
+
+def actor_row(state: str, title: str, remark: str = "", hand: str = "") -> Shown:
+    """Draw one row of the right half.
+
+    Args:
+        state: one of `WORKER_STATES` for a worker, or else the name of a receiver's icon.
+        title: the bold text.
+        remark: the text below it, which can have `code` and **bold**.
+        hand: the HTML of the job that a worker holds.
+    """
+    style = WORKER_STATES.get(state, _RECEIVER)
+    line = tag("i", cls=f"jk-line jk-{style.line}")
+    head = icon_html(state) if style is _RECEIVER else symbol(f"face-{style.face}", "jk-face")
+    words = tag("span", raw=tag("b", title) + tag("span", raw=rich(remark)), cls="jk-words")
+    html = tag("div", raw=line + hand + head + words, cls=f"jk-actor jk-is-{style.face}")
+    return Shown(html, f"{title}: {remark}" if remark else f"{title}.")
+
+
+def label_html(icon: str, title: str, note: str = "", look: str = "plain") -> str:
+    """Draw the label at the start of a row of the left half."""
+    words = tag("span", raw=tag("b", title) + tag("span", note), cls="jk-words")
+    return tag("div", raw=icon_html(icon, look) + words, cls="jk-label")
+
+
+def icon_html(name: str, look: str = "plain") -> str:
+    """Draw an icon; that of a plain job if there is none of this name."""
+    known = f"icon-{_ICON_NAMES.get(name, name)}"
+    return symbol(known if known in SYMBOLS else "icon-job", f"jk-icon jk-{look}")

@@ -1,0 +1,60 @@
+"""Boxes, texts and arrows as SVG, for the lessons' diagrams (`drawings.py`, `props/l09_locks.py`).
+
+Coordinates are pixels from the top left. A *look* is one or more of the CSS classes below, which use the
+board's colours.
+"""
+
+from collections.abc import Iterable
+
+from jobqueue.simulation.drawing.svg import frame, style_sheet, tag
+from lesson.display import Shown, picture
+
+_FULL_WIDTH = 920
+
+
+_STYLE = style_sheet("""
+.dr-text{font:14px system-ui,"DejaVu Sans",sans-serif;fill:var(--ink)}
+.dr-code{font:13px ui-monospace,"DejaVu Sans Mono",monospace}.dr-bold{font-weight:700}
+.dr-quiet{font-size:12px;fill:var(--ink-2)}.dr-red{fill:var(--dead)}.dr-green{fill:var(--ok)}
+.dr-pink{fill:var(--cap-follow)}.dr-plain{fill:var(--bg);stroke:var(--edge)}
+.dr-ready{fill:var(--ready-bg);stroke:var(--ready)}.dr-run{fill:var(--run-bg);stroke:var(--run)}
+.dr-ok{fill:var(--ok-bg);stroke:var(--ok)}.dr-bad{fill:var(--dead-bg);stroke:var(--dead)}
+.dr-never{fill:none;stroke:var(--edge);stroke-dasharray:4 3}
+.dr-ring{fill:none;stroke:var(--cap-follow);stroke-width:3}
+.dr-line{fill:none;stroke:var(--ink-2);stroke-width:1.5}.dr-crack{fill:none;stroke:var(--dead);stroke-width:3}
+.dr-locked{fill:none;stroke:var(--ink);stroke-width:2}.dr-lock{fill:var(--ink)}
+""")
+
+
+def drawing(shapes: Iterable[str], words: str, *, height: int, width: int = _FULL_WIDTH) -> Shown:
+    """Return shapes as one picture. `words` is its text form, for a terminal and for screen readers."""
+    svg = frame(shapes, width, height, words, _STYLE)
+    return Shown(picture(svg, share=min(1, width / _FULL_WIDTH)), words)
+
+
+def box(label: str = "", *, x: int, y: int, width: int, height: int, look: str) -> str:
+    """Draw a rounded rectangle with its top left corner at (x, y), and a label in its middle."""
+    rectangle = tag("rect", cls=look, x=x, y=y, width=width, height=height, rx=6)
+    if not label:
+        return rectangle
+    baseline = y + height // 2 + 5
+    return rectangle + centred(
+        label, x=x + width // 2, y=baseline, look="dr-quiet" if look == "dr-never" else ""
+    )
+
+
+def arrow(label: str, *, from_x: int, to_x: int, y: int) -> str:
+    """Draw a horizontal arrow, with a label above it."""
+    barb = -8 if to_x > from_x else 8
+    line = tag("path", cls="dr-line", d=f"M{from_x} {y}H{to_x}m{barb} -5L{to_x} {y}l{barb} 5")
+    return line + centred(label, x=(from_x + to_x) // 2, y=y - 8, look="dr-quiet")
+
+
+def text(words: str, *, x: int, y: int, look: str = "", anchor: str = "start") -> str:
+    """Draw a line of text whose baseline starts at (x, y)."""
+    return tag("text", words, cls=f"dr-text {look}".strip(), x=x, y=y, **{"text-anchor": anchor})
+
+
+def centred(words: str, *, x: int, y: int, look: str = "") -> str:
+    """Draw a line of text whose baseline has its middle at (x, y)."""
+    return text(words, x=x, y=y, look=look, anchor="middle")

@@ -1,0 +1,122 @@
+"""`lesson.play`: runs a script of calls on a learner's `TinyQueue`, and shows which guarantees break.
+
+    lesson.play(Mine, [(0, "submit"), (0, "poll", "A", 10_000), (12_000, "complete", "A", "J1:1")])
+
+The kit's own `GuaranteeChecker` judges the queue's events, and its jobs after each call.
+"""
+
+from collections.abc import Callable, Collection, Iterable
+from dataclasses import fields
+from typing import Any
+
+from jobqueue import RetryPolicy
+from jobqueue.simulation.drawing.time_axis import Flag
+from jobqueue.simulation.guarantees.checker import GuaranteeChecker, Violation
+from jobqueue.simulation.scenario import Promises
+from jobqueue.simulation.timeline import timeline, waits_of
+from jobqueue.simulation.units import seconds
+from lesson.display import Shown, message_card
+from lesson.tiny_queue import TinyJob, TinyQueue
+from lesson.views import drawn
+
+POLICY = RetryPolicy(max_attempts=3, base_backoff_millis=1000, max_backoff_millis=60_000)
+
+
+def play(
+    kind: type[TinyQueue],
+    story: Iterable[tuple[Any, ...]],
+    policy: RetryPolicy = POLICY,
+    *,
+    by: str = "",
+    follow: Collection[str] = (),
+) -> Shown:
+    """Run a script of calls on a `TinyQueue` class, and show the timeline and each broken guarantee.
+
+    Args:
+        kind: the queue, as you changed it.
+        story: the calls, each with its instant, such as `(5000, "poll", "B", 10_000)`.
+        policy: what the backoff and the number of attempts should be.
+        by: "band", to mark each bar with it.
+        follow: the ids of jobs whose wait is drawn too.
+    """
+    calls = sorted(story, key=lambda call: call[0])  # by their instants, since a learner can edit one
+    # The last argument of a poll or a renewal is the length of the lease.
+    longest_lease = max(arguments[-1] for _, method, *arguments in calls if method in {"poll", "renew"})
+    checker = GuaranteeChecker(Promises(policy=policy, longest_lease_millis=longest_lease))
+    queue = kind()
+    for rule in ("failed_at", "backoff", "new_end"):  # the rules that return a time
+        setattr(queue, rule, _requiring_millis(getattr(queue, rule)))
+
+    flags: list[Flag] = []
+    for now, method, *arguments in calls:
+        logged_before = len(queue.log)
+        try:
+            getattr(queue, method)(now, *arguments)
+        except Exception as error:  # an edited rule can raise anything; a sentence helps more than a traceback
+            stop = f"✗ At {seconds(now)} the queue stops with {type(error).__name__}: {error}."
+            return message_card([stop, _advice(error)], right=False)
+        for event in queue.log.since(logged_before):
+            checker.see(event)
+        checker.look(now, {job.id: job.status for job in queue.jobs})
+        flags += _overdue_flags(queue, now)
+
+    workers = dict.fromkeys(event.worker_id for event in queue.log if event.worker_id)
+    end = max(now, queue.log.events[-1].at)
+    lanes = drawn(timeline(queue.log, workers, end), queue.log.events, by, follow, flags)
+    starved = [lanes.wait_words(wait) for wait in waits_of(queue.log, follow) if wait.end is None]
+    verdict = _verdict(checker.violations, starved)
+    return Shown(lanes.html() + verdict.html, f"{lanes.summary()}\n{verdict.text}")
+
+
+def _overdue_flags(queue: TinyQueue, now: int) -> list[Flag]:
+    """Return a flag for the timeline for each job that is running after its lease's end.
+
+    No event says that a lease wasn't ended, so the log alone would draw the same as for the right rule.
+    """
+    overdue = [job.id for job in queue.jobs if job.status == "RUNNING" and job.lease_until <= now]
+    return [Flag(now, now, (f"{job_id} is still running at {seconds(now)}", job_id)) for job_id in overdue]
+
+
+def _verdict(violations: Iterable[Violation], starved: list[str]) -> Shown:
+    """Return a card with the broken guarantees, or else with the followed jobs that never ran."""
+    if broken := _broken_lines(violations):
+        return message_card(broken, right=False)
+    if starved:
+        return message_card([f"{wait}. No guarantee forbids that." for wait in starved], right=False)
+    return message_card(["✓ Every guarantee held."], right=True)
+
+
+def _broken_lines(violations: Iterable[Violation]) -> list[str]:
+    """Return a line for each broken guarantee: its first violation, and the number of further ones."""
+    sentences: dict[str, list[str]] = {}
+    for violation in violations:
+        sentences.setdefault(violation.invariant.title, []).append(violation.sentence)
+
+    lines = []
+    for title, found in sentences.items():
+        first, *others = dict.fromkeys(found)
+        line = f"✗ {first}. That breaks the guarantee “{title}”."
+        if others:
+            line += f" It happens {len(others)} more {'time' if len(others) == 1 else 'times'}."
+        lines.append(line)
+    return lines
+
+
+def _advice(error: Exception) -> str:
+    """Return advice for an exception that the learner's rule raised."""
+    if isinstance(error, AttributeError) and isinstance(error.obj, TinyJob):
+        names = ["id", "token", *(field.name for field in fields(TinyJob))]
+        return f"A job has these fields: {', '.join(names)}."
+    return "Look at the rule that you changed."
+
+
+def _requiring_millis(rule: Callable[..., Any]) -> Callable[..., int]:
+    """Wrap a learner's rule so that it raises an error unless it returns a time in milliseconds."""
+
+    def checked(*arguments: Any) -> int:
+        millis = rule(*arguments)
+        if type(millis) is not int:
+            raise TypeError(f"{rule.__name__} returned {millis!r}, not a whole number of milliseconds")
+        return millis
+
+    return checked
