@@ -49,7 +49,7 @@ class PostOffice:
         if moment not in MOMENTS:
             raise ValueError(f"moment: expected one of {', '.join(map(repr, MOMENTS))}, found {moment!r}")
         if not self.queue().next_up(1):
-            raise ValueError("work_and_die: no job is ready, so submit one first")
+            raise RuntimeError("work_and_die: no job is ready, so submit one first")
         self._run_and_kill("work", str(MOMENTS.index(moment)))
 
     def _run_and_kill(self, *what: str) -> None:
