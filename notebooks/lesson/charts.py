@@ -40,18 +40,19 @@ def bars(
     looks = looks or {}
     names = [str(label) for label in labels]
     highest = max((max(row, default=0) for row in rows.values()), default=0)
-    top = plot.round_top(max(highest, full, limit[1] if limit else 0))
+    limit_name, limit_height = limit or ("", 0)
+    top = plot.round_top(max(highest, full, limit_height))
 
     parts = []
-    for place, (name, row) in enumerate(rows.items()):
+    for index, (name, row) in enumerate(rows.items()):
         if len(rows) > 1:
             parts.append(legend({name: looks.get(name, "plain")}))
         row_looks = [looks.get(name) or looks.get(label, "plain") for label in names]
         tooltips = [f"{name}, {label}: {words(number)}" for label, number in zip(names, row, strict=True)]
         marks = [plot.bars(row, top, row_looks, tooltips), plot.numbers_on_bars(row, top, words)]
-        if limit and place == 0:
-            marks.append(plot.threshold(*limit, top))
-        parts.append(plot.plot(marks, top, words, f"{title}: {_peak(name, row, names, axis, words)}"))
+        if limit and index == 0:
+            marks.append(plot.threshold(limit_name, limit_height, top))
+        parts.append(plot.plot(marks, top, words, f"{title}: {_describe_peak(name, row, names, axis, words)}"))
 
     are_names = len(labels) <= _MOST_NAMES and all(isinstance(label, str) for label in labels)
     parts.append(plot.names_of_bars(names) if are_names else plot.axis_of_bars(names))
@@ -73,7 +74,9 @@ def legend(looks: Mapping[str, str]) -> str:
     return tag("div", raw="".join(entries), cls="ch-legend")
 
 
-def _peak(name: str, row: Sequence[int], labels: Sequence[str], axis: str, words: Callable[[int], str]) -> str:
+def _describe_peak(
+    name: str, row: Sequence[int], labels: Sequence[str], axis: str, words: Callable[[int], str]
+) -> str:
     """Return where a row is highest, for screen readers."""
     if not any(row):
         return f"{name} is 0 throughout"
@@ -98,9 +101,11 @@ def tiles(*intervals: tuple[str, int, int], words: Callable[[int], str] = str) -
     """
     first = min(begin for _, begin, _ in intervals)
     last = max(end for _, _, end in intervals)
-    parts, sentences = [], []
+    parts = []
+    sentences = []
     for name, begin, end in intervals:
-        left, right = ((instant - first) / (last - first) for instant in (begin, end))
+        left = (begin - first) / (last - first)  # as shares of the axis
+        right = (end - first) / (last - first)
         parts.append(legend({name: "plain"}))
         parts.append(plot.axis([plot.interval(left, right)]))
         parts.append(plot.axis([plot.label(words(begin), left), plot.label(words(end), right)]))

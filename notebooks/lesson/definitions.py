@@ -1,4 +1,9 @@
-"""Defines an answer's classes and functions in the notebook's kernel, so that later cells can call them."""
+"""Defines an answer's classes and functions in the notebook's kernel, so that later cells can call them.
+
+`magic.py` calls `define` after it has checked a `%%exercise` cell. The answer runs in a namespace of its own,
+and its names are then copied into the notebook's. A name that the notebook has imported is left alone: an
+answer called `JobQueue` mustn't replace the one that the lesson's other cells use.
+"""
 
 import sys
 from collections.abc import Iterator
@@ -15,33 +20,37 @@ _DEFINED: dict[str, object] = {}
 
 
 def define(shell: Any, source: str, file: Path) -> str:
-    """Run an answer, and copy its names into the notebook. Return a note on imported names left unchanged.
+    """Run an answer, and copy its names into the notebook. Return a note on imported names left unchanged."""
+    notebook = shell.user_ns
+    not_copied = []
+    for name, value in _run_answer(shell, source, file).items():
+        if name.startswith("__") or notebook.get(name, _MISSING) is value:
+            continue
+        if _is_imported(name, notebook):
+            not_copied.append(name)
+        else:
+            notebook[name] = value
+            _DEFINED[name] = value
+    if not not_copied:
+        return ""
+    names = ", ".join(not_copied)
+    return f"In this notebook, these names keep what it imported, and not your answer's: {names}.\n\n"
 
-    The answer has names of its own, as it has in the check. So its functions find its own `JobQueue`, even
-    where the notebook keeps the one that it imported.
-    """
-    names: dict[str, Any] = {"__name__": "__main__", "__file__": str(file)}
+
+def _run_answer(shell: Any, source: str, file: Path) -> dict[str, Any]:
+    """Run an answer as a program, and return its variables. If it fails, show the traceback and go on."""
+    namespace: dict[str, Any] = {"__name__": "__main__", "__file__": str(file)}
     # The shell's cache keeps these lines for tracebacks, also after the file has changed.
     cached_name = shell.compile.cache(source)
     try:
         with _importing_from(file.parent):
-            exec(compile(source, cached_name, "exec", dont_inherit=True), names)  # noqa: S102 - the learner's cell
+            code = compile(source, cached_name, "exec", dont_inherit=True)
+            exec(code, namespace)  # noqa: S102 - the learner's cell
     except SystemExit:  # a demo can end with it
         pass
     except (Exception, KeyboardInterrupt):  # the report still has to appear
         shell.showtraceback()
-
-    kept = []  # names whose imported value the notebook keeps
-    for name, value in names.items():
-        if name.startswith("__") or shell.user_ns.get(name, _MISSING) is value:
-            continue
-        if _is_imported(name, shell.user_ns):
-            kept.append(name)
-        else:
-            shell.user_ns[name] = _DEFINED[name] = value
-    if not kept:
-        return ""
-    return f"In this notebook, these names keep what it imported, and not your answer's: {', '.join(kept)}.\n\n"
+    return namespace
 
 
 def _is_imported(name: str, notebook: dict[str, Any]) -> bool:
@@ -54,8 +63,8 @@ def _is_imported(name: str, notebook: dict[str, Any]) -> bool:
     if callable(value):
         return getattr(value, "__module__", "__main__") != "__main__"
     # A constant doesn't know where it's from, so look for a module that has it under this name.
-    homes = (getattr(module, "__dict__", {}) for module in list(sys.modules.values()))
-    return any(home is not notebook and home.get(name, _MISSING) is value for home in homes)
+    namespaces = (getattr(module, "__dict__", {}) for module in list(sys.modules.values()))
+    return any(other is not notebook and other.get(name, _MISSING) is value for other in namespaces)
 
 
 @contextmanager

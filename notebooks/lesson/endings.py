@@ -1,7 +1,12 @@
 """Explains, from the queue, why a lesson can't go on after a learner has changed it.
 
 With one attempt instead of three, a poll returns None, and the next line fails on `None.token`. Python's error
-says nothing about the cause. The queue knows it: the job is dead.
+says nothing about the cause. The queue knows it, so the notebook shows "A's poll returned None: J1 is dead
+after its only attempt."
+
+`import lesson` hands `explain` to the handler in `cell_errors.py`. It knows three kinds of error: a clock that
+would have to go back, an empty poll, and a call that the kit has refused. To find the queue, it reads the
+cells' source and the variables in the traceback.
 """
 
 import ast
@@ -38,19 +43,25 @@ def explain(error: BaseException, ran: Sequence[str]) -> str | None:
         ran: the sources of the cells that this kernel has run. The last one failed.
     """
     if clock := CLOCK_ERROR.search(str(error)):
-        return explain_order(error, ran) or _too_late(error, now=int(clock[1]), wanted=int(clock[2]))
+        return explain_order(error, ran) or _explain_late_clock(error, now=int(clock[1]), wanted=int(clock[2]))
 
-    empty_poll = _empty_poll(error, ran)
-    what_happened = empty_poll or _refusal(error)
-    if what_happened is None:
-        return explain_order(error, ran)
-    depends_on_state = empty_poll or isinstance(error, JobQueueError)  # a bad argument is bad in any order
-    if depends_on_state and (wrong_order := disorder(ran)):
-        return f"{what_happened} {wrong_order} To go on, {GO_ON}."
-    return f"{empty_poll} {_ENDS_HERE}" if empty_poll else what_happened
+    if empty_poll := _explain_empty_poll(error, ran):
+        return f"{empty_poll} {_order_advice(ran) or _ENDS_HERE}"
+
+    if refusal := _explain_refusal(error):
+        # The queue's refusals depend on its state, while a bad argument is bad in any order.
+        advice = _order_advice(ran) if isinstance(error, JobQueueError) else None
+        return f"{refusal} {advice}" if advice else refusal
+    return explain_order(error, ran)
 
 
-def _too_late(error: BaseException, now: int, wanted: int) -> str:
+def _order_advice(ran: Sequence[str]) -> str | None:
+    """Return what to do if the cells ran out of order; None if they didn't."""
+    wrong_order = disorder(ran)
+    return wrong_order and f"{wrong_order} To go on, {GO_ON}."
+
+
+def _explain_late_clock(error: BaseException, now: int, wanted: int) -> str:
     """Return why the clock would have to go back, although the cells ran in order."""
     sentences = [f"This step belongs at {seconds(wanted)}, but the steps before it take until {seconds(now)}."]
     # The lessons call their queue `queue`. Under another name, the jobs go unmentioned.
@@ -59,7 +70,7 @@ def _too_late(error: BaseException, now: int, wanted: int) -> str:
         statuses = {job.status for job in queue.list_jobs()}
         if statuses and statuses.isdisjoint({JobStatus.PENDING, JobStatus.RUNNING}):
             sentences = ["This step waits for a job, but none is left."]
-        sentences.append(f"Now {_where_jobs_stand(queue)}.")
+        sentences.append(f"Now {_describe_jobs(queue)}.")
     return " ".join([*sentences, _ENDS_HERE])
 
 
@@ -72,7 +83,7 @@ def _variables_at(error: BaseException) -> dict[str, Any]:
     return variables
 
 
-def _refusal(error: BaseException) -> str | None:
+def _explain_refusal(error: BaseException) -> str | None:
     """Return the kit's own words, if it refused a call, an argument, or a test that fails without a fault."""
     if isinstance(error, AssertionError) and hasattr(error, "__notes__"):  # the crash test adds a note
         return " ".join([f"The assertion failed: {str(error) or 'it has no message'}.", *error.__notes__])
@@ -84,16 +95,17 @@ def _refusal(error: BaseException) -> str | None:
     return None
 
 
-def _empty_poll(error: BaseException, ran: Sequence[str]) -> str | None:
+def _explain_empty_poll(error: BaseException, ran: Sequence[str]) -> str | None:
     """Return why a poll got no job, if the error comes from using its None as a lease."""
-    if not (isinstance(error, AttributeError) and error.name in _LEASE_FIELDS and "'NoneType'" in str(error)):
+    asks_for_lease_field = isinstance(error, AttributeError) and error.name in _LEASE_FIELDS
+    if not asks_for_lease_field or "'NoneType'" not in str(error):
         return None
     variables = _variables_at(error)
     for poll in _polls(ran):
         queue = variables.get(poll.queue)
         got_none = poll.lease is None or variables.get(poll.lease, "unset") is None
         if got_none and isinstance(queue, JobQueue):
-            return f"{_possessive_of_worker(poll, variables)} poll returned None: {_where_jobs_stand(queue)}."
+            return f"{_possessive_of_worker(poll, variables)} poll returned None: {_describe_jobs(queue)}."
     return None
 
 
@@ -126,8 +138,8 @@ def _possessive_of_worker(poll: Poll, variables: Mapping[str, Any]) -> str:
     return "The"
 
 
-def _where_jobs_stand(queue: JobQueue) -> str:
-    """Return where the queue's jobs stand. Jobs that are done are named only if there are no others."""
+def _describe_jobs(queue: JobQueue) -> str:
+    """Describe the state of the queue's jobs. Jobs that are done are named only if there are no others."""
     jobs = queue.list_jobs()[::-1]  # oldest first
     if not jobs:
         return "the queue has no jobs"

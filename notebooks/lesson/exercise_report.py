@@ -1,4 +1,7 @@
-"""Renders the output of an `%%exercise` cell: the check's report, with a Hint button or the next step."""
+"""Renders the output of an `%%exercise` cell: the check's report, with a Hint button or the next step.
+
+`magic.py` shows a `FailedCheck`, or what `passed` returns. `progress.py` uses the links at a lesson's end too.
+"""
 
 import re
 import time
@@ -17,6 +20,7 @@ from lesson.references import read_more
 from lesson.widgets import show_widget
 
 _WATCH = re.compile(r"(?m)^(Watch [\w ]+:\s)(http://[\w.:/?=-]+)$")
+"""Matches a report's line with a link to the board, such as "Watch it: http://127.0.0.1:8000/..."."""
 
 
 def listing(text: str) -> str:
@@ -78,24 +82,27 @@ class FailedCheck(Checked):
 
 def passed(words: str, done: Exercise, work: Path) -> Shown:
     """Return the report on a right answer, with a link to what comes next. `work` contains `answers/`."""
-    progress = Progress.read(work)
-    ids = [folder.name for folder in folders()]
-    following = progress.next_open_id(ids, done)
+    step = _next_step(done, Progress.read(work))
+    return Checked(card([listing(words), tag("div", raw=step.html)], right=True), words + step.text)
+
+
+def _next_step(done: Exercise, progress: Progress) -> Shown:
+    """Return the path's end, or else the next open exercise or the lesson that comes before it."""
     ahead = outlook(progress)
     if ahead.is_done and ahead.path.ends_with == done.short:
-        step = path_done(ahead)
-    elif following is None:
+        return path_done(ahead)
+
+    ids = [folder.name for folder in folders()]
+    next_id = progress.next_open_id(ids, done)
+    if next_id is None:
         closing = progress.closing_words(ids)
-        step = Shown(escape(closing), closing)
+        return Shown(escape(closing), closing)
+
+    if idea := progress.course.lesson_between(done.short, _short_name(next_id)):
+        link = _link(f"lesson {idea.number}, {idea.title}", idea.lesson)
     else:
-        lesson = progress.course.lesson_between(done.short, following.partition("_")[0])
-        link = (
-            _link(f"lesson {lesson.number}, {lesson.title}", lesson.lesson)
-            if lesson
-            else exercise_link(following)
-        )
-        step = Shown(f"Next: {link.html}", f"Next: {link.text}")
-    return Checked(card([listing(words), tag("div", raw=step.html)], right=True), words + step.text)
+        link = exercise_link(next_id)
+    return Shown(f"Next: {link.html}", f"Next: {link.text}")
 
 
 def path_done(ahead: Outlook) -> Shown:
@@ -116,13 +123,18 @@ def path_done(ahead: Outlook) -> Shown:
 
 def exercise_link(name: str) -> Shown:
     """Return a link to an exercise's notebook. Only `jobkit lab` writes those; elsewhere say how to begin."""
-    folder = next(path for path in folders() if name in {path.name, path.name.partition("_")[0]})
+    folder = next(path for path in folders() if name in {path.name, _short_name(path.name)})
     title = (folder / "task.md").read_text(encoding="utf-8").partition("\n")[0].lstrip("# ")
     if Path(f"{folder.name}.ipynb").exists():
         return _link(title, folder.name)
-    text = f"{title}. To begin, run this in an empty cell: %%exercise {folder.name.partition('_')[0]}"
+    text = f"{title}. To begin, run this in an empty cell: %%exercise {_short_name(folder.name)}"
     return Shown(escape(text), text)
 
 
 def _link(words: str, notebook: str) -> Shown:
     return Shown(tag("a", raw=tag("b", words), href=f"{notebook}.ipynb"), words)
+
+
+def _short_name(exercise_id: str) -> str:
+    """Return the part of an exercise's id before its first underscore, such as "ex03"."""
+    return exercise_id.partition("_")[0]

@@ -10,21 +10,28 @@ from pathlib import Path
 
 _KIT = Path(__file__).resolve().parents[2]
 
-for _name in ("jobqueue", "exercises", "webui"):
-    if not (_KIT / _name).is_dir():  # the site that runs in a browser has no webui
-        continue
+
+def _import_from_kit(name: str) -> None:
+    """Import one of the kit's packages. Later imports of that name then find it in `sys.modules`."""
     sys.path.insert(0, str(_KIT))
     try:
-        _package = import_module(_name)
-    except ModuleNotFoundError as _missing:
+        package = import_module(name)
+    except ModuleNotFoundError as missing:
         raise ImportError(
-            f"This Python lacks `{_missing.name}`, which the kit needs. Start the lessons from the kit's "
+            f"This Python lacks `{missing.name}`, which the kit needs. Start the lessons from the kit's "
             "folder with: make lab. In VS Code, choose the kit's .venv under Select Kernel."
         ) from None
     finally:
         sys.path.remove(str(_KIT))
-    if not hasattr(_package, "__path__"):
+
+    is_single_file = not hasattr(package, "__path__")  # so it's the learner's, which was imported earlier
+    if is_single_file:
         raise ImportError(
-            f"The lessons need the kit's `{_name}`, but this kernel has imported {_package.__file__}. "
+            f"The lessons need the kit's `{name}`, but this kernel has imported {package.__file__}. "
             "Rename that file, then restart the kernel."
         )
+
+
+for _name in ("jobqueue", "exercises", "webui"):
+    if (_KIT / _name).is_dir():  # the site that runs in a browser has no webui
+        _import_from_kit(_name)

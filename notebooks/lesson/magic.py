@@ -8,7 +8,7 @@ After the check the cell also runs in the kernel, so that later cells can call t
 import os
 import subprocess
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from exercises.cell_starter import for_a_cell
 from exercises.files import write_whole
@@ -29,58 +29,6 @@ _WRITTEN: dict[Path, str] = {}
 """The text that this kernel last wrote to each answer file. Any other content is backed up first."""
 
 
-def exercise(line: str, cell: str) -> Shown:
-    """Write a cell into the answer file of the exercise named behind `%%exercise`, and check it.
-
-    An empty cell is filled instead: with the answer so far, or else with the starter. The starter itself never
-    replaces an answer that was begun elsewhere: the cell gets that answer.
-    """
-    not_in_browser("processes")
-    try:
-        found = find(line)
-        answer = AnswerFile.of(found, folder())
-        is_empty = not cell.strip()
-        if is_empty or (_is_starter(cell, found) and _has_other_work(answer, found)):
-            return _fill(answer, found, with_task=is_empty)
-        notes = _write(answer, cell, found)
-    except (ExerciseError, OSError) as problem:
-        return Shown(card([listing(str(problem))], right=False), str(problem))
-    words, code = _jobkit("check", found.short, "--in-cell")
-    if (shell := display.shell()) is not None:
-        notes += define(shell, cell, answer.path) if code in _RAN_TO_ITS_END else _NOT_RUN
-    if code == 0:
-        return passed(notes + words, found, folder())
-    return FailedCheck(notes + words, found.short, hint=lambda: _jobkit("hint", found.short)[0])
-
-
-def _jobkit(*arguments: str) -> tuple[str, int]:
-    """Run a `jobkit` command in a subprocess, and return its output and its exit code."""
-    done = subprocess.run(  # noqa: S603 - our own command
-        module_command("webui.cli", *arguments),
-        cwd=folder(),
-        env=os.environ | {"PYTHONIOENCODING": "utf-8"},  # to a pipe, Windows writes its code page
-        capture_output=True,
-        encoding="utf-8",
-        errors="replace",
-        check=False,
-    )
-    return done.stdout + done.stderr, done.returncode
-
-
-def _is_starter(text: str, found: Exercise) -> bool:
-    """Return whether a text is the untouched starter, as worded for a file or for a cell."""
-    starter = found.text("starter.py")
-    return text.strip() in {starter.strip(), for_a_cell(starter).strip()}
-
-
-def _has_other_work(answer: AnswerFile, found: Exercise) -> bool:
-    """Return whether the file holds work that no cell of this kernel wrote."""
-    if not answer.path.exists():
-        return False
-    text = _text_of(answer)
-    return not _is_starter(text, found) and text.strip() != _WRITTEN.get(answer.path, "").strip()
-
-
 def register(shell: Any) -> None:
     """Register the `%%exercise` magic with an IPython shell. With None, do nothing."""
     if shell is not None:
@@ -99,10 +47,68 @@ def _with_a_body(lines: list[str]) -> list[str]:
     return [lines[0].rstrip("\n") + "\n", "\n"] if is_empty else lines
 
 
-def _write(answer: AnswerFile, cell: str, found: Exercise) -> str:
+def exercise(line: str, cell: str) -> Shown:
+    """Write a cell into the answer file of the exercise named behind `%%exercise`, and check it.
+
+    An empty cell is filled instead: with the answer so far, or else with the starter. The starter itself never
+    replaces an answer that was begun elsewhere: the cell gets that answer.
+    """
+    not_in_browser("processes")
+    try:
+        chosen = find(line)
+        answer = AnswerFile.of(chosen, folder())
+        is_empty = not cell.strip()
+        if is_empty or (_is_starter(cell, chosen) and _has_other_work(answer, chosen)):
+            return _fill_cell(answer, chosen, with_task=is_empty)
+        notes = _write_answer(answer, cell, chosen)
+    except (ExerciseError, OSError) as problem:
+        return Shown(card([listing(str(problem))], right=False), str(problem))
+
+    check = _jobkit("check", chosen.short, "--in-cell")
+    if (shell := display.shell()) is not None:
+        notes += define(shell, cell, answer.path) if check.exit_code in _RAN_TO_ITS_END else _NOT_RUN
+    if check.exit_code == 0:
+        return passed(notes + check.output, chosen, folder())
+    return FailedCheck(notes + check.output, chosen.short, hint=lambda: _jobkit("hint", chosen.short).output)
+
+
+class _Finished(NamedTuple):
+    output: str
+    exit_code: int
+
+
+def _jobkit(*arguments: str) -> _Finished:
+    """Run a `jobkit` command in a subprocess."""
+    done = subprocess.run(  # noqa: S603 - our own command
+        module_command("webui.cli", *arguments),
+        cwd=folder(),
+        env=os.environ | {"PYTHONIOENCODING": "utf-8"},  # to a pipe, Windows writes its code page
+        capture_output=True,
+        encoding="utf-8",
+        errors="replace",
+        check=False,
+    )
+    return _Finished(done.stdout + done.stderr, done.returncode)
+
+
+def _is_starter(text: str, exercise: Exercise) -> bool:
+    """Return whether a text is the untouched starter, as worded for a file or for a cell."""
+    starter = exercise.text("starter.py")
+    return text.strip() in {starter.strip(), for_a_cell(starter).strip()}
+
+
+def _has_other_work(answer: AnswerFile, exercise: Exercise) -> bool:
+    """Return whether the file holds work that no cell of this kernel wrote."""
+    if not answer.path.exists():
+        return False
+    text = _text_of(answer)
+    return not _is_starter(text, exercise) and text.strip() != _WRITTEN.get(answer.path, "").strip()
+
+
+def _write_answer(answer: AnswerFile, cell: str, exercise: Exercise) -> str:
     """Write the cell to the answer file. Back up work from elsewhere first, and return a note on that."""
     backup: Path | None = None
-    needs_backup = _has_other_work(answer, found) and _text_of(answer).strip() != cell.strip()
+    needs_backup = _has_other_work(answer, exercise) and _text_of(answer).strip() != cell.strip()
 
     def keep_other_work() -> None:
         nonlocal backup
@@ -122,22 +128,22 @@ def _text_of(answer: AnswerFile) -> str:
     return answer.path.read_text(encoding="utf-8", errors="backslashreplace")
 
 
-def _fill(answer: AnswerFile, found: Exercise, *, with_task: bool) -> Shown:
+def _fill_cell(answer: AnswerFile, exercise: Exercise, *, with_task: bool) -> Shown:
     """Replace the cell's content with the saved answer, or else the starter. Outside a notebook, show it."""
-    starter = found.text("starter.py")
+    starter = exercise.text("starter.py")
     text = _text_of(answer) if answer.path.exists() else starter
-    if _is_starter(text, found):
+    if _is_starter(text, exercise):
         text = for_a_cell(starter)
     what = "your answer so far" if answer.path.exists() else "the starter"
     shell = display.shell()
     if shell is None:
         words = f"Here is {what}: put it into the cell.\n\n{text}"
         return Shown(card([listing(words)]), words)
-    shell.set_next_input(f"%%exercise {found.short}\n{text}", replace=True)
-    says = f"The cell has {what} now. Fill in the holes, then run it again."
+    shell.set_next_input(f"%%exercise {exercise.short}\n{text}", replace=True)
+    message = f"The cell has {what} now. Fill in the holes, then run it again."
     if with_task:
-        says += f" This is the task:\n\n{found.text('task.md')}"
+        message += f" This is the task:\n\n{exercise.text('task.md')}"
     from markdown_it import MarkdownIt  # noqa: PLC0415 - Python in a browser doesn't have it
 
-    html = MarkdownIt("commonmark", {"html": False}).enable("table").render(says)
-    return Shown(card([html]), says)
+    html = MarkdownIt("commonmark", {"html": False}).enable("table").render(message)
+    return Shown(card([html]), message)

@@ -5,7 +5,6 @@ read or saved unless a person runs the kernel, so a test or a lesson's page leav
 """
 
 import json
-from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 
@@ -31,15 +30,15 @@ def course(path: str | None = None) -> Shown:
     if path is not None and path not in PATHS:
         words = f"There is no path {path!r}. Choose from: {', '.join(PATHS)}."
         return Shown(card([tag("div", words)], right=False), words)
+    progress = _read_progress()
     if path:
-        progress, problem = _update_progress(lambda standing: setattr(standing, "path", path))
-        if problem:
+        progress.course.path = path
+        if problem := _save(progress):
             return _not_saved("Your path", problem)
-    else:
-        progress = _read_progress()
     chosen = progress.course.chosen
 
-    items, lines = [], []
+    items = []
+    lines = []
     for idea in chosen.ideas:
         mark = " ✓" if idea.number in progress.course.finished else ""
         items.append(tag("li", raw=_link(idea) + mark))
@@ -53,17 +52,18 @@ def course(path: str | None = None) -> Shown:
 
 def finish(number: str) -> Shown:
     """Mark the lesson of this number as finished, and show what comes next."""
-    progress, problem = _update_progress(lambda standing: standing.note_finished(number))
-    idea, standing = IDEAS[number], progress.course
+    progress = _read_progress()
+    progress.course.note_finished(number)
+    problem = _save(progress)
+
+    idea = IDEAS[number]
     ahead = outlook(progress, after=idea)
-    path = ahead.path
-    is_on_path = idea in path.ideas
-    count = f": {standing.done_of(path)} of {len(path.ideas)} on “{path.title}”" if is_on_path else ""
-    said = f"Lesson {number} is finished{count}." if has_reader() else f"That was lesson {number}."
-    parts = [_not_saved(f"Lesson {number}", problem) if problem else _line(said)]
-    if standing.missed:
+    parts = [
+        _not_saved(f"Lesson {number}", problem) if problem else _finished_line(idea, progress.course, ahead)
+    ]
+    if progress.course.missed:
         parts.append(_line("If you like, try a few guesses again: on the Course page, or with jobkit review"))
-    if is_on_path and ahead.is_done:
+    if idea in ahead.path.ideas and ahead.is_done:
         parts.append(path_done(ahead))
     else:
         parts += _next_steps(idea, ahead)
@@ -71,9 +71,20 @@ def finish(number: str) -> Shown:
     return Shown(html, "\n".join(part.text for part in parts), essay="")
 
 
+def _finished_line(idea: Idea, standing: Standing, ahead: Outlook) -> Shown:
+    if not has_reader():
+        return _line(f"That was lesson {idea.number}.")
+    path = ahead.path
+    if idea not in path.ideas:
+        return _line(f"Lesson {idea.number} is finished.")
+    count = f"{standing.done_of(path)} of {len(path.ideas)}"
+    return _line(f"Lesson {idea.number} is finished: {count} on “{path.title}”.")
+
+
 def _next_steps(idea: Idea, ahead: Outlook) -> list[Shown]:
     """Return a lesson's exercises and the next lesson. At a path's end, only its closing exercise is named."""
-    steps, exercises = [], idea.exercises
+    steps = []
+    exercises = idea.exercises
     if idea in ahead.path.ideas and not ahead.has_lessons_left:
         steps.append(_line(f"That was the last lesson of your path. It ends with {ahead.exercise}."))
         exercises = [ahead.exercise]
@@ -90,7 +101,9 @@ def note_guess(question: str, *, is_right: bool) -> None:
     """Keep a first guess in the progress, so that a wrong one can be tried again later."""
     if has_reader() and question not in _JUDGED:
         _JUDGED.add(question)
-        _update_progress(lambda standing: standing.note_guess(question, is_right=is_right))
+        progress = _read_progress()
+        progress.course.note_guess(question, is_right=is_right)
+        _save(progress)  # a failure isn't worth interrupting the lesson for
 
 
 def keep_answer(question: str, option: str) -> None:
@@ -113,16 +126,14 @@ def _read_progress() -> Progress:
     return Progress.read(folder()) if has_reader() else Progress(Path())
 
 
-def _update_progress(change: Callable[[Standing], None]) -> tuple[Progress, str]:
-    """Apply `change` to the learner's course progress and save it. Return the progress, and any save error."""
-    progress = _read_progress()
-    change(progress.course)
+def _save(progress: Progress) -> str:
+    """Save the learner's progress. Return the error's message if that fails, and else an empty string."""
     try:
         if has_reader():
             progress.write()
     except (ExerciseError, OSError) as problem:
-        return progress, str(problem)
-    return progress, ""
+        return str(problem)
+    return ""
 
 
 def _not_saved(what: str, problem: str) -> Shown:

@@ -1,4 +1,14 @@
-"""Replays lesson 00's recorded outputs where no worker can start: on its page, and in a browser's Python."""
+"""Replays lesson 00's recorded outputs where no worker can start: on its page, and in a browser's Python.
+
+The recording has each cell's `source` and its `outputs`, by the cell's id. An output is a kind and a content:
+
+    "folder"    the cell made the lesson's folder; a notice about the recording takes its place
+    "moment"    the fields of a `Moment`: the picture that `lesson.follow` showed
+    "reveal"    the arguments of `lesson.reveal`
+    any other   printed text
+
+`tests/notebooks/test_first_lesson.py` compares it with a fresh run, and can rewrite it.
+"""
 
 import json
 from collections.abc import Iterator
@@ -11,7 +21,7 @@ from lesson.props.l00_moment import Moment, draw
 from lesson.questions import reveal
 
 RECORDED = Path(__file__).parents[2] / "recorded" / "00_cells.json"
-"""For each cell that needs the worker or its folder: the cell's `source`, and its `outputs` by kind."""
+"""It has the cells that need the worker or its folder."""
 
 _NOTICE = (
     "**The results below are a recorded run** of a real worker. To run this code yourself and change it, "

@@ -1,4 +1,11 @@
-"""Lesson 00's worker: the real `jobkit worker` in a process of its own, and the folder in which it works."""
+"""Lesson 00's worker: the real `jobkit worker` in a process of its own, and the folder in which it works.
+
+    lesson.fresh_folder()
+    worker = lesson.start("jobkit worker ...")
+    worker.kill()
+
+A thread collects each process's output, which `l00_follow.py` shows and searches.
+"""
 
 import atexit
 import gc
@@ -11,6 +18,7 @@ import tempfile
 import threading
 from functools import cache
 from pathlib import Path
+from typing import IO
 
 from exercises.grader.judging.answers import FOLDER
 from jobqueue import JobQueue
@@ -53,7 +61,7 @@ class WorkerProcess:
         self.log: list[str] = []
         self.was_killed = False
         self._process: subprocess.Popen[str] | None = None
-        self._has_exited = threading.Event()
+        self._output: _Output | None = None
 
     def __repr__(self) -> str:
         return f"A worker that {'is running' if self.is_running else 'has stopped'}."
@@ -61,7 +69,7 @@ class WorkerProcess:
     @property
     def is_running(self) -> bool:
         """Whether the process is alive. Once it's False, the log is complete."""
-        return self._process is not None and not self._has_exited.is_set()
+        return self._process is not None and self._output is not None and not self._output.has_ended.is_set()
 
     def start(self) -> None:
         """Start a new process in place of the old one, and wait until it polls.
@@ -70,29 +78,13 @@ class WorkerProcess:
             LessonError: it didn't start. The message has the worker's own words.
         """
         self.kill()
-        # JOBKIT_BACKOFF and the like would change what the lesson shows.
-        environment = {name: value for name, value in os.environ.items() if not name.startswith("JOBKIT_")}
-        # -B: Python's cache of tasks.py would miss an edit that keeps the file's size, within one second.
-        self._process = subprocess.Popen(  # noqa: S603 - our own program
-            [sys.executable, "-P", "-B", "-u", "-c", _CHILD, *self.arguments],
-            env=environment | {"PYTHONUTF8": "1", "PYTHONIOENCODING": "utf-8"},
-            stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            encoding="utf-8",
-            errors="replace",
-            start_new_session=True,  # Jupyter's stop button interrupts the cell, not the worker
-        )
-        # New objects: the last process's reader can still be writing to the old ones.
-        self.log = []
-        self._has_exited = threading.Event()
+        self._process = _spawn(self.arguments)
+        self._output = _Output(self._process)  # a new one: the last process's thread can still be writing
+        self.log = self._output.lines
         self.was_killed = False
-        has_answered = threading.Event()
-        reading = (self._process, self.log, has_answered, self._has_exited)
-        threading.Thread(target=_read, args=reading, daemon=True).start()
         with status_line() as say:
             say("Starting the worker ...")
-            is_in_time = has_answered.wait(_LONGEST_START_SECONDS)
+            is_in_time = self._output.is_ready_or_ended.wait(_LONGEST_START_SECONDS)
         if not is_in_time:
             self.kill()
             raise LessonError(
@@ -122,22 +114,44 @@ class WorkerProcess:
         if process.stdin:
             process.stdin.close()  # on Windows, `kill` can reach only a launcher in front of Python
         process.wait()
-        self._has_exited.wait(5)  # a handler's own child process can keep the output open
+        if self._output:
+            self._output.has_ended.wait(5)  # a handler's own child process can keep the output open
 
 
-def _read(
-    process: "subprocess.Popen[str]", log: list[str], has_answered: threading.Event, has_exited: threading.Event
-) -> None:
-    """Append a worker's output to `log` until it exits. Set `has_answered` once it's ready, or has exited."""
-    assert process.stdout is not None  # noqa: S101 - for the type checker
-    with process.stdout:
-        for line in process.stdout:
-            log.append(_TIME_AND_NAME.sub("", line.rstrip()))
-            # `jobkit worker` prints this line when it has started.
-            if log[-1].startswith("works on "):
-                has_answered.set()
-    has_exited.set()
-    has_answered.set()
+def _spawn(arguments: list[str]) -> "subprocess.Popen[str]":
+    """Start `jobkit` with these arguments, and with all its output in one pipe."""
+    # JOBKIT_BACKOFF and the like would change what the lesson shows.
+    environment = {name: value for name, value in os.environ.items() if not name.startswith("JOBKIT_")}
+    # -B: Python's cache of tasks.py would miss an edit that keeps the file's size, within one second.
+    return subprocess.Popen(  # noqa: S603 - our own program
+        [sys.executable, "-P", "-B", "-u", "-c", _CHILD, *arguments],
+        env=environment | {"PYTHONUTF8": "1", "PYTHONIOENCODING": "utf-8"},
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        encoding="utf-8",
+        errors="replace",
+        start_new_session=True,  # Jupyter's stop button interrupts the cell, not the worker
+    )
+
+
+class _Output:
+    """Collects the lines that a worker's process prints, in a thread, until the process exits."""
+
+    def __init__(self, process: "subprocess.Popen[str]") -> None:
+        self.lines: list[str] = []
+        self.is_ready_or_ended = threading.Event()
+        self.has_ended = threading.Event()
+        threading.Thread(target=self._read, args=[process.stdout], daemon=True).start()
+
+    def _read(self, stdout: IO[str]) -> None:
+        with stdout:
+            for line in stdout:
+                self.lines.append(_TIME_AND_NAME.sub("", line.rstrip()))
+                if self.lines[-1].startswith("works on "):  # `jobkit worker` prints this when it has started
+                    self.is_ready_or_ended.set()
+        self.has_ended.set()
+        self.is_ready_or_ended.set()
 
 
 def start(command: str) -> WorkerProcess:
@@ -164,10 +178,8 @@ def fresh_folder() -> Shown:
     for worker in WORKERS.values():
         worker.kill()
         worker.log = []
-    for value in list(getattr(shell(), "user_ns", {}).values()):
-        if isinstance(value, JobQueue):
-            value.close()
-    gc.collect()  # closes the queue of a cell that ran twice: Windows can't delete an open file
+    _close_notebooks_queues()
+
     own = _own_folder()
     try:
         own.mkdir(parents=True, exist_ok=True)
@@ -182,6 +194,14 @@ def fresh_folder() -> Shown:
         ) from None
     words = f"This lesson's files are in `{own}`."
     return Shown(card([rich(words)]), words)
+
+
+def _close_notebooks_queues() -> None:
+    """Close every queue that the cells have opened: Windows can't delete an open file."""
+    for value in list(getattr(shell(), "user_ns", {}).values()):
+        if isinstance(value, JobQueue):
+            value.close()
+    gc.collect()  # closes the queue of a cell that ran twice, which no variable holds any more
 
 
 @cache

@@ -1,7 +1,8 @@
 """Runs the learner's Django app, `shop` in the current folder, with real Celery. `l01b_shop.py` starts it.
 
-The argument says what to do, as JSON, and what happened goes into `result.json`. The broker and the result
-backend are in memory, and the worker is a thread, so no server is needed.
+The argument says what to do, as JSON: `{"do": "test"}`, or `{"do": "order", "worker": "fast",
+"mail_failures": 1}` with the arguments of `DjangoShop.place_order`. What happened goes into `result.json`. The
+broker and the result backend are in memory, and the worker is a thread, so no server is needed.
 """
 
 import json
@@ -9,12 +10,13 @@ import os
 import sys
 import threading
 import time
+from collections.abc import Callable
 from contextlib import ExitStack
 from functools import partial
 from importlib import import_module
 from importlib.metadata import version
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 import django
 from celery import signals
@@ -29,46 +31,164 @@ from kombu.exceptions import EncodeError
 
 MAIL_SECONDS = 2
 PATIENCE_SECONDS = 30
-ASKED = json.loads(sys.argv[1])
-"""What to do: "do" is "test" or "order". An order also has the arguments of `DjangoShop.place_order`."""
-STEPS: list[tuple[str, str, str]] = []
-"""The recorded steps, each as (who: "view" or "worker", colour, description)."""
-SUBMITTED: dict[str, threading.Event] = {}
-"""For each submitted task's id, an event that is set when the task has ended."""
-MAY_START = threading.Event()
-"""The worker waits for this event, so that the order of the steps is the same in every run."""
-RUNNING = ExitStack()
-"""Keeps the worker running. It's never closed: the worker ends with the process."""
-WAITS: list[float] = []
-"""The seconds for which the view waited for a fast worker; they don't count as the view's own time."""
+
+
+class Step(NamedTuple):
+    """Something that the view or the worker did. `look` is its colour in the lesson's picture."""
+
+    who: str
+    look: str
+    words: str
+
+
+STEPS: list[Step] = []
+"""What has happened so far. It's global because Django makes `SlowMail` by itself, from its name."""
+
+
+def record(look: str, words: str) -> None:
+    """Record a step of the view, which has the main thread, or of the worker."""
+    who = "view" if threading.current_thread() is threading.main_thread() else "worker"
+    STEPS.append(Step(who, look, words))
 
 
 class SlowMail(EmailBackend):  # type: ignore[misc]
     """A mail server that takes its time, and can be down at first."""
 
-    failures = ASKED.get("mail_failures", 0)
+    failures_left = 0
 
     def send_messages(self, messages: Any) -> int:
         """Send the messages slowly, or raise `ConnectionRefusedError` while the server is set to be down."""
-        if SlowMail.failures:
-            SlowMail.failures -= 1
+        if SlowMail.failures_left:
+            SlowMail.failures_left -= 1
             raise ConnectionRefusedError("the mail server is down")
         time.sleep(MAIL_SECONDS)
-        note("run", f"sends the email, in {MAIL_SECONDS} s")
+        record("run", f"sends the email, in {MAIL_SECONDS} s")
         return int(super().send_messages(messages))
 
 
-def note(look: str, words: str) -> None:
-    """Record a step of the view, which has the main thread, or of the worker."""
-    STEPS.append(("view" if threading.current_thread() is threading.main_thread() else "worker", look, words))
+class Tasks:
+    """Follows the submitted tasks through Celery's signals, and decides when the worker may run them.
+
+    The worker is held back until the view has returned, so that the steps have the same order in every run. A
+    *fast* worker runs the first task inside the view's open transaction instead, while the view waits.
+    """
+
+    def __init__(self, *, is_worker_fast: bool) -> None:
+        self.is_worker_fast = is_worker_fast
+        self.has_ended: dict[str, threading.Event] = {}  # by the task's id
+        self.worker_may_start = threading.Event()
+        self.view_waited_seconds = 0.0  # for a fast worker; that isn't the view's own time
+
+    def connect(self) -> None:
+        """Start to listen."""
+        receivers = {
+            signals.before_task_publish: self._before_submit,
+            signals.after_task_publish: self._after_submit,
+            signals.task_prerun: self._before_attempt,
+            signals.task_retry: lambda reason, **_: record("wait", f"{type(reason.exc).__name__}: retry later"),
+            signals.task_failure: lambda exception, **_: record("dead", describe(exception)),
+            signals.task_success: lambda **_: record("ok", "done"),
+            signals.task_postrun: self._after_attempt,
+        }
+        for signal, receiver in receivers.items():
+            signal.connect(receiver, weak=False)
+
+    def wait_for_all(self) -> bool:
+        """Return whether all tasks end in time."""
+        return all(ended.wait(PATIENCE_SECONDS) for ended in list(self.has_ended.values()))
+
+    def _before_submit(self, headers: Any, body: Any, sender: str, **_: Any) -> None:
+        headers["eta"] = None  # a retry comes at once: nobody wants to watch a backoff of a minute
+        is_retry = headers["id"] in self.has_ended
+        if not is_retry:
+            self.has_ended[headers["id"]] = threading.Event()
+            positional, named, *_rest = body
+            arguments = [*map(repr, positional), *(f"{name}={value!r}" for name, value in named.items())]
+            record("ready", f"submits {sender.rpartition('.')[2]}({', '.join(arguments)})")
+
+    def _after_submit(self, headers: Any, **_: Any) -> None:
+        if self.is_worker_fast and connection.in_atomic_block and not self.worker_may_start.is_set():
+            began = time.monotonic()
+            self.worker_may_start.set()
+            self.has_ended[headers["id"]].wait(PATIENCE_SECONDS)
+            self.view_waited_seconds += time.monotonic() - began
+
+    def _before_attempt(self, task: Any, **_: Any) -> None:
+        self.worker_may_start.wait()
+        record("plain", f"starts attempt {task.request.retries + 1}")
+
+    def _after_attempt(self, task_id: str, state: str, **_: Any) -> None:
+        if state != "RETRY":
+            self.has_ended[task_id].set()
 
 
-def error_words(error: BaseException) -> str:
-    """Format an exception as "Type: message", like the last line of its traceback."""
-    return f"{type(error).__name__}: {error}".removesuffix(".")
+def place_order(worker: str, mail_failures: int, until_exit: ExitStack) -> dict[str, Any]:
+    """Send one request to the view, and let the worker run what it has submitted."""
+    SlowMail.failures_left = mail_failures
+    app = set_up_django("__main__.SlowMail")
+    view = import_module("shop.views").place_order
+    record_saves_and_commits()
+    tasks = Tasks(is_worker_fast=worker == "fast")
+    tasks.connect()
+    if app:
+        # Celery sets these up on first use, which must not count as the view's time.
+        _ = app.backend
+        app.amqp.producer_pool.acquire().release()
+    if app and worker != "off":
+        until_exit.enter_context(start_worker(app, perform_ping_check=False))
+
+    seconds = call_view(view, tasks)
+    tasks.worker_may_start.set()
+    if worker != "off" and not tasks.wait_for_all():
+        STEPS.append(Step("worker", "wait", f"hasn't finished after {PATIENCE_SECONDS} s"))
+    states = [app.AsyncResult(task_id).state for task_id in tasks.has_ended]
+    return {"steps": list(STEPS), "states": states, "emails": len(mail.outbox), "seconds": round(seconds, 1)}
 
 
-def set_up(mail_backend: str) -> Any:
+def call_view(view: Callable[[Any], object], tasks: Tasks) -> float:
+    """Post an order, and return how many seconds the customer waits for the page."""
+    request = RequestFactory().post("/", {"email": "ada@example.com"})
+    began = time.monotonic()
+    try:
+        view(request)
+        record("ok", "returns the page")
+    except Exception as error:  # the customer would see an error page
+        if isinstance(error, EncodeError):  # the last submit was announced, but never sent
+            tasks.has_ended.popitem()
+            STEPS.pop()
+        record("dead", describe(error))
+    return time.monotonic() - began - tasks.view_waited_seconds
+
+
+def record_saves_and_commits() -> None:
+    """Record what the view does to the database."""
+    post_save.connect(lambda instance, **_: record("plain", f"saves order {instance.pk}"), weak=False)
+    original_commit = connection.commit
+
+    def commit() -> None:
+        original_commit()
+        record("plain", "commits")
+
+    connection.commit = commit  # Django has no signal for a commit
+
+
+def crash_test() -> dict[str, Any]:
+    """Run the first crash test of `tests.py`. Functions come before a test case's methods."""
+    set_up_django("django.core.mail.backends.locmem.EmailBackend")
+    defined = list(vars(import_module("shop.tests")).values())
+    # `@crash_test` gives a test the attribute `report`, which runs it.
+    tests = [function.report for function in defined if hasattr(function, "report")]
+    cases = [value for value in defined if isinstance(value, type) and value.__module__ == "shop.tests"]
+    for case in cases:
+        methods = vars(case).items()
+        tests += [partial(method.report, case(name)) for name, method in methods if hasattr(method, "report")]
+    if not tests:
+        raise LookupError("tests.py has no function with @crash_test")
+    report = tests[0]()
+    return {"html": report._repr_html_(), "text": str(report), "is_unsafe": report.story is not None}
+
+
+def set_up_django(mail_backend: str) -> Any:
     """Start Django on a new database, and return the shop's Celery app; None if it has none yet."""
     sys.path.insert(0, str(Path.cwd()))
     settings.configure(
@@ -87,104 +207,23 @@ def set_up(mail_backend: str) -> Any:
     return import_module("shop.celery").app if Path("shop/celery.py").exists() else None
 
 
-def listen() -> None:
-    """Connect to Django's and Celery's signals, to record each step of the view and the worker."""
-
-    def submitting(headers: Any, body: Any, sender: str, **_: Any) -> None:
-        headers["eta"] = None  # a retry comes at once: nobody wants to watch a backoff of a minute
-        if headers["id"] not in SUBMITTED:  # else it's a retry
-            SUBMITTED[headers["id"]] = threading.Event()
-            positional, named, *_rest = body
-            arguments = [*map(repr, positional), *(f"{name}={value!r}" for name, value in named.items())]
-            note("ready", f"submits {sender.rpartition('.')[2]}({', '.join(arguments)})")
-
-    def submitted(headers: Any, **_: Any) -> None:
-        """Let a "fast" worker run the task to its end while the view's transaction is still open."""
-        if ASKED["worker"] == "fast" and connection.in_atomic_block and not MAY_START.is_set():
-            began = time.monotonic()
-            MAY_START.set()
-            SUBMITTED[headers["id"]].wait(PATIENCE_SECONDS)
-            WAITS.append(time.monotonic() - began)
-
-    def starting(task: Any, **_: Any) -> None:
-        MAY_START.wait()
-        note("plain", f"starts attempt {task.request.retries + 1}")
-
-    def ended(task_id: str, state: str, **_: Any) -> None:
-        if state != "RETRY":
-            SUBMITTED[task_id].set()
-
-    # Django has no signal for a commit, so wrap the method. The default argument keeps the original.
-    def commit(commit_now: Any = connection.commit) -> None:
-        commit_now()
-        note("plain", "commits")
-
-    connection.commit = commit
-    post_save.connect(lambda instance, **_: note("plain", f"saves order {instance.pk}"), weak=False)
-    for signal, receiver in {
-        signals.before_task_publish: submitting,
-        signals.after_task_publish: submitted,
-        signals.task_prerun: starting,
-        signals.task_retry: lambda reason, **_: note("wait", f"{type(reason.exc).__name__}: retry later"),
-        signals.task_failure: lambda exception, **_: note("dead", error_words(exception)),
-        signals.task_success: lambda **_: note("ok", "done"),
-        signals.task_postrun: ended,
-    }.items():
-        signal.connect(receiver, weak=False)
+def describe(error: BaseException) -> str:
+    """Format an exception as "Type: message", like the last line of its traceback."""
+    return f"{type(error).__name__}: {error}".removesuffix(".")
 
 
-def place_order() -> dict[str, Any]:
-    """Send one request to the view, and let the worker do what it has submitted."""
-    app = set_up("__main__.SlowMail")
-    view = import_module("shop.views").place_order
-    listen()
-    if app:
-        # Celery sets these up on first use, which must not count as the view's time.
-        _ = app.backend
-        app.amqp.producer_pool.acquire().release()
-    if app and ASKED["worker"] != "off":
-        RUNNING.enter_context(start_worker(app, perform_ping_check=False))
-
-    request = RequestFactory().post("/", {"email": "ada@example.com"})
-    began = time.monotonic()
-    try:
-        view(request)
-        note("ok", "returns the page")
-    except Exception as error:  # the customer would see an error page
-        if isinstance(error, EncodeError):  # the last submit was announced, but never sent
-            SUBMITTED.popitem()
-            STEPS.pop()
-        note("dead", error_words(error))
-    seconds = time.monotonic() - began - sum(WAITS)
-    MAY_START.set()
-    if ASKED["worker"] != "off" and not all(end.wait(PATIENCE_SECONDS) for end in list(SUBMITTED.values())):
-        STEPS.append(("worker", "wait", f"hasn't finished after {PATIENCE_SECONDS} s"))
-    states = [app.AsyncResult(task).state for task in SUBMITTED]
-    return {"steps": list(STEPS), "states": states, "emails": len(mail.outbox), "seconds": round(seconds, 1)}
-
-
-def crash_test() -> dict[str, Any]:
-    """Run the first crash test of `tests.py`.
-
-    `@crash_test` gives a test the attribute `report`, which runs it. Functions come before a test case's
-    methods.
-    """
-    set_up("django.core.mail.backends.locmem.EmailBackend")
-    found = list(vars(import_module("shop.tests")).values())
-    tests = [test.report for test in found if hasattr(test, "report")]
-    cases = [value for value in found if isinstance(value, type) and value.__module__ == "shop.tests"]
-    for case in cases:
-        tests += [
-            partial(test.report, case(name)) for name, test in vars(case).items() if hasattr(test, "report")
-        ]
-    if not tests:
-        raise LookupError("tests.py has no function with @crash_test")
-    report = tests[0]()
-    return {"html": report._repr_html_(), "text": str(report), "is_unsafe": report.story is not None}
-
-
-if __name__ == "__main__":
-    result = crash_test() if ASKED["do"] == "test" else place_order()
+def main() -> None:
+    """Do what the argument says, write the result, and end the process."""
+    request = json.loads(sys.argv[1])
+    until_exit = ExitStack()  # keeps the worker running; it's never closed
+    if request["do"] == "test":
+        result = crash_test()
+    else:
+        result = place_order(request["worker"], request["mail_failures"], until_exit)
     result["versions"] = f"Django {version('django')} and Celery {version('celery')}"
     Path("result.json").write_text(json.dumps(result), encoding="utf-8")
     os._exit(0)  # the worker would take seconds to stop
+
+
+if __name__ == "__main__":
+    main()

@@ -1,6 +1,8 @@
-"""Lesson 01b's Django app: the learner writes its files in cells, and each run is a new process.
+"""`lesson.DjangoShop`: lesson 01b's Django app, whose files the learner writes in cells with `%%shop`.
 
-Without Django and Celery, a run with the lesson's own files comes from `recorded/`. `notice` says so once.
+Each run writes the files into a temporary folder, and starts `l01b_process.py` there. Its result is a dict,
+which this module draws. Without Django and Celery, the result of a run with the lesson's own files comes from
+`recorded/` instead. `notice` says so once.
 """
 
 import json
@@ -32,6 +34,10 @@ class ShopRun(Shown):
         self.outcome = outcome
 
 
+class NoRunError(Exception):
+    """The shop didn't run. The message is for the learner."""
+
+
 class DjangoShop:
     """A Django app called `shop`, at first without files. `%%shop` writes into the newest one.
 
@@ -53,7 +59,7 @@ class DjangoShop:
         if not why or self._has_said_recorded:
             return None
         self._has_said_recorded = True
-        (versions,) = {found["versions"] for found in _recorded().values()}
+        (versions,) = {result["versions"] for result in _recorded().values()}
         words = f"The results in this lesson are recorded runs, with {versions}."
         return Shown(card([tag("b", words), tag("div", why)]), f"{words} {why}", essay=card([tag("b", words)]))
 
@@ -76,93 +82,108 @@ class DjangoShop:
         """
         if worker not in _WORKERS or type(mail_failures) is not int or mail_failures < 0:
             return _problem(f"Choose a worker from {', '.join(_WORKERS)}, and 0 or more mail_failures.")
-        found = self._run({"do": "order", "worker": worker, "mail_failures": mail_failures})
-        if isinstance(found, ShopRun):
-            return found
-        # Rows for `scenes.setup`: an icon, a title, and then a box for each step.
-        rows = {"view": ["code", "The view"], "worker": ["job", "The worker"]}
-        for number, (who, look, words) in enumerate(found["steps"], start=1):
-            rows[who].append(f"{look}: {number}. {words}")
-        left = [rows["view"]]
-        if any(who == "worker" for who, _, _ in found["steps"]):
-            left.append(rows["worker"])
-        if found["states"]:
-            left.append(["store", "Result backend", *found["states"]])
+        try:
+            result = self._run({"do": "order", "worker": worker, "mail_failures": mail_failures})
+        except NoRunError as error:
+            return _problem(str(error))
 
-        has_failed = any(who == "view" and look == "dead" for who, look, _ in found["steps"])
+        has_failed = any(who == "view" and look == "dead" for who, look, _words in result["steps"])
         page = "an error page" if has_failed else "the page"
-        emails = found["emails"]
-        inbox = {0: "no email", 1: "1 email"}.get(emails, f"{emails} emails")
-        right = [["person", "Ada", f"gets {page} after {found['seconds']} s"], ["mail", "Her inbox", inbox]]
-        drawn = setup({"left": left, "right": right, "titles": ["What ran, in this order", "What Ada sees"]})
-        return self._with_source(drawn, found, f"{page}, {inbox}")
+        inbox = {0: "no email", 1: "1 email"}.get(result["emails"], f"{result['emails']} emails")
+        facts = {
+            "titles": ["What ran, in this order", "What Ada sees"],
+            "left": _rows_of_steps(result),
+            "right": [
+                ["person", "Ada", f"gets {page} after {result['seconds']} s"],
+                ["mail", "Her inbox", inbox],
+            ],
+        }
+        return self._with_source(setup(facts), result, outcome=f"{page}, {inbox}")
 
     def crash_test(self) -> ShopRun:
         """Run the crash test in `tests.py`, and show its report."""
-        found = self._run({"do": "test"})
-        if isinstance(found, ShopRun):
-            return found
-        report = Shown(found["html"], found["text"])
-        return self._with_source(report, found, "yes" if found["is_unsafe"] else "no")
+        try:
+            result = self._run({"do": "test"})
+        except NoRunError as error:
+            return _problem(str(error))
+        report = Shown(result["html"], result["text"])
+        return self._with_source(report, result, outcome="yes" if result["is_unsafe"] else "no")
 
-    def _with_source(self, shown: Shown, found: dict[str, Any], outcome: str) -> ShopRun:
+    def _with_source(self, shown: Shown, result: dict[str, Any], outcome: str) -> ShopRun:
         """Return a run's output with a note on whether it's live, or recorded if no notice has said so yet."""
         if not why_not_live():
-            live = f"Run just now, with {found['versions']}."
+            live = f"Run just now, with {result['versions']}."
             return ShopRun(shown.html + tag("small", live), f"{shown.text}\n{live}", outcome)
         if notice := self.notice():
             return ShopRun(notice.html + shown.html, f"{notice.text}\n{shown.text}", outcome)
         return ShopRun(shown.html, shown.text, outcome)
 
-    def _run(self, asked: dict[str, Any]) -> dict[str, Any] | ShopRun:
-        """Return the result of a live or recorded run of the shop; a `ShopRun` with a message on failure.
-
-        `asked` is the argument of `l01b_process.py`. The result is what its `place_order` or `crash_test`
-        returns.
-        """
-        key = sha256(json.dumps([self.files, asked], sort_keys=True).encode()).hexdigest()[:16]
+    def _run(self, request: dict[str, Any]) -> dict[str, Any]:
+        """Return what `l01b_process.py` answers to a request, live or recorded. Else raise `NoRunError`."""
+        key = sha256(json.dumps([self.files, request], sort_keys=True).encode()).hexdigest()[:16]
         if why := why_not_live():
             recorded: dict[str, Any] | None = _recorded().get(key)
             if recorded is None:
-                return _problem(f"Only the lesson's own code, run from top to bottom, is recorded. {why}")
+                raise NoRunError(f"Only the lesson's own code, run from top to bottom, is recorded. {why}")
             return recorded
+
         with tempfile.TemporaryDirectory(prefix="jobkit-shop-", ignore_cleanup_errors=True) as folder:
             Path(folder, "shop").mkdir()
             for name, source in {"__init__.py": "", **self.files}.items():
                 Path(folder, "shop", name).write_text(source, encoding="utf-8")
             with status_line() as say:
                 say("Starting Django and Celery. This takes a few seconds.")
-                problem = _in_a_process(asked, Path(folder).resolve())
-            if problem:
-                return _problem(problem)
-            found: dict[str, Any] = json.loads(Path(folder, "result.json").read_text(encoding="utf-8"))
-        self.results[key] = found
-        return found
+                result = _run_process(request, Path(folder).resolve())
+        self.results[key] = result
+        return result
 
 
-def _in_a_process(asked: dict[str, Any], folder: Path) -> str:
-    """Run the shop in a subprocess. Return its error with the learner's lines that led to it; "" if none."""
-    command = [sys.executable, "-P", str(Path(__file__).with_name("l01b_process.py")), json.dumps(asked)]
+def _rows_of_steps(result: dict[str, Any]) -> list[list[str]]:
+    """Return the rows for `setup`: each has an icon, a title, and then a box for each step."""
+    boxes: dict[str, list[str]] = {"view": [], "worker": []}
+    for number, (who, look, words) in enumerate(result["steps"], start=1):
+        boxes[who].append(f"{look}: {number}. {words}")
+
+    rows = [["code", "The view", *boxes["view"]]]
+    if boxes["worker"]:
+        rows.append(["job", "The worker", *boxes["worker"]])
+    if result["states"]:
+        rows.append(["store", "Result backend", *result["states"]])
+    return rows
+
+
+def _run_process(request: dict[str, Any], folder: Path) -> dict[str, Any]:
+    """Run the shop in `folder`, and return its result. Raise `NoRunError` if it has none."""
+    command = [sys.executable, "-P", str(Path(__file__).with_name("l01b_process.py")), json.dumps(request)]
     # Celery prefers these variables to its settings, and they could name the learner's real broker.
-    ours = {name: value for name, value in os.environ.items() if not name.startswith(("CELERY_", "DJANGO_"))}
+    environment = {
+        name: value for name, value in os.environ.items() if not name.startswith(("CELERY_", "DJANGO_"))
+    }
     try:
         done = subprocess.run(  # noqa: S603 - our own program
             command,
             cwd=folder,
-            env=ours | {"PYTHONUTF8": "1"},
+            env=environment | {"PYTHONUTF8": "1"},
             capture_output=True,
             timeout=_LONGEST_SECONDS,
             check=False,
         )
     except subprocess.TimeoutExpired:
-        return f"The shop was stopped after {_LONGEST_SECONDS} s. Does its code have an endless loop?"
-    if (folder / "result.json").exists():
-        return ""
-    said = done.stderr.decode(errors="replace").strip()
-    start = said.find(f'  File "{folder}')
-    if start <= 0:  # no line of the learner's is in the traceback, so only the error is shown
-        start = said.rfind("\n") + 1
-    return "The shop didn't run:\n" + said[start:].replace(f"{folder}{os.sep}", "")
+        message = f"The shop was stopped after {_LONGEST_SECONDS} s. Does its code have an endless loop?"
+        raise NoRunError(message) from None
+    if not (folder / "result.json").exists():
+        traceback = _learners_part(done.stderr.decode(errors="replace").strip(), folder)
+        raise NoRunError(f"The shop didn't run:\n{traceback}")
+    result: dict[str, Any] = json.loads((folder / "result.json").read_text(encoding="utf-8"))
+    return result
+
+
+def _learners_part(traceback: str, folder: Path) -> str:
+    """Cut a traceback down to the part from the learner's first line on; without one, to the error itself."""
+    start = traceback.find(f'  File "{folder}')
+    if start <= 0:
+        start = traceback.rfind("\n") + 1
+    return traceback[start:].replace(f"{folder}{os.sep}", "")
 
 
 def why_not_live() -> str:

@@ -1,9 +1,9 @@
 """Lesson 08's real producer and worker processes, which get killed. Their jobs and mails are kept in files.
 
-Its clock stands at 0, as the lesson's does at first, so nothing here waits for time to pass.
+Their clock stays at 0, as the lesson's does at first, so nothing here waits for time to pass.
 
 This file is both sides: `PostOffice` runs in the notebook, and starts this file as a program, which runs
-`_child`.
+`_submit` or `_work`.
 """
 
 import atexit
@@ -13,6 +13,7 @@ import subprocess
 import sys
 import tempfile
 from pathlib import Path
+from typing import NoReturn
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy, TimeSource, open_queue
 
@@ -50,10 +51,10 @@ class PostOffice:
             raise ValueError(f"moment: expected one of {', '.join(map(repr, MOMENTS))}, found {moment!r}")
         if not self.queue().next_up(1):
             raise RuntimeError("work_and_die: no job is ready, so submit one first")
-        self._run_and_kill("work", str(MOMENTS.index(moment)))
+        self._run_and_kill("work", moment)
 
     def _run_and_kill(self, *what: str) -> None:
-        """Run `_child` with these arguments in a new process, and kill it when it reaches its stop."""
+        """Run this file with these arguments in a new process, and kill it when it reaches its stop."""
         command = [sys.executable, str(Path(__file__).resolve()), str(self.folder), *what]
         with subprocess.Popen(  # noqa: S603 - this very file
             command, cwd=ROOT, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
@@ -69,31 +70,38 @@ def _url(folder: Path) -> str:
     return f"sqlite:///{folder / 'jobs.db'}"
 
 
-def _wait_to_be_killed() -> None:
-    """Tell the notebook that the stop is reached, and block. This never returns."""
+def _wait_to_be_killed() -> NoReturn:
+    """Tell the notebook that the stop is reached, and block."""
     print("here", flush=True)
     sys.stdin.read()
     os._exit(1)  # where python is a launcher, the kill reached only that
 
 
-def _child(folder: Path, what: str, number: int) -> None:
-    """Do "submit" for `number` jobs, or "work" up to `MOMENTS[number]`. Then wait to be killed."""
+def _submit(folder: Path, jobs: int) -> None:
     queue = open_queue(_url(folder), ManualClock(), POLICY)
-    if what == "submit":
-        for order in range(number):
-            queue.submit("mail", f"order {order}")
-        _wait_to_be_killed()
+    for order in range(jobs):
+        queue.submit("mail", f"order {order}")
+    _wait_to_be_killed()
+
+
+def _work(folder: Path, last_moment: str) -> None:
+    """Take a job, send its mail and report, but stop at `last_moment`."""
+    queue = open_queue(_url(folder), ManualClock(), POLICY)
     lease = queue.poll("A", 10_000)
     assert lease is not None  # noqa: S101 - the lesson has submitted it
-    if MOMENTS[number] == "before the mail":
+    if last_moment == "before the mail":
         _wait_to_be_killed()
     with (folder / "mails").open("a", encoding="utf-8") as sent:
         sent.write(f"{lease.job_id}\n")
-    if MOMENTS[number] == "after the mail":
+    if last_moment == "after the mail":
         _wait_to_be_killed()
     queue.complete(lease.job_id, lease.token)
     _wait_to_be_killed()
 
 
 if __name__ == "__main__":
-    _child(Path(sys.argv[1]), sys.argv[2], int(sys.argv[3]))
+    match sys.argv[1:]:
+        case [folder_name, "submit", job_count]:
+            _submit(Path(folder_name), int(job_count))
+        case [folder_name, "work", moment_name]:
+            _work(Path(folder_name), moment_name)
