@@ -2,7 +2,7 @@
 
 import tempfile
 from collections.abc import Callable
-from contextlib import ExitStack, closing
+from contextlib import ExitStack
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -11,12 +11,14 @@ from jobqueue import JobQueue, ManualClock, RetryPolicy, open_queue
 if TYPE_CHECKING:
     from jobqueue.testing import Report, Trial
 
-_POLICY = RetryPolicy(3, 1000, 60_000)
+_POLICY = RetryPolicy(max_attempts=3, base_backoff_millis=1000, max_backoff_millis=60_000)
 _TABLES = "CREATE TABLE orders (id PRIMARY KEY); CREATE TABLE outbox (order_id)"
 
 
 class Shop(ExitStack):
     """A SQLite file with the tables `orders` and `outbox`, and a queue. It lasts for one `with` block.
+
+    As an `ExitStack`, it closes its connections and deletes its file at the end of that block.
 
     Args:
         one_database: keep the queue in the shop's file. Otherwise it's separate, as a broker is.
@@ -25,11 +27,11 @@ class Shop(ExitStack):
     def __init__(self, *, one_database: bool = False) -> None:
         super().__init__()
         self._file = Path(self.enter_context(tempfile.TemporaryDirectory())) / "shop.db"
-        self.queue = JobQueue(ManualClock(), _POLICY)
-        if one_database:  # first: a queue refuses a file that it hasn't created
-            self.queue = self.enter_context(
-                closing(open_queue(f"sqlite:///{self._file}", ManualClock(), _POLICY))
-            )
+        if one_database:  # before the shop's tables: a queue refuses a file that it hasn't created
+            self.queue = open_queue(f"sqlite:///{self._file}", ManualClock(), _POLICY)
+            self.callback(self.queue.close)
+        else:
+            self.queue = JobQueue(ManualClock(), _POLICY)
         self.connect().executescript(_TABLES)
 
     def connect(self) -> Any:
@@ -64,14 +66,16 @@ def judge_producer(
 
     def test(trial: "Trial") -> None:
         with Shop(one_database=one_database) as shop:
+            # The crash test can interrupt each call that goes through these two.
             connect = trial.connect(shop.connect)
             queue = trial.watch(shop.queue, "queue")
             trial.run(lambda: producer(connect(), queue), retry=False)
             if relay is not None:
                 trial.run(lambda: relay(connect(), queue))
-            orders, jobs = len(shop.orders()), len(shop.queue.list_jobs())
+            orders = len(shop.orders())
+            jobs = len(shop.queue.list_jobs())
             assert orders == jobs, f"orders: {orders}, jobs: {jobs}"  # noqa: S101 - a test's own assertion
 
-    test.__name__ = (relay or producer).__name__
+    test.__name__ = (relay or producer).__name__  # the report shows this name
     report: Report = crash_test(test).report()
     return report

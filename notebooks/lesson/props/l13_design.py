@@ -1,8 +1,8 @@
 """Lesson 13's interviewer: it times each stage, checks the learner's numbers, and shows worked answers.
 
     interview = lesson.DesignRound()
-    interview.begin(1)                  # starts a countdown
-    interview.finish(1, workers=200)    # checks the estimates, and shows the worked answer with checkboxes
+    interview.begin(1)  # starts a countdown
+    interview.finish(1, million_jobs_a_day=864, ...)  # checks the estimates, and shows the worked answer
     interview.score()
 
 Stages, numbers and answers are data in `feedback/worked/`, so that nobody reads them before answering.

@@ -1,0 +1,80 @@
+"""Sets up threads that call a learner's class for the grader's race finder, and reads their results.
+
+`l06_threads.py` runs the schedules. Each has an `Outcome`, whose `calls` has each thread's replies, and whose
+`end` is None unless the threads couldn't finish. A reply is a dict from `_value_reply` or `_error_reply`.
+"""
+
+import linecache
+from itertools import chain
+from types import FunctionType
+from typing import Any
+
+from exercises.grader.races.play import Outcome, RaceRunner
+from exercises.grader.races.points import Points
+from exercises.grader.races.race_test import Call, Got, RaceTest
+from lesson.display import not_in_browser
+
+
+class ThreadCalls:
+    """Threads that each call one method of the same new object, with their own name as its argument.
+
+    Attributes:
+        runner: runs the threads by a schedule.
+        test: describes their calls, for a trace.
+        source_lines: of the cell that defines the class.
+    """
+
+    def __init__(self, kind: type, method: str, threads: str) -> None:
+        not_in_browser("threads")
+        method_codes = []  # the code in which the search interrupts a thread
+        for base in kind.__mro__:
+            method_codes += [part.__code__ for part in vars(base).values() if isinstance(part, FunctionType)]
+
+        planned = {name: [{"method": method, "args": [name]}] for name in threads}
+        self.runner = RaceRunner(
+            kind, planned, Points(method_codes), _value_reply, lambda _: False, _error_reply
+        )
+        calls = {name: (Call(f"{method}({name!r})", method, (name,)),) for name in threads}
+        self.test = RaceTest(kind.__name__, calls)
+        self.source_lines = linecache.getlines(method_codes[0].co_filename)
+
+
+def _value_reply(value: object) -> dict[str, Any]:
+    return {"kind": "value", "value": str(value)}
+
+
+def _error_reply(error: BaseException) -> dict[str, Any]:
+    return {"kind": "raised", "error": repr(error)}
+
+
+def results_of(outcome: Outcome) -> dict[str, tuple[Got, ...]]:
+    """Return what each thread's calls returned or raised, by the thread's name."""
+    return {thread: tuple(map(_parse_reply, replies)) for thread, replies in outcome.calls.items()}
+
+
+def _parse_reply(reply: dict[str, Any]) -> Got:
+    if reply["kind"] == "value":
+        return Got("value", reply["value"])
+    return Got(reply["kind"], error=reply.get("error", ""))
+
+
+def is_plainly_wrong(outcome: Outcome) -> bool:
+    """Return whether a thread hangs, a call raised, or two threads got the same value other than None."""
+    if outcome.end:
+        return True
+    results = list(chain.from_iterable(results_of(outcome).values()))
+    values = [result.value for result in results if result.value != "None"]
+    return any(result.error for result in results) or len(set(values)) < len(values)
+
+
+def describe_results(outcome: Outcome) -> str:
+    """Return what the threads got, such as "A gets J1, B gets nothing"."""
+    if outcome.end:
+        return "a thread waits forever"
+    parts = []
+    for thread, results in results_of(outcome).items():
+        if results:
+            result = results[0]
+            got = "nothing" if result.value == "None" else result.value or result.error
+            parts.append(f"{thread} gets {got}")
+    return ", ".join(parts)
