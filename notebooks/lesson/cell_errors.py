@@ -48,7 +48,7 @@ _SHOWING_STATEMENT = re.compile(
 """Matches a statement such as `lesson.timeline(log)` or `display(x)`, or a bare name."""
 _RUN_ALL_SECONDS = 1.5
 """How long a browser may need to send all cells of a lesson."""
-_FAILED_CELLS: set[int] = set()
+_FAILED: set[int] = set()
 """The indexes, in the kernel's history, of the cells that failed."""
 
 
@@ -78,7 +78,7 @@ def explain_errors(shell: Any, explain: Explainer = explain_order) -> None:
         shell: Any, kind: type, error: BaseException, trace: TracebackType, tb_offset: int | None = None
     ) -> None:
         words = error.message if isinstance(error, LessonError) else explain(error, history(shell))
-        _FAILED_CELLS.add(len(shell.history_manager.input_hist_raw) - 1)
+        _FAILED.add(len(shell.history_manager.input_hist_raw) - 1)
         if words is None:
             shell.showtraceback((kind, error, trace), tb_offset=tb_offset)
         else:
@@ -105,7 +105,7 @@ def history(shell: Any) -> list[str]:
     """Return the sources of the cells that have run, up to the current one, without its own failed tries."""
     sources = list(shell.history_manager.input_hist_raw)
     # While the entry before the last is this same cell and failed, drop one: a second try is no repetition.
-    while len(sources) - 2 in _FAILED_CELLS and sources[-2] == sources[-1]:
+    while len(sources) - 2 in _FAILED and sources[-2] == sources[-1]:
         sources.pop()
     return sources[1:] or [""]  # IPython's first entry is empty, and callers need a last one
 
