@@ -200,7 +200,7 @@ MOVED = {
     "lesson_sessions": "lesson.props.l09_sessions lesson.props.l09_recording",
     "lesson_setup": "lesson.props.l00_setup lesson.props.l00_pictures",
     "lesson_shop": "lesson.props.l08b_shop",
-    "lesson_shown": "lesson.display lesson.widgets lesson.slider",
+    "lesson_shown": "lesson.display lesson.kernel lesson.widgets lesson.slider",
     "lesson_startup": "lesson.startup",
     "lesson_submitting": "lesson.props.l08c_submitting",
     "lesson_threads": "lesson.props.l06_threads",

@@ -13,6 +13,7 @@ chooses how a notebook shows them. Every picture has words too, for a terminal a
     tiny_queue.py   a queue that is small enough to change in a cell; tiny_play.py runs it
     own_function.py checks a function that a learner writes in a cell
     display.py      `Shown` and cards: what every output is made of
+    kernel.py       where the lesson runs, and whether a person is there
     widgets.py      shows widgets, with a still picture for a saved notebook; slider.py has `drag`
     progress.py     `course` and `finish`: the learner's path, and the next lesson
     magic.py        `%%exercise`; exercise_report.py has its Hint button, and the link to an exercise
@@ -32,11 +33,12 @@ from lesson import imports  # noqa: F401 - first: it keeps a learner's files fro
 from jobqueue.simulation.units import seconds
 from lesson.cell_errors import explain_errors
 from lesson.charts import bars, tiles
-from lesson.display import Shown, shell
+from lesson.display import Shown
 from lesson.drawings import crashes, parts, rounds
 from lesson.embedding import board, load_lab, mission
 from lesson.endings import explain
 from lesson.exercise_report import exercise_link
+from lesson.kernel import shell
 from lesson.keyed_questions import compare
 from lesson.magic import register
 from lesson.own_function import own

@@ -95,7 +95,7 @@ def _wait_for_run_all() -> None:
     After an error, a kernel drops only the cells that have arrived, and a lesson's cells can be quicker than
     the browser that sends them. ipykernel 7 ignores its own setting for this, `stop_on_error_timeout`.
     """
-    from lesson.display import has_reader  # noqa: PLC0415 - only a notebook calls this
+    from lesson.kernel import has_reader  # noqa: PLC0415 - only a notebook calls this
 
     if has_reader():
         time.sleep(_RUN_ALL_SECONDS)

@@ -9,7 +9,8 @@ from jobqueue.simulation import find_scenario
 from jobqueue.simulation.drawing.svg import tag
 from jobqueue.simulation.missions import find_mission
 from jobqueue.simulation.units import seconds
-from lesson.display import IN_BROWSER, Shown, card
+from lesson.display import Shown, card
+from lesson.kernel import IN_BROWSER
 from lesson.slider import Drag, drag
 from lesson.views import scenario, story, timeline
 from lesson.workplace import folder

@@ -15,7 +15,8 @@ from exercises.grader.judging.catalogue import Exercise, folders
 from exercises.grader.progress.outlook import Outlook, outlook
 from exercises.grader.progress.progress_file import Progress
 from jobqueue.simulation.drawing.svg import tag
-from lesson.display import PRE, Shown, card, widgets_work
+from lesson.display import PRE, Shown, card
+from lesson.kernel import widgets_work
 from lesson.references import read_more
 from lesson.widgets import show_widget
 

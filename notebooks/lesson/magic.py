@@ -16,10 +16,11 @@ from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise, find
 from jobqueue.installation import module_command
-from lesson import display
+from lesson import kernel
 from lesson.definitions import define
-from lesson.display import Shown, card, not_in_browser
+from lesson.display import Shown, card
 from lesson.exercise_report import FailedCheck, listing, passed
+from lesson.kernel import not_in_browser
 from lesson.workplace import folder
 
 _RAN_TO_ITS_END = (0, 1)
@@ -65,7 +66,7 @@ def exercise(line: str, cell: str) -> Shown:
         return Shown(card([listing(str(problem))], right=False), str(problem))
 
     check = _jobkit("check", chosen.short, "--in-cell")
-    if (shell := display.shell()) is not None:
+    if (shell := kernel.shell()) is not None:
         notes += define(shell, cell, answer.path) if check.exit_code in _RAN_TO_ITS_END else _NOT_RUN
     if check.exit_code == 0:
         return passed(notes + check.output, chosen, folder())
@@ -135,7 +136,7 @@ def _fill_cell(answer: AnswerFile, exercise: Exercise, *, with_task: bool) -> Sh
     if _is_starter(text, exercise):
         text = for_a_cell(starter)
     what = "your answer so far" if answer.path.exists() else "the starter"
-    shell = display.shell()
+    shell = kernel.shell()
     if shell is None:
         words = f"Here is {what}: put it into the cell.\n\n{text}"
         return Shown(card([listing(words)]), words)

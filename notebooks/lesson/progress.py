@@ -16,8 +16,9 @@ from exercises.grader.progress.outlook import Outlook, outlook
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
 from jobqueue.simulation.drawing.svg import tag
-from lesson.display import Shown, card, has_reader
+from lesson.display import Shown, card
 from lesson.exercise_report import exercise_link, path_done
+from lesson.kernel import has_reader
 from lesson.workplace import folder
 
 _GUESSES_FILE = ".guesses.json"

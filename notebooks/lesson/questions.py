@@ -16,7 +16,8 @@ from typing import Any, Self
 
 from jobqueue.simulation.drawing.svg import tag
 from lesson.cell_errors import disorder, history, is_changed
-from lesson.display import GO_ON, Shown, card, rich, shell, widgets_work
+from lesson.display import GO_ON, Shown, card, rich
+from lesson.kernel import shell, widgets_work
 from lesson.progress import keep_answer, kept_answers, note_guess
 from lesson.scene_parts import setup
 from lesson.widgets import show_widget

@@ -9,8 +9,9 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from jobqueue.simulation.drawing.svg import tag
-from lesson.display import IN_BROWSER, PRE, Shown, card, coloured, rich
+from lesson.display import PRE, Shown, card, coloured, rich
 from lesson.embedding import board_url
+from lesson.kernel import IN_BROWSER
 
 _LISTING = f"{PRE};font-size:12px;word-break:normal"
 """The CSS for code listings: a font small enough for the kit's longest lines, and no breaks inside words."""

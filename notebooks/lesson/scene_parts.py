@@ -40,16 +40,11 @@ WORKER_STATES = {
 _RECEIVER = WorkerStyle(face="", words="", line="")
 
 _LOOKS = ("ready", "run", "ok", "dead", "wait", "ghost", "open", "plain")
-
-
 _TITLES = ("What the queue knows", "What really happens")
-
 
 _COLOURS = "".join(
     f"--jk-{name}:var(--{name},{colour});" for name, colour in PALETTE.items() if "cap" not in name
 )
-
-
 _STYLE = f".jk-scene{{{_COLOURS}}}" + " ".join(Path(__file__).with_name("scene.css").read_text("utf-8").split())
 """The CSS of a scene. It uses the board's theme colours, and the light ones in a notebook."""
 

@@ -7,7 +7,8 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from jobqueue.simulation.drawing.svg import tag
-from lesson.display import Shown, widgets_work
+from lesson.display import Shown
+from lesson.kernel import widgets_work
 from lesson.widgets import show_widget
 
 _MOST_STILLS = 4

@@ -182,4 +182,4 @@ def test_buttons_are_for_people(
     monkeypatch.setenv("JOBKIT_WIDGETS", wanted)
     if started_by:
         monkeypatch.setenv(started_by, "03_zombies_and_fencing.ipynb")
-    assert lesson.display.widgets_work() is expected
+    assert lesson.kernel.widgets_work() is expected

@@ -10,7 +10,7 @@ from typing import Any
 
 from jobqueue import Attempt, JobQueue, JobStatus, JobView
 from lesson.cell_errors import LessonError
-from lesson.display import shell
+from lesson.kernel import shell
 from lesson.props.l00_moment import Moment, draw
 from lesson.props.l00_worker import WORKERS, WorkerProcess
 

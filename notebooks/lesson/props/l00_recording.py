@@ -16,7 +16,8 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from lesson.display import IN_BROWSER, Shown, card, rich, shell
+from lesson.display import Shown, card, rich
+from lesson.kernel import IN_BROWSER, shell
 from lesson.props.l00_moment import Moment, draw
 from lesson.questions import reveal
 

@@ -7,7 +7,8 @@ from importlib.metadata import PackageNotFoundError, version
 from typing import NamedTuple
 
 from jobqueue.simulation.drawing.svg import tag
-from lesson.display import IN_BROWSER, Shown, card
+from lesson.display import Shown, card
+from lesson.kernel import IN_BROWSER
 
 _OLDEST_PYTHON = (3, 11)
 _RESTART_ADVICE = "Stop Jupyter, and start it from the kit's folder with: make lab"

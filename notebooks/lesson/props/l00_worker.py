@@ -23,7 +23,8 @@ from typing import IO
 from exercises.grader.judging.answers import FOLDER
 from jobqueue import JobQueue
 from lesson.cell_errors import LessonError
-from lesson.display import Shown, card, has_reader, not_in_browser, rich, shell, status_line
+from lesson.display import Shown, card, rich
+from lesson.kernel import has_reader, not_in_browser, shell, status_line
 from lesson.workplace import folder
 
 _LONGEST_START_SECONDS = 120

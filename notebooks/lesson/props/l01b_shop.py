@@ -17,7 +17,8 @@ from typing import Any, ClassVar
 
 from jobqueue.installation import install_command
 from jobqueue.simulation.drawing.svg import tag
-from lesson.display import IN_BROWSER, PRE, Shown, card, status_line
+from lesson.display import PRE, Shown, card
+from lesson.kernel import IN_BROWSER, status_line
 from lesson.scene_parts import setup
 
 RECORDED = Path(__file__).parents[2] / "recorded" / "01b_shop.json"

@@ -12,7 +12,7 @@ from typing import Any
 from exercises.grader.races.play import Outcome, RaceRunner
 from exercises.grader.races.points import Points
 from exercises.grader.races.race_test import Call, Got, RaceTest
-from lesson.display import not_in_browser
+from lesson.kernel import not_in_browser
 
 
 class ThreadCalls:

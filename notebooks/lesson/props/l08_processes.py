@@ -26,7 +26,7 @@ class PostOffice:
     """A folder with a durable queue, and the mails that workers have sent."""
 
     def __init__(self) -> None:
-        from lesson.display import not_in_browser  # noqa: PLC0415 - the worker's process doesn't have `lesson`
+        from lesson.kernel import not_in_browser  # noqa: PLC0415 - the worker's process doesn't have `lesson`
 
         not_in_browser("processes")
         self.folder = Path(tempfile.mkdtemp(prefix="jobkit-lesson-"))

@@ -9,7 +9,8 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
 from jobqueue.simulation.drawing.svg import PALETTE, tag
-from lesson.display import Shown, card, coloured, not_in_browser, status_line
+from lesson.display import Shown, card, coloured
+from lesson.kernel import not_in_browser, status_line
 from lesson.slider import Drag
 from lesson.views import drawn
 

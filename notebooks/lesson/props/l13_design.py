@@ -17,7 +17,8 @@ from typing import Any
 
 from jobqueue.simulation.drawing.svg import tag
 from lesson.cell_errors import LessonError
-from lesson.display import Shown, card, rich, widgets_work
+from lesson.display import Shown, card, rich
+from lesson.kernel import widgets_work
 from lesson.props.l13_architecture import architecture
 from lesson.props.l13_stages import Estimate, StageText
 from lesson.questions import FEEDBACK
