@@ -166,16 +166,21 @@ MOVED = {
     "jobqueue.table": "",
     "jobqueue.testing.celery_task": "jobqueue.testing.story",
     "jobqueue.testing.attempt": "jobqueue.testing.workers.attempt jobqueue.testing.workers.call_sites",
-    "jobqueue.testing.statements": "jobqueue.testing.databases.statements jobqueue.testing.databases.database",
+    "jobqueue.testing.statements": "jobqueue.testing.databases.statements jobqueue.testing.databases.database jobqueue.testing.databases.orm_connection jobqueue.testing.databases.orm_locks",
     "jobqueue.testing.tables": "jobqueue.testing.databases.tables jobqueue.testing.databases.sqlite_tables jobqueue.testing.databases.postgres_tables",
+    "jobqueue.testing.connections": "jobqueue.testing.databases.connections jobqueue.testing.databases.engines",
+    "jobqueue.testing.delivery": "jobqueue.testing.workers.delivery jobqueue.testing.workers.run_queue",
+    "jobqueue.testing.files": "jobqueue.testing.outside.files jobqueue.testing.outside.file_writes jobqueue.testing.outside.saved_files",
+    "jobqueue.testing.libraries.sub_tasks": "jobqueue.testing.libraries.task_failures",
+    "jobqueue.testing.watching": "jobqueue.testing.workers.watching jobqueue.testing.workers.watched jobqueue.testing.workers.snapshots jobqueue.testing.workers.fault_errors",
     "jobqueue.testing.keys": "jobqueue.testing.outside.keys jobqueue.testing.guesses",
     **{
         f"jobqueue.testing.{module}": f"jobqueue.testing.{folder}.{module}"
         for folder, modules in {
-            "databases": "connections locks sql",
-            "outside": "chance effects files guards hooks pools probe process sockets story_time unwatched_fakes world",
+            "databases": "locks sql",
+            "outside": "chance effects guards hooks pools probe process sockets story_time unwatched_fakes world",
             "verdict": "advice comparison cures doubts fakes judge shared_tokens",
-            "workers": "context delivery error_handling garbage watching",
+            "workers": "context error_handling garbage",
         }.items()
         for module in modules.split()
     },
@@ -279,6 +284,18 @@ RENAMED = {
     "jobqueue.stores.statements.SETTLED_AT_ONCE": "jobqueue.stores.statements:SWEPT_AT_ONCE",
     "jobqueue.stores.table.StoredTable": "jobqueue.stores.durable_store:DurableStore",
     "jobqueue.table.JobTable": "jobqueue.memory:MemoryStore",
+    "jobqueue.testing.attempt.current": "jobqueue.testing.workers.attempt:stepping_attempt",
+    "jobqueue.testing.attempt.is_struck": "jobqueue.testing.workers.attempt:is_hit_by_fault",
+    "jobqueue.testing.attempt.owner": "jobqueue.testing.workers.attempt:running_attempt",
+    "jobqueue.testing.effects.is_named": "jobqueue.testing.outside.effects:matches_ignore",
+    "jobqueue.testing.error_handling.Slip": "jobqueue.testing.workers.error_handling:HandlerBug",
+    "jobqueue.testing.error_handling.slip_in": "jobqueue.testing.workers.error_handling:handler_bug_in",
+    "jobqueue.testing.locks.patiently": "jobqueue.testing.databases.locks:retry_while_locked",
+    "jobqueue.testing.sockets.helpers": "jobqueue.testing.outside.sockets:helper_threads",
+    "jobqueue.testing.statements.check_key": "jobqueue.testing.databases.sqlite_emulation:warn_of_uncommitted_id",
+    "jobqueue.testing.statements.restore_later": "jobqueue.testing.databases.database:watch_tables",
+    "jobqueue.testing.world.is_plumbing": "jobqueue.testing.workers.call_sites:called_through",
+    "jobqueue.testing.world.muted": "jobqueue.testing.outside.hooks_off:hooks_off",
     "jobqueue.views.attempt_of": "jobqueue.model:latest_attempt",
 }
 """For each full old name, its new place as `module:name`."""

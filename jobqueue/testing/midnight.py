@@ -1,17 +1,22 @@
-"""Tries a retry on the next day, which finds a key or a marker that a job makes from the date or the hour.
+"""Tries a retry on the next day, to find an idempotency key or a marker that a job makes from the date.
 
-search.py calls `check` after a search without a failure, if the job reads the clock. `plain` is the run without
-faults. A crash is played twice: with midnight between the attempts, and without. Only the difference counts.
+A key such as f"report-{date.today()}" passes every other run, but changes if midnight falls between two
+attempts. So each crash is played twice, with midnight before the retry and without, and the two are compared.
+
+exploration.py calls `check` if the job reads the clock and no run failed. `plain` is the run without faults.
 """
 
 import datetime
 import time
 from collections import Counter
 from collections.abc import Iterator
+from dataclasses import replace
 from itertools import pairwise
+from typing import NamedTuple
 
-from jobqueue.testing.player import Player
-from jobqueue.testing.story import CRASH, Plan, Story
+from jobqueue.testing.outside.world import RunOptions
+from jobqueue.testing.runner import Runner
+from jobqueue.testing.story import CRASH, CrashTestError, Plan, Story
 
 _JUST_BEFORE_SECONDS = 60
 """A run starts this many seconds before midnight. Its lease and its backoff take 90, so the retry is after."""
@@ -20,25 +25,38 @@ _WELL_BEFORE_SECONDS = 1500
 """For comparison, a run starts this many seconds before midnight, and retries within the same hour."""
 
 
-def check(player: Player, plain: Story) -> None:
+class _Midnight(NamedTuple):
+    """A midnight in seconds since 1970, and the effects of a run without faults just before it."""
+
+    seconds: float
+    usual_effects: Counter[str]
+
+
+class _DatedRun(NamedTuple):
+    """A run on another date, and how many effects it had on each table or service."""
+
+    story: Story
+    effects: Counter[str]
+
+
+def check(runner: Runner, plain: Story) -> None:
     """Warn if a crash causes more effects when midnight passes before the retry.
 
     It's only a warning, because the job may be meant to act once a day.
     """
-    findings = player.findings
+    findings = runner.findings
     where = ", ".join(findings.reads_clock_at)
     zones: list[datetime.tzinfo | None] = [datetime.UTC]
     if time.timezone or time.daylight:
         zones.append(None)  # local time
 
     for zone in zones:
-        found = _usable_midnight(player, plain, zone)
-        if found is None:
-            findings.notes[f"The job reads the clock ({where}), but no retry after midnight was tried."] = None
+        midnight = _usable_midnight(runner, plain, zone)
+        if midnight is None:
+            findings.note(f"The job reads the clock ({where}), but no retry after midnight was tried.")
             continue
-        midnight, usual = found
         for plan in _crash_plans(plain):
-            if extra := _extra_subjects(player, midnight, plan, usual):
+            if extra := _extra_subjects(runner, midnight, plan):
                 findings.warnings["midnight"] = (
                     f"If midnight passes before a retry, the job has an extra effect: {', '.join(extra)}. It "
                     f"reads the clock at {where}. Derive keys and names from the job's arguments, and pass the "
@@ -47,14 +65,12 @@ def check(player: Player, plain: Story) -> None:
                 return
 
 
-def _usable_midnight(
-    player: Player, plain: Story, zone: datetime.tzinfo | None
-) -> tuple[float, Counter[str]] | None:
-    """Return a midnight just before which the job makes its usual steps, and how many effects it has then."""
+def _usable_midnight(runner: Runner, plain: Story, zone: datetime.tzinfo | None) -> _Midnight | None:
+    """Return a midnight just before which the job makes its usual steps; None if there is none."""
     for midnight in _midnights(zone):
-        story, effects = player.play_at(midnight - _JUST_BEFORE_SECONDS, ())
-        if effects is not None and story.points == plain.points:
-            return midnight, effects
+        run = _play_at(runner, midnight - _JUST_BEFORE_SECONDS, ())
+        if run is not None and run.story.points == plain.points:
+            return _Midnight(midnight, usual_effects=run.effects)
     return None
 
 
@@ -78,12 +94,31 @@ def _crash_plans(plain: Story) -> Iterator[Plan]:
             yield ((index, CRASH),)
 
 
-def _extra_subjects(player: Player, midnight: float, plan: Plan, usual: Counter[str]) -> list[str]:
+def _extra_subjects(runner: Runner, midnight: _Midnight, plan: Plan) -> list[str]:
     """Return the tables or services that get extra effects only if midnight passes before the retry."""
-    _, late = player.play_at(midnight - _JUST_BEFORE_SECONDS, plan)
-    if late is None or not late - usual:
+    across = _play_at(runner, midnight.seconds - _JUST_BEFORE_SECONDS, plan)
+    if across is None or across.effects <= midnight.usual_effects:
         return []
-    _, early = player.play_at(
-        midnight - _WELL_BEFORE_SECONDS, plan
-    )  # a repeated mail or a lock is extra here too
-    return [] if early is None else list(late - (early | usual))
+
+    # A repeated mail or a dead worker's lock is extra on the same day too, and isn't midnight's doing.
+    same_day = _play_at(runner, midnight.seconds - _WELL_BEFORE_SECONDS, plan)
+    if same_day is None:
+        return []
+    return list(across.effects - (same_day.effects | midnight.usual_effects))
+
+
+def _play_at(runner: Runner, start_seconds: float, plan: Plan) -> _DatedRun | None:
+    """Run the test with its clock starting at `start_seconds`. Return None if the jobs didn't finish."""
+    if runner.clocks is not None:
+        runner.clocks.patch_calendar()
+    # This run isn't judged, so its notes and warnings must stay out of the report.
+    world = runner.new_world(plan, RunOptions(), findings=replace(runner.findings, notes={}, warnings={}))
+    try:
+        outcome = runner.run(world, shift_seconds=round(start_seconds - time.time()))
+    except CrashTestError:
+        if not world.is_restored:  # then no later run could be trusted
+            raise
+        return None
+    if not world.has_outcome:
+        return None
+    return _DatedRun(world.story, Counter(effect.subject for effect in outcome.effects))

@@ -1,12 +1,14 @@
-"""What a crash test found, as text for a terminal and as a picture for a notebook."""
+"""What a crash test found, as text for a terminal and as a picture for a notebook.
 
-import re
+A pass says what was tried, and what the verdict assumes. A failure shows the shortest failing run
+(story_table.py), its error, advice (verdict/), and how to replay it. exploration.py creates the `Report`.
+"""
+
 import sys
 import textwrap
 import traceback
-from collections.abc import Container
 from dataclasses import dataclass
-from itertools import chain, groupby
+from itertools import chain
 
 from jobqueue.arguments import error_text
 from jobqueue.testing.story import (
@@ -16,15 +18,17 @@ from jobqueue.testing.story import (
     OVERLAP,
     UNWATCHED,
     ZOMBIE,
-    Line,
     Plan,
     Story,
     faults_of,
     plan_text,
 )
-from jobqueue.testing.verdict.advice import advice, given_up, repeats
+from jobqueue.testing.story_table import escape_control_characters, story_html, story_text
+from jobqueue.testing.tags import Tag
+from jobqueue.testing.verdict.advice import advice, given_up
 from jobqueue.testing.verdict.cures import cures
-from jobqueue.testing.workers.delivery import NeverCompletesError
+from jobqueue.testing.verdict.repeats import repeats
+from jobqueue.testing.workers.run_queue import NeverCompletesError
 from jobqueue.wording import plural
 
 _FAULT_DESCRIPTIONS = {
@@ -34,23 +38,9 @@ _FAULT_DESCRIPTIONS = {
     ZOMBIE: "a worker freezes",
     OVERLAP: "two jobs overlap",
 }
-_REPEAT_MARKER = "<-- again"
-_CONTROL_CHARACTERS = re.compile(r"[\x00-\x09\x0b-\x1f\x7f-\x9f]")  # all but the newline
 
 _TEXT_WIDTH = 110
-_MAX_COLUMN_WIDTH = 48
-_COLUMN_GAP = 2
-_MAX_CALL_LENGTH = 200
 _MAX_UNWATCHED_CALLS = 5
-
-# A run with more than _MAX_LINES lines is shown as excerpts.
-_MAX_LINES = 60
-_MAX_HIGHLIGHTS = 6
-_CONTEXT_LINES = 4
-
-# Translucent, so that they fit both a light and a dark page.
-_REPEAT_TINT = "#e5484d40"
-_FAULT_TINT = "#f5a62340"
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,7 +99,7 @@ class Report:
         else:
             repeated = repeats(self.story, self.plain)
             message = _failure_message(self.story)
-            parts.append(_story_html(self.story, repeated))
+            parts.append(story_html(self.story, repeated))
             parts.append(tag("pre", message, style="white-space:pre-wrap;margin:8px 0"))
             notes = self._notes(self.story)
 
@@ -156,7 +146,7 @@ class Report:
             return summary
 
         paragraphs = [_wrap(text) for text in [summary, *caveats]]
-        return _escape_control_characters("\n".join(paragraphs))
+        return escape_control_characters("\n".join(paragraphs))
 
     def _failure_text(self, story: Story) -> str:
         repeated = repeats(story, self.plain)
@@ -167,7 +157,7 @@ class Report:
             _failure_message(story),
             "\n".join(notes),
         ]
-        return _escape_control_characters("\n\n".join(sections).strip())
+        return escape_control_characters("\n\n".join(sections).strip())
 
     def _headline(self) -> str:
         if self.story is None:
@@ -229,7 +219,7 @@ class Report:
                 if subject in read_without_lock:
                     return subject
             # All files share the subject "file", so a match needn't be the same file.
-            elif step.subject != "file" and "locks" not in step.tags:
+            elif step.subject != "file" and Tag.LOCKS not in step.tags:
                 read_without_lock.add(subject)
         return None
 
@@ -331,84 +321,6 @@ def in_notebook() -> bool:
     return ipython is not None and hasattr(ipython.get_ipython(), "kernel")
 
 
-def story_text(story: Story, again: Container[Line] = ()) -> str:
-    """Format a run as text, with a column for each worker; the lines in `again` are marked as repeats."""
-    rows = _rows(story, again)
-    workers = story.workers
-
-    longest = max((len(text) for _, text in rows), default=0)
-    text_width = min(longest, _MAX_COLUMN_WIDTH)
-    column_width = text_width + _COLUMN_GAP
-    table_width = column_width * len(workers)
-
-    header = "".join(f"worker {worker}".ljust(column_width) for worker in workers)
-    output = [header]
-    for line, text in rows:
-        indent = " " * column_width * workers.index(line.worker)
-        first, *rest = textwrap.wrap(text, text_width, subsequent_indent="    ", break_on_hyphens=False)
-        output.append((indent + first).ljust(table_width) + line.where)
-        output.extend(indent + continuation for continuation in rest)
-
-    table = "\n".join(f"    {row}".rstrip() for row in output)
-    return _escape_control_characters(table)
-
-
-def _story_html(story: Story, repeated: Container[Line]) -> str:
-    """Format a run as an HTML table, with a column for each worker."""
-    # Imported here, so that a test in a terminal doesn't load the simulator.
-    from jobqueue.simulation.drawing.columns import Step, worker_columns  # noqa: PLC0415
-    from jobqueue.simulation.drawing.svg import tag  # noqa: PLC0415
-
-    steps = []
-    for line, text in _rows(story, repeated):
-        if line in repeated:
-            tint = _REPEAT_TINT
-        elif line.fault:
-            tint = _FAULT_TINT
-        else:
-            tint = "none"
-
-        is_call = bool(line.name)
-        font = "font-family:monospace" if is_call else "font-style:italic"
-        description = tag("span", text, style=font)
-        location = tag("small", line.where, style="opacity:.75;display:inline-block")
-        steps.append(Step(line.worker, f"{description} {location}", tint))
-    return worker_columns(story.workers, steps)
-
-
-def _rows(story: Story, repeated: Container[Line]) -> list[tuple[Line, str]]:
-    """Return a run's lines, each with its text. One row stands in for each stretch of hidden lines."""
-    visible = _visible_indexes(story.lines, repeated)
-    rows: list[tuple[Line, str]] = []
-    for is_visible, indexes in groupby(range(len(story.lines)), key=lambda index: index in visible):
-        lines = [story.lines[index] for index in indexes]
-        if is_visible:
-            rows.extend((line, _line_text(line, repeated)) for line in lines)
-        else:
-            placeholder = Line("", worker=lines[0].worker)
-            rows.append((placeholder, f"... {plural(len(lines), 'line')} ..."))
-    return rows
-
-
-def _visible_indexes(lines: list[Line], repeated: Container[Line]) -> set[int]:
-    """Choose the lines to show: in a long run, those near its start, its end, a fault or a repeated effect."""
-    if len(lines) <= _MAX_LINES:
-        return set(range(len(lines)))
-
-    highlights = [index for index, line in enumerate(lines) if line.fault or line in repeated]
-    visible: set[int] = set()
-    for index in [0, *highlights[:_MAX_HIGHLIGHTS], len(lines) - 1]:
-        visible.update(range(index - _CONTEXT_LINES, index + _CONTEXT_LINES + 1))
-    return visible
-
-
-def _line_text(line: Line, repeated: Container[Line]) -> str:
-    parts = _non_empty(_truncate(line.words), _truncate(line.outcome))
-    if line in repeated:
-        parts.append(_REPEAT_MARKER)
-    return " ".join(parts)
-
-
 def _failure_message(story: Story) -> str:
     failure = story.failure
     if isinstance(failure, NeverCompletesError):
@@ -431,14 +343,3 @@ def _non_empty(*texts: str) -> list[str]:
 
 def _wrap(text: str) -> str:
     return textwrap.fill(text, _TEXT_WIDTH, break_on_hyphens=False, break_long_words=False)
-
-
-def _truncate(text: str) -> str:
-    if len(text) <= _MAX_CALL_LENGTH:
-        return text
-    return text[: _MAX_CALL_LENGTH - len("...")] + "..."
-
-
-def _escape_control_characters(text: str) -> str:
-    """Keep a terminal from acting on a job's data, by showing such characters as Python would write them."""
-    return _CONTROL_CHARACTERS.sub(lambda match: repr(match[0]).strip("'"), text)

@@ -2,7 +2,7 @@
 
 A story is one run of the test. Before each step, and before a worker reports, the run passes a point. A move is
 what can happen at a point: a fault, or a switch to the other worker. A plan says which move to make at which
-point. search.py makes the plans, and workers/delivery.py follows one and fills in the story.
+point. exploration.py makes the plans, and workers/delivery.py follows one and fills in the story.
 """
 
 import re

@@ -1,38 +1,40 @@
 """`Trial`, the object that a crash test's function uses to watch the outside world and run jobs.
 
-player.py creates one for each run, and calls `_join` before the test gets it. `watch` and `connect` return
-proxies from workers/watching.py and databases/connections.py, and `run` hands the jobs to
-workers/delivery.py.
+runner.py creates one for each run, and calls `_join` before the test gets it. `watch` and `connect` return
+proxies from workers/watched.py and databases/connections.py. `run` converts its arguments with
+job_arguments.py, and hands the jobs to workers/delivery.py.
 """
 
 import inspect
 import tempfile
 import traceback
-from collections.abc import Callable, Iterator
-from contextlib import ExitStack, suppress
+from collections.abc import Callable
+from contextlib import ExitStack
 from dataclasses import replace
 from functools import cached_property, partial
 from itertools import dropwhile, takewhile
 from pathlib import Path
 from types import FrameType, FunctionType, MethodType, ModuleType
-from typing import Any, TypeVar, cast
+from typing import TypeVar, cast
 from unittest import mock
 
-from jobqueue import Context
-from jobqueue.arguments import error_text, json_text
-from jobqueue.handler_lookup import by_type, handlers_in
-from jobqueue.heartbeat import Heartbeat, HeldLease
-from jobqueue.testing.databases.connections import Connection, Session, database_of, engine_of
-from jobqueue.testing.databases.database import restore_later
+from jobqueue.arguments import error_text
+from jobqueue.testing.databases.connections import open_connection
+from jobqueue.testing.job_arguments import jobs_from
 from jobqueue.testing.outside import pools
+from jobqueue.testing.outside.findings import Findings
 from jobqueue.testing.outside.hooks import Hooks
-from jobqueue.testing.outside.world import ORM, Findings, World, muted
-from jobqueue.testing.story import CHECKPOINT, CrashTestError, Story
+from jobqueue.testing.outside.hooks_off import hooks_off
+from jobqueue.testing.outside.world import RunOptions, World
+from jobqueue.testing.story import CrashTestError, Story
+from jobqueue.testing.tags import Tag
 from jobqueue.testing.verdict import reach
-from jobqueue.testing.workers.attempt import current, owner
-from jobqueue.testing.workers.delivery import Delivery, Job
-from jobqueue.testing.workers.watching import TIMED, Proxy, Raises, Watcher, watched
-from jobqueue.testing.workers.wording import call_words
+from jobqueue.testing.workers.attempt import running_attempt
+from jobqueue.testing.workers.delivery import Delivery
+from jobqueue.testing.workers.fault_errors import FaultErrors, Raises
+from jobqueue.testing.workers.proxy import Proxy
+from jobqueue.testing.workers.watched import watched
+from jobqueue.testing.workers.watching import Watcher
 
 T = TypeVar("T")
 
@@ -46,11 +48,12 @@ class Trial:
     def __init__(self, delivery: Delivery, cleanup: ExitStack) -> None:
         self._delivery = delivery
         self._cleanup = cleanup
-        # `_join` replaces the world, the hooks and `_folders` with the run's own.
-        self._world = World(delivery, Findings())
+        # The constructor's signature is public, so these are placeholders until `_join` gives the run's own.
+        self._world = World(delivery, Findings(), RunOptions())
         self._hooks = Hooks(self._world.findings)
-        self._connects: list[object] = []
         self._folders = cleanup
+
+        self._connects: list[object] = []  # the functions that `connect` has returned
 
     def _join(self, world: World, hooks: Hooks, folders: ExitStack) -> None:
         """Attach the trial to a run's world and the search's hooks.
@@ -77,14 +80,14 @@ class Trial:
         watcher = self._watcher(raises, thing)
         if watcher.root is not None and not isinstance(thing, Proxy):
             watcher = replace(watcher, fake=name)
-            self._world.fakes.setdefault(name, thing)
+            self._world.fakes.by_name.setdefault(name, thing)
         return cast("T", watched(thing, name, watcher))
 
     def patch(self, target: str, thing: T, name: str | None = None, *, raises: Raises = None) -> T:
         """Watch a thing, and put it in place of `target`, such as "shop.tasks.bank", until the run ends."""
         name = name or target.rpartition(".")[2]
         stand_in = self.watch(thing, name, raises=raises)
-        self._world.patched.add(name)
+        self._world.fakes.patched.add(name)
         return self._cleanup.enter_context(mock.patch(target, stand_in))
 
     def connect(
@@ -98,23 +101,8 @@ class Trial:
         watcher = self._watcher(raises, None)
 
         def connect(*args: object, **kwargs: object) -> T:
-            attempt = current.get()
-            with muted():
-                engine = engine_of(factory(*args, **kwargs))
-            if self._world.auto:
-                with muted():
-                    database = database_of(engine, partial(factory, *args, **kwargs))
-                tables = restore_later(self._world, database)
-                tables.changes_unseen = True  # these connections don't report a CREATE TABLE
-                if self._world.skips_ids and attempt:
-                    engine.rewrite = tables.with_unusual_id
-
-            if attempt is None:
-                self._cleanup.callback(engine.close)
-            else:
-                attempt.cleanup.callback(engine.close)
-                engine.prepare()
-            return cast("T", Connection(engine.connection, Session(engine, name, watcher)))
+            opener = partial(factory, *args, **kwargs)
+            return cast("T", open_connection(self._world, opener, name, watcher, self._cleanup))
 
         self._connects.append(connect)
         return connect
@@ -129,33 +117,30 @@ class Trial:
         With `retry=False` each runs only once, like a web request or a cron command. That tests a producer.
         """
         world = self._world
-        ready: list[Job] = []
-        submitted_before = self._delivery.submitted if world.auto else 0
-        for given in _with_payloads(jobs):
-            number = submitted_before + len(ready) + 1
-            ready += [replace(job, call=job.call or _call_identity(given)) for job in self._jobs(given, number)]
+        ready = jobs_from(jobs, world, self._hooks.adapters)
         if not retry:
-            ready = [world.producer(replace(job, retries=False), index) for index, job in enumerate(ready)]
+            numbered = enumerate(ready, start=len(self._delivery.queue.jobs))
+            ready = [world.add_producer(replace(job, retries=False), number) for number, job in numbered]
 
-        with muted():
+        with hooks_off():
             for prepare in self._hooks.before_run:
                 prepare(world)
         with self._hooks.on_top(), world.running():
             self._delivery.run(ready)
 
         pools.check(world)
-        if self.story.plan:  # the rest checks only a run without faults
+        if world.has_faults:  # the rest checks only a run without faults
             return
-        if not world.auto and world.fakes:
-            world.unread = reach.unread_fakes(world.fakes, _tests_frames())
-        if world.auto and self._delivery.failures:
-            failure = self._delivery.failures[0]
+        if not world.auto and world.fakes.by_name:
+            world.fakes.unread = reach.unread_fakes(world.fakes.by_name, _tests_frames())
+        if world.auto and self._delivery.final_errors:
+            failure = self._delivery.final_errors[0]
             raise CrashTestError(f"the job fails without any fault: {error_text(failure)}") from failure
 
     def now(self) -> int:
         """Return the run's simulated time in milliseconds, for a fake whose locks or keys expire."""
-        if (attempt := owner.get()) is not None and attempt.call is not None:
-            attempt.call.tags |= {TIMED}
+        if (attempt := running_attempt.get()) is not None and attempt.call is not None:
+            attempt.call.tags |= {Tag.TIMED}
         return self._delivery.now()
 
     @property
@@ -166,7 +151,7 @@ class Trial:
     @cached_property
     def folder(self) -> Path:
         """An empty folder for this run, such as for a SQLite file. It's deleted when the run ends."""
-        with muted():
+        with hooks_off():
             return Path(self._folders.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True)))
 
     def _watcher(self, raises: Raises, root: object) -> Watcher:
@@ -174,64 +159,13 @@ class Trial:
         kind = raises if isinstance(raises, type) else type(raises)
         if raises is not None and not issubclass(kind, BaseException):
             raise TypeError(f"raises: expected an exception or its class, got {raises!r}")
+        errors = FaultErrors.both(raises)
         library = _library_of(root)
         if library in {"django", "sqlalchemy"}:
-            return Watcher(self._delivery, raises, tags=frozenset({ORM}))
+            return Watcher(self._delivery, errors, tags=frozenset({Tag.ORM}))
         if library in self._hooks.errors:  # a real client: its own data says nothing about its effects
-            if raises is not None:
-                return Watcher(self._delivery, raises)
-            error, lost = self._hooks.errors[library]
-            return Watcher(self._delivery, error, lost=lost)
-        return Watcher(self._delivery, raises, root, ignore=self._world.findings.ignore)
-
-    def _jobs(self, job: Any, number: int) -> list[Job]:
-        """Turn an argument of `run` into jobs. It's one job, but a Celery group can be several."""
-        match job:
-            case tuple((handler, payload)) if callable(handler):
-                return [self._handler_job(handler, payload)]
-            case _ if not _needs_arguments(job):
-                for adapter in self._hooks.adapters:
-                    if (jobs := adapter(self._world, job, number)) is not None:
-                        return jobs
-                if callable(job):
-                    return [Job(type="job", payload="", work=lambda *_: job())]
-
-        if inspect.iscoroutine(job):
-            job.close()  # or Python warns that it was never awaited
-        advice = "Pass the job without calling it: trial.run(lambda: charge(17))."
-        if any(base.__module__ == "huey.api" for base in type(job).__mro__):
-            advice = "Calling a huey task only enqueues it. To run it, write: trial.run(charge.s(17).execute)."
-        raise TypeError(
-            f"run: expected a callable without arguments or (handler, payload), got {job!r}. {advice}"
-        )
-
-    def _handler_job(self, handler: Callable[..., Any], payload: object) -> Job:
-        by_type({"job": handler})  # refuses what a worker refuses
-        text = payload if isinstance(payload, str) else json_text("payload", payload)
-        types = _types_of(handler)
-
-        def work(held: HeldLease, heart: Heartbeat) -> object:
-            return handler(_Context(Watcher(self._delivery), held, heart))
-
-        return Job(types[0] if types else "job", text, work)
-
-
-class _Context(Context):
-    """A real context whose checkpoints are steps, and whose waits take no time."""
-
-    def __init__(self, watcher: Watcher, held: HeldLease, heart: Heartbeat) -> None:
-        super().__init__(held, heart)
-        self._watcher = watcher
-
-    def checkpoint(self, text: str) -> bool:
-        words = partial(call_words, CHECKPOINT, (text,), {})
-        with suppress(ConnectionError, TimeoutError):  # a real checkpoint never raises
-            keep = partial(super().checkpoint, text)
-            return bool(self._watcher.call(CHECKPOINT, words, keep))
-        return False
-
-    def wait(self, millis: int) -> bool:  # noqa: ARG002 - no story waits
-        return self.cancelled
+            return Watcher(self._delivery, self._hooks.errors[library] if raises is None else errors)
+        return Watcher(self._delivery, errors, root=root, ignore=self._world.findings.ignore)
 
 
 def _tests_frames() -> list[FrameType]:
@@ -245,24 +179,6 @@ def _is_ours(frame: FrameType) -> bool:
     return str(frame.f_globals.get("__name__")).startswith("jobqueue.testing.")
 
 
-def _with_payloads(arguments: tuple[object, ...]) -> Iterator[object]:
-    """Yield the jobs among `run`'s arguments. A marked handler needs no tuple for its payload."""
-    left = list(arguments)
-    while left:
-        job = left.pop(0)
-        if not _types_of(job):
-            yield job
-        elif left and not callable(left[0]) and not isinstance(left[0], tuple):
-            yield job, left.pop(0)
-        else:
-            yield job, ""
-
-
-def _types_of(job: object) -> list[str]:
-    """Return the types that `@handler` has marked a function with."""
-    return list(handlers_in({"job": job}))
-
-
 def _library_of(thing: object) -> str:
     """Return the top-level package of a module, a function or an object; "django" for a model class."""
     if isinstance(thing, ModuleType):
@@ -272,31 +188,3 @@ def _library_of(thing: object) -> str:
     else:
         module = type(thing).__module__
     return str(module).partition(".")[0]
-
-
-def _call_identity(job: object) -> object:
-    """Return a value that is equal for two jobs that make the same call, such as two equal lambdas.
-
-    verdict/doubts.py uses it to tell the same work, submitted twice, from two different jobs.
-    """
-    if type(job) is partial:
-        return job.func, _call_identity((*job.args, *job.keywords.values()))
-    if type(job) is FunctionType:
-        code = job.__code__
-        variables = [id(cell) for cell in job.__closure__ or ()]
-        return code.co_code, code.co_consts, code.co_names, _call_identity(job.__defaults__), variables
-    if type(job) is tuple:
-        return list(map(_call_identity, job))
-    # Another object's `==` or `repr` could query a database.
-    return job if type(job) in {str, bytes, int, float, dict, list, MethodType} else id(job)
-
-
-def _needs_arguments(job: Callable[..., object]) -> bool:
-    """Return whether a job is a plain function with required arguments; False for any other callable."""
-    if type(job) is not FunctionType:
-        return False
-    try:
-        inspect.signature(job, follow_wrapped=False).bind()
-    except TypeError:
-        return True
-    return False

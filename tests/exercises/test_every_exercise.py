@@ -17,7 +17,7 @@ from exercises.grader.reports import report
 from exercises.grader.wire import pack, unpack
 from exercises.harness.jobs.importing import MOST_READS
 from exercises.harness.scripts import steps_of
-from jobqueue.testing.workers.delivery import USUAL_ATTEMPTS
+from jobqueue.testing.workers.run_queue import USUAL_ATTEMPTS
 from tests.cases import one_in
 from tests.exercises.graded_answers import need_server_for, report_text
 

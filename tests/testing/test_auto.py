@@ -22,7 +22,7 @@ from unittest import mock
 import pytest
 
 from jobqueue.testing import CrashTestError, UnsafeJobError, UnwatchedError, crash_test, libraries
-from jobqueue.testing.outside.world import muted
+from jobqueue.testing.outside.hooks_off import hooks_off
 from tests.testing import jobs
 from tests.testing.fakes import Bank
 
@@ -241,7 +241,9 @@ def test_io_that_only_an_error_leads_to_is_refused_too(folder, outside):
 
 def test_a_step_that_no_mock_answers_is_refused():
     def job():
-        with muted("bank.test"):  # as inside a request's step; only the event is raised, and no socket is used
+        with hooks_off(
+            "bank.test"
+        ):  # as inside a request's step; only the event is raised, and no socket is used
             sys.audit("socket.getaddrinfo", "bank.test", 80, 0, 0, 0)
 
     with pytest.raises(UnwatchedError, match=r"a real call goes to bank\.test"):

@@ -29,8 +29,8 @@ from jobqueue.arguments import error_text
 from jobqueue.testing import CrashTestError, Story, Trial, crash_test
 from jobqueue.testing.outside.story_time import StoryDatetime
 from jobqueue.testing.story import Line, faults_of
-from jobqueue.testing.workers.attempt import owner
-from jobqueue.testing.workers.delivery import NeverCompletesError
+from jobqueue.testing.workers.attempt import running_attempt
+from jobqueue.testing.workers.run_queue import NeverCompletesError
 
 WORLDS: dict[str, type[World]] = {"shop": Shop, "import": Import, "sync": Sync}
 
@@ -178,7 +178,7 @@ def _as_new_processes(trial: Trial, attempts: list[object]) -> Iterator[None]:
     real_getpid = os.getpid
 
     def getpid() -> int:
-        is_in_attempt = bool(owner.get())  # the crash test itself has to see the real pid
+        is_in_attempt = bool(running_attempt.get())  # the crash test itself has to see the real pid
         return real_getpid() + len(attempts) if is_in_attempt else real_getpid()
 
     def millis() -> int:

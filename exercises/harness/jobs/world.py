@@ -13,7 +13,7 @@ from typing import Any
 
 from jobqueue.testing import Story, Trial
 from jobqueue.testing.story import ERROR
-from jobqueue.testing.workers.attempt import owner
+from jobqueue.testing.workers.attempt import running_attempt
 
 OUTAGE_CALLS = 10  # an injected error lasts while it's among this many latest steps
 
@@ -81,7 +81,7 @@ class World(ABC):
 
         @wraps(method)
         def call(*args: object, **kwargs: object) -> object:
-            attempt = owner.get()  # the attempt that is calling
+            attempt = running_attempt.get()  # the attempt that is calling
             own_steps = [
                 line
                 for line in self.story.steps[-OUTAGE_CALLS:]

@@ -1,149 +1,68 @@
-"""A worker's database connection: statements and commits are steps, and a dead worker commits nothing.
+"""The connections from `trial.connect`: statements and commits are steps, and a dead worker commits nothing.
 
-An `Engine` knows how to make a statement fail instead of waiting for a lock, without importing a driver.
+When a job calls `db.execute(...)`, the call passes through three layers:
 
-`trial.connect` builds three layers. The job holds a `Connection`, or its `Cursor`, which is a proxy. That
-passes statements and commits to a `Session`, which makes the steps. The session runs them through the
-`Engine`.
+    Connection, Cursor   the proxies that the job holds; they pass on statements and commits
+    Session              makes each of those a step, and remembers which writes aren't committed yet
+    Engine (engines.py)  runs it on the driver's connection, without waiting for a lock
 """
 
-import re
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from functools import partial
 from typing import Any, Self
-from weakref import WeakSet
 
-from jobqueue.testing.databases.database import Database, scratch_problem
-from jobqueue.testing.databases.locks import NO_WAIT, POSTGRES, SQLITE, in_savepoint, is_lock_error, patiently
-from jobqueue.testing.databases.tables import Tables
+from jobqueue.testing.databases.database import Database, scratch_problem, watch_tables
+from jobqueue.testing.databases.engines import Engine, Sqlite, engine_of
+from jobqueue.testing.databases.locks import retry_while_locked
+from jobqueue.testing.databases.own_connection import OwnConnection
+from jobqueue.testing.databases.sql import first_word
+from jobqueue.testing.outside.hooks_off import hooks_off
+from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import CrashTestError, Line
-from jobqueue.testing.workers.attempt import Attempt, current
-from jobqueue.testing.workers.watching import Proxy, Watcher
+from jobqueue.testing.workers.attempt import Attempt, stepping_attempt
+from jobqueue.testing.workers.proxy import Proxy
+from jobqueue.testing.workers.watching import Watcher
 from jobqueue.testing.workers.wording import call_words
 from jobqueue.wording import plural
 
 _STATEMENTS = {"execute", "executemany", "executescript"}
 
 
-class Engine:
-    """Wraps one open connection of any DB-API driver. This base class can't prevent waits for locks.
+def open_connection(
+    world: World, connect: Callable[[], Any], name: str, watcher: Watcher, tests_cleanup: ExitStack
+) -> "Connection":
+    """Open a connection with the user's `connect`, and return its proxy. Reports call it `name`.
 
-    Attributes:
-        uncommitted: the steps that have written since the last commit.
-        rewrite: if set, it's given each statement's text, and returns the text to run.
+    A job's connection is closed when its attempt ends, and the test's when `tests_cleanup` does.
     """
+    attempt = stepping_attempt.get()
+    with hooks_off():
+        engine = engine_of(connect())
+    if world.auto:
+        tables = watch_tables(world, _database_of(engine, connect))
+        tables.changes_unseen = True  # these connections don't report a CREATE TABLE
+        if world.options.skips_ids and attempt:
+            engine.rewrite = tables.with_unusual_id
 
-    def __init__(self, connection: Any) -> None:
-        self.connection = connection
-        self.cursors: WeakSet[Any] = WeakSet()
-        self.uncommitted: list[Line] = []
-        self.rewrite: Callable[[str], str] | None = None
-
-    def in_transaction(self) -> bool:
-        """Return whether a transaction is open."""
-        return not getattr(self.connection, "autocommit", False)
-
-    def prepare(self) -> None:
-        """Make statements fail instead of waiting for a lock."""
-
-    def without_waiting(self, sql: str, run: Callable[[], Any]) -> Any:  # noqa: ARG002 - subclasses use it
-        """Run a statement. If it finds a lock taken, undo what it has started, and raise."""
-        was_idle = not self.in_transaction()
-        try:
-            return run()
-        except Exception as error:
-            if was_idle and is_lock_error(error):
-                self.connection.rollback()
-            raise
-
-    def rollback(self) -> None:
-        """Roll back."""
-        self.uncommitted.clear()
-        self.connection.rollback()
-
-    def close(self) -> None:
-        """Close without a commit. The locks are free when this returns."""
-        for end in (*(cursor.close for cursor in self.cursors), self.rollback, self._unlock):
-            with suppress(Exception):  # the job may have closed it already
-                end()
-        self.connection.close()
-
-    def _unlock(self) -> None:
-        """Release the locks that outlast a transaction."""
-
-
-class Sqlite(Engine):
-    """A connection of `sqlite3`."""
-
-    def in_transaction(self) -> bool:
-        """Return whether a transaction is open."""
-        return bool(self.connection.in_transaction)
-
-    def prepare(self) -> None:
-        """Turn the busy timeout off."""
-        self.connection.execute(NO_WAIT[SQLITE])
-
-    def without_waiting(self, sql: str, run: Callable[[], Any]) -> Any:
-        """Run a statement with the busy timeout turned off again, since many jobs set their own."""
-        self.prepare()
-        return super().without_waiting(sql, run)
-
-
-class Postgres(Engine):
-    """A connection of psycopg."""
-
-    def in_transaction(self) -> bool:
-        """Return whether a transaction is open."""
-        return self.connection.info.transaction_status.name in {"INTRANS", "INERROR"}
-
-    def prepare(self) -> None:
-        """Set a short lock timeout."""
-        was_idle = not self.in_transaction()
-        self.connection.execute(NO_WAIT[POSTGRES])
-        if was_idle:
-            self.connection.commit()  # or the job's first rollback would undo the setting
-
-    def without_waiting(self, sql: str, run: Callable[[], Any]) -> Any:
-        """Run a statement; inside a transaction, use a savepoint so that a lock timeout can be undone."""
-        # SET takes no lock, and SET TRANSACTION is refused after a savepoint.
-        if self.connection.info.transaction_status.name != "INTRANS" or _verb(sql) == "SET":
-            return super().without_waiting(sql, run)
-        return in_savepoint(self.connection.execute, run)
-
-    def _unlock(self) -> None:
-        # The server would release them a moment after the close, and the next worker would race with that.
-        self.connection.execute("SELECT pg_advisory_unlock_all()")
-
-
-def engine_of(connection: object) -> Engine:
-    """Return the engine for a connection, by its driver's name."""
-    drivers = {kind.__module__.partition(".")[0] for kind in type(connection).__mro__}
-    if "sqlite3" in drivers:
-        return Sqlite(connection)
-    if "psycopg" in drivers:
-        return Postgres(connection)
-    return Engine(connection)
-
-
-def database_of(engine: Engine, connect: Callable[[], Any]) -> Database:
-    """Return the database behind a connection, so that `auto` can compare and restore it."""
-    connection = engine.connection
-    if isinstance(engine, Sqlite):
-        vendor = SQLITE
-        name = connection.execute("PRAGMA database_list").fetchone()[2]  # the main database's file
-    elif isinstance(engine, Postgres):
-        vendor = POSTGRES
-        name = connection.info.dbname
+    if attempt is None:
+        tests_cleanup.callback(engine.close)
     else:
-        vendor = type(connection).__module__
-        name = ""
+        attempt.cleanup.callback(engine.close)
+        engine.prepare()
+    return Connection(engine.connection, Session(engine, name, watcher))
 
-    def open_tables(kind: type[Tables]) -> tuple[Tables, Callable[[], object]]:
-        tables = kind(connect)
-        return tables, tables.close
 
-    return Database(vendor, (vendor, name), scratch_problem(vendor, name), open_tables)
+def _database_of(engine: Engine, connect: Callable[[], Any]) -> Database:
+    """Describe the database behind a connection, so that `auto` can compare and restore it."""
+    with hooks_off():
+        vendor, name = engine.database_name()
+    return Database(
+        vendor,
+        address=(vendor, name),
+        problem=scratch_problem(vendor, name),
+        connect=partial(OwnConnection, connect),
+    )
 
 
 class Session:
@@ -153,7 +72,7 @@ class Session:
         self.engine = engine
         self.name = name
         self.watcher = watcher
-        self._owner = current.get()
+        self._opened_by = stepping_attempt.get()
 
     def statement(self, target: Any, method: str, /, *args: Any, **kwargs: Any) -> Any:
         """Call `execute`, `executemany` or `executescript` on a connection or cursor, as a step in a job."""
@@ -169,17 +88,25 @@ class Session:
         sql = str(args[0]) if args else ""
         words = call_words(name, (" ".join(sql.split()), *args[1:]), kwargs)
         with self.watcher.step(attempt, name, words) as line:
-            cursor = patiently(self.watcher.delivery, attempt, partial(self.engine.without_waiting, sql, run))
+            cursor = retry_while_locked(
+                self.watcher.delivery, attempt, partial(self.engine.without_waiting, sql, run)
+            )
             watched = self.watched_cursor(cursor)
-            if _verb(sql) == "ROLLBACK":
-                self.engine.uncommitted.clear()
-            elif _verb(sql) != "SELECT" and (rows := getattr(cursor or target, "rowcount", -1)) >= 0:
-                line.outcome = f"-> {plural(rows, 'row')}"
-                if rows:
-                    self.engine.uncommitted.append(line)
-            if not self.engine.in_transaction():
-                self._committed()
+            self._record_writes(line, first_word(sql), cursor or target)  # some drivers return no cursor
         return watched
+
+    def _record_writes(self, line: Line, verb: str, cursor: object) -> None:
+        """Record how many rows a statement has written. They count as a change once they are committed."""
+        if verb == "ROLLBACK":
+            self.engine.uncommitted.clear()
+        elif verb != "SELECT":
+            rows = getattr(cursor, "rowcount", -1)  # -1 is the DB-API's "unknown"
+            if rows >= 0:
+                line.outcome = f"-> {plural(rows, 'row')}"
+            if rows > 0:
+                self.engine.uncommitted.append(line)
+        if not self.engine.in_transaction():
+            self._committed()
 
     def commit(self) -> None:
         """Commit the transaction. If a job does it, the crash test can inject a fault here."""
@@ -188,7 +115,7 @@ class Session:
             return
         with self.watcher.step(attempt, f"{self.name}.commit", f"{self.name}.commit()"):
             if isinstance(self.engine, Sqlite):  # elsewhere a failed commit has rolled back
-                patiently(self.watcher.delivery, attempt, self.engine.connection.commit)
+                retry_while_locked(self.watcher.delivery, attempt, self.engine.connection.commit)
             else:
                 self.engine.connection.commit()
             self._committed()
@@ -221,8 +148,8 @@ class Session:
 
     def _attempt(self) -> Attempt | None:
         """Return the attempt that is making a step, or None outside a job."""
-        attempt = current.get()
-        if attempt is not None and attempt is not self._owner:
+        attempt = stepping_attempt.get()
+        if attempt is not None and attempt is not self._opened_by:
             why = "the job uses a connection that it didn't open. Workers share none: connect inside the job."
             self.watcher.delivery.stop(attempt, CrashTestError(why))
         return attempt
@@ -233,14 +160,14 @@ class Session:
             self.engine.uncommitted.pop().changed = True
 
 
-class _OfSession(Proxy):
+class _SessionProxy(Proxy):
     """The base of the connection and cursor proxies: it turns the `execute` methods into steps."""
 
     _proxy_session: Session
     _proxy_unwraps_as_argument = True  # a driver's C code takes no proxy
 
     def __init__(self, target: object, session: Session) -> None:
-        super().__init__(target, session.name, session.watcher)
+        super().__init__(target)
         vars(self)["_proxy_session"] = session  # an assignment would go to the target
 
     def __getattr__(self, name: str) -> Any:
@@ -254,7 +181,7 @@ class _OfSession(Proxy):
         return self
 
 
-class Cursor(_OfSession):
+class Cursor(_SessionProxy):
     """A proxy for a cursor: executing a statement is a step, and fetching rows isn't."""
 
     @property
@@ -272,7 +199,7 @@ class Cursor(_OfSession):
         return self._proxy_target.__exit__(*details)
 
 
-class Connection(_OfSession):
+class Connection(_SessionProxy):
     """A proxy for a connection: statements and commits are steps; a rollback or a close isn't."""
 
     def cursor(self, *args: object, **kwargs: object) -> Any:
@@ -306,8 +233,3 @@ class Connection(_OfSession):
                 engine.close()
             elif engine.in_transaction():
                 engine.rollback()
-
-
-def _verb(sql: str) -> str:
-    """Return a statement's first word."""
-    return match[0].upper() if (match := re.search(r"\w+", sql)) else ""

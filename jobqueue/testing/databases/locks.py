@@ -17,7 +17,7 @@ NO_WAIT = {SQLITE: "PRAGMA busy_timeout = 0", POSTGRES: "SET lock_timeout = '5ms
 """The statement that makes a connection fail instead of waiting. On PostgreSQL, 0 would mean no limit."""
 
 
-def patiently(
+def retry_while_locked(
     delivery: Delivery, attempt: Attempt, run: Callable[[], Any], on_lock: Callable[[], object] = lambda: None
 ) -> Any:
     """Call `run`. Whenever it finds a lock taken, call `on_lock`, let the other worker run, and try again.

@@ -1,6 +1,6 @@
 """Reads and restores the tables of a PostgreSQL database.
 
-tables.py compares the rows and opens the transactions; this file has the SQL. A ctid is a row's physical
+tables.py finds the changed rows and opens the transactions; this file has the SQL. A ctid is a row's physical
 address, which changes with each update. `ONLY` leaves out the rows of child tables, which are read
 separately.
 """
@@ -11,7 +11,7 @@ import json
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from jobqueue.testing.databases.tables import Change, Row, Table, Tables, quoted
+from jobqueue.testing.databases.tables import Change, KeyedRow, Row, Table, Tables, quoted
 from jobqueue.testing.outside.effects import Fields, flat
 
 
@@ -43,11 +43,11 @@ class PostgresTables(Tables):
     """
 
     def _tables(self) -> Iterator[Table]:
-        self._run("SET lock_timeout = '5s'")  # the test itself can hold a lock
-        for name, sql, columns, key, has_triggers in self._run(self._CATALOG):
+        self.connection.execute("SET lock_timeout = '5s'")  # the test itself can hold a lock
+        for name, sql, columns, key, has_triggers in self.connection.execute(self._CATALOG):
             yield Table(name, sql, tuple(columns), tuple(key), has_triggers)
 
-    def _rows(self) -> Iterator[tuple[Table, tuple[object, ...], Row]]:
+    def _rows(self) -> Iterator[KeyedRow]:
         tables = list(self.tables.values())
         if not tables:
             return
@@ -56,14 +56,15 @@ class PostgresTables(Tables):
             f"SELECT {index}, ctid::text, (t.*)::text, to_jsonb(t.*)::text FROM ONLY {table.sql} t"
             for index, table in enumerate(tables)
         ]
-        for index, address, text, as_json in self._run(" UNION ALL ".join(selects)):
+        for index, address, text, as_json in self.connection.execute(" UNION ALL ".join(selects)):
             table = tables[index]
             row = Row(_Value(text, as_json), address)
-            fields = self._fields(table, row)
+            fields = self.fields_of(table, row)
             key = flat([fields[column] for column in table.key])  # a list or an object couldn't be hashed
-            yield table, tuple(key.values()), row
+            yield KeyedRow(table, tuple(key.values()), row)
 
-    def _fields(self, table: Table, row: Row) -> Fields:  # noqa: ARG002 - SQLite needs it
+    def fields_of(self, table: Table, row: Row) -> Fields:  # noqa: ARG002 - SQLite needs it
+        """Return a row's values by their columns."""
         fields: Fields = json.loads(row.value.as_json)
         return fields
 
@@ -73,9 +74,9 @@ class PostgresTables(Tables):
         except Exception:
             # An UPDATE fails if rows have swapped unique values, so delete and insert them instead. That
             # needs foreign keys off, which the role `replica` does. Setting it takes a superuser.
-            self._connection.rollback()
-            self._run("SET LOCAL session_replication_role = replica")
-            self._restore_in_place([_as_deletes_and_inserts(*change) for change in changes])
+            self.connection.rollback()
+            self.connection.execute("SET LOCAL session_replication_role = replica")
+            self._restore_in_place([_as_deletes_and_inserts(change) for change in changes])
 
     def _restore_in_place(self, changes: list[Change]) -> None:
         """Restore the changed rows in a single statement.
@@ -84,39 +85,43 @@ class PostgresTables(Tables):
         """
         parts = []
         for statement_for in (_delete_new_rows, _update_changed_rows, _insert_deleted_rows):
-            parts += [sql for change in changes if (sql := statement_for(*change))]
+            parts += [sql for change in changes if (sql := statement_for(change))]
         if not parts:
             return
 
         with_triggers = [change.table for change in changes if change.table.has_triggers]
         for table in with_triggers:
-            self._run(f"ALTER TABLE ONLY {table.sql} DISABLE TRIGGER USER")
+            self.connection.execute(f"ALTER TABLE ONLY {table.sql} DISABLE TRIGGER USER")
 
         # As in: WITH part0 AS (DELETE ... RETURNING 1), part1 AS (...) SELECT (SELECT count(*) FROM part0), ...
         # Counting each part's rows makes the parts run in this order, which unique constraints need.
         named_parts = ", ".join(f"part{index} AS ({part} RETURNING 1)" for index, part in enumerate(parts))
         counts = ", ".join(f"(SELECT count(*) FROM part{index})" for index in range(len(parts)))
-        self._run(f"WITH {named_parts} SELECT {counts}")
+        self.connection.execute(f"WITH {named_parts} SELECT {counts}")
 
         for table in with_triggers:
-            self._run("SET CONSTRAINTS ALL IMMEDIATE")  # a table with deferred checks can't be altered
-            self._run(f"ALTER TABLE ONLY {table.sql} ENABLE TRIGGER USER")
+            self.connection.execute(
+                "SET CONSTRAINTS ALL IMMEDIATE"
+            )  # a table with deferred checks can't be altered
+            self.connection.execute(f"ALTER TABLE ONLY {table.sql} ENABLE TRIGGER USER")
 
 
-def _delete_new_rows(table: Table, old: dict[object, Row], now: dict[object, Row]) -> str | None:
+def _delete_new_rows(change: Change) -> str | None:
     """Return a DELETE of the rows that `old` lacks; None if there are none."""
+    table, old, now = change
     addresses = [_literal(row.address) for key, row in now.items() if key not in old]
     if not addresses:
         return None
     return f"DELETE FROM ONLY {table.sql} WHERE ctid IN ({', '.join(addresses)})"
 
 
-def _update_changed_rows(table: Table, old: dict[object, Row], now: dict[object, Row]) -> str | None:
+def _update_changed_rows(change: Change) -> str | None:
     """Return an UPDATE that gives the changed rows their old values; None if there are none.
 
     `was` is a list of values with one entry for each row: `at` is its present ctid, and `r` is the whole old
     row, written as in '(17,paid)'::orders.
     """
+    table, old, now = change
     values = [
         f"({_literal(now[key].address)}::tid, {_literal(row.value.text)}::{table.sql})"
         for key, row in old.items()
@@ -132,8 +137,9 @@ def _update_changed_rows(table: Table, old: dict[object, Row], now: dict[object,
     )
 
 
-def _insert_deleted_rows(table: Table, old: dict[object, Row], now: dict[object, Row]) -> str | None:
+def _insert_deleted_rows(change: Change) -> str | None:
     """Return an INSERT of the rows that are gone, with their old ids; None if there are none."""
+    table, old, now = change
     values = [f"({_literal(row.value.text)}::{table.sql})" for key, row in old.items() if key not in now]
     if not values:
         return None
@@ -145,8 +151,9 @@ def _insert_deleted_rows(table: Table, old: dict[object, Row], now: dict[object,
     )
 
 
-def _as_deletes_and_inserts(table: Table, old: dict[object, Row], now: dict[object, Row]) -> Change:
+def _as_deletes_and_inserts(change: Change) -> Change:
     """Return a change in which each updated row looks like a deleted one and a new one."""
+    table, old, now = change
     unchanged = {key for key, row in now.items() if key in old and old[key].value == row.value}
     # No old row has an address as its key.
     rekeyed = {key if key in unchanged else row.address: row for key, row in now.items()}

@@ -9,6 +9,7 @@ from collections.abc import Iterator, Mapping
 from functools import lru_cache
 from typing import Any, NamedTuple
 
+from jobqueue.testing.tags import Tag
 from jobqueue.testing.workers.wording import shown
 
 # A /* block */, or a line that starts with --.
@@ -53,8 +54,8 @@ class Statement(NamedTuple):
 def parsed(sql: str) -> Statement:
     """Return what a statement does."""
     sql = _COMMENT.sub("", sql)
-    first_word = re.search(r"[A-Za-z]+", sql)
-    verb = first_word[0].upper() if first_word else ""
+    letters = re.search(r"[A-Za-z]+", sql)
+    verb = letters[0].upper() if letters else ""
 
     written = _WRITTEN_TABLE.search(sql)
     only_reads = verb in {"SELECT", "VALUES", "LOCK"} or (verb == "WITH" and written is None)
@@ -62,22 +63,31 @@ def parsed(sql: str) -> Statement:
     return Statement(verb, target["table"] if target else "", writes=not only_reads)
 
 
+def first_word(sql: str) -> str:
+    """Return a statement's first word in capitals. Unlike `parsed`, it doesn't skip comments."""
+    match = re.search(r"\w+", sql)
+    return match[0].upper() if match else ""
+
+
 def update_tags(sql: str) -> Iterator[str]:
     """Yield tags for an UPDATE: "many columns" if it sets several, "relative" if it computes a value.
 
-    "SET stock = stock - 1" is relative. verdict/cures.py chooses its advice for a lost update by these tags.
+    "SET stock = stock - 1" is relative. verdict/difference_cures.py reads these tags.
     """
     update = re.match(r"(?is)\s*UPDATE\b.*?\bSET\b(?P<assignments>.*?)(?:\bWHERE\b|$)", sql)
     if update is None:
         return
     if update["assignments"].count("=") > 1:
-        yield "many columns"
+        yield Tag.MANY_COLUMNS
     if re.search(r"[-+*|]", update["assignments"]):
-        yield "relative"
+        yield Tag.RELATIVE
 
 
 def words(sql: str, parameters: Any) -> str:
-    """Format a statement for a report: fill in its parameters, and drop clutter such as quotes and casts."""
+    """Format a statement for a report: fill in its parameters, and drop clutter such as quotes and casts.
+
+    With [17], 'SELECT "t"."a" FROM "t" WHERE "t"."id" = %s' becomes "SELECT FROM t WHERE id = 17".
+    """
     by_position = list(parameters) if isinstance(parameters, list | tuple) else []
 
     def fill_in(placeholder: re.Match[str]) -> str:
@@ -91,6 +101,7 @@ def words(sql: str, parameters: Any) -> str:
 
 
 def _shown(value: Any) -> str:
+    """Return a parameter's value for a report. A timestamp is hidden, because it differs in each run."""
     if re.match(r"\d{4}-\d\d-\d\d \d\d:", str(value)):
         return "<time>"
     if type(value).__module__.startswith(("psycopg", "decimal", "uuid")):

@@ -1,7 +1,7 @@
 """Reads and restores the tables of a SQLite database, so that each run of a test starts with the same rows.
 
-tables.py compares the rows and opens the transactions; this file has the SQL. SQLite gives each row a hidden
-number, its rowid, unless the table is declared WITHOUT ROWID. An INTEGER PRIMARY KEY is another name for it.
+tables.py finds the changed rows and opens the transactions; this file has the SQL. SQLite gives each row a
+hidden number, its rowid, unless the table is declared WITHOUT ROWID. An INTEGER PRIMARY KEY is its other name.
 """
 
 # ruff: noqa: S608 - the names come from the database's own catalogue, and are quoted
@@ -9,7 +9,7 @@ number, its rowid, unless the table is declared WITHOUT ROWID. An INTEGER PRIMAR
 import re
 from collections.abc import Iterator
 
-from jobqueue.testing.databases.tables import Change, Row, Table, Tables, quoted
+from jobqueue.testing.databases.tables import Change, KeyedRow, Row, Table, Tables, quoted
 from jobqueue.testing.outside.effects import Fields
 
 # In "INSERT INTO orders (item, n) VALUES (?, ?)", `columns` is "item, n" and `rest` is "?, ?)".
@@ -29,9 +29,6 @@ _ID_GAP = 1000
 class SqliteTables(Tables):
     """Reads and restores SQLite's tables. A row's value is a tuple, and its address is its rowid."""
 
-    _tables_without_rowid: set[str]
-    """The tables whose rows are found by their primary key. `_tables` sets this before any row is read."""
-
     def with_unusual_id(self, sql: str) -> str:
         """Return an INSERT of one row with an id far above the last one; any other statement as it is.
 
@@ -45,7 +42,7 @@ class SqliteTables(Tables):
         named_columns = set(re.findall(r"\w+", insert["columns"].lower()))
         sets_id = any(column.lower() in named_columns for column in (*table.key, "rowid"))
         has_several_rows = re.search(r"\)\s*,\s*\(", insert["rest"])  # as in "(1), (2)"
-        if sets_id or has_several_rows or table.name in self._tables_without_rowid:
+        if sets_id or has_several_rows or not table.has_rowid:
             return sql
 
         new_id = f"(SELECT ifnull(max(rowid), 0) + {_ID_GAP} FROM {table.sql})"
@@ -54,56 +51,61 @@ class SqliteTables(Tables):
 
     def _tables(self) -> Iterator[Table]:
         definitions = dict(
-            self._run("SELECT name, sql FROM sqlite_master WHERE type = 'table' AND name NOT GLOB 'sqlite_*'")
+            self.connection.execute(
+                "SELECT name, sql FROM sqlite_master WHERE type = 'table' AND name NOT GLOB 'sqlite_*'"
+            )
         )
-        self._tables_without_rowid = {name for name, sql in definitions.items() if _WITHOUT_ROWID.search(sql)}
         # A virtual table, such as one for full-text search, keeps its data in tables that start with its name.
         virtual = [name for name, sql in definitions.items() if sql.upper().startswith("CREATE VIRTUAL")]
         shadow_prefixes = tuple(f"{name}_" for name in virtual)
 
-        for name in definitions:
+        for name, definition in definitions.items():
             if name.startswith(shadow_prefixes):
                 continue
-            columns = self._run("SELECT name, pk FROM pragma_table_info(?)", (name,))
-            references = self._run('SELECT "from", "table" FROM pragma_foreign_key_list(?)', (name,))
+            columns = self.connection.execute("SELECT name, pk FROM pragma_table_info(?)", (name,))
+            references = self.connection.execute(
+                'SELECT "from", "table" FROM pragma_foreign_key_list(?)', (name,)
+            )
             yield Table(
                 name,
                 quoted(name),
                 columns=tuple(column for column, _ in columns),
                 key=tuple(column for column, is_in_key in columns if is_in_key),
                 references=tuple(map(tuple, references)),
+                has_rowid=not _WITHOUT_ROWID.search(definition),
             )
 
-    def _rows(self) -> Iterator[tuple[Table, tuple[object, ...], Row]]:
+    def _rows(self) -> Iterator[KeyedRow]:
         for table in self.tables.values():
             # `+column` has no declared type, so the driver converts nothing and a value is restored exactly.
             columns = ", ".join(f"+{quoted(column)}" for column in table.columns)
-            rowid = "NULL" if table.name in self._tables_without_rowid else "rowid"
+            rowid = "rowid" if table.has_rowid else "NULL"
             key_indexes = [table.columns.index(column) for column in table.key]
-            for address, *values in self._run(f"SELECT {rowid}, {columns} FROM {table.sql}"):
+            for address, *values in self.connection.execute(f"SELECT {rowid}, {columns} FROM {table.sql}"):
                 key = tuple(values[index] for index in key_indexes)
-                yield table, key, Row(tuple(values), address)
+                yield KeyedRow(table, key, Row(tuple(values), address))
 
-    def _fields(self, table: Table, row: Row) -> Fields:
+    def fields_of(self, table: Table, row: Row) -> Fields:
+        """Return a row's values by their columns."""
         return dict(zip(table.columns, row.value, strict=False))
 
     def _restore(self, changes: list[Change]) -> None:
         """Give these tables their old rows again, in a transaction that `Tables` commits or rolls back."""
         # The pragmas come first, because they can't be changed inside a transaction.
-        self._run("PRAGMA foreign_keys = OFF")  # or deleting a row could cascade to others
-        self._run("PRAGMA synchronous = OFF")  # a test's data needn't wait for the disk
-        self._run("BEGIN IMMEDIATE")
+        self.connection.execute("PRAGMA foreign_keys = OFF")  # or deleting a row could cascade to others
+        self.connection.execute("PRAGMA synchronous = OFF")  # a test's data needn't wait for the disk
+        self.connection.execute("BEGIN IMMEDIATE")
 
         # A trigger would change other rows too, so the triggers are dropped now and created again at the end.
-        triggers = self._run("SELECT name, sql FROM sqlite_master WHERE type = 'trigger'")
+        triggers = self.connection.execute("SELECT name, sql FROM sqlite_master WHERE type = 'trigger'")
         for name, _ in triggers:
-            self._run(f"DROP TRIGGER {quoted(name)}")
+            self.connection.execute(f"DROP TRIGGER {quoted(name)}")
 
         for change in changes:
             self._restore_table(change)
 
         for _, definition in triggers:
-            self._run(definition)
+            self.connection.execute(definition)
 
     def _restore_table(self, change: Change) -> None:
         """Delete the new and the changed rows, which frees their keys, and then insert the old versions."""
@@ -115,18 +117,20 @@ class SqliteTables(Tables):
                 self._insert(change.table, row)
 
     def _delete(self, table: Table, key: object, row: Row) -> None:
-        if table.name in self._tables_without_rowid:
+        if not table.has_rowid:
             where = " AND ".join(f"{quoted(column)} = ?" for column in table.key)
-            self._run(f"DELETE FROM {table.sql} WHERE {where}", key)
+            self.connection.execute(f"DELETE FROM {table.sql} WHERE {where}", key)
         else:
-            self._run(f"DELETE FROM {table.sql} WHERE rowid = ?", (row.address,))
+            self.connection.execute(f"DELETE FROM {table.sql} WHERE rowid = ?", (row.address,))
 
     def _insert(self, table: Table, row: Row) -> None:
         """Insert a row with its old rowid, so that it keeps its place in the table's order."""
         columns = [quoted(column) for column in table.columns]
         values = row.value
-        if table.name not in self._tables_without_rowid:
+        if table.has_rowid:
             columns = ["rowid", *columns]
             values = (row.address, *values)
         placeholders = ", ".join("?" for _ in columns)
-        self._run(f"INSERT INTO {table.sql} ({', '.join(columns)}) VALUES ({placeholders})", values)
+        self.connection.execute(
+            f"INSERT INTO {table.sql} ({', '.join(columns)}) VALUES ({placeholders})", values
+        )

@@ -8,13 +8,23 @@ A module is imported only if the user's program has imported its library, so `jo
     sqlalchemy.py     statements and commits, also with an async engine
     psycopg.py        notices statements that bypass the ORM
     requests.py       each request, before a mock can answer it
-    httpx.py          the same, also async; http.py has what the two share
+    httpx.py          the same, also async
     redis.py          commands, pipelines and scripts, also async
-    boto3.py          calls to AWS; restores S3's objects and DynamoDB's items
+    boto3.py          calls to AWS
     s3transfer.py     keeps boto3's uploads and downloads in the job's thread
     thread_pool.py    the same for the `ThreadPool` of `multiprocessing`
     celery.py         runs a task as a worker does, and delivers its sub-tasks
-    rq.py             the same for RQ; sub_tasks.py has what the two share
+    rq.py             the same for RQ
+
+The other modules import no library:
+
+    http.py             what requests and httpx share, with http_request.py and http_warnings.py
+    redis_values.py     reads a Redis key of any type
+    aws_entries.py      reads and restores S3's objects and DynamoDB's items
+    celery_messages.py  a task with its arguments and options
+    celery_handlers.py  notices a handler such as `on_retry` that raises
+    sub_tasks.py        submits a job for a running Celery or RQ task
+    task_failures.py    ends an attempt at such a task that has failed
 
 To add one, copy requests.py, and add a row below.
 """

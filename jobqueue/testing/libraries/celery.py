@@ -1,20 +1,21 @@
-"""Celery: a task runs through Celery's own tracer, as in a worker, and its messages go to the run's queue.
+"""Celery: runs a task as a worker would, and sends its messages to the run's queue instead of a broker.
 
-The tracer calls the task's class, its hooks and signals, and sends the next task of a chain. Nothing reaches a
-broker or a result backend.
+1. A `Message` arrives: from the test's `trial.run(task.s(17))` in `_jobs_of`, or from a running task in
+   `_send_task`. `_QueuedTask` makes a job of it.
+2. Each attempt at that job calls `_QueuedTask.deliver`, which runs Celery's own tracer. The tracer calls the
+   task, its handlers and signals, and sends the next task of a chain.
+3. If the task calls `self.retry()`, `_apply_async` catches that message, and the same job is retried with it.
 
-There are two ways in. `trial.run` turns a signature into jobs with `_jobs_of`, and a running task's own
-messages arrive in `_send_task`. Either way a `_Message` becomes a job, and each attempt at it calls
-`_deliver`. A wrapper gets the run's `World`, the library's real function, and then the call's own arguments.
+A wrapper gets the run's `World`, Celery's real function, and then the call's own arguments.
 """
 
 import inspect
 import logging
 from collections.abc import Callable
 from contextvars import ContextVar
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from functools import partial
-from typing import Any
+from typing import Any, NamedTuple
 
 from celery import Celery, Signature, Task, chord, states, uuid
 from celery.app import autoretry
@@ -24,25 +25,44 @@ from celery.exceptions import Reject, TaskPredicate
 from kombu import serialization
 from kombu.exceptions import OperationalError
 
-from jobqueue.arguments import error_text
-from jobqueue.testing.libraries import sub_tasks
+from jobqueue.testing.libraries import celery_handlers, sub_tasks, task_failures
+from jobqueue.testing.libraries.celery_messages import Message
 from jobqueue.testing.outside.effects import Effect, flat
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.world import World
-from jobqueue.testing.story import CRASH, ERROR, LOST_REPLY, CrashTestError, faults_of
-from jobqueue.testing.workers.attempt import current, owner
+from jobqueue.testing.story import CRASH, CrashTestError, faults_of
+from jobqueue.testing.workers.attempt import Attempt, in_job, running_attempt, stepping_attempt
 from jobqueue.testing.workers.call_sites import users_line
-from jobqueue.testing.workers.delivery import POLICY, Job
-from jobqueue.testing.workers.error_handling import line_of
+from jobqueue.testing.workers.fault_errors import FaultErrors
+from jobqueue.testing.workers.run_queue import POLICY, Job
 
-_ERRORS = OperationalError, OperationalError
+_ERRORS = FaultErrors.both(OperationalError)
 _REQUEUE_SECONDS = 1  # without a delay, no time would pass and no lock would ever expire
-_HOOK_FAILED = "hook failed"  # a state of our own: a worker only logs the error of a hook, such as `on_success`
-_ON_ERROR = ("on_retry", "on_failure")
-_TASK_HOOKS = ("before_start", "on_success", *_ON_ERROR, "after_return")
+_HANDLER_FAILED = "handler failed"  # a state of our own: a worker only logs an error of, say, `on_success`
 
-_delivering: ContextVar["_Message | None"] = ContextVar("delivering", default=None)
-"""The message whose task is running."""
+
+@dataclass(slots=True)
+class _RunningTask:
+    """One attempt's message, and what the task has done to retry itself.
+
+    Attributes:
+        has_called_retry: whether it has called `self.retry()`.
+        retry: the message which that call has sent. It sends none if the retries are used up.
+    """
+
+    message: Message
+    has_called_retry: bool = False
+    retry: Message | None = None
+
+
+class _Result(NamedTuple):
+    """How a task has ended: its state, such as "SUCCESS", and what it returned or else raised."""
+
+    state: str
+    value: Any
+
+
+_running: ContextVar[_RunningTask | None] = ContextVar("running_task", default=None)
 
 _collected: ContextVar[list[Job] | None] = ContextVar("collected", default=None)
 """While `trial.run` starts a chain or a group: the jobs that Celery sends for it."""
@@ -63,133 +83,102 @@ def install(hooks: Hooks) -> None:
         hooks.replace(Settings, "task_always_eager", property(_is_eager))
 
 
-@dataclass
-class _Message:
-    """A task with its arguments and options, through all its deliveries.
+# -- running a task ------------------------------------------------------------------------------------------
 
-    Attributes:
-        task: Celery's `Task`.
-        options: those of `apply_async`, such as "task_id", "countdown" and "retries".
-        retry: the message that the task has sent in this delivery to retry itself.
-        wants_retry: whether it has called `retry` in this delivery. If so, and the attribute `retry` is None,
-            its retries are used up.
-        deliveries: the attempts that have got this message.
-    """
 
-    world: World
-    task: Any
-    args: Any
-    kwargs: Any
-    options: dict[str, Any]
-    retry: "_Message | None" = None
-    wants_retry: bool = False
-    deliveries: list[object] = field(default_factory=list)
+class _QueuedTask:
+    """One call of a task, through all its attempts. A retry replaces its message."""
+
+    def __init__(self, world: World, message: Message) -> None:
+        self._world = world
+        self._message = message
+        self._attempts: list[Attempt | None] = []
 
     def job(self) -> Job:
-        """Return the crash test's `Job` that delivers this message."""
-        delay = round(self._delay_seconds() * 1000)
-        name = self.task.name.rpartition(".")[2]
+        """Return the crash test's `Job` that delivers this task."""
+        message = self._message
         return Job(
             type="job",
             payload="",
-            work=lambda *_: self._deliver(),
-            name=name,
-            delay_millis=delay,
+            work=lambda *_: self.deliver(),
+            name=message.task.name.rpartition(".")[2],
+            delay_millis=round(message.delay_seconds(self._world) * 1000),
             max_attempts=POLICY.max_attempts,
-            call=(self.task.name, list(self.args), self.kwargs),
+            call=(message.task.name, list(message.args), message.kwargs),
         )
 
-    def _deliver(self) -> object:
+    def deliver(self) -> object:
         """Run the task once, as a Celery worker would. It's delivered again only after a retry or a requeue."""
-        self.deliveries.append(owner.get())
-        self._note_settings()
-        this_delivery = replace(self, retry=None)  # a copy: a zombie's delivery can be running too
-        _delivering.set(this_delivery)
-        state, value = self._trace()
+        world = self._world
+        message = self._message
+        attempt = running_attempt.get()
+        self._attempts.append(attempt)
+        _note_unsafe_settings(world, message.task)
 
-        if (retry := this_delivery.retry) is not None and state != _HOOK_FAILED:
-            if self.deliveries[-1] is owner.get():  # a zombie's retry is refused
-                self.args = retry.args
-                self.kwargs = retry.kwargs
-                self.options = retry.options
+        running = _RunningTask(message)
+        _running.set(running)  # each attempt has its own context, so a zombie keeps its own value
+        state, value = _trace(world, message, deliveries=len(self._attempts))
+
+        if (retry := running.retry) is not None and state != _HANDLER_FAILED:
+            if attempt is self._attempts[-1]:  # a zombie's retry is refused
+                self._message = replace(retry, task=message.task)
             reason = None if state == states.SUCCESS else getattr(value, "exc", None)
-            raise sub_tasks.Retry(retry._delay_seconds(), reason)  # noqa: SLF001
+            raise task_failures.Retry(retry.delay_seconds(world), reason)
         if state == states.REJECTED and value.requeue:
-            raise sub_tasks.Retry(_REQUEUE_SECONDS, value)
+            raise task_failures.Retry(_REQUEUE_SECONDS, value)
         if state in {states.FAILURE, states.REJECTED, states.RETRY}:
-            used_up = this_delivery.options.get("retries", 0) if this_delivery.wants_retry else 0
-            sub_tasks.give_up(self.world, "Celery", self.task.name, value, retries=used_up)
+            used_up = message.retries if running.has_called_retry else 0
+            task_failures.give_up(world, "Celery", message.task.name, value, retries=used_up)
         return value if state == states.SUCCESS else None
 
-    def _note_settings(self) -> None:
-        """In a run with a crash, note if the task's settings would lose it instead of delivering it again."""
-        lacking = [name for name in ("acks_late", "reject_on_worker_lost") if not getattr(self.task, name)]
-        if lacking and CRASH in faults_of(self.world.delivery.story.plan):
-            self.world.note(
-                f"It assumes that {self.task.name} is delivered again after a crash, but the task doesn't set "
-                f'{" or ".join(lacking)}. See "My job vanished" in the manual\'s other-queues.md.'
-            )
 
-    def _trace(self) -> tuple[str, Any]:
-        """Run the task through Celery's tracer. Return its state, with its result or else its error."""
-        args, kwargs = self._arguments()
-        # "Eager" only keeps the tracer from storing results. The task's own request says that it isn't.
-        trace = tracing.build_tracer(self.task.name, self.task, app=self.task.app, eager=True)
-        try:
-            result, info, *_ = trace(self.options["task_id"], args, kwargs, self._request())
-        except Reject as reject:
-            return states.REJECTED, reject
-        except Exception as error:
-            # The tracer returns the task's own errors. This one is from a hook, or from sending a message.
-            has_next_task = self.options.get("chain") or self.options.get("link")
-            next_task_not_sent = has_next_task and isinstance(error, OperationalError)
-            if self.world.delivery.story.plan and not next_task_not_sent:
-                return _HOOK_FAILED, error
-            return states.FAILURE, error
-        return (info.state, info.retval) if info else (states.SUCCESS, result)
-
-    def _arguments(self) -> tuple[Any, Any]:
-        """Return the arguments. With `auto` they are a fresh copy, as a broker would deliver."""
-        if not self.world.auto:
-            return self.args, self.kwargs
-        serializer = self.options.get("serializer") or self.task.serializer
-        kind, encoding, data = serialization.dumps((self.args, self.kwargs), serializer)
-        args, kwargs = serialization.loads(data, kind, encoding, accept=[kind])
-        return args, kwargs
-
-    def _request(self) -> dict[str, Any]:
-        """Return what the task sees as `self.request`."""
-        options = self.options
-        expected_deliveries = options.get("retries", 0) + 1  # any further one is a redelivery
-        return {
-            **{key: options.get(key) for key in ("root_id", "parent_id", "headers", "group_index")},
-            "chain": list(options.get("chain") or ()),  # a copy: some versions take the next task out of it
-            "callbacks": _as_list(options.get("link")),
-            "errbacks": _as_list(options.get("link_error")),
-            "id": options["task_id"],
-            "task": self.task.name,
-            "group": options.get("group_id"),
-            "retries": options.get("retries", 0),
-            "hostname": "crash-test",
-            "delivery_info": {"redelivered": len(self.deliveries) > expected_deliveries},
-        }
-
-    def _delay_seconds(self) -> float:
-        """Return how long the message waits before its delivery, from its countdown or its ETA."""
-        if countdown := self.options.get("countdown"):
-            return float(countdown)
-        eta: Any = self.options.get("eta")
-        if not hasattr(eta, "timestamp"):
-            return 0
-        seconds = eta.timestamp() - self.task.app.now().timestamp()
-        if self.world.auto:  # the job has read the story's clock, and Celery reads the real one
-            seconds -= self.world.delivery.now() / 1000
-        return float(max(0, round(seconds)))
+def _note_unsafe_settings(world: World, task: Any) -> None:
+    """In a run with a crash, note if the task's settings would lose it instead of delivering it again."""
+    lacking = [name for name in ("acks_late", "reject_on_worker_lost") if not getattr(task, name)]
+    if lacking and CRASH in faults_of(world.story.plan):
+        world.findings.note(
+            f"It assumes that {task.name} is delivered again after a crash, but the task doesn't set "
+            f'{" or ".join(lacking)}. See "My job vanished" in the manual\'s other-queues.md.'
+        )
 
 
-def _as_list(links: Any) -> Any:
-    """Put a single signature, which is a dict, into a list. A list or None stays as it is."""
-    return [links] if isinstance(links, dict) else links
+def _trace(world: World, message: Message, deliveries: int) -> _Result:
+    """Run a message's task through Celery's tracer."""
+    if world.auto:
+        message = _as_from_a_broker(message)
+    task = message.task
+    # "Eager" only keeps the tracer from storing results. The task's own request says that it isn't.
+    trace = tracing.build_tracer(task.name, task, app=task.app, eager=True)
+    try:
+        result, failure, *_ = trace(message.task_id, message.args, message.kwargs, message.request(deliveries))
+    except Reject as reject:
+        return _Result(states.REJECTED, reject)
+    except Exception as error:
+        # The tracer returns the task's own errors. This one is from a handler, or from sending a message.
+        next_task_not_sent = message.has_next_task and isinstance(error, OperationalError)
+        if world.has_faults and not next_task_not_sent:
+            return _Result(_HANDLER_FAILED, error)
+        return _Result(states.FAILURE, error)
+    return _Result(failure.state, failure.retval) if failure else _Result(states.SUCCESS, result)
+
+
+def _as_from_a_broker(message: Message) -> Message:
+    """Return a message with a fresh copy of its arguments, which went through the task's serializer."""
+    serializer = message.options.get("serializer") or message.task.serializer
+    kind, encoding, data = serialization.dumps((message.args, message.kwargs), serializer)
+    args, kwargs = serialization.loads(data, kind, encoding, accept=[kind])
+    return replace(message, args=args, kwargs=kwargs)
+
+
+def _build_tracer(
+    hooks: Hooks, _world: World, real: Callable[..., Any], name: str, task: Any, *args: Any, **options: Any
+) -> Any:
+    """Stand in for Celery's `build_tracer`, and first wrap the task's handlers."""
+    celery_handlers.watch(hooks, task.__class__, base=Task, deliberate=TaskPredicate)
+    return real(name, task, *args, **options)
+
+
+# -- sending messages ----------------------------------------------------------------------------------------
 
 
 def _jobs_of(world: World, signature: Any, number: int) -> list[Job] | None:
@@ -199,17 +188,18 @@ def _jobs_of(world: World, signature: Any, number: int) -> list[Job] | None:
     if not isinstance(signature, Signature):
         return None
     options = signature.options
-    if not world.auto and signature.subtask_type:
+    is_chain_or_group = bool(signature.subtask_type)
+    if not world.auto and is_chain_or_group:
         raise CrashTestError("chains and groups run only with @crash_test(auto=True).")
     if not world.auto and (options.get("link") or options.get("link_error")):
         options = {**options, "link": None, "link_error": None}
-        world.warn(
+        world.findings.warn(
             f"The tasks linked to {signature.task} ({users_line(inspect.currentframe())}) weren't tested. "
             "Links run only with @crash_test(auto=True)."
         )
-    if not signature.subtask_type:
+    if not is_chain_or_group:
         options = {"task_id": f"task-{number}", **options}
-        return [_Message(world, signature.type, signature.args, signature.kwargs, options).job()]
+        return [_QueuedTask(world, Message(signature.type, signature.args, signature.kwargs, options)).job()]
 
     # A chain or a group: let Celery work out which messages come first.
     jobs: list[Job] = []
@@ -223,44 +213,9 @@ def _jobs_of(world: World, signature: Any, number: int) -> list[Job] | None:
 
 def _retry(_world: World, real: Callable[..., Any], *args: Any, **kwargs: Any) -> Any:
     """Stand in for `Task.retry`: record that the running task asks for a retry."""
-    if message := _delivering.get():
-        message.wants_retry = True
+    if running := _running.get():
+        running.has_called_retry = True
     return real(*args, **kwargs)
-
-
-def _build_tracer(
-    hooks: Hooks, _world: World, real: Callable[..., Any], name: str, task: Any, *args: Any, **options: Any
-) -> Any:
-    """Stand in for Celery's `build_tracer`: first wrap the hooks that the task's class overrides."""
-    for hook in _TASK_HOOKS:
-        if getattr(task.__class__, hook, None) is not getattr(Task, hook, None):
-            hooks.wrap(task.__class__, hook, partial(_task_hook, hook))
-    return real(name, task, *args, **options)
-
-
-def _task_hook(name: str, world: World, real: Callable[..., Any], task: Any, *args: Any, **kwargs: Any) -> Any:
-    """Run a task hook such as `on_success`; warn or fail the run if it raises without an injected error."""
-    story = world.delivery.story
-    attempt = owner.get()
-    start = len(story.lines)
-    try:
-        return real(task, *args, **kwargs)
-    except Exception as error:
-        is_our_doing = any(line.fault in {ERROR, LOST_REPLY} for line in story.lines[start:])
-        if attempt is None or is_our_doing or isinstance(error, TaskPredicate):
-            raise
-
-        words = f"The hook {name} of {task.name} raises {error_text(error)}, at {line_of(error)}."
-        broken = world.shared("hooks that always raise", set[object])
-        if not story.plan:
-            broken.add((task.name, name))
-        if world.auto and name in _ON_ERROR and world.delivery.has_lease(attempt):
-            world.condemn(f"{words} So the task's error handling never finishes.")
-        world.warn(f"{words} Mend it, or replace what it uses with a fake.", about=f"{task.name}.{name}")
-        # Without `auto`, the task goes on regardless. But a `before_start` that usually works can stop it.
-        if world.auto or (name == "before_start" and (task.name, name) not in broken):
-            raise
-        return None
 
 
 def _apply_async(
@@ -272,29 +227,28 @@ def _apply_async(
     *rest: Any,
     **options: Any,
 ) -> Any:
-    """Stand in for `apply_async`: capture a task's own retry, which `_deliver` then schedules."""
-    message = _delivering.get()
-    # `Task.retry` sends the same task id again, with a higher count of retries.
-    if (
-        message
-        and options.get("task_id") == message.options["task_id"]
-        and options.get("retries", 0) > message.options.get("retries", 0)
-    ):
-        message.retry = _Message(world, task, args or (), kwargs or {}, options)
-        return task.AsyncResult(options["task_id"])
-    if not world.auto and current.get() is not None and task.app.conf.task_always_eager:
-        world.unwatched(f"runs {task.name} eagerly")
+    """Stand in for `apply_async`: capture a task's own retry, which `deliver` then schedules."""
+    if running := _running.get():
+        sent = Message(task, args or (), kwargs or {}, options)
+        # `Task.retry` sends the same task id again, with a higher count of retries.
+        if options.get("task_id") == running.message.task_id and sent.retries > running.message.retries:
+            running.retry = sent
+            return task.AsyncResult(sent.task_id)
+    if not world.auto and stepping_attempt.get() is not None and task.app.conf.task_always_eager:
+        world.report_unwatched(f"runs {task.name} eagerly")
     return real(task, args, kwargs, *rest, **options)
 
 
 def _send_task(world: World, real: Callable[..., Any], app: Any, name: str, *given: Any, **named: Any) -> Any:
     """Stand in for `send_task`, through which every message goes: with `auto`, give it to the run's queue."""
-    options = dict(zip(("args", "kwargs", "countdown", "eta", "task_id"), given, strict=False)) | named
+    positional_names = ("args", "kwargs", "countdown", "eta", "task_id")  # as in Celery's signature
+    options = dict(zip(positional_names, given, strict=False)) | named
     args = options.pop("args", None)
     kwargs = options.pop("kwargs", None)
     words = sub_tasks.words_of(name.rpartition(".")[2], args, kwargs)
     collected = _collected.get()
-    if not world.auto or (owner.get() is None and collected is None):
+    is_tests_own = not in_job() and collected is None
+    if not world.auto or is_tests_own:
         with world.step(f"submit {name}", words, _ERRORS):
             return real(app, name, *given, **named)
 
@@ -303,24 +257,24 @@ def _send_task(world: World, real: Callable[..., Any], app: Any, name: str, *giv
     options["task_id"] = options.get("task_id") or uuid()
     if (task := app.tasks.get(name)) is None:  # another program runs it, so the message is the effect
         with world.step(f"submit {name}", words, _ERRORS, subject=name) as line:
-            world.record(line, Effect(name, "", flat({"args": args, "kwargs": kwargs})))
+            world.record_effect(line, Effect(name, "", flat({"args": args, "kwargs": kwargs})))
     else:
-        message = _Message(world, task, args or (), kwargs or {}, options)
-        message.args, message.kwargs = message._arguments()  # noqa: SLF001 - the sender can change its own later
+        # Copied now, because the sender can change its own arguments later.
+        job = _QueuedTask(world, _as_from_a_broker(Message(task, args or (), kwargs or {}, options))).job()
         if collected is None:
-            sub_tasks.submit(world, message.job(), words, _ERRORS)
+            sub_tasks.submit(world, job, words, _ERRORS)
         else:
-            collected.append(message.job())
+            collected.append(job)
     return app.AsyncResult(options["task_id"])
 
 
 def _refuse_chord(world: World, *_: Any, **__: Any) -> None:
-    world.unsupported("a chord starts", "It needs a result backend. Test its tasks one by one.")
+    world.report_unsupported("a chord starts", "It needs a result backend. Test its tasks one by one.")
 
 
 def _is_eager(settings: Any) -> bool:
     """Return `task_always_eager`, but False inside a job, since eager sub-tasks would hide races."""
-    return owner.get() is None and _collected.get() is None and bool(settings["task_always_eager"])
+    return not in_job() and _collected.get() is None and bool(settings["task_always_eager"])
 
 
 def _without_jitter(_world: World, real: Callable[..., Any], **options: Any) -> Any:

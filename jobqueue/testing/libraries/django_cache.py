@@ -14,6 +14,8 @@ from jobqueue.testing.outside.effects import Entry, Fields, flat
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import CRASH, ERROR, FAULTS, ZOMBIE
+from jobqueue.testing.tags import Tag
+from jobqueue.testing.workers.fault_errors import FaultErrors
 from jobqueue.testing.workers.wording import call_words, returned
 
 CACHE = "cache"
@@ -27,34 +29,33 @@ def install(hooks: Hooks) -> None:
 
 
 def _call(method: str, world: World, real: Callable[..., Any], cache: Any, *args: Any, **kwargs: Any) -> Any:
-    """Stand in for one of the cache's methods."""
+    """Stand in for the cache's `method`. `real` is the original, and the other arguments are the call's own."""
     values = cache._cache  # noqa: SLF001 - a cache can't list its keys
     timeouts = cache._expire_info  # noqa: SLF001
     if world.auto:  # even a read drops a key that has expired
-        world.remember(id(values), partial(_save, values, timeouts))
+        world.save_for_undo(id(values), partial(_save, values, timeouts))
 
     name = f"{CACHE}.{method}"
     words = call_words(name, args[:1], {"key": kwargs["key"]} if "key" in kwargs else {})
     reads = method in _READS
     faults = (CRASH, ERROR, ZOMBIE) if reads else FAULTS  # a read's lost reply is the same as an error
-    # With (None, None), a fault raises the built-in `ConnectionError` or `TimeoutError`.
-    with world.step(
-        name, words, (None, None), subject=CACHE, tags=["read"] if reads else [], faults=faults
-    ) as line:
-        if reads:
-            keys = []
-        elif method == "clear":
-            keys = list(values)
-        else:
-            given = kwargs.get("key", args[0] if args else None)
-            keys = [cache.make_key(given, kwargs.get("version"))]
-
-        with world.changing(line, [_entry(values, timeouts, key) for key in keys]):
+    tags = [Tag.READ] if reads else []
+    with world.step(name, words, FaultErrors(), subject=CACHE, tags=tags, faults=faults) as line:
+        keys = list(values) if method == "clear" else _keys_written(cache, method, args, kwargs)
+        with world.tracking_changes(line, [_entry(values, timeouts, key) for key in keys]):
             result = real(cache, *args, **kwargs)
         line.outcome = returned(result)
         if method == "add":
-            line.tags |= {"takes lock" if result else "finds lock"}
+            line.tags |= {Tag.TAKES_LOCK if result else Tag.FINDS_LOCK}
     return result
+
+
+def _keys_written(cache: Any, method: str, args: tuple[Any, ...], kwargs: dict[str, Any]) -> list[str]:
+    """Return the stored key that a call can change, such as ":1:hits" for `incr("hits")`; none for a read."""
+    if method in _READS:
+        return []
+    key = kwargs.get("key", args[0] if args else None)
+    return [cache.make_key(key, kwargs.get("version"))]
 
 
 def _entry(values: dict[str, bytes], timeouts: dict[str, float | None], key: str) -> Entry:
@@ -67,7 +68,9 @@ def _entry(values: dict[str, bytes], timeouts: dict[str, float | None], key: str
         return lambda: None  # `_save` restores the whole cache
 
     label = key.split(":", 2)[-1]  # without the prefix and the version
-    return Entry(CACHE, label, id(values), read, save, expires=lambda: timeouts.get(key) is not None)
+    return Entry(
+        CACHE, label, store=id(values), read=read, save=save, expires=lambda: timeouts.get(key) is not None
+    )
 
 
 def _save(*tables: dict[str, Any]) -> Callable[[], None]:

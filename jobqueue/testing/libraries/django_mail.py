@@ -1,6 +1,11 @@
-"""Django's mail: each message that a backend sends is a step."""
+"""Django's mail: each message that a backend sends is a step, and an effect with its recipients and its text.
+
+A wrapper gets the run's `World`, Django's real function, and then the call's own arguments. With `auto`, the
+test backend's `mail.outbox` is restored after each run.
+"""
 
 import smtplib
+from collections import deque
 from collections.abc import Callable
 from functools import partial
 from typing import Any
@@ -11,8 +16,9 @@ from django.core.mail.backends.base import BaseEmailBackend
 from jobqueue.testing.outside.effects import MAIL, Effect, flat
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.world import World
+from jobqueue.testing.workers.fault_errors import FaultErrors
 
-_ERRORS = smtplib.SMTPServerDisconnected, smtplib.SMTPServerDisconnected
+_ERRORS = FaultErrors.both(smtplib.SMTPServerDisconnected)
 
 
 def install(hooks: Hooks) -> None:
@@ -23,16 +29,17 @@ def install(hooks: Hooks) -> None:
         real(backend, *args, **kwargs)
 
     hooks.wrap(BaseEmailBackend, "__init__", create)
-    backends = [BaseEmailBackend]
-    for backend in backends:  # the list grows meanwhile
-        hooks.wrap(backend, "send_messages", _send)
-        backends += backend.__subclasses__()
+    to_hook = deque([BaseEmailBackend])
+    while to_hook:
+        backend_class = to_hook.popleft()
+        hooks.wrap(backend_class, "send_messages", _send)
+        to_hook.extend(backend_class.__subclasses__())
 
 
 def _send(world: World, real: Callable[..., Any], backend: Any, email_messages: Any) -> int:
     """Stand in for a backend's `send_messages`: send one message at a time, and return how many were sent."""
     if world.auto and (outbox := getattr(mail, "outbox", None)) is not None:
-        world.remember(MAIL, partial(_save, outbox))
+        world.save_for_undo(MAIL, partial(_save, outbox))
 
     sent = 0
     for message in email_messages:
@@ -44,9 +51,9 @@ def _send(world: World, real: Callable[..., Any], backend: Any, email_messages: 
                 if real(backend, [message]) != 0:
                     sent += 1
                     fields = flat({"to": to, "subject": subject, **_contents(message)})
-                    world.record(line, Effect(MAIL, "", fields))
+                    world.record_effect(line, Effect(MAIL, "", fields))
         except smtplib.SMTPException:
-            # The second name is Django 6.1's.
+            # An injected error bypasses the backend, so honour its option here. Django 6.1 renamed it.
             if not (vars(backend).get("fail_silently") or vars(backend).get("_fail_silently")):
                 raise
     return sent

@@ -5,8 +5,8 @@ from typing import Any
 
 import psycopg
 
-from jobqueue.testing.outside import guards
 from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.unwatched_io import USE_CONNECT, notice
 from jobqueue.testing.outside.world import World
 
 
@@ -18,5 +18,6 @@ def install(hooks: Hooks) -> None:
 
 
 def _notice(world: World, real: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
-    guards.notice(world, "uses a database driver", guards.USE_CONNECT)
+    """Stand in for a cursor's method. The hooks are off inside a step, so only an unwatched call gets here."""
+    notice(world, "uses a database driver", USE_CONNECT)
     return real(*args, **kwargs)

@@ -9,7 +9,7 @@ A command is a sequence of its verb and its arguments, such as ("SET", "lock", "
 
 import inspect
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from functools import partial
 from typing import Any
 
@@ -17,16 +17,20 @@ import redis
 import redis.asyncio
 from redis.commands.core import AsyncScript, Script
 
-from jobqueue.testing.outside.effects import Effect, Entry, Fields, flat, parsed, text_of
+from jobqueue.testing.libraries.redis_values import as_text, read_value
+from jobqueue.testing.outside.effects import Effect, Entry, flat, parsed, text_of
 from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.hooks_off import hooks_off
 from jobqueue.testing.outside.sockets import is_local
-from jobqueue.testing.outside.world import World, muted
+from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import Line
-from jobqueue.testing.workers.attempt import owner
+from jobqueue.testing.tags import Tag
+from jobqueue.testing.workers.attempt import in_job
+from jobqueue.testing.workers.fault_errors import FaultErrors
 from jobqueue.testing.workers.wording import returned
 
 REDIS = "redis"
-_ERRORS = redis.ConnectionError, redis.TimeoutError
+_ERRORS = FaultErrors(on_error=redis.ConnectionError, on_lost_reply=redis.TimeoutError)
 _ADDRESS_OPTIONS = ("host", "port", "path", "db", "username", "password", "server")
 # These commands change more than the keys that they name.
 _BEYOND_KEYS = {"FLUSHDB", "FLUSHALL", "SWAPDB", "MOVE", "SELECT", "MIGRATE"}
@@ -37,18 +41,20 @@ _LONGEST_SHOWN = 40
 def install(hooks: Hooks) -> None:
     """Hook the clients and their pipelines."""
     hooks.errors[REDIS] = hooks.errors["fakeredis"] = _ERRORS
-    for module, command, pipeline in (
-        (redis, _command, _pipeline),
-        (redis.asyncio, _command_async, _pipeline_async),
-    ):
-        hooks.wrap(module.Redis, "execute_command", command)
-        hooks.wrap(module.client.Pipeline, "immediate_execute_command", command)
-        hooks.wrap(module.client.Pipeline, "execute", pipeline)
+    hooks.wrap(redis.Redis, "execute_command", _command)
+    hooks.wrap(redis.client.Pipeline, "immediate_execute_command", _command)  # as after WATCH
+    hooks.wrap(redis.client.Pipeline, "execute", _pipeline)
+    hooks.wrap(redis.asyncio.Redis, "execute_command", _command_async)
+    hooks.wrap(redis.asyncio.client.Pipeline, "immediate_execute_command", _command_async)
+    hooks.wrap(redis.asyncio.client.Pipeline, "execute", _pipeline_async)
     # The garbage collector resets a pipeline too, in any thread.
     hooks.wrap(redis.client.Pipeline, "reset", _reset, any_thread=True)
     hooks.wrap(redis.asyncio.client.Pipeline, "reset", _reset_async, any_thread=True)
     hooks.wrap(Script, "__call__", _script)
     hooks.wrap(AsyncScript, "__call__", _script_async)
+
+
+# -- the wrappers; each has an async twin, which must change with it -----------------------------------------
 
 
 def _command(world: World, real: Callable[..., Any], client: Any, *args: Any, **options: Any) -> Any:
@@ -82,18 +88,18 @@ async def _pipeline_async(
 
 
 def _reset(_world: World, real: Callable[..., Any], pipeline: Any) -> None:
-    with muted():  # it sends UNWATCH, which a crash does too
+    with hooks_off():  # it sends UNWATCH, which a crash does too
         real(pipeline)
 
 
 async def _reset_async(_world: World, real: Callable[..., Any], pipeline: Any) -> None:
-    with muted():
+    with hooks_off():
         await real(pipeline)
 
 
 def _script(_world: World, real: Callable[..., Any], script: Any, *args: Any, **options: Any) -> Any:
     """Load a Lua script before every call, so that the first call has no more steps than later ones."""
-    with muted():
+    with hooks_off():
         _client_of(script, *args, **options).script_load(script.script)
     return real(script, *args, **options)
 
@@ -101,7 +107,7 @@ def _script(_world: World, real: Callable[..., Any], script: Any, *args: Any, **
 async def _script_async(
     _world: World, real: Callable[..., Any], script: Any, *args: Any, **options: Any
 ) -> Any:
-    with muted():
+    with hooks_off():
         await _client_of(script, *args, **options).script_load(script.script)
     return await real(script, *args, **options)
 
@@ -113,6 +119,9 @@ def _client_of(script: Any, *args: Any, client: Any = None, **_: Any) -> Any:
     return script.registered_client if client is None or is_pipeline else client
 
 
+# -- steps ---------------------------------------------------------------------------------------------------
+
+
 def _replied(line: Line, command: Sequence[Any], reply: Any) -> Any:
     """Record a command's reply, and return it."""
     line.outcome = returned(reply)
@@ -120,36 +129,36 @@ def _replied(line: Line, command: Sequence[Any], reply: Any) -> Any:
     options = command[3:]  # of a SET, after its key and its value
     if verb == "SETNX" or (verb == "SET" and "NX" in options):
         # verdict/cures.py looks for a retry that finds a lock taken.
-        line.tags |= {"takes lock" if reply else "finds lock"}
+        line.tags |= {Tag.TAKES_LOCK if reply else Tag.FINDS_LOCK}
     return reply
 
 
 @contextmanager
 def _step(world: World, client: Any, commands: list[Sequence[Any]]) -> Iterator[Line]:
     """Make one step of a command or of a pipeline's commands, and record the keys that it changes."""
-    verbs = [_text(command[0]).upper() for command in commands]
+    verbs = [as_text(command[0]).upper() for command in commands]
     server = _server(world, client) if world.auto else None
     if not commands or verbs[0].startswith(("SCRIPT", "SENTINEL")):  # these touch no key, so they are no step
-        with muted():
+        with hooks_off():
             yield Line("")
         return
-    if owner.get() is not None and (beyond := _BEYOND_KEYS.intersection(verbs)):
-        world.unsupported(f"the job sends {min(beyond)} to Redis, which can't be undone,")
+    if in_job() and (beyond := _BEYOND_KEYS.intersection(verbs)):
+        world.report_unsupported(f"the job sends {min(beyond)} to Redis, which can't be undone,")
 
     name = f"redis {' '.join(dict.fromkeys(verbs))}"
     words = f"redis {'; '.join(map(_command_words, commands))}"
     with world.step(name, words, _ERRORS, subject=REDIS) as line:
         entries = [server.entry(world, key) for key in _possible_keys(commands)] if server else []
-        with world.changing(line, entries):
+        with world.tracking_changes(line, entries):
             yield line
         for verb, command in zip(verbs, commands, strict=True):
             if verb in {"PUBLISH", "SPUBLISH"}:
-                channel, message = map(_text, command[1:3])
-                world.record(line, Effect(REDIS, channel, flat(parsed(message), "published")))
+                channel, message = map(as_text, command[1:3])
+                world.record_effect(line, Effect(REDIS, channel, flat(parsed(message), "published")))
 
 
 def _command_words(command: Sequence[Any]) -> str:
-    return " ".join(_text(part)[:_LONGEST_SHOWN] for part in command)
+    return " ".join(as_text(part)[:_LONGEST_SHOWN] for part in command)
 
 
 def _possible_keys(commands: list[Sequence[Any]]) -> list[bytes]:
@@ -162,6 +171,9 @@ def _possible_keys(commands: list[Sequence[Any]]) -> list[bytes]:
             elif isinstance(argument, str | int):
                 keys.append(str(argument).encode())
     return [key for key in dict.fromkeys(keys) if len(key) <= _LONGEST_KEY]
+
+
+# -- our own connection --------------------------------------------------------------------------------------
 
 
 class _Server:
@@ -180,40 +192,22 @@ class _Server:
     def entry(self, world: World, key: bytes) -> Entry:
         """Return a key's `Entry`. The key is restored when the run ends."""
         save = partial(self._save, key)
-        world.remember((self, text_of(key)), save)
+        world.save_for_undo((self, text_of(key)), save)
         if not self._is_fake:  # fakeredis reads the simulated clock by itself
             self._shorten_timeout(world, key)
-        read = partial(self._read, key)
-        return Entry(REDIS, text_of(key), self, read, save, expires=lambda: self.client.pttl(key) > 0)
+        read = partial(read_value, self.client, key)
+        return Entry(
+            REDIS, text_of(key), store=self, read=read, save=save, expires=lambda: self.client.pttl(key) > 0
+        )
 
     def _shorten_timeout(self, world: World, key: bytes) -> None:
         """Shorten a key's timeout by the simulated time that has passed since the run last used the key."""
-        last_used = world.once(self, dict[bytes, int])
+        last_used = world.per_run(self, dict[bytes, int])
         now = world.delivery.now()
         passed = now - last_used.get(key, 0)
         last_used[key] = now
         if passed and (left := self.client.pttl(key)) > 0:
             self.client.pexpire(key, left - passed)  # that deletes it if its time is up
-
-    def _read(self, key: bytes) -> list[Fields]:  # noqa: PLR0911 - one for each type
-        """Return a key's value as fields: one set for each member of a collection, and [] if it's missing."""
-        client = self.client
-        match _text(client.type(key)):
-            case "none":
-                return []
-            case "string":
-                return [flat(parsed(client.get(key) or b""), "value")]
-            case "hash":
-                return [_hash_fields(client.hgetall(key))]
-            case "list" | "set" as kind:
-                members = client.lrange(key, 0, -1) if kind == "list" else sorted(client.smembers(key))
-                return [flat(parsed(member), "member") for member in members]
-            case "zset":
-                scores = client.zrange(key, 0, -1, withscores=True)
-                return [{"member": text_of(member), "score": score} for member, score in scores]
-            case "stream":
-                return [_hash_fields(entry) for _id, entry in client.xrange(key)]
-        return [flat(client.dump(key), "value")]
 
     def _save(self, key: bytes) -> Callable[[], object]:
         """Return the function that gives a key its present value and timeout again."""
@@ -223,42 +217,46 @@ class _Server:
         return partial(self.client.restore, key, max(0, self.client.pttl(key)), dump, replace=True)
 
 
-def _hash_fields(values: dict[bytes, bytes]) -> Fields:
-    return flat({text_of(name): parsed(value) for name, value in values.items()})
-
-
 def _server(world: World, client: Any) -> _Server:
-    """Return our own connection to a client's server; refuse a server on another machine."""
+    """Return our own connection to a client's server, which is opened once for the search."""
     pool = client.connection_pool
-    address = {
-        name: value for name in _ADDRESS_OPTIONS if (value := pool.connection_kwargs.get(name)) is not None
-    }
     is_fake = any(kind.__module__.startswith("fakeredis") for kind in pool.connection_class.__mro__)
-    if is_fake and "server" not in address:  # ask a connection, so that we surely read the same data
-        connection = world.shared(pool, partial(pool.connection_class, **pool.connection_kwargs))
-        address["server"] = connection._server  # noqa: SLF001 - fakeredis has no public name for it
-    if not is_fake and hasattr(pool, "sentinel_manager"):  # such a pool has no address of its own
-        if inspect.iscoroutinefunction(pool.get_master_address):
-            world.unsupported(
-                "the test uses an async Sentinel", "Use fakeredis, or connect to the server itself."
-            )
-        address["host"], address["port"] = world.once(("master", pool), pool.get_master_address)
-    if not is_fake and not is_local(address.get("host", "")):
-        world.unsupported(
-            f"the test uses the Redis server on {address['host']}",
-            "Each story would write to it. Use fakeredis, or a server on this machine.",
-        )
+    address = _fake_address(world, pool) if is_fake else _real_address(world, pool)
 
     def connect() -> _Server:
         server = _Server(address, is_fake=is_fake)
         world.findings.cleanup.callback(server.client.connection_pool.disconnect)
         return server
 
-    return world.shared((REDIS, *address.items()), connect)
+    return world.per_search((REDIS, *address.items()), connect)
 
 
-def _text(part: object) -> str:
-    """Return a part of a command as text, whether it's bytes or anything else."""
-    with suppress(TypeError):
-        return text_of(bytes(memoryview(part)))  # type: ignore[arg-type]
-    return str(part)
+def _address_options(pool: Any) -> dict[str, Any]:
+    options = pool.connection_kwargs
+    return {name: options[name] for name in _ADDRESS_OPTIONS if options.get(name) is not None}
+
+
+def _fake_address(world: World, pool: Any) -> dict[str, Any]:
+    """Return the options that connect to the same data as a pool of fakeredis."""
+    address = _address_options(pool)
+    if "server" not in address:  # ask a connection, so that we surely read the same data
+        connection = world.per_search(pool, partial(pool.connection_class, **pool.connection_kwargs))
+        address["server"] = connection._server  # noqa: SLF001 - fakeredis has no public name for it
+    return address
+
+
+def _real_address(world: World, pool: Any) -> dict[str, Any]:
+    """Return the options that connect to a pool's server; refuse a server on another machine."""
+    address = _address_options(pool)
+    if hasattr(pool, "sentinel_manager"):  # such a pool has no address of its own
+        if inspect.iscoroutinefunction(pool.get_master_address):
+            world.report_unsupported(
+                "the test uses an async Sentinel", "Use fakeredis, or connect to the server itself."
+            )
+        address["host"], address["port"] = world.per_run(("master", pool), pool.get_master_address)
+    if not is_local(address.get("host", "")):
+        world.report_unsupported(
+            f"the test uses the Redis server on {address['host']}",
+            "Each story would write to it. Use fakeredis, or a server on this machine.",
+        )
+    return address

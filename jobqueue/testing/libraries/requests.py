@@ -11,8 +11,9 @@ from requests.hooks import dispatch_hook
 from jobqueue.testing.libraries import http
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.world import World
+from jobqueue.testing.workers.fault_errors import FaultErrors
 
-_ERRORS = requests.ConnectionError, requests.ReadTimeout
+_ERRORS = FaultErrors(on_error=requests.ConnectionError, on_lost_reply=requests.ReadTimeout)
 
 
 def install(hooks: Hooks) -> None:
@@ -22,6 +23,7 @@ def install(hooks: Hooks) -> None:
 
 
 def _send(world: World, real: Callable[..., Any], session: Any, request: Any, **options: Any) -> Any:
+    """Stand in for `Session.send`. `real` is the original method, and http.py makes the step."""
     with http.request(
         world,
         request.method,

@@ -9,6 +9,7 @@ import copy
 import inspect
 import time
 from collections.abc import Callable
+from dataclasses import dataclass
 from typing import Any
 
 import redis
@@ -16,21 +17,23 @@ import rq
 from rq.job import Job as RqJob
 
 from jobqueue.handler_calls import finished
-from jobqueue.testing.libraries import sub_tasks
+from jobqueue.testing.libraries import sub_tasks, task_failures
 from jobqueue.testing.outside.hooks import Hooks
-from jobqueue.testing.outside.world import World, is_plumbing
+from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import CrashTestError
-from jobqueue.testing.workers.attempt import owner
-from jobqueue.testing.workers.delivery import POLICY, Job
+from jobqueue.testing.workers.attempt import in_job, running_attempt
+from jobqueue.testing.workers.call_sites import called_through
+from jobqueue.testing.workers.fault_errors import FaultErrors
+from jobqueue.testing.workers.run_queue import POLICY, Job
 
-_ERRORS = redis.ConnectionError, redis.TimeoutError
+_ERRORS = FaultErrors(on_error=redis.ConnectionError, on_lost_reply=redis.TimeoutError)
 # The attributes of a job that has dependencies, callbacks or repeats.
 _NOT_FOLLOWED = ("_dependency_ids", "_success_callback_name", "_failure_callback_name", "repeats_left")
 
 
 def install(hooks: Hooks) -> None:
     """Hook RQ's queues."""
-    RqJob._execute  # noqa: B018, SLF001 - a version without it is refused
+    RqJob._execute  # noqa: B018, SLF001 - raises in a version without it, which is unfit
     hooks.adapters.append(_jobs_of)
     if hooks.auto:
         hooks.wrap(rq.Queue, "enqueue_job", _enqueue)
@@ -49,20 +52,27 @@ class _NoConnection:
         )
         if World.active is None:
             raise error
-        return World.active.refuse(error)
+        return World.active.abort_search(error)
+
+
+@dataclass(slots=True)
+class _Saved:
+    """Stands in for a job's record in Redis, which all its attempts share."""
+
+    meta: dict[str, Any]
 
 
 class _CurrentJob(RqJob):
     """What `get_current_job()` returns in one attempt. The next attempt gets the `meta` that it has saved.
 
     Attributes:
-        saved: stands in for the job's record in Redis. All attempts share it, and its only key is "meta".
+        saved: what `save_meta` writes to, and `refresh` reads.
         work: calls the job's function.
     """
 
     world: World
     meta: dict[str, Any]
-    saved: dict[str, Any]
+    saved: _Saved
     work: Callable[[], object]
 
     def _execute(self) -> object:
@@ -72,13 +82,13 @@ class _CurrentJob(RqJob):
     def save_meta(self) -> None:
         with self.world.step("job.save_meta", f"job.save_meta({self.meta})", _ERRORS) as line:
             line.changed = True
-            self.saved["meta"] = copy.deepcopy(self.meta)
+            self.saved.meta = copy.deepcopy(self.meta)
 
     def save(self, *_: Any, **__: Any) -> None:
         self.save_meta()
 
     def refresh(self) -> None:
-        self.meta = copy.deepcopy(self.saved["meta"])
+        self.meta = copy.deepcopy(self.saved.meta)
 
     def get_meta(self, refresh: bool = True) -> dict[str, Any]:  # noqa: FBT001, FBT002 - RQ's signature
         if refresh:
@@ -86,7 +96,7 @@ class _CurrentJob(RqJob):
         return self.meta
 
 
-def _perform(world: World, job: Any, saved: dict[str, Any], work: Callable[[], object]) -> object:
+def _perform(world: World, job: Any, saved: _Saved, work: Callable[[], object]) -> object:
     """Do `work` through RQ's `perform`, so that `get_current_job()` returns a copy of `job` meanwhile."""
     # Skip `__init__`, and copy the real job's attributes instead.
     current_job: Any = _CurrentJob.__new__(_CurrentJob)
@@ -102,62 +112,79 @@ def _jobs_of(world: World, job: Any, number: int) -> list[Job] | None:
     if not callable(job) or isinstance(job, dict):  # a Celery signature is a callable dict
         return None
     stand_in = RqJob(f"job-{number}", _NoConnection())  # type: ignore[arg-type]
-    saved: dict[str, Any] = {"meta": {}}
+    saved = _Saved(meta={})
     return [Job(type="job", payload="", work=lambda *_: _perform(world, stand_in, saved, job))]
 
 
 def _from_rq_job(world: World, job: Any, delay_millis: int = 0) -> Job:
-    """Convert an RQ job to the crash test's `Job`, which is retried as the job's `Retry` says."""
+    """Convert an RQ job to the crash test's `Job`."""
     if any(getattr(job, name, None) for name in _NOT_FOLLOWED):
-        world.refuse(
+        world.abort_search(
             CrashTestError("RQ's dependencies, callbacks and repeats aren't followed. Test each job alone.")
         )
-    name = job.func_name.rpartition(".")[2]
-    data = job.data
-    saved = {"meta": copy.deepcopy(job.meta)}
-    retries = job.retries_left or 0
-    returned_retries = 0  # how often the job has asked for a retry by returning `Retry`
-
-    def work() -> object:
-        job.data = data  # so each attempt unpacks its own copy of the arguments
-        return job.func(*job.args, **job.kwargs)
-
-    def deliver(*_: object) -> object:
-        """Make one attempt. RQ retries after an error, and also when the function returns `Retry`."""
-        nonlocal returned_retries
-        try:
-            result = _perform(world, job, saved, work)
-        except Exception as error:
-            if not job.retries_left:
-                sub_tasks.give_up(world, "RQ", name, error, retries=retries)
-            seconds = job.get_retry_interval()
-            job.retries_left -= 1
-            raise sub_tasks.Retry(seconds, error) from error
-
-        if not isinstance(result, rq.Retry):
-            return result
-        if returned_retries < result.max:
-            # The last interval repeats if there are more retries than intervals.
-            seconds = result.intervals[min(returned_retries, len(result.intervals) - 1)]
-            returned_retries += 1
-            raise sub_tasks.Retry(seconds, None)
-        if world.delivery.story.plan and world.delivery.has_lease(owner.get()):
-            world.condemn(f"{name} returns Retry again and again, until its retries are used up.")
-        return result
-
+    queued = _QueuedJob(world, job)
     return Job(
         type="job",
         payload="",
-        work=deliver,
-        name=name,
+        work=lambda *_: queued.deliver(),
+        name=queued.name,
         delay_millis=delay_millis,
         max_attempts=POLICY.max_attempts,
         call=job.data,
     )
 
 
+class _QueuedJob:
+    """An RQ job through all its attempts. RQ retries it after an error, and when it returns `rq.Retry`."""
+
+    def __init__(self, world: World, job: Any) -> None:
+        self.name = job.func_name.rpartition(".")[2]
+        self._world = world
+        self._job = job
+        self._pickled_call = job.data
+        self._saved = _Saved(copy.deepcopy(job.meta))
+        self._retries_after_errors = job.retries_left or 0
+        self._retries_returned = 0
+
+    def deliver(self) -> object:
+        """Make one attempt."""
+        job = self._job
+        try:
+            result = _perform(self._world, job, self._saved, self._call_function)
+        except Exception as error:
+            if not job.retries_left:
+                task_failures.give_up(self._world, "RQ", self.name, error, retries=self._retries_after_errors)
+            seconds = job.get_retry_interval()
+            job.retries_left -= 1
+            raise task_failures.Retry(seconds, reason=error) from error
+        if isinstance(result, rq.Retry):
+            self._retry_as_asked(result)
+        return result
+
+    def _call_function(self) -> object:
+        job = self._job
+        job.data = self._pickled_call  # so each attempt unpacks its own copy of the arguments
+        return job.func(*job.args, **job.kwargs)
+
+    def _retry_as_asked(self, retry: Any) -> None:
+        """Raise `Retry` for a job that has returned `rq.Retry`. With none left, mark the run as unsafe."""
+        if self._retries_returned < retry.max:
+            # The last interval repeats if there are more retries than intervals.
+            seconds = retry.intervals[min(self._retries_returned, len(retry.intervals) - 1)]
+            self._retries_returned += 1
+            raise task_failures.Retry(seconds, reason=None)
+        if self._world.has_faults and self._world.delivery.live.has_lease(running_attempt.get()):
+            self._world.mark_unsafe(
+                f"{self.name} returns Retry again and again, until its retries are used up."
+            )
+
+
+# -- what a running job enqueues -----------------------------------------------------------------------------
+
+
 def _enqueue(world: World, real: Callable[..., Any], queue: Any, job: Any, *args: Any, **options: Any) -> Any:
-    if owner.get() is None:
+    """Stand in for `Queue.enqueue_job`."""
+    if not in_job():
         return real(queue, job, *args, **options)
     return _submit(world, job, 0, *args, **options)
 
@@ -165,10 +192,11 @@ def _enqueue(world: World, real: Callable[..., Any], queue: Any, job: Any, *args
 def _schedule(
     world: World, real: Callable[..., Any], queue: Any, job: Any, datetime: Any, *args: Any, **options: Any
 ) -> Any:
-    if owner.get() is None:
+    """Stand in for `Queue.schedule_job`, which gets the time at which the job is due."""
+    if not in_job():
         return real(queue, job, datetime, *args, **options)
     seconds = datetime.timestamp() - time.time()
-    if is_plumbing(inspect.currentframe(), ("rq.queue.enqueue_in",)):  # it has read the real clock
+    if called_through(inspect.currentframe(), ("rq.queue.enqueue_in",)):  # it has read the real clock
         seconds += world.delivery.now() / 1000
     return _submit(world, job, round(seconds) * 1000, *args, **options)
 
@@ -176,13 +204,15 @@ def _schedule(
 def _submit(world: World, job: Any, delay_millis: int, pipeline: Any = None, *_: Any, **options: Any) -> Any:
     """Give an RQ job that a running job enqueues to the run's queue, as a step."""
     if pipeline is not None or options.get("unique"):
-        world.unsupported("the job enqueues with a pipeline or unique=True, which isn't followed,")
+        world.report_unsupported("the job enqueues with a pipeline or unique=True, which isn't followed,")
     ours = _from_rq_job(world, job, delay_millis)
     sub_tasks.submit(world, ours, sub_tasks.words_of(ours.name, job.args, job.kwargs), _ERRORS)
     return job
 
 
 def _enqueue_many(world: World, real: Callable[..., Any], *args: Any, **options: Any) -> Any:
-    if owner.get() is not None:
-        world.unsupported("the job calls enqueue_many, which isn't followed,", "Enqueue the jobs one by one.")
+    if in_job():
+        world.report_unsupported(
+            "the job calls enqueue_many, which isn't followed,", "Enqueue the jobs one by one."
+        )
     return real(*args, **options)

@@ -8,7 +8,7 @@ from s3transfer.manager import TransferManager
 
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.world import World
-from jobqueue.testing.workers.attempt import owner
+from jobqueue.testing.workers.attempt import running_attempt
 
 
 def install(hooks: Hooks) -> None:
@@ -19,7 +19,7 @@ def install(hooks: Hooks) -> None:
 
 
 def _exit(_world: World, real: Callable[..., Any], *args: Any) -> Any:
-    if (attempt := owner.get()) is not None and attempt.is_dead:
+    if (attempt := running_attempt.get()) is not None and attempt.is_dead:
         attempt.die()  # or it waits for the transfer that the crash has ended
     return real(*args)
 

@@ -1,8 +1,8 @@
-"""SQLAlchemy: statements and commits are steps. An async engine goes through the same functions.
+"""SQLAlchemy: makes steps of statements and commits. An async engine goes through the same functions.
 
-Each connection gets a `Link` (databases/statements.py), which makes the steps. Statements arrive through
-SQLAlchemy's events. Connecting, committing and rolling back arrive through wrappers.
-A wrapper gets the run's `World`, the library's real function, and then the call's own arguments.
+Each of SQLAlchemy's connections gets an `OrmConnection`, with which databases/statements.py makes the steps.
+Statements arrive through SQLAlchemy's events. Connecting, committing and rolling back arrive through
+wrappers, which get the run's `World`, SQLAlchemy's real function, and then the call's own arguments.
 """
 
 import asyncio
@@ -18,14 +18,18 @@ from sqlalchemy.orm import Session
 from sqlalchemy.pool import SingletonThreadPool, StaticPool
 from sqlalchemy.util import greenlet_spawn
 
-from jobqueue.testing.databases.database import Database, restore_later, scratch_problem
+from jobqueue.testing.databases import statements
+from jobqueue.testing.databases.database import ONE_CONNECTION_PROBLEM, Database, scratch_problem, watch_tables
 from jobqueue.testing.databases.locks import SQLITE
-from jobqueue.testing.databases.statements import Link, links
-from jobqueue.testing.databases.tables import Tables
+from jobqueue.testing.databases.orm_connection import OrmConnection, connections_of
+from jobqueue.testing.databases.own_connection import OwnConnection
 from jobqueue.testing.outside.hooks import Hooks
-from jobqueue.testing.outside.world import World, inside, muted
+from jobqueue.testing.outside.hooks_off import hooks_are_on, hooks_off
+from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import CrashTestError
-from jobqueue.testing.workers.attempt import owner
+from jobqueue.testing.tags import Tag
+from jobqueue.testing.workers.attempt import Attempt, in_job, running_attempt
+from jobqueue.testing.workers.fault_errors import FaultErrors
 
 _SHARING_PROBLEM = (
     "the job uses a connection or a session that it didn't open. Workers share none: open the session "
@@ -39,93 +43,168 @@ def install(hooks: Hooks) -> None:
     hooks.wrap(Engine, "raw_connection", _check_out)
     hooks.wrap(DefaultDialect, "do_commit", _commit)
     hooks.wrap(DefaultDialect, "do_rollback", _rollback, any_thread=True)  # the garbage collector calls it too
-    for method in ("do_execute", "do_executemany", "do_execute_no_params"):
-        getattr(DefaultDialect, method)  # a version without it is refused
-        listener = partial(_execute, method)
-        event.listen(Engine, method, listener)
-        hooks.findings.cleanup.callback(event.remove, Engine, method, listener)
+    for method in ("do_execute", "do_executemany", "do_execute_no_params"):  # each has an event of its name
+        getattr(DefaultDialect, method)  # raises in a version without it, which `Hooks` then calls unfit
+        _listen(hooks, Engine, method, partial(_on_execute, method))
     if hooks.auto:
-        hooks.before_run.append(_check_committed)
-        event.listen(Session, "after_begin", _refuse_shared_session)
-        hooks.findings.cleanup.callback(event.remove, Session, "after_begin", _refuse_shared_session)
+        hooks.before_run.append(_refuse_uncommitted_rows)
+        _listen(hooks, Session, "after_begin", _refuse_shared_session)
 
 
-def _check_committed(world: World) -> None:
-    """Before the jobs start, refuse a test that has written rows and hasn't committed them."""
-    if any(link.library == "sqlalchemy" and link.attempt is None and link.uncommitted for link in links(world)):
-        raise CrashTestError(
-            "the test hasn't committed its rows, so no worker can see them. Commit before trial.run."
-        )
+def _listen(hooks: Hooks, target: type, name: str, listener: Callable[..., object]) -> None:
+    """Listen to one of SQLAlchemy's events until the search ends."""
+    event.listen(target, name, listener)
+    hooks.findings.cleanup.callback(event.remove, target, name, listener)
 
 
-def _check_out(world: World, real: Callable[..., Any], engine: Any) -> Any:
+# -- statements, commits and rollbacks -----------------------------------------------------------------------
+
+
+def _on_execute(method: str, cursor: Any, sql: str, *rest: Any) -> bool:
+    """Run a statement in SQLAlchemy's place, as a step. Return False to let SQLAlchemy run it instead.
+
+    `rest` is the statement's parameters and its execution context. "do_execute_no_params" has only the context.
+    """
+    context = rest[-1]
+    parameters = rest[0] if len(rest) > 1 else ()
+    world = World.active
+    if world is None or not hooks_are_on() or context is None or not world.check_caller("SQLAlchemy"):
+        return False
+
+    tracked = _tracked_for_caller(world, context.root_connection)
+    query = getattr(context.compiled, "statement", None)
+    locks = getattr(query, "_for_update_arg", None) is not None  # SQLite's SQL leaves FOR UPDATE out
+    if world.options.skips_ids and tracked.attempt:
+        sql = watch_tables(world, tracked.database).with_unusual_id(sql)
+    run = partial(getattr(context.dialect, method), cursor, sql, *rest)
+    statements.run_statement(tracked, sql, parameters, run, cursor, locks=locks)
+    return True
+
+
+def _commit(world: World, real: Callable[..., None], dialect: DefaultDialect, connection: object) -> None:
+    if tracked := _find_tracked(world, connection):
+        statements.commit(tracked, partial(real, dialect, connection))
+    else:
+        real(dialect, connection)
+
+
+def _rollback(world: World, real: Callable[..., None], dialect: DefaultDialect, connection: object) -> None:
+    real(dialect, connection)
+    if tracked := _find_tracked(world, connection):
+        statements.after_rollback(tracked)
+
+
+# -- connections ---------------------------------------------------------------------------------------------
+
+
+def _connect(
+    world: World, real: Callable[..., None], connection: Connection, *args: Any, **kwargs: Any
+) -> None:
+    """Stand in for `Connection.__init__`: track the connection, and with `auto` close it with its attempt."""
+    real(connection, *args, **kwargs)
+    _track(world, connection)
+    if world.auto and (attempt := running_attempt.get()) is not None:
+        attempt.cleanup.callback(_close, connection)
+
+
+def _close(connection: Connection) -> None:
+    """Roll back what a worker has left open."""
+    if connection.closed or connection.invalidated:
+        return
+    with suppress(Exception):
+        if connection.dialect.is_async:  # its event loop is gone
+            with hooks_off():
+                asyncio.run(greenlet_spawn(connection.invalidate))
+        else:
+            connection.close()
+
+
+def _check_out(world: World, real: Callable[..., Any], engine: Engine) -> Any:
     """Stand in for `Engine.raw_connection`. What the pool does to connect makes no step."""
-    with muted():
+    with hooks_off():
         # An async connection belongs to one event loop, and each attempt has its own.
         if engine.dialect.is_async and world.auto and not _has_one_connection(engine):
             return _unpooled(engine)
         return real(engine)
 
 
-def _unpooled(engine: Any) -> Any:
+def _unpooled(engine: Engine) -> Any:
     """Return a new connection, which is really closed when it's given back."""
     pool = engine.pool.recreate()
     event.listen(pool, "checkin", lambda _, record: record.close())
     return pool.connect()
 
 
-def _refuse_shared_session(session: Any, *_: Any) -> None:
-    """Refuse a session that two workers use. In production each is a process, with a session of its own."""
-    if (world := World.active) is not None:
-        users = world.shared("sessions", WeakKeyDictionary[Any, Any])
-        if users.setdefault(session, owner.get()) is not owner.get():
-            world.refuse(CrashTestError(_SHARING_PROBLEM))
+def _tracked(world: World) -> dict[object, OrmConnection]:
+    """Return this run's connections, by their DB-API connections."""
+    return world.per_run("sqlalchemy", dict[object, OrmConnection])
 
 
-def _connect(world: World, real: Callable[..., Any], connection: Any, *args: Any, **kwargs: Any) -> None:
-    """Stand in for `Connection.__init__`: give it a link, and with `auto` close it with its attempt."""
-    real(connection, *args, **kwargs)
-    _links_by_connection(world)[connection.connection.dbapi_connection] = _new_link(world, connection)
-    if world.auto and (attempt := owner.get()) is not None:
-        attempt.cleanup.callback(_close, connection)
+def _find_tracked(world: World, connection: object) -> OrmConnection | None:
+    """Look up what a dialect's method was given: a DB-API connection, or the pool's proxy for one."""
+    return _tracked(world).get(getattr(connection, "dbapi_connection", connection))
 
 
-def _close(connection: Any) -> None:
-    """Roll back what a worker has left open."""
-    if connection.closed or connection.invalidated:
-        return
-    with suppress(Exception):
-        if connection.dialect.is_async:  # its event loop is gone
-            with muted():
-                asyncio.run(greenlet_spawn(connection.invalidate))
-        else:
-            connection.close()
+def _tracked_for_caller(world: World, connection: Connection) -> OrmConnection:
+    """Return the `OrmConnection` for a statement. With `auto`, a job must have opened the connection itself."""
+    tracked = _tracked(world).get(connection.connection.dbapi_connection)
+    if tracked is not None and tracked.attempt is running_attempt.get():
+        return tracked
+    if world.auto and in_job():
+        world.abort_search(CrashTestError(_SHARING_PROBLEM))
+    return _track(world, connection)
 
 
-def _links_by_connection(world: World) -> dict[Any, Link]:
-    """Return this run's links, by their DB-API connections."""
-    return world.once("sqlalchemy", dict[Any, Link])
-
-
-def _new_link(world: World, connection: Any) -> Link:
+def _track(world: World, connection: Connection) -> OrmConnection:
+    """Create the `OrmConnection` of a connection, which from now on belongs to the caller."""
     engine = connection.engine
-    raw = connection.connection.dbapi_connection
-    driver = engine.dialect.get_driver_connection(raw)
+    dbapi: Any = connection.connection.dbapi_connection
+    driver = engine.dialect.get_driver_connection(dbapi)
 
     def in_transaction() -> bool:
         if engine.dialect.name == SQLITE:
             # Unless `isolation_level` is None, sqlite3 begins a transaction at the next write.
-            return bool(driver.in_transaction) or raw.isolation_level is not None
-        return not getattr(raw, "autocommit", False)
+            return bool(driver.in_transaction) or dbapi.isolation_level is not None
+        return not getattr(dbapi, "autocommit", False)
 
-    error = engine.dialect.loaded_dbapi.OperationalError
-    database = world.once(engine, partial(_database, engine))
-    return Link(
-        world, "sqlalchemy", database, connection=raw, driver=driver, in_transaction=in_transaction, error=error
+    tracked = OrmConnection(
+        world,
+        library=Tag.SQLALCHEMY,
+        database=world.per_run(engine, partial(_database, engine)),
+        dbapi=dbapi,
+        driver=driver,
+        in_transaction=in_transaction,
+        errors=FaultErrors.both(engine.dialect.loaded_dbapi.OperationalError),
+    )
+    _tracked(world)[dbapi] = tracked
+    return tracked
+
+
+# -- the database, and tests that can't work -----------------------------------------------------------------
+
+
+def _database(engine: Engine) -> Database:
+    """Describe an engine's database, with how to open our own connection to it."""
+    vendor = engine.dialect.name
+    name = (engine.url.database or "").removeprefix("file:")
+    return Database(
+        vendor,
+        address=(vendor, str(engine.url.set(drivername=vendor))),  # the same for a sync and an async driver
+        problem=ONE_CONNECTION_PROBLEM if _has_one_connection(engine) else scratch_problem(vendor, name),
+        connect=partial(_own_connection, engine),
     )
 
 
-def _has_one_connection(engine: Any) -> bool:
+def _own_connection(engine: Engine) -> OwnConnection:
+    connect = partial(_unpooled, engine)
+    if not engine.dialect.is_async:
+        return OwnConnection(connect)
+    # `greenlet_spawn` is how SQLAlchemy lets code without `await` use an async driver.
+    loop = asyncio.Runner()
+    return OwnConnection(connect, call=lambda work: loop.run(greenlet_spawn(work)), after_close=loop.close)
+
+
+def _has_one_connection(engine: Engine) -> bool:
     """Return whether the engine is for SQLite in memory, or otherwise can't give each worker a connection."""
     if isinstance(engine.pool, StaticPool | SingletonThreadPool):
         return True
@@ -133,63 +212,19 @@ def _has_one_connection(engine: Any) -> bool:
     return bool(engine.dialect.name == SQLITE and is_in_memory)
 
 
-def _database(engine: Any) -> Database:
-    """Describe an engine's database, with how to open our own connection to it."""
-    url = engine.url
-    vendor = engine.dialect.name
-    name = (url.database or "").removeprefix("file:")
-    # For SQLite without a name, the message says that each worker needs its own connection.
-    problem = scratch_problem(SQLITE, "") if _has_one_connection(engine) else scratch_problem(vendor, name)
-
-    def open_tables(kind: type[Tables]) -> tuple[Tables, Callable[[], object]]:
-        if not engine.dialect.is_async:
-            tables = kind(partial(_unpooled, engine))
-            return tables, tables.close
-        loop = asyncio.Runner()
-        tables = kind(partial(_unpooled, engine), lambda work: loop.run(greenlet_spawn(work)))
-        return tables, partial(tables.close, loop.close)
-
-    return Database(vendor, (vendor, str(url.set(drivername=vendor))), problem, open_tables)
+def _refuse_uncommitted_rows(world: World) -> None:
+    """Before the jobs start, refuse a test that has written rows and hasn't committed them."""
+    for tracked in connections_of(world, None):
+        if tracked.library == Tag.SQLALCHEMY and tracked.transaction.writes:
+            raise CrashTestError(
+                "the test hasn't committed its rows, so no worker can see them. Commit before trial.run."
+            )
 
 
-def _execute(method: str, cursor: Any, sql: str, *rest: Any) -> bool:
-    """Handle SQLAlchemy's execute event: run the statement, so that a fault can be injected there.
-
-    Return False if the statement is neither the test's nor a job's. SQLAlchemy then runs it itself.
-    """
-    *parameters, context = rest  # "do_execute_no_params" has none
-    world = World.active
-    if world is None or inside.get() is not None:
-        return False
-    if context is None or not world.is_mine("SQLAlchemy"):
-        return False
-
-    connection = context.root_connection
-    raw = connection.connection.dbapi_connection
-    link = _links_by_connection(world).get(raw)
-    if link is None or link.attempt is not owner.get():
-        if world.auto and owner.get() is not None:
-            world.refuse(CrashTestError(_SHARING_PROBLEM))
-        link = _new_link(world, connection)
-        _links_by_connection(world)[raw] = link
-
-    query = getattr(context.compiled, "statement", None)
-    locks = getattr(query, "_for_update_arg", None) is not None  # SQLite's SQL leaves it out
-    if world.skips_ids and link.attempt:
-        sql = restore_later(world, link.database).with_unusual_id(sql)
-    run = partial(getattr(context.dialect, method), cursor, sql, *rest)
-    link.statement(sql, parameters[0] if parameters else (), run, cursor, locks=locks)
-    return True
-
-
-def _commit(world: World, real: Callable[..., Any], dialect: Any, connection: Any) -> None:
-    if link := _links_by_connection(world).get(getattr(connection, "dbapi_connection", connection)):
-        link.commit(partial(real, dialect, connection))
-    else:
-        real(dialect, connection)
-
-
-def _rollback(world: World, real: Callable[..., Any], dialect: Any, connection: Any) -> None:
-    real(dialect, connection)
-    if link := _links_by_connection(world).get(getattr(connection, "dbapi_connection", connection)):
-        link.rolled_back()
+def _refuse_shared_session(session: Session, *_: object) -> None:
+    """Refuse a session that two workers use. In production each is a process, with a session of its own."""
+    if (world := World.active) is None:
+        return
+    first_users = world.per_search("sessions", WeakKeyDictionary[Session, Attempt | None])
+    if first_users.setdefault(session, running_attempt.get()) is not running_attempt.get():
+        world.abort_search(CrashTestError(_SHARING_PROBLEM))

@@ -1,17 +1,20 @@
-"""With `auto`: runs the work of a job's `multiprocessing` `ThreadPool` in the job's thread. See pools.py."""
+"""With `auto`: runs the work of a job's `multiprocessing.pool.ThreadPool` in the job's own thread.
+
+Only there can its calls be steps. Each of the pool's methods comes down to `apply_async`, which does the work
+at once through outside/pools.py. That file also checks that the job waits for the result.
+"""
 
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import wait
 from functools import partial
 from multiprocessing.pool import ThreadPool
 from operator import methodcaller
-from types import SimpleNamespace
 from typing import Any, cast
 
 from jobqueue.testing.outside import pools
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.world import World
-from jobqueue.testing.workers.attempt import current
+from jobqueue.testing.workers.attempt import stepping_attempt
 
 Function = Callable[..., Any]
 
@@ -24,12 +27,31 @@ def install(hooks: Hooks) -> None:
 
 def _create(world: World, real: Function, pool: Any, *args: Any, **kwargs: Any) -> None:
     """Stand in for `ThreadPool.__init__`: turn a pool that a job creates into a `_Pool`."""
-    if current.get() is None or type(pool) is not ThreadPool:
+    if stepping_attempt.get() is None or type(pool) is not ThreadPool:
         real(pool, *args, **kwargs)
     else:
         # The object exists already, so change its class. The real `__init__` would start threads.
         object.__setattr__(pool, "__class__", _Pool)
         _Pool.__init__(cast("_Pool", pool), world, *args, **kwargs)
+
+
+class _AsyncResult:
+    """A stand-in for the pool's `AsyncResult`. Each of its methods counts as waiting for the work."""
+
+    def __init__(self, future: pools.Work) -> None:
+        self._future = future
+
+    def get(self, timeout: float | None = None) -> Any:
+        return self._future.result(timeout)
+
+    def wait(self, timeout: float | None = None) -> None:
+        wait([self._future], timeout)
+
+    def ready(self) -> bool:
+        return bool(wait([self._future]).done)
+
+    def successful(self) -> bool:
+        return self._future.exception() is None
 
 
 class _Pool:
@@ -49,7 +71,7 @@ class _Pool:
         kwds: Any = None,
         callback: Function | None = None,
         error_callback: Function | None = None,
-    ) -> Any:
+    ) -> _AsyncResult:
         def work() -> object:
             try:
                 result = func(*args, **(kwds or {}))
@@ -61,23 +83,25 @@ class _Pool:
                 callback(result)
             return result
 
-        future = pools.submit(self._world, self, work, self._set_up)
-        # Stands in for an `AsyncResult`. Each of these counts as waiting for the work.
-        return SimpleNamespace(
-            get=future.result,
-            wait=lambda timeout=None: wait([future], timeout),
-            ready=lambda: bool(wait([future]).done),
-            successful=lambda: future.exception() is None,
-        )
+        return _AsyncResult(pools.submit(self._world, self, work, self._set_up))
 
-    def starmap_async(self, func: Function, iterable: Iterable[Any], *args: Any, **named: Any) -> Any:
-        named.pop("chunksize", None)  # it's also the first of `args`; the callbacks follow
+    def starmap_async(
+        self,
+        func: Function,
+        iterable: Iterable[Any],
+        chunksize: object = None,  # noqa: ARG002 - one thread does it all
+        callback: Function | None = None,
+        error_callback: Function | None = None,
+    ) -> _AsyncResult:
         results = [self.apply_async(func, item) for item in iterable]  # one error doesn't stop the others
-        # One more piece of work gathers the results, and has the callbacks.
-        return self.apply_async(lambda: [result.get() for result in results], (), None, *args[1:], **named)
 
-    def map_async(self, func: Function, iterable: Iterable[Any], *args: Any, **kwargs: Any) -> Any:
-        return self.starmap_async(func, zip(iterable), *args, **kwargs)  # `zip` puts each item in a tuple
+        def gather() -> list[object]:
+            return [result.get() for result in results]
+
+        return self.apply_async(gather, callback=callback, error_callback=error_callback)
+
+    def map_async(self, func: Function, iterable: Iterable[Any], *args: Any, **kwargs: Any) -> _AsyncResult:
+        return self.starmap_async(func, ((item,) for item in iterable), *args, **kwargs)
 
     def imap(self, func: Function, iterable: Iterable[Any], chunksize: object = None) -> Iterator[Any]:  # noqa: ARG002
         results = [self.apply_async(func, (item,)) for item in iterable]

@@ -10,10 +10,11 @@ from contextlib import contextmanager
 from typing import Any
 
 from jobqueue.testing.outside import files
+from jobqueue.testing.outside.findings import Findings
 from jobqueue.testing.outside.hooks import Hooks
-from jobqueue.testing.outside.world import Findings, World, is_plumbing
-from jobqueue.testing.workers.attempt import owner
-from jobqueue.testing.workers.call_sites import users_line
+from jobqueue.testing.outside.world import World
+from jobqueue.testing.workers.attempt import in_job
+from jobqueue.testing.workers.call_sites import called_through, users_line
 
 # What these draw isn't the test's data: it's a file's name, an id or a backoff's jitter.
 _NOT_TEST_DATA = (*files.PLUMBING, "tempfile.", "uuid.", "email.", "celery.", "jobqueue.retry.")
@@ -34,9 +35,9 @@ def _draw(world: World, real: Callable[..., Any], *args: Any) -> Any:
     findings = world.findings
     is_tests_own = world.is_tests_thread()
     is_first_of_the_test = is_tests_own and not findings.has_random_data
-    is_first_of_a_job = not is_tests_own and owner.get() is not None and not findings.chance
+    is_first_of_a_job = not is_tests_own and in_job() and not findings.chance
     frame = inspect.currentframe()
-    if (is_first_of_the_test or is_first_of_a_job) and not is_plumbing(frame, _NOT_TEST_DATA):
+    if (is_first_of_the_test or is_first_of_a_job) and not called_through(frame, _NOT_TEST_DATA):
         findings.chance = f"at {users_line(frame)}"
         findings.has_random_data = is_tests_own
     return real(*args)

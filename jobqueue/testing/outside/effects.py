@@ -192,10 +192,12 @@ def without(effects: Iterable[Effect], ignore: tuple[str, ...]) -> list[Effect]:
     for effect in effects:
         subject = effect.subject
         # A pattern can name a whole store or host, a key as in "redis hits", or a path as in "POST a.test/b".
-        if is_named(ignore, subject, f"{subject} {effect.label}", subject + effect.label):
+        if matches_ignore(ignore, subject, f"{subject} {effect.label}", subject + effect.label):
             continue
         fields = {
-            name: value for name, value in effect.fields.items() if not is_named(ignore, f"{subject}.{name}")
+            name: value
+            for name, value in effect.fields.items()
+            if not matches_ignore(ignore, f"{subject}.{name}")
         }
         if fields or not effect.fields:
             kept.append(replace(effect, fields=fields))
@@ -219,7 +221,7 @@ def _without_numbers(label: str) -> str:
     return re.sub(r"[\d\[\]]+", "*", label)  # in a pattern, brackets have a meaning of their own
 
 
-def is_named(ignore: tuple[str, ...], *names: str) -> bool:
+def matches_ignore(ignore: tuple[str, ...], *names: str) -> bool:
     """Return whether an `ignore` pattern matches one of the names; "bank" also matches "bank.charge"."""
     return any(
         fnmatchcase(name, pattern) or name.startswith(f"{pattern}.") for pattern, name in product(ignore, names)

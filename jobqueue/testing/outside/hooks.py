@@ -1,7 +1,11 @@
 """Wraps libraries' functions for the duration of one search, and restores them afterwards.
 
 A hook is a wrapper of ours in place of a library's function. Each module in libraries/ has an `install` that
-calls `wrap`. `Hooks` is also an import finder, to hook a library that is imported in the middle of a search.
+calls `wrap`. After `hooks.wrap(Session, "send", wrapper)`, a job's `session.send(request)` becomes
+`wrapper(world, real_send, session, request)`. Between runs, and while the hooks are off, it goes straight
+through.
+
+`Hooks` is also an import finder, to hook a library that is imported in the middle of a search.
 """
 
 import importlib
@@ -15,14 +19,19 @@ from importlib.machinery import ModuleSpec
 from types import ModuleType, SimpleNamespace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from jobqueue.testing.outside.world import Findings, World, inside, muted
+from jobqueue.testing.outside.findings import Findings
+from jobqueue.testing.outside.hooks_off import hooks_are_on, hooks_off
+from jobqueue.testing.outside.world import World
+from jobqueue.testing.workers.run_queue import Job
 
 if TYPE_CHECKING:
-    from jobqueue.testing.workers.delivery import Job
-    from jobqueue.testing.workers.watching import Raises
+    from jobqueue.testing.workers.fault_errors import FaultErrors
 
 Wrapper = Callable[..., Any]
 """A function that replaces a library's; it gets the world, the real function and the call's arguments."""
+
+Adapter = Callable[[World, Any, int], list[Job] | None]
+"""Converts an argument of `trial.run`, given its number, if it's a job of one library; else returns None."""
 
 _ONE_SEARCH = threading.RLock()  # the wrappers are global
 _MISSING = object()
@@ -40,15 +49,15 @@ class Hooks:
 
     Attributes:
         errors: for each library, what an error and a lost reply raise. `trial.watch` uses them too.
-        adapters: functions that turn a library's job, such as a Celery signature, into ours; or return None.
+        adapters: one for each queue library, to convert its jobs, such as Celery's signatures.
         before_run: functions that `trial.run` calls first, with the world.
     """
 
     def __init__(self, findings: Findings) -> None:
         self.findings = findings
         self.auto = findings.auto
-        self.errors: dict[str, tuple[Raises, Raises]] = {}
-        self.adapters: list[Callable[[World, Any, int], list[Job] | None]] = []
+        self.errors: dict[str, FaultErrors] = {}
+        self.adapters: list[Adapter] = []
         self.before_run: list[Callable[[World], object]] = []
         self._wrapped: dict[tuple[Any, str], _Hook] = {}  # by the class or module, and the function's name
         # The libraries that aren't imported yet, each with the module of ours that hooks it.
@@ -103,7 +112,7 @@ class Hooks:
         @wraps(real)
         def call(*args: Any, **kwargs: Any) -> Any:
             world = World.active
-            if world is not None and inside.get() is None and (any_thread or world.is_mine(what)):
+            if world is not None and hooks_are_on() and (any_thread or world.check_caller(what)):
                 return wrapper(world, real, *args, **kwargs)
             return real(*args, **kwargs)
 
@@ -113,7 +122,7 @@ class Hooks:
     def _install(self, library: str, ours: str) -> None:
         """Call `install` in our module for a library. If that fails, record the library as unfit."""
         try:
-            with muted():
+            with hooks_off():
                 importlib.import_module(ours).install(self)
         except Exception as error:  # it matters only if the job uses the library, and the probe notices that
             words = f"this version of {library} lacks a hook that the crash test needs ({error})"

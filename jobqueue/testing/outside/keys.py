@@ -1,43 +1,51 @@
 """Detects an idempotency key that is used for two different requests.
 
 A receiver acts only on the first request with a key, so the second one would be lost. The hooks for HTTP and
-AWS, and verdict/fakes.py, each pass the keys that they see through a `FirstUses`.
+AWS, and verdict/fake_effects.py, pass the keys that they see through a `FirstUses`.
 """
 
 from collections.abc import Hashable
+from typing import NamedTuple
 
 from jobqueue.testing.outside.world import World
+
+
+class _Use(NamedTuple):
+    """A request that was sent with a key, and how a report describes it."""
+
+    request: object
+    words: str
 
 
 class FirstUses:
     """Remembers the first request sent with each idempotency key in one run, to detect reuse."""
 
     def __init__(self) -> None:
-        self._first: dict[Hashable, tuple[object, str]] = {}
+        self._first: dict[Hashable, _Use] = {}
 
     def conflict(self, receiver: Hashable, key: str, request: object, words: str) -> str:
         """Record a request; return a message if its key was used for a different one before, else ""."""
-        first, first_words = self._first.setdefault((receiver, key), (request, words))
-        if first == request:
+        first = self._first.setdefault((receiver, key), _Use(request, words))
+        if first.request == request:
             return ""
         return (
-            f"The idempotency key {key!r} is used for two different requests: {first_words}, and {words}. "
+            f"The idempotency key {key!r} is used for two different requests: {first.words}, and {words}. "
             "A receiver refuses or ignores the second one. Give each request its own key, and send the same "
             "content in each attempt."
         )
 
 
-def doubt_reuse(world: World, receiver: str, name: str, conflict: str) -> bool:
+def warn_of_possible_reuse(world: World, receiver: str, name: str, conflict: str) -> bool:
     """Warn that a value which may be no idempotency key, such as a `client_token`, came with another request.
 
     Returns:
         Whether to count that request as an effect of its own. That's so if a run without faults reuses the
         value too, as it would a credential. Otherwise the request is taken for a retry of the first one.
     """
-    world.warn(
+    world.findings.warn(
         f'{conflict} If {name} is no idempotency key, pass ignore=["{name}"].', about=f"{receiver} {name}"
     )
-    credentials = world.shared("keys that are reused without a fault", set[tuple[str, str]])
-    if not world.delivery.story.plan:
+    credentials = world.per_search("keys that are reused without a fault", set[tuple[str, str]])
+    if not world.has_faults:
         credentials.add((receiver, name))
     return (receiver, name) in credentials

@@ -2,7 +2,7 @@
 
 That's true to life only if the job waits for the work, so a job that doesn't is refused.
 
-guards.py and libraries/thread_pool.py call `submit` in place of the pool's own.
+thread_guards.py and libraries/thread_pool.py call `submit` in place of the pool's own.
 trial.py calls `check` when the jobs have ended.
 """
 
@@ -12,10 +12,10 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from typing import Any
 
-from jobqueue.testing.outside.world import World, is_plumbing
+from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import UnwatchedError
-from jobqueue.testing.workers.attempt import Attempt, current
-from jobqueue.testing.workers.call_sites import users_line
+from jobqueue.testing.workers.attempt import Attempt, stepping_attempt
+from jobqueue.testing.workers.call_sites import called_through, users_line
 
 # The functions through which a job waits for a future.
 _WAITING = (
@@ -46,7 +46,7 @@ class Work(Future[Any]):
     def _condition(self) -> Any:
         # This property replaces a private attribute of `Future`, its lock. `wait` and `as_completed` call
         # no method of a future, but each way to wait takes this lock.
-        if self._counts_waits and is_plumbing(inspect.currentframe(), _WAITING):
+        if self._counts_waits and called_through(inspect.currentframe(), _WAITING):
             self.awaited()
         return vars(self)["condition"]
 
@@ -56,7 +56,7 @@ class Work(Future[Any]):
 
     def add_done_callback(self, fn: Callable[[Future[Any]], object]) -> None:
         """Add a callback. That counts as waiting for the work only if asyncio adds it for an `await`."""
-        self._counts_waits = is_plumbing(inspect.currentframe(), _WAITING)
+        self._counts_waits = called_through(inspect.currentframe(), _WAITING)
         super().add_done_callback(fn)
         self._counts_waits = True
 
@@ -70,7 +70,7 @@ class Work(Future[Any]):
             self.set_exception(error)
         finally:
             asyncio._set_running_loop(loop)  # noqa: SLF001 - exported
-        self.ended_at = len(self.world.delivery.story.lines)
+        self.ended_at = len(self.world.story.lines)
         self._counts_waits = True
 
     def awaited(self) -> None:
@@ -78,14 +78,14 @@ class Work(Future[Any]):
         if self.is_awaited:
             return
         self.is_awaited = True
-        story = self.world.delivery.story
+        story = self.world.story
         if story.plan:
             return
 
         work_ended_at = max(work.ended_at for work in _all_work(self.world))
         early = [line for line in story.lines[work_ended_at:] if line.changed]
         if early:
-            self.world.warn(
+            self.world.findings.warn(
                 f"The job makes {early[0].name} ({early[0].where}) before it waits for the thread pool of "
                 f"{self.where}. The test ran the pool's work first, and a real pool may not. Wait first."
             )
@@ -93,14 +93,14 @@ class Work(Future[Any]):
 
 def submit(world: World, pool: object, work: Callable[[], object], set_up: Callable[[], object]) -> Work:
     """Run a piece of a pool's work. `set_up` is the pool's initializer, which runs once in each attempt."""
-    attempt = current.get()
+    attempt = stepping_attempt.get()
     assert attempt is not None  # noqa: S101 - only a job gets here
     future = Work(world, attempt, pool)
     is_first = not any(earlier.pool is pool and earlier.attempt is attempt for earlier in _all_work(world))
     _all_work(world).append(future)
     if is_first:
         world.findings.pool_at = future.where
-        world.note(
+        world.findings.note(
             f"The thread pool's work ({future.where}) ran in the job's own thread and on its connections, one "
             "piece after another. Races inside the pool weren't tried."
         )
@@ -112,13 +112,13 @@ def submit(world: World, pool: object, work: Callable[[], object], set_up: Calla
 def join(world: World, pool: object) -> None:
     """Record that the running job waits for all that it has given to a pool."""
     for work in _all_work(world):
-        if work.pool is pool and work.attempt is current.get():
+        if work.pool is pool and work.attempt is stepping_attempt.get():
             work.awaited()
 
 
 def check(world: World) -> None:
     """Raise `UnwatchedError` if, in a run without faults, a job completed without waiting for its pool."""
-    if world.delivery.story.plan:
+    if world.has_faults:
         return
     for work in _all_work(world):
         if not work.is_awaited and work.attempt.error is None:
@@ -130,4 +130,4 @@ def check(world: World) -> None:
 
 def _all_work(world: World) -> list[Work]:
     """Return the work that this run's jobs have given to pools."""
-    return world.once("pools' work", list[Work])
+    return world.per_run("pools' work", list[Work])

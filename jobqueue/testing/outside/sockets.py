@@ -18,10 +18,13 @@ from typing import Any
 
 from jobqueue.testing.outside import files
 from jobqueue.testing.outside.hooks import Hooks
-from jobqueue.testing.outside.world import World, inside, is_plumbing
-from jobqueue.testing.workers.attempt import current, owner
+from jobqueue.testing.outside.hooks_off import hooks_are_on, host_of_call
+from jobqueue.testing.outside.world import World
+from jobqueue.testing.workers.attempt import in_job, stepping_attempt
+from jobqueue.testing.workers.call_sites import called_through
 
 EVENTS = {"socket.connect", "socket.sendto", "socket.sendmsg", "socket.getaddrinfo"}
+# Sockets that Python and Jupyter use for themselves, by the functions that use them.
 PLUMBING = (
     "ipykernel.",  # `print` in a notebook
     "socket.socketpair",
@@ -64,36 +67,42 @@ def is_local(host: str) -> bool:
     return address.is_loopback or address.is_unspecified
 
 
-def helpers(world: World) -> set[threading.Thread]:
+def helper_threads(world: World) -> set[threading.Thread]:
     """Return the threads that a watched function has started. Their sockets are the job's too."""
-    return world.once("helper threads", set[threading.Thread])
+    return world.per_run("helper threads", set[threading.Thread])
 
 
 def keep_local(world: World, event: str, args: tuple[Any, ...]) -> None:
     """Refuse a socket call of the test or a job, unless it stays on this machine."""
-    is_ours = owner.get() is not None or inside.get() is not None or world.is_tests_thread()
-    if not world.auto or not (is_ours or threading.current_thread() in helpers(world)):
+    if not world.auto or not _is_part_of_the_run(world):
         return
     if event == "socket.getaddrinfo":
-        if inside.get() is None and current.get() is not None:
+        if hooks_are_on() and stepping_attempt.get() is not None:
             return  # a look-up changes nothing, and the job's own socket is refused wherever it leads
         host = args[0]
     elif (host := _peer(*args[:2])) is None:
         return
 
     name = host.decode() if isinstance(host, bytes) else str(host or "")
-    step_host = inside.get() or ""  # where the library's call says that it goes
+    step_host = host_of_call()  # where the library's call says that it goes
     remote = [candidate for candidate in (step_host, name) if not is_local(candidate)]
-    if remote and not is_plumbing(inspect.currentframe(), _ALLOWED):
-        world.unsupported(
+    if remote and not called_through(inspect.currentframe(), _ALLOWED):
+        world.report_unsupported(
             f"a real call goes to {remote[0]}",
             "Each story would repeat it. Answer it with a fake, a mock such as responses, or a server on "
             "localhost. moto doesn't answer a client with its own endpoint, or one made before moto's import.",
         )
 
 
+def _is_part_of_the_run(world: World) -> bool:
+    """Return whether the caller is the test, a job or a thread that works for one."""
+    if in_job() or not hooks_are_on() or world.is_tests_thread():
+        return True
+    return threading.current_thread() in helper_threads(world)
+
+
 def _peer(connection: socket.socket, address: Any) -> object:
-    """Return the host that a socket talks to; None for a Unix socket."""
+    """Return the host that a socket talks to; "" if it isn't connected, and None for a Unix socket."""
     if connection.family not in {socket.AF_INET, socket.AF_INET6}:
         return None
     with suppress(OSError):  # it isn't connected

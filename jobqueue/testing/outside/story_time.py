@@ -1,7 +1,7 @@
 """With `auto`: makes the clocks that a job reads follow simulated time, so its locks expire without a wait.
 
 A story is one run of the test, and its simulated time is `Delivery.now()`: milliseconds that jump ahead when a
-lease expires or a retry backs off. A patched clock returns the real time plus that. player.py creates one
+lease expires or a retry backs off. A patched clock returns the real time plus that. runner.py creates one
 `StoryTime` for each search.
 
 The functions of `time` are replaced in their module. The module `datetime` stays as it is. Instead, a user's
@@ -18,7 +18,7 @@ from typing import Any, Self
 
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.world import World
-from jobqueue.testing.workers.attempt import current
+from jobqueue.testing.workers.attempt import stepping_attempt
 from jobqueue.testing.workers.call_sites import is_users
 
 _REAL_DATE = datetime.date
@@ -147,13 +147,13 @@ class StoryTime:
         """Stand in for `time.monotonic`. Only a job's own code sees simulated time here."""
         # An event loop's timers stay real: a frozen worker's would all fire at once.
         is_in_event_loop = asyncio._get_running_loop() is not None  # noqa: SLF001 - exported
-        if current.get() is None or is_in_event_loop:
+        if stepping_attempt.get() is None or is_in_event_loop:
             return real()
         return real() + world.delivery.now() / 1000
 
     def _simulated_sleep(self, world: World, real: Callable[[float], None], seconds: float) -> None:
         """Stand in for `time.sleep`. A job's sleep advances simulated time, and returns at once."""
-        if current.get() is None:
+        if stepping_attempt.get() is None:
             real(seconds)
         else:
             world.delivery.sleep(round(seconds * 1000))

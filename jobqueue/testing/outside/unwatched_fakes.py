@@ -11,10 +11,10 @@ from types import FrameType
 from typing import NamedTuple
 
 from jobqueue.testing import guesses
-from jobqueue.testing.outside.effects import is_named
+from jobqueue.testing.outside.effects import matches_ignore
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.workers.call_sites import is_users, place
-from jobqueue.testing.workers.watching import state_of
+from jobqueue.testing.workers.snapshots import state_of
 
 
 class _Call(NamedTuple):
@@ -38,7 +38,7 @@ def entered(world: World, frame: FrameType, caller: FrameType) -> None:
         data = [frame.f_locals.get(name) for name in ("self", *code.co_freevars)]
         used_globals = [frame.f_globals.get(name) for name in code.co_names]
         data += [value for value in used_globals if not callable(value)]
-        _calls_in_progress(world)[frame] = _Call(data, state_of(data), len(world.delivery.story.lines))
+        _calls_in_progress(world)[frame] = _Call(data, state_of(data), len(world.story.lines))
 
 
 def left(world: World, frame: FrameType) -> None:
@@ -51,7 +51,7 @@ def left(world: World, frame: FrameType) -> None:
     name = _called_name(caller)
     verb = name.rpartition(".")[2].partition("_")[0]  # "send" in "mailer.send_receipt"
     acts = state_of(call.data) != call.state_before or guesses.ACTION_VERB.fullmatch(verb)
-    made_step = len(world.delivery.story.lines) != call.lines_before
+    made_step = len(world.story.lines) != call.lines_before
     if acts and not made_step:
         _warn(world, caller, name or frame.f_code.co_name)
 
@@ -65,8 +65,8 @@ def calls_builtin(world: World, caller: FrameType, function: object) -> None:
 
 
 def _warn(world: World, caller: FrameType, name: str) -> None:
-    if not is_named(world.findings.ignore, name):
-        world.warn(
+    if not matches_ignore(world.findings.ignore, name):
+        world.findings.warn(
             f"The job calls {name} ({place(caller)}), a fake that isn't watched. No fault strikes there, and "
             'its calls aren\'t compared. Put it in place with trial.patch("module.name", fake). If a repeated '
             f'call does no harm, pass ignore=["{name}"].',
@@ -84,4 +84,4 @@ def _called_name(frame: FrameType) -> str:
 
 
 def _calls_in_progress(world: World) -> dict[FrameType, _Call]:
-    return world.once("unwatched fakes", dict[FrameType, _Call])
+    return world.per_run("unwatched fakes", dict[FrameType, _Call])

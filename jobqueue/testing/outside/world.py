@@ -1,164 +1,110 @@
-"""The outside world of one run: what the libraries' hooks report to.
+"""`World`: what the libraries' hooks report to during one run of the test.
 
-With `auto`, a library's call is a step, its effect is recorded, and what it changed is restored when the run
-ends. Without `auto`, the call goes through and is only noticed.
+runner.py creates one for each run, and every hook gets it as its first argument. A hook for sending mail could
+be:
 
-player.py creates one for each run. A hook calls `step` around a library's call, `record` or `changing` for its
-effect, and `remember` for how to undo it. It keeps its own state in `once` (for the run) or `shared` (for the
-search). A producer is a job that runs only once, from `trial.run(retry=False)`.
+    world.save_for_undo("mail", save_outbox)                  # restored when the run ends
+    with world.step("mail", "mail to ann", errors) as line:   # a fault can be injected here
+        real(message)
+        world.record_effect(line, Effect("mail", "", fields)) # compared with a run without faults
 
-Three context variables say who is calling. `owner` is set anywhere in an attempt. `current` is set there too,
-except inside a step. `inside` is set while the hooks are off.
+That is with `auto`. Without it, a library's call goes through, and is only listed in the report as not watched.
 """
 
 import inspect
 import threading
 from collections.abc import Callable, Hashable, Iterable, Iterator
 from contextlib import ExitStack, contextmanager
-from contextvars import ContextVar
 from dataclasses import dataclass, field, replace
-from itertools import chain
-from types import FrameType
 from typing import Any, ClassVar, NoReturn, TypeVar
 
 from jobqueue.arguments import error_text
-from jobqueue.testing.outside.effects import Effect, Entry, Fields, Outcome
-from jobqueue.testing.story import CRASH, FAULTS, ZOMBIE, CrashTestError, Line, UnwatchedError
-from jobqueue.testing.workers.attempt import Attempt, current, owner
-from jobqueue.testing.workers.call_sites import is_users, place, users_line
-from jobqueue.testing.workers.delivery import Delivery, Job
-from jobqueue.testing.workers.watching import COMPARED, Raises, Watcher
+from jobqueue.testing.outside.effect_log import EffectLog
+from jobqueue.testing.outside.effects import Effect, Entry, Outcome
+from jobqueue.testing.outside.findings import Findings
+from jobqueue.testing.outside.hooks_off import hooks_off
+from jobqueue.testing.story import CRASH, FAULTS, ZOMBIE, CrashTestError, Line, Story, UnwatchedError
+from jobqueue.testing.tags import Tag
+from jobqueue.testing.workers.attempt import Attempt, in_job, running_attempt, stepping_attempt
+from jobqueue.testing.workers.call_sites import called_through, place, users_line
+from jobqueue.testing.workers.delivery import Delivery
+from jobqueue.testing.workers.fault_errors import FaultErrors
+from jobqueue.testing.workers.run_queue import Job
+from jobqueue.testing.workers.watching import Watcher
 
 T = TypeVar("T")
-
-inside: ContextVar[str | None] = ContextVar("inside", default=None)
-"""While a library's call or the crash test's own work runs: the host that it talks to, or "". Else None."""
-
-ORM = "orm"
-"""The tag of a watched call into an ORM. Unlike a fake's method it isn't atomic: it runs several statements."""
-
-_LIBRARY_FUNCTIONS: dict[tuple[str, str], str] = {}  # the cache of `_library_function`
 
 WATCH_IT = 'Watch the function that does it, or a fake of it: trial.patch("module.function", fake).'
 
 
-@dataclass
-class Findings:
-    """The state that all runs of one search share: settings, warnings, and what was noticed.
+@dataclass(frozen=True, slots=True)
+class RunOptions:
+    """How a run differs from an ordinary one.
 
     Attributes:
-        unwatched: the I/O that no fault could reach, each with its line.
-        has_library_calls: whether some of that I/O could be steps.
-        notes: what a verdict assumes. Like `reads_clock_at`, it's a dict that serves as an ordered set.
-        warnings: why a pass may be wrong, each by what it's about.
-        kept: the values of `World.shared`, such as connections, which `cleanup` closes.
-        unfit: for each library whose version lacks a hook, a message that says so.
-        failing: without `auto`, why each task that fails even without a fault does so.
-        lines_run: the user's lines that made a call while probe.py's profile function was on.
-        asks_for_pid: whether the job asks for its process id.
-        chance: where the test or a job draws random data, if one does.
-        has_random_data: whether the test itself draws it. A job's random data is usually only a token.
-        pool_at: the line at which the job uses a thread pool, if it does.
-        reads_clock_at: the lines at which the job reads the date or the time.
-        draws_token_at: the first line at which the job makes a random value, if it does.
+        steps_unwatched: without `auto`, inject crashes and zombies at library calls too.
+        left_out: which producers do nothing, by their indexes in `World.producers`.
+        skips_ids: whether SQLite gives the jobs' new rows other ids than usual, to show where those ids go.
     """
 
-    auto: bool = False
-    ignore: tuple[str, ...] = ()
-    unwatched: dict[str, str] = field(default_factory=dict)
-    has_library_calls: bool = False
-    notes: dict[str, None] = field(default_factory=dict)
-    kept: dict[Hashable, Any] = field(default_factory=dict)
-    cleanup: ExitStack = field(default_factory=ExitStack)
-    warnings: dict[str, str] = field(default_factory=dict)
-    unfit: dict[str, str] = field(default_factory=dict)
-    failing: dict[str, CrashTestError] = field(default_factory=dict)
-    lines_run: set[str] = field(default_factory=set)
-    asks_for_pid: bool = False
-    chance: str = ""
-    has_random_data: bool = False
-    pool_at: str = ""
-    reads_clock_at: dict[str, None] = field(default_factory=dict)
-    draws_token_at: str = ""
+    steps_unwatched: bool = False
+    left_out: frozenset[int] = frozenset()
+    skips_ids: bool = False
 
 
-@contextmanager
-def muted(host: str = "") -> Iterator[None]:
-    """Turn the hooks off during the block, so that a library's inner calls don't become separate steps."""
-    token = inside.set(host)
-    try:
-        yield
-    finally:
-        inside.reset(token)
+@dataclass(slots=True)
+class WatchedFakes:
+    """The fakes that the test watches by hand. trial.py fills this in, and verdict/fakes.py reads it."""
+
+    by_name: dict[str, object] = field(default_factory=dict)
+    patched: set[str] = field(default_factory=set)  # those that `trial.patch` has put in place
+    unread: set[str] = field(default_factory=set)  # without `auto`, those that no assertion can look at
 
 
 class World:
-    """The outside world of one run: the libraries' hooks report steps and effects here.
-
-    Args:
-        delivery: the queue and the workers of this run.
-        findings: what all runs share.
-        steps_unwatched: without `auto`, inject crashes and zombies at library calls too.
-        left_out: which producers do nothing in this run, by their places in `producers`.
-        skips_ids: whether SQLite gives the jobs' new rows other ids than usual, to show where those ids go.
-
-    Attributes:
-        active: the world of the run that is being played.
-        before_run: functions that `trial.run` calls first.
-        readers: functions that add effects to an outcome when `trial.run` ends.
-        outcome: the effects so far.
-        producers: the numbers of the jobs that run only once.
-        fakes: what the test watches by hand, by name.
-        patched: the names of those that `trial.patch` has put in place.
-        unread: without `auto`, the names of those that no assertion can look at.
-        reads_pid_at: the line at which a job read its own process id back, if one did.
-        has_run: whether `trial.run` has been called; `is_running` while it lasts.
-        has_outcome: whether its latest call got far enough to fill `outcome`.
-        is_restored: whether the run's writes have been undone.
-        refusal: why there is no verdict, if there is none.
-    """
+    """The outside world of one run."""
 
     active: ClassVar["World | None"] = None
+    """The world of the run in progress. The hooks are global, so they find it here."""
 
-    def __init__(
-        self,
-        delivery: Delivery,
-        findings: Findings,
-        *,
-        steps_unwatched: bool = False,
-        left_out: frozenset[int] = frozenset(),
-        skips_ids: bool = False,
-    ) -> None:
+    def __init__(self, delivery: Delivery, findings: Findings, options: RunOptions) -> None:
         self.delivery = delivery
         self.findings = findings
         self.auto = findings.auto
-        self.skips_ids = skips_ids
-        self.before_run: list[Callable[[], object]] = []
-        self.readers: list[Callable[[Outcome], object]] = []
-        self.outcome = Outcome()
-        self.has_run = False
-        self.is_running = False
-        self.has_outcome = False
-        self.is_restored = False
-        self.producers: list[int] = []
-        self.fakes: dict[str, object] = {}
-        self.patched: set[str] = set()
-        self.unread: set[str] = set()
-        self.reads_pid_at = ""
-        self.refusal: CrashTestError | None = None
+        self.options = options
 
-        self._steps_unwatched = steps_unwatched
-        self._left_out = left_out
-        self._thread = threading.current_thread()
+        # What the trial and the hooks register.
+        self.fakes = WatchedFakes()
+        self.producers: list[int] = []  # the numbers of the jobs that run only once, with `retry=False`
+        self.before_first_jobs: list[Callable[[], object]] = []  # called at the first `trial.run`
+        self.readers: list[Callable[[Outcome], object]] = []  # add their effects when a `trial.run` ends
+
+        # The results, which player.py reads.
+        self.outcome = Outcome()
+        self.has_outcome = False  # whether the latest `trial.run` got far enough to fill `outcome`
+        self.is_restored = False  # whether the run's writes have been undone
+        self.reads_pid_at = ""  # the line at which a job read its own process id back, if one did
+        self.refusal: CrashTestError | None = None  # the error from `abort_search`
+
+        self._tests_thread = threading.current_thread()
+        self._jobs_have_started = False
+        self._jobs_are_running = False
+        self._effects = EffectLog()
         self._undo = ExitStack()
         self._kept: dict[Hashable, Any] = {}
-        self._effects: dict[Hashable, list[Effect]] = {}  # by the key, URL or call that they belong to
-        # For each key of a store: its value before a job first changed it, and the line that created it.
-        self._first_changes: dict[Hashable, tuple[list[Fields], str]] = {}
-        self._scratch_sites: set[str] = set()
         self._orm_call: Line | None = None  # the watched ORM call that made the latest statement
 
-    # -- the story's course ------------------------------------------------------------------------------
+    @property
+    def story(self) -> Story:
+        """The record of this run."""
+        return self.delivery.story
+
+    @property
+    def has_faults(self) -> bool:
+        """Whether this run injects any fault."""
+        return bool(self.story.plan)
+
+    # -- the course of a run -----------------------------------------------------------------------------
 
     @contextmanager
     def entered(self) -> Iterator[None]:
@@ -170,7 +116,7 @@ class World:
         finally:
             World.active = outer
             try:
-                with muted():
+                with hooks_off():
                     self._undo.close()
                 self.is_restored = True
             except CrashTestError:
@@ -180,44 +126,45 @@ class World:
 
     @contextmanager
     def running(self) -> Iterator[None]:
-        """Wrap one `trial.run`: call `before_run` first, and with `auto` collect the effects at its end."""
-        with muted():
-            for prepare in self.before_run:
-                prepare()
-        self.has_run = True
+        """Wrap one `trial.run`. With `auto`, collect the effects in `outcome` at its end."""
+        if not self._jobs_have_started:
+            with hooks_off():
+                for prepare in self.before_first_jobs:
+                    prepare()
+        self._jobs_have_started = True
+        self._jobs_are_running = True
         self.has_outcome = False
-        self.is_running = True
         try:
             yield
         finally:
-            self.is_running = False
+            self._jobs_are_running = False
             if self.refusal is not None:
                 raise self.refusal
+
         if self.auto:
-            effects = list(chain.from_iterable(self._effects.values()))
-            self.outcome = Outcome(effects, scratch_sites=set(self._scratch_sites))
-            with muted():
+            self.outcome = self._effects.outcome()
+            with hooks_off():
                 for read in self.readers:
                     read(self.outcome)
             self.has_outcome = True
 
-    def producer(self, job: Job, place_in_run: int) -> Job:
+    def add_producer(self, job: Job, number: int) -> Job:
         """Register a job that runs only once; return it, or an empty job if this run leaves it out."""
-        is_left_out = len(self.producers) in self._left_out
-        self.producers.append(self.delivery.submitted + place_in_run)
+        is_left_out = len(self.producers) in self.options.left_out
+        self.producers.append(number)
         return replace(job, work=lambda *_: None) if is_left_out else job
 
     def is_tests_thread(self) -> bool:
         """Return whether the test's own code is running."""
-        return threading.current_thread() is self._thread
+        return threading.current_thread() is self._tests_thread
 
-    def is_mine(self, what: str) -> bool:
-        """Return whether the test or a job is making this call; report another thread's as unwatched."""
-        if owner.get() is not None or self.is_tests_thread():
+    def check_caller(self, function: str) -> bool:
+        """Return whether the test or a job is calling a hooked function; report another thread as unwatched."""
+        if in_job() or self.is_tests_thread():
             return True
         # A server that the test has started works only while a job waits for its reply.
-        if self.is_running and not self.delivery.open_steps:
-            self.unwatched(f"calls {what} in another thread", "Call it in the job's own thread.")
+        if self._jobs_are_running and not self.delivery.open_steps:
+            self.report_unwatched(f"calls {function} in another thread", "Call it in the job's own thread.")
         return False
 
     # -- steps -------------------------------------------------------------------------------------------
@@ -227,7 +174,7 @@ class World:
         self,
         name: str,
         words: str,
-        errors: tuple[Raises, Raises],
+        errors: FaultErrors,
         *,
         subject: str = "",
         tags: Iterable[str] = (),
@@ -241,67 +188,58 @@ class World:
             words: the call as a report shows it.
             errors: what an error raises, and what a lost reply raises.
             subject: the table or service that the call reads or changes.
-            tags: facts about the call that advice is based on, such as "read".
+            tags: facts about the call that advice is based on (tags.py).
             faults: the faults that can be injected here.
             host: where the call goes, unless a mock answers.
         """
         line = Line(words, name, subject=subject, tags=frozenset(tags))
-        attempt = self._attempt_to_step(name)
-        if attempt is None:
-            with muted(host):
+        attempt = running_attempt.get()
+        if attempt is None or _is_logging() or not self._becomes_step(attempt, name):
+            with hooks_off(host):
                 yield line
             return
         line.where = users_line(inspect.currentframe())
-        error, lost = errors
         possible = faults if self.auto else (CRASH, ZOMBIE)
-        with Watcher(self.delivery, error, lost=lost).record_step(attempt, line, possible), muted(host):
+        with Watcher(self.delivery, errors).record_step(attempt, line, possible), hooks_off(host):
             yield line
 
-    def _attempt_to_step(self, name: str) -> Attempt | None:
-        """Return the running attempt if this library call should be a step of it; otherwise None.
-
-        Without `auto`, also record the call as unwatched I/O for the report.
-        """
-        attempt = owner.get()
-        if attempt is None or is_plumbing(inspect.currentframe(), ("logging.",)):
-            return None
-
-        is_in_watched_call = current.get() is None
-        if is_in_watched_call and not (attempt.call and ORM in attempt.call.tags):
+    def _becomes_step(self, attempt: Attempt, name: str) -> bool:
+        """Return whether a job's library call is a step. Without `auto`, also list it as unwatched."""
+        is_in_watched_call = stepping_attempt.get() is None
+        is_in_orm_call = attempt.call is not None and Tag.ORM in attempt.call.tags
+        if is_in_watched_call and not is_in_orm_call:  # a fake's call is one step, whatever it does
             if attempt.call and self.auto:
-                attempt.call.tags |= {COMPARED}
-            return None  # a fake's call is one step, whatever it does
+                attempt.call.tags |= {Tag.COMPARED}
+            return False
         if self.auto:
-            return attempt
+            return True
 
-        # A watched ORM call stands for its first statement. No fault can strike before a second one.
-        if not is_in_watched_call or self._orm_call is attempt.call:
+        # A watched ORM call stands for its first statement. No fault can be injected before a second one.
+        is_first_statement = is_in_watched_call and self._orm_call is not attempt.call
+        if not is_first_statement:
             self.findings.has_library_calls = True
-            self.unwatched(name)
+            self.report_unwatched(name)
         self._orm_call = attempt.call
-        return attempt if self._steps_unwatched else None
+        return self.options.steps_unwatched
 
     # -- effects -----------------------------------------------------------------------------------------
 
-    def record(self, line: Line, effect: Effect, key: Hashable = None, *, replaces: bool = False) -> None:
+    def record_effect(
+        self, line: Line, effect: Effect, key: Hashable = None, *, replaces: bool = False
+    ) -> None:
         """Record a job's effect. Per `key`, only the first effect counts, or with `replaces` the last."""
-        if not self.auto or owner.get() is None or is_plumbing(inspect.currentframe(), ("logging.",)):
+        if not self.auto or not in_job() or _is_logging():
             return
-        if key is None:
-            key = object()  # equal to no other
-        if key in self._effects and not replaces:
-            return
-        if self._effects.get(key) != [effect]:
+        if self._effects.add(effect, key, replaces=replaces):
             line.changed = True
-        self._effects[key] = [effect]
 
     @contextmanager
-    def changing(self, line: Line, entries: Iterable[Entry]) -> Iterator[None]:
+    def tracking_changes(self, line: Line, entries: Iterable[Entry]) -> Iterator[None]:
         """Around a call, save the keys that it can change for restoring, and record a job's changes to them."""
         before = []
         for entry in entries if self.auto else ():
-            self.remember((entry.store, entry.label), entry.save)
-            if owner.get() is not None:
+            self.save_for_undo((entry.store, entry.label), entry.save)
+            if in_job():
                 before.append((entry, entry.state()))
         try:
             yield
@@ -309,103 +247,63 @@ class World:
             for entry, old in before:
                 if (new := entry.state()) != old:
                     line.changed = True
-                    self._record_change(entry, old, new, line.where)
+                    self._effects.add_change(entry, old, new, line.where)
 
-    def _record_change(self, entry: Entry, old: list[Fields], new: list[Fields], where: str) -> None:
-        """Record a key's new value as the run's effect on it, in place of any earlier value."""
-        key = entry.store, entry.label
-        original, created_at = self._first_changes.setdefault(key, (old, "" if old else where))
-        if not new:  # the key is gone again, so the line that created it makes temporary keys
-            self._scratch_sites.add(created_at)
-        if new == original:
-            self._effects[key] = []
-            return
+    def undo_later(self, undo: Callable[[], object]) -> None:
+        """Call `undo` when the run ends, before those that were registered earlier."""
+        self._undo.callback(undo)
 
-        # Only a key that expires can be a harmless leftover, such as a dead worker's lock.
-        site = created_at if entry.expires() else ""
-        parts = new or [{"deleted": True}]
-        self._effects[key] = [Effect(entry.subject, entry.label, part, site) for part in parts]
-
-    def remember(self, key: Hashable, save: Callable[[], Callable[[], object]]) -> None:
+    def save_for_undo(self, key: Hashable, save: Callable[[], Callable[[], object]]) -> None:
         """Call `save` once per `key` in this run, and call the undo function that it returns at the end."""
-        self.once(("saved", key), lambda: self._undo.callback(save()))
+        self.per_run(("saved", key), lambda: self.undo_later(save()))
 
-    def once(self, key: Hashable, make: Callable[[], T]) -> T:
+    def per_run(self, key: Hashable, make: Callable[[], T]) -> T:
         """Return the value cached under `key` for this run; `make` creates it on first use."""
-        return _once(self._kept, key, make)
+        return _cached(self._kept, key, make)
 
-    def shared(self, key: Hashable, make: Callable[[], T]) -> T:
+    def per_search(self, key: Hashable, make: Callable[[], T]) -> T:
         """Return the value cached under `key` for the whole search; `make` creates it on first use."""
-        return _once(self.findings.kept, key, make)
+        return _cached(self.findings.kept, key, make)
 
-    # -- what a verdict has to say -----------------------------------------------------------------------
+    # -- verdicts ----------------------------------------------------------------------------------------
 
-    def note(self, assumption: str) -> None:
-        """Add a sentence to the report."""
-        self.findings.notes[assumption] = None
-
-    def warn(self, doubt: str, about: str = "") -> None:
-        """Add a warning that names a line and a remedy; only the first with the same `about` is kept."""
-        self.findings.warnings.setdefault(about or doubt, doubt)
-
-    def condemn(self, harm: str) -> None:
+    def mark_unsafe(self, harm: str) -> None:
         """Mark this run as unsafe whatever its effects are; `harm` is the reason to report."""
-        self.delivery.story.harm = self.delivery.story.harm or harm
+        self.story.harm = self.story.harm or harm
 
-    def unwatched(self, what: str, cure: str = WATCH_IT) -> None:
+    def report_unwatched(self, what: str, cure: str = WATCH_IT) -> None:
         """Handle I/O that can't be watched: with `auto` end the search, otherwise list it in the report."""
         frame = inspect.currentframe()
         where = users_line(frame) or place(frame) or "an unknown line"
         if self.auto:
-            self.refuse(UnwatchedError(f"the job {what} at {where}. No fault can reach that. {cure}"))
+            self.abort_search(UnwatchedError(f"the job {what} at {where}. No fault can reach that. {cure}"))
         self.findings.unwatched.setdefault(where, what)
 
-    def unsupported(self, what: str, cure: str = WATCH_IT) -> None:
+    def report_unsupported(self, what: str, cure: str = WATCH_IT) -> None:
         """Report a library call that can't be compared or undone; with `auto`, that ends the search."""
         if self.auto:
             where = users_line(inspect.currentframe())
             problem = f"{what} at {where}" if where else what
-            self.refuse(UnwatchedError(f"{problem}. {cure}"))
-        elif current.get() is not None:
-            self.unwatched(what)
+            self.abort_search(UnwatchedError(f"{problem}. {cure}"))
+        elif stepping_attempt.get() is not None:
+            self.report_unwatched(what)
 
-    def refuse(self, error: CrashTestError) -> NoReturn:
+    def abort_search(self, error: CrashTestError) -> NoReturn:
         """End the search with an error that neither the job nor a library can catch."""
         self.refusal = self.refusal or error
-        if (attempt := owner.get()) is not None:
+        if (attempt := running_attempt.get()) is not None:
             self.delivery.stop(attempt, error)
         raise error
 
 
-def is_plumbing(frame: FrameType | None, modules: tuple[str, ...]) -> bool:
-    """Return whether the call at `frame` came through one of these modules since it left the user's code.
-
-    Each of `modules` is a prefix of "module.function", such as "logging." or "shutil.rmtree".
-    """
-    while frame is not None and (name := _library_function(frame)):
-        if name.startswith(modules):
-            return True
-        frame = frame.f_back
-    return False
+def _is_logging() -> bool:
+    """Return whether a logging handler makes the call. What a job logs is neither a step nor an effect."""
+    return called_through(inspect.currentframe(), ("logging.",))
 
 
-def _library_function(frame: FrameType) -> str:
-    """Return a frame's function as "module.name"; "" if it's in the user's code.
-
-    The result is cached, because this is called for several stack frames at every step.
-    """
-    path = frame.f_code.co_filename
-    function = frame.f_code.co_name
-    name = _LIBRARY_FUNCTIONS.get((path, function))
-    if name is None:
-        name = "" if is_users(path) else f"{frame.f_globals.get('__name__')}.{function}"
-        _LIBRARY_FUNCTIONS[path, function] = name
-    return name
-
-
-def _once(kept: dict[Hashable, Any], key: Hashable, make: Callable[[], T]) -> T:
+def _cached(kept: dict[Hashable, Any], key: Hashable, make: Callable[[], T]) -> T:
     if key not in kept:
-        with muted():
+        with hooks_off():
             kept[key] = make()
     made: T = kept[key]
     return made

@@ -7,48 +7,15 @@ here. In both, `story` is the failing run and `plain` is the run without a fault
 """
 
 import json
-from collections import Counter, defaultdict
+from collections import Counter
 
 from jobqueue.testing.story import CHECKPOINT, COMPLETES, ERROR, LOST_REPLY, NO_RETRY, Line, Story, faults_of
-
-
-def repeats(story: Story, plain: Story) -> dict[Line, Line]:
-    """Map each effect that happens again to its first occurrence; `plain` is the run without faults.
-
-    If `auto` has found differences, only the effects that differ when the run ends count. Job numbers are
-    then ignored, so a sub-task that was submitted twice counts as one job.
-    """
-    wrong_subjects = {difference.subject for difference in story.differences if difference.how != "missing"}
-
-    def site_of(line: Line) -> object:
-        return (line.name, line.where) if story.differences else _site(line)
-
-    # For each line of code: how often it makes each call without a fault.
-    usual: dict[object, Counter[str]] = defaultdict(Counter)
-    for line in _effects(plain):
-        usual[site_of(line)][line.words] += 1
-
-    # An effect is a repeat once its line has already made that call as often as it does without a fault.
-    earlier: dict[object, list[Line]] = defaultdict(list)
-    repeated = {}
-    for line in _effects(story):
-        if story.differences and (line.subject or line.name) not in wrong_subjects:
-            continue
-        site = site_of(line)
-        usual_calls = usual[site]
-        # In a loop, other arguments are just the next item.
-        is_in_loop = usual_calls.total() > 1
-        same_calls = earlier[site, line.words if is_in_loop else None]
-        # The words can hold ids that differ between runs. Then any call from this line is the measure.
-        allowed = usual_calls[line.words] or max(usual_calls.values(), default=1)
-        if len(same_calls) >= allowed:
-            repeated[line] = same_calls[0]
-        same_calls.append(line)
-    return repeated
+from jobqueue.testing.verdict.repeats import repeats
 
 
 def advice(story: Story, plain: Story) -> list[str]:
     """Return advice for a failing run: a sentence or two for each known failure pattern that it shows."""
+    # The first rule that has advice wins.
     return (
         _duplicates(story, plain)
         or _missing(story, plain)
@@ -143,7 +110,7 @@ def _missing(story: Story, plain: Story) -> list[str]:
     if any(line.fault in {ERROR, LOST_REPLY} and line.attempt == last_attempt for line in jobs_lines):
         return [f"The job caught the error and completed without {named(*missing)}. Raise it, to get a retry."]
 
-    # A mark is a write that can make a retry think that the work is done.
+    # A mark is a write of an earlier attempt, such as `sent = True`, that can make a retry skip the work.
     earlier_lines = [line for line in jobs_lines if line.attempt < last_attempt]
     marks = [line for line in earlier_lines if line.changed or line.name == CHECKPOINT]
     if not marks:

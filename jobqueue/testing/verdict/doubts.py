@@ -1,19 +1,28 @@
 """Looks at a run that passed for signs of harm that no comparison can show, and warns of each.
 
-player.py calls `check` after each such run. A story with an empty `plan` is a run without faults.
+player.py calls `check` after each such run. Each check is independent of the others, and none fails a run.
 """
 
 import re
+from typing import NamedTuple
 
 from jobqueue import PermanentError, RetryAfter
-from jobqueue.testing.outside.effects import is_named
+from jobqueue.testing.outside.effects import matches_ignore
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import ERROR, Line
-from jobqueue.testing.workers.error_handling import line_of, slip_in
+from jobqueue.testing.workers.error_handling import handler_bug_in, line_of
 
 # These match a step's words from libraries/redis.py: "redis TTL lock -> 30" and "redis EXPIRE lock 60".
 _READS_TIMEOUT = re.compile(r"redis P?(?:TTL|EXPIRETIME) (?P<key>\S+) -> \d+")
 _SETS_TIMEOUT = re.compile(r"\b(?:P?EXPIRE(?:AT)?|P?SETEX|SET) (?P<key>\S+)")
+
+
+class _TimeoutRead(NamedTuple):
+    """An attempt at a job has read the remaining time of a Redis key."""
+
+    job: int
+    attempt: int
+    key: str
 
 
 def check(world: World) -> None:
@@ -21,7 +30,7 @@ def check(world: World) -> None:
     _check_error_handling(world)
     if not world.auto:
         return
-    if world.delivery.story.plan:
+    if world.has_faults:
         _check_timeouts(world)
     else:
         _check_shared_keys(world)
@@ -29,12 +38,16 @@ def check(world: World) -> None:
 
 def _check_shared_keys(world: World) -> None:
     """Warn if one attempt, or two different jobs, use one idempotency key twice although nothing has failed."""
-    steps = world.delivery.story.steps
-    jobs = world.delivery.jobs
+    steps = world.story.steps
+    jobs = world.delivery.queue.jobs
     changed_fakes = {line.fake for line in steps if line.changed}
     first_calls: dict[tuple[str, str], Line] = {}  # by the key and the call's words
     for line in steps:
-        if not line.key or line.outcome.startswith("raises") or is_named(world.findings.ignore, line.name):
+        if (
+            not line.key
+            or line.outcome.startswith("raises")
+            or matches_ignore(world.findings.ignore, line.name)
+        ):
             continue
         first = first_calls.get((line.key, line.words))
         if first is None:
@@ -42,13 +55,13 @@ def _check_shared_keys(world: World) -> None:
             if line.changed or fake_keeps_nothing:  # other calls only look the key up
                 first_calls[line.key, line.words] = line
         elif first.is_same_attempt(line):
-            world.warn(
+            world.findings.warn(
                 f"Without a fault, the job repeats {line.name} ({line.where}) with the same idempotency key, "
                 "so only the first call takes effect. If each should count, give each its own key.",
                 about=line.where,
             )
         elif jobs[first.job].call != jobs[line.job].call:
-            world.warn(
+            world.findings.warn(
                 f"Two different jobs send {line.name} ({line.where}) with the same idempotency key, so only "
                 "the first takes effect. If each should count, derive the key from the job's arguments.",
                 about=line.where,
@@ -57,19 +70,19 @@ def _check_shared_keys(world: World) -> None:
 
 def _check_timeouts(world: World) -> None:
     """Warn if two attempts at one job each read a Redis key's remaining time, and then set its timeout."""
-    reads: set[tuple[int, int, str]] = set()  # job, attempt and key
+    reads: set[_TimeoutRead] = set()
     first_to_set: dict[tuple[int, str], int] = {}  # the attempt, by job and key
-    for line in world.delivery.story.steps:
+    for line in world.story.steps:
         if line.fault == ERROR or line.subject != "redis":
             continue
         if read := _READS_TIMEOUT.fullmatch(f"{line.words} {line.outcome}"):
-            reads.add((line.job, line.attempt, read["key"]))
+            reads.add(_TimeoutRead(line.job, line.attempt, read["key"]))
         for key in _SETS_TIMEOUT.findall(line.words):
             is_repeat = first_to_set.setdefault((line.job, key), line.attempt) != line.attempt
-            has_read = (line.job, line.attempt, key) in reads
-            is_ignored = is_named(world.findings.ignore, "redis", f"redis {key}", "redis.timeout")
+            has_read = _TimeoutRead(line.job, line.attempt, key) in reads
+            is_ignored = matches_ignore(world.findings.ignore, "redis", f"redis {key}", "redis.timeout")
             if is_repeat and has_read and not is_ignored:
-                world.warn(
+                world.findings.warn(
                     f"After a fault, the job reads a key's timeout and sets it again ({line.where}). Timeouts' "
                     "lengths aren't compared, so it may be extended twice. Set a fixed end, with EXPIREAT.",
                     about=line.where,
@@ -78,9 +91,11 @@ def _check_timeouts(world: World) -> None:
 
 def _check_error_handling(world: World) -> None:
     """Warn if a job's `except` or `finally` block raised an error of its own, although the run passed."""
-    for attempt in world.delivery.failed:
+    for attempt in world.delivery.failed_attempts:
         error = attempt.error
         if isinstance(error, PermanentError | RetryAfter):  # it stands for a task's own error
             error = error.__cause__
-        if error is not None and (slip := slip_in(error, attempt)) and slip.is_certain:
-            world.warn(f"{slip.words} Mend that: the rest of that block never runs.", about=line_of(error))
+        if error is not None and (bug := handler_bug_in(error, attempt)) and bug.is_certain:
+            world.findings.warn(
+                f"{bug.words} Mend that: the rest of that block never runs.", about=line_of(error)
+            )

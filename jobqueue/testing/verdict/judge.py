@@ -1,18 +1,18 @@
 """With `auto`: decides whether a run's effects are right.
 
-player.py creates the `Judge` once it has three runs without a fault, and then calls `judge` after each run.
+calibration.py creates the `Judge` from three runs without a fault, and player.py calls `judge` after each run.
 comparison.py's `Reference` does the comparing. The judge plays further runs when it needs another reference.
 """
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import cached_property
 from itertools import combinations
-from typing import Protocol
 
 from jobqueue.testing.outside.effects import MAIL, Outcome
-from jobqueue.testing.outside.world import Findings
-from jobqueue.testing.story import CRASH, ERROR, LOST_REPLY, CrashTestError, Story, faults_of
+from jobqueue.testing.outside.findings import Findings
+from jobqueue.testing.outside.world import RunOptions
+from jobqueue.testing.story import CRASH, ERROR, LOST_REPLY, CrashTestError, Difference, Line, Story, faults_of
 from jobqueue.testing.verdict import mails
 from jobqueue.testing.verdict.comparison import Reference
 
@@ -22,11 +22,8 @@ SHIFT_SECONDS = 61
 _MOST_DIFFERENCES = 8
 
 
-class Play(Protocol):
-    """Runs the test without a fault."""
-
-    def __call__(self, left_out: frozenset[int], shift_seconds: int, *, skips_ids: bool = False) -> Outcome:
-        """Return the run's effects. The clock is `shift_seconds` ahead; `World` explains the rest."""
+Play = Callable[[RunOptions, int], Outcome]
+"""Runs the test without a fault, with the clock set ahead by so many seconds, and returns its effects."""
 
 
 class Judge:
@@ -71,7 +68,7 @@ class Judge:
         """
         faults = len(faults_of(story.plan))
         differences = self._usual.differences(outcome, faults)
-        if not differences or (self._with_other_ids and not self._with_other_ids.differences(outcome, faults)):
+        if not differences or self._differs_only_in_ids(outcome, faults):
             self._warn_of_doubts(story, outcome)
             return
         for reference in self._without_failed_producers(story, producers):
@@ -80,11 +77,11 @@ class Judge:
 
         story.differences = differences
         if story.failure is None:
-            lines = ["Compared with a run without faults:"]
-            lines += [difference.words for difference in differences[:_MOST_DIFFERENCES]]
-            if len(differences) > _MOST_DIFFERENCES:
-                lines.append(f"and {len(differences) - _MOST_DIFFERENCES} more")
-            story.failure = AssertionError("\n  ".join(lines))
+            story.failure = AssertionError(_failure_message(differences))
+
+    def _differs_only_in_ids(self, outcome: Outcome, faults: int) -> bool:
+        reference = self._with_other_ids
+        return reference is not None and not reference.differences(outcome, faults)
 
     @cached_property
     def _with_other_ids(self) -> Reference | None:
@@ -97,7 +94,7 @@ class Judge:
         if not any(isinstance(row_id, int) for row_id in ids_in_all_runs):
             return None
         with suppress(CrashTestError):  # more than the ids has changed
-            return Reference([self._play(left_out=frozenset(), shift_seconds=0, skips_ids=True), *self._runs])
+            return Reference([self._play(RunOptions(skips_ids=True), 0), *self._runs])
         return None
 
     def _warn_of_doubts(self, story: Story, outcome: Outcome) -> None:
@@ -105,27 +102,33 @@ class Judge:
         if self._usual.repeats_mail(outcome):
             mails.warn_if_avoidable(story, self._findings)
 
-        warnings = self._findings.warnings
         last_writes = {step.subject or step.name: step for step in story.steps if step.changed}
+        self._warn_of_larger_data(outcome, last_writes)
+        self._warn_of_mixed_tokens(outcome, last_writes)
+
+    def _warn_of_larger_data(self, outcome: Outcome, last_writes: dict[str, Line]) -> None:
+        """Warn if binary data has grown, as an archive does when a retry appends to it again."""
         for subject in self._usual.grown(outcome):
             if subject != MAIL and subject in last_writes:
-                warnings.setdefault(
-                    f"grown {subject}",
+                self._findings.warn(
                     f"After a fault, the binary data that the job writes at {last_writes[subject].where} is "
                     "larger. It varies from run to run, so it isn't compared. Open it, and assert its content.",
+                    about=f"grown {subject}",
                 )
 
+    def _warn_of_mixed_tokens(self, outcome: Outcome, last_writes: dict[str, Line]) -> None:
+        """Warn if two tables or services got their random values from different attempts at one job."""
         drawn_at = self._findings.draws_token_at
         if not drawn_at:
             return
         for subjects in self._usual.unrelated_tokens(outcome):
             first, second = (last_writes.get(subject) for subject in subjects)
             if first and second and first.job == second.job and first.attempt != second.attempt:
-                warnings.setdefault(
-                    drawn_at,
+                self._findings.warn(
                     f"After a fault, {' and '.join(subjects)} get their random values ({drawn_at}) from "
                     "different attempts. If those belong together, like a password and its hash, they may not "
                     "match. Store the value first, and let a retry read it back.",
+                    about=drawn_at,
                 )
 
     def _without_failed_producers(self, story: Story, producers: list[int]) -> Iterator[Reference]:
@@ -142,8 +145,16 @@ class Judge:
         if left_out not in self._by_left_out:
             try:
                 # As for the usual reference: three runs, with the clock set ahead in one.
-                runs = [self._play(left_out, shift) for shift in (0, SHIFT_SECONDS, 0)]
+                runs = [self._play(RunOptions(left_out=left_out), shift) for shift in (0, SHIFT_SECONDS, 0)]
                 self._by_left_out[left_out] = Reference(runs)
             except CrashTestError:
                 self._by_left_out[left_out] = None
         return self._by_left_out[left_out]
+
+
+def _failure_message(differences: list[Difference]) -> str:
+    lines = ["Compared with a run without faults:"]
+    lines += [difference.words for difference in differences[:_MOST_DIFFERENCES]]
+    if len(differences) > _MOST_DIFFERENCES:
+        lines.append(f"and {len(differences) - _MOST_DIFFERENCES} more")
+    return "\n  ".join(lines)

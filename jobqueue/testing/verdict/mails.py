@@ -8,7 +8,7 @@ two jobs only overlap. In the other, the worker crashes after its last step, bef
 from collections import Counter
 
 from jobqueue.testing.outside.effects import MAIL
-from jobqueue.testing.outside.world import Findings
+from jobqueue.testing.outside.findings import Findings
 from jobqueue.testing.story import CRASH, OVERLAP, REPORT, Story, faults_of
 
 RECORD_IT = "Record each mail right after it's sent, and skip those that are recorded."
@@ -27,15 +27,15 @@ def warn_if_avoidable(story: Story, findings: Findings) -> None:
     where = max(mails, key=lambda mail: times_sent[mail.words]).where
 
     if is_only_overlap(story):
-        findings.warnings.setdefault(
-            f"mail race {where}",
+        findings.warn(
             f"Two jobs that overlap both send the mail at {where}, although nothing fails. {LOCK_IT}",
+            about=f"mail race {where}",
         )
     elif all(move == CRASH and story.points[index].name == REPORT for index, move in story.plan):
-        findings.warnings.setdefault(
-            f"mail without a guard {where}",
+        findings.warn(
             f"If a job is delivered again after its last step, the mail at {where} is sent again. {RECORD_IT} "
             'If a second mail does no harm, pass ignore=["mail"], and assert that one was sent.',
+            about=f"mail without a guard {where}",
         )
 
 

@@ -5,7 +5,7 @@ word, and each effect becomes a pattern in which only the words that differ can 
 
 If two runs store "receipt 17 for Ann" and "receipt 18 for Ann", the pattern accepts any word in place of the
 number: that's a gap. The other words are steady. An instant is a timestamp, which must fit the run's clock.
-Only comparison.py uses this file. It also fills `Patterns.loose`, when a pattern turns out too strict.
+comparison.py creates the `Patterns`, and calls `loosen` if they turn out too strict.
 """
 
 import datetime
@@ -65,7 +65,6 @@ class Patterns:
         values: each run's values.
         steady_words: for each field that varies, the words that it has in all runs.
         noise: the fields that are compared only in part, as "table.column".
-        loose: the fields whose words don't line up, such as a random name. They only have to be set.
     """
 
     def __init__(self, runs: list[Outcome]) -> None:
@@ -74,7 +73,7 @@ class Patterns:
         self.values = [values_by_field(run.effects) for run in runs]
         self.steady_words: dict[Field, Words] = {}
         self.noise: set[str] = set()
-        self.loose: set[Field] = set()
+        self._loose: set[Field] = set()
 
     def of(self, effect: Effect) -> Fields:
         """Return an effect's fields and its label, with a pattern in place of each value that varies.
@@ -86,6 +85,10 @@ class Patterns:
             name: self._expected(Field(effect.subject, name), value)
             for name, value in effect.labelled().items()
         }
+
+    def loosen(self, subjects: set[str]) -> None:
+        """From now on, let the varying fields of these tables or services have any value that isn't empty."""
+        self._loose.update(field for field in self.steady_words if field.subject in subjects)
 
     def fits(self, expected: object, value: object, outcome: Outcome) -> bool:
         """Return whether a value from the run `outcome` matches a field of a pattern."""
@@ -153,7 +156,7 @@ class Patterns:
         key_column = re.match(r"(\w+)=", str(value)) if field.name == LABEL else None
         self.noise.add(f"{field.subject}.{key_column[1]}" if key_column else str(field))
 
-        if field in self.loose:
+        if field in self._loose:
             return _Varying()
         if instant is not None:
             return _Varying(instants=(instant,))
@@ -205,7 +208,10 @@ def _words(values: set[object]) -> Words:
 
 
 def _with_gaps(text: str, steady: Words) -> _Varying:
-    """Return a pattern for a text, with a wildcard for each word that isn't in `steady`."""
+    """Return a pattern for a text, with a wildcard for each word that isn't in `steady`.
+
+    A text with too many wildcards has no structure worth checking, so its pattern accepts any text.
+    """
     parts = []
     instants = []
     gaps = 0
@@ -220,7 +226,7 @@ def _with_gaps(text: str, steady: Words) -> _Varying:
             gaps += 2  # it counts double, because this wildcard accepts the most
         else:
             parts.append(r"[\w:.+/=-]+?")
-            if not word.isdigit():
+            if not word.isdigit():  # a number doesn't count
                 gaps += 1
 
     if gaps > _MOST_GAPS:

@@ -13,7 +13,7 @@ from types import BuiltinFunctionType, FrameType, FunctionType, ModuleType
 from typing import Any
 
 from jobqueue.testing.workers.call_sites import is_users
-from jobqueue.testing.workers.watching import parts_of
+from jobqueue.testing.workers.snapshots import parts_of
 
 _MOST_OBJECTS = 5000
 
@@ -70,7 +70,7 @@ def _reachable(start: list[object], names: set[str]) -> set[int] | None:
         if issubclass(kind, ModuleType | type):
             waiting += [value for name, value in vars(thing).items() if name in names]
         elif str(kind.__module__).startswith("jobqueue.testing"):  # the trial leads to every fake
-            # So of our own objects, follow only a proxy, to its target (workers/watching.py).
+            # So of our own objects, follow only a proxy, to its target (workers/proxy.py).
             waiting.append(getattr(thing, "_proxy_target", None))
         elif kind is FunctionType and not is_users(thing.__code__.co_filename):
             # A library's function, such as a decorator's wrapper, can hold a fake in its closure.

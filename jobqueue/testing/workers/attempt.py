@@ -29,11 +29,11 @@ from jobqueue.testing.workers.context import inherit
 if TYPE_CHECKING:
     from jobqueue.testing.story import Line
 
-current: ContextVar["Attempt | None"] = ContextVar("attempt", default=None)
-"""The attempt whose code is running. It's None in the test itself, and inside a watched call."""
+running_attempt: ContextVar["Attempt | None"] = ContextVar("running_attempt", default=None)
+"""The attempt on whose behalf the code runs, however deep in a library or a fake. None in the test itself."""
 
-owner: ContextVar["Attempt | None"] = ContextVar("owner", default=None)
-"""Like `current`, but it stays set inside a watched call."""
+stepping_attempt: ContextVar["Attempt | None"] = ContextVar("stepping_attempt", default=None)
+"""The attempt for which a watched call would now be a step. Like `running_attempt`, but None inside a step."""
 
 Profile = Callable[[FrameType, str, Any], object]
 
@@ -60,7 +60,7 @@ class Attempt:
         repeats: how often each call had the same outcome in this turn, to notice a worker that polls.
         blocked_at: the run's progress counter when this attempt last found a lock taken.
         call: the innermost step that is in progress.
-        met_error: whether the crash test has injected an error into one of its steps.
+        got_injected_error: whether the crash test has injected an error into one of its steps.
         injected: the errors that the crash test has raised in it.
         is_slow: whether it was paused without losing its lease.
     """
@@ -73,8 +73,9 @@ class Attempt:
         self.error: BaseException | None = None
         self.is_dead = False
         self.has_ended = False
-        self.met_error = False
+        self.got_injected_error = False
         self.is_slow = False
+        self.has_reached_a_step = False
         self.call: Line | None = None
         self.injected: list[BaseException] = []
         self.cleanup = contextlib.ExitStack()
@@ -135,12 +136,7 @@ class Attempt:
             if self.has_ended:
                 copy_context().run(self._collect)
         if is_running and self._thread.is_alive():
-            # The stuck thread hasn't received its interrupt. Until some thread receives one, Python 3.11
-            # spins in every thread that is profiled. So interrupt this thread, and loop until that arrives.
-            with contextlib.suppress(Killed):
-                _interrupt(threading.get_ident())
-                while True:
-                    pass
+            _clear_pending_interrupt()
 
     # -- called by the attempt's own thread --------------------------------------------------------------
 
@@ -160,11 +156,7 @@ class Attempt:
         self.is_dead = True
         self._times_killed += 1
         if self._times_killed > _MOST_CAUGHT and self.is_own_thread():
-            # A loop around a bare `except:` catches this forever. A trace function can raise in the handler.
-            sys.settrace(lambda *_: None)
-            for frame, _ in traceback.walk_stack(inspect.currentframe()):
-                if file_name(frame.f_code.co_filename):
-                    frame.f_trace = _raise_on_a_line
+            _kill_at_the_jobs_next_line()
         self.injected.append(Killed())  # kept, so that `_collect` can clear the frames in its traceback
         raise self.injected[-1]
 
@@ -173,8 +165,8 @@ class Attempt:
         try:
             with self.cleanup:
                 inherit(context, self.cleanup)
-                current.set(self)
-                owner.set(self)
+                stepping_attempt.set(self)
+                running_attempt.set(self)
                 if profile is not None:
                     sys.setprofile(profile)
                 try:
@@ -198,20 +190,45 @@ class Attempt:
         A crashed worker's finalizers are stopped at their first step. A live worker's take effect, but their
         calls don't count as steps, because a real collector could run them at any moment.
         """
-        owner.set(self)
-        current.set(self if self.is_dead else None)
-        garbage.collect(errors, quietly=is_struck())
+        running_attempt.set(self)
+        stepping_attempt.set(self if self.is_dead else None)
+        garbage.collect(errors, quietly=is_hit_by_fault())
 
 
-def is_struck() -> bool:
+def in_job() -> bool:
+    """Return whether the code runs on behalf of a job, and not of the test."""
+    return running_attempt.get() is not None
+
+
+def is_hit_by_fault() -> bool:
     """Return whether the running attempt has been hit by an injected crash or error."""
-    attempt = owner.get()
-    return attempt is not None and (attempt.is_dead or attempt.met_error)
+    attempt = running_attempt.get()
+    return attempt is not None and (attempt.is_dead or attempt.got_injected_error)
 
 
 def _interrupt(thread: int) -> None:
     """Raise `Killed` in a thread, as soon as it runs Python code."""
     ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread), ctypes.py_object(Killed))
+
+
+def _clear_pending_interrupt() -> None:
+    """Work around Python 3.11, after interrupting a thread that is stuck in C and never receives that.
+
+    Until some thread receives an interrupt, every profiled thread spins. So interrupt this thread, and loop
+    until that arrives.
+    """
+    with contextlib.suppress(Killed):
+        _interrupt(threading.get_ident())
+        while True:
+            pass
+
+
+def _kill_at_the_jobs_next_line() -> None:
+    """Get out of a loop around a bare `except:`, with a trace function that raises inside the handler."""
+    sys.settrace(lambda *_: None)  # a frame's own trace function works only while tracing is on
+    for frame, _ in traceback.walk_stack(inspect.currentframe()):
+        if file_name(frame.f_code.co_filename):
+            frame.f_trace = _raise_on_a_line
 
 
 def _raise_on_a_line(_frame: FrameType, event: str, _argument: object) -> Any:

@@ -1,7 +1,10 @@
-"""Finds the line of the user's code that made a call, to name it in a report.
+"""Answers questions about the call stack: which line made a call, and which libraries it came through.
 
-`place` skips only the crash test's own frames, so it can name a library's file. `users_line` also skips
-libraries.
+If tasks.py calls `requests.post` in its line 12, then inside our hook for requests:
+
+    users_line(frame)                       is "tasks.py:12": it skips all libraries
+    place(frame)                            names a line of requests: it skips only the crash test
+    called_through(frame, ("requests.",))   is True
 """
 
 import asyncio
@@ -17,6 +20,7 @@ from jobqueue.handler_calls import finished
 _CRASH_TEST = Path(__file__).parents[1]
 # The files outside this package whose frames stand between a job and a step, or below the job.
 _PLUMBING = {contextlib.__file__, threading.__file__, finished.__code__.co_filename}
+_LIBRARY_FUNCTIONS: dict[tuple[str, str], str] = {}  # the cache of `_library_function`, by path and name
 
 
 def place(frame: FrameType | None) -> str:
@@ -49,6 +53,32 @@ def _awaiting_frame(root: FrameType) -> FrameType | None:
     if greenlet is None or not str(root.f_globals.get("__name__")).startswith("sqlalchemy."):
         return None
     return getattr(greenlet.getcurrent().parent, "gr_frame", None)
+
+
+def called_through(frame: FrameType | None, modules: tuple[str, ...]) -> bool:
+    """Return whether the call at `frame` came through one of these modules since it left the user's code.
+
+    Each of `modules` is a prefix of "module.function", such as "logging." or "shutil.rmtree".
+    """
+    while frame is not None and (name := _library_function(frame)):
+        if name.startswith(modules):
+            return True
+        frame = frame.f_back
+    return False
+
+
+def _library_function(frame: FrameType) -> str:
+    """Return a frame's function as "module.name"; "" if it's in the user's code.
+
+    The result is cached, because this is called for several stack frames at every step.
+    """
+    path = frame.f_code.co_filename
+    function = frame.f_code.co_name
+    name = _LIBRARY_FUNCTIONS.get((path, function))
+    if name is None:
+        name = "" if is_users(path) else f"{frame.f_globals.get('__name__')}.{function}"
+        _LIBRARY_FUNCTIONS[path, function] = name
+    return name
 
 
 @cache

@@ -1,7 +1,7 @@
 """Notices when a job's own `except` or `finally` block breaks on an error that the crash test has raised.
 
-Such a bug is called a slip: say, an `except` block that uses a variable which the failed call never assigned.
-verdict/doubts.py and libraries/sub_tasks.py ask about the error that ended an attempt.
+For example, `except TimeoutError: log(reply)` raises a `NameError` if the failed call never assigned `reply`.
+verdict/doubts.py and libraries/task_failures.py ask about the error that ended an attempt.
 """
 
 import dis
@@ -17,7 +17,7 @@ from jobqueue.testing.workers.call_sites import file_and_line, is_users
 from jobqueue.testing.workers.garbage import chain
 
 
-class Slip(NamedTuple):
+class HandlerBug(NamedTuple):
     """A description of a bug in a job's `except` or `finally` block.
 
     `is_certain` is False if the error came from a `raise` in the user's code, which may be deliberate.
@@ -27,8 +27,8 @@ class Slip(NamedTuple):
     is_certain: bool
 
 
-def slip_in(error: BaseException, attempt: Attempt) -> Slip | None:
-    """Return a `Slip` if the job raised `error` by accident while handling an injected fault; else None."""
+def handler_bug_in(error: BaseException, attempt: Attempt) -> HandlerBug | None:
+    """Describe the bug if the job raised `error` by accident while handling an injected fault; else None."""
     package = type(error).__module__.partition(".")[0]
     # Celery's errors and our two ask the queue for something. A clean-up that finds no file does no harm.
     if package == "celery" or isinstance(error, PermanentError | RetryAfter | FileNotFoundError):
@@ -48,7 +48,7 @@ def slip_in(error: BaseException, attempt: Attempt) -> Slip | None:
 
     may_be_deliberate = is_from_raise and is_users(code.co_filename)
     words = f"The job's error handling itself raises {error_text(error)}, at {line_of(error)}."
-    return Slip(words, is_certain=not may_be_deliberate)
+    return HandlerBug(words, is_certain=not may_be_deliberate)
 
 
 def line_of(error: BaseException) -> str:
@@ -74,7 +74,7 @@ def _handling_entry(error: BaseException, attempt: Attempt) -> TracebackType | N
 def _is_fault(error: BaseException, attempt: Attempt) -> bool:
     """Return whether the crash test has raised an error, or has caused it with a 503."""
     status = getattr(getattr(error, "response", None), "status_code", None)
-    is_our_reply = attempt.met_error and status == HTTPStatus.SERVICE_UNAVAILABLE
+    is_our_reply = attempt.got_injected_error and status == HTTPStatus.SERVICE_UNAVAILABLE
     return is_our_reply or any(error is ours for ours in attempt.injected)
 
 

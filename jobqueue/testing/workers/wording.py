@@ -3,20 +3,20 @@
 from collections.abc import Mapping
 from enum import Enum
 
-from jobqueue.testing.workers.attempt import current
+from jobqueue.testing.workers.attempt import stepping_attempt
 
 
 def shown(value: object) -> str:
     """Return a value's `repr` for a report, or only its type if the `repr` may hold a memory address."""
     if type(value) is str:
         return repr(value)
-    token = current.set(None)  # a `__repr__` that uses a watched object makes no step
+    token = stepping_attempt.set(None)  # a `__repr__` that uses a watched object makes no step
     try:
         text = repr(value)
     except Exception:
         text = "<"
     finally:
-        current.reset(token)
+        stepping_attempt.reset(token)
 
     if text.startswith("<") and not isinstance(value, Enum):
         return f"<{type(value).__name__}>"

@@ -1,0 +1,77 @@
+"""Starts a search: runs the test without a fault, and checks that it can be crash-tested at all.
+
+That run is called `plain`. It must pass, make at least one step, and go the same way when it's repeated.
+Its points are the places at which exploration.py then injects faults.
+"""
+
+from collections import Counter
+
+from jobqueue.testing.calibration import build_judge
+from jobqueue.testing.outside import chance
+from jobqueue.testing.player import Player, Run
+from jobqueue.testing.story import CrashTestError, UnwatchedError
+from jobqueue.testing.workers.run_queue import NeverCompletesError
+
+__tracebackhide__ = True  # pytest shows the story, not this file's frames
+
+
+def play_baseline(player: Player) -> Run:
+    """Return the run without faults, and prepare `player` for runs with faults; raise if that's impossible."""
+    runner = player.runner
+    auto = player.findings.auto
+    runner.usual_calls = None  # an earlier search of the same test had other steps
+
+    first = _play_without_fault(player)
+    # The first run has filled the program's caches, so with `auto` it can have more steps than later ones.
+    plain = _play_without_fault(player, probes=True) if auto else first
+    if not plain.story.steps:
+        raise _no_steps_error(player)
+    if auto:
+        player.judge = build_judge(runner, first, plain)
+    player.confirm(plain.story, probes=not auto)  # probing is slow, so only one run does it
+
+    runner.usual_calls = Counter(step.name for step in plain.story.steps)
+    return plain
+
+
+def _play_without_fault(player: Player, *, probes: bool = False) -> Run:
+    """Play a run without faults and return it. If it fails, raise its failure or the likely cause."""
+    run = player.play((), explains=True, probes=probes)
+    failure = run.story.failure
+    if failure is None:
+        return run
+    if isinstance(failure, NeverCompletesError):
+        why = f"the job never completes, even without a fault: {failure}"
+        raise _no_verdict_error(player, why) from failure.__cause__
+
+    findings = player.findings
+    if findings.failing:  # the test's assertion fails only because a task does
+        task_error = next(iter(findings.failing.values()))
+        raise _no_verdict_error(player, str(task_error)) from task_error.__cause__
+
+    if cause := chance.cause(findings):
+        failure.add_note(cause)
+    for warning in findings.warnings.values():
+        failure.add_note(warning)
+    failure.add_note(f"{player.name} fails without any fault. Fix that first.")
+    raise failure
+
+
+def _no_steps_error(player: Player) -> CrashTestError:
+    """Return the error for a job that made no step, with advice on how to watch its calls."""
+    findings = player.findings
+    cure = "Give trial.run a job that calls something from trial.watch, trial.patch or trial.connect."
+    if findings.auto:
+        cure = f"It used none of the libraries that auto=True watches. {cure}"
+    elif unwatched := findings.unwatched_calls():
+        cure = f"Not watched: {'; '.join(unwatched)}. Use @crash_test(auto=True), or trial.patch."
+
+    problem = f"made no step, so no fault can strike and the test can't fail. {cure}"
+    if findings.pool_at:
+        return UnwatchedError(f"{player.name}: the job uses a thread pool at {findings.pool_at}, but {problem}")
+    return _no_verdict_error(player, " ".join([f"the job {problem}", *findings.unfit.values()]))
+
+
+def _no_verdict_error(player: Player, why: str) -> CrashTestError:
+    """Return an error that gives the reason and the warnings so far, which may explain it."""
+    return CrashTestError("\n".join([f"{player.name}: {why}", *player.findings.warnings.values()]))

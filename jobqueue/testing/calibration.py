@@ -1,0 +1,100 @@
+"""With `auto`: builds the `Judge` from three runs without a fault, or explains why they are no basis for one.
+
+The runs must have the same effects, apart from ids, times and tokens. Two of them have just been played by
+baseline.py. The third has its clock set ahead, which shows the values that are times.
+"""
+
+from collections import Counter
+from functools import partial
+
+from jobqueue.testing.outside import chance
+from jobqueue.testing.outside.effects import Outcome
+from jobqueue.testing.outside.findings import Findings
+from jobqueue.testing.outside.world import RunOptions
+from jobqueue.testing.player import Run
+from jobqueue.testing.runner import Runner
+from jobqueue.testing.story import CrashTestError, Line, Story
+from jobqueue.testing.story_table import story_text
+from jobqueue.testing.verdict.comparison import UnsteadyError
+from jobqueue.testing.verdict.judge import SHIFT_SECONDS, Judge
+
+__tracebackhide__ = True  # pytest shows the story, not this file's frames
+
+_LEFTOVER_STATE_ADVICE = (
+    "Something outlives a story, such as a fake's data or a module's variable, or the test's data varies. "
+    "Set it in the test's body, or name it in ignore=[...]."
+)
+
+
+def build_judge(runner: Runner, first: Run, second: Run) -> Judge:
+    """Return the judge for a test, given its first two runs; raise `CrashTestError` if there can be none."""
+    findings = runner.findings
+    shifted = _play_without_fault(runner, RunOptions(), SHIFT_SECONDS)
+    try:
+        judge = _judge_of(runner, first, second, shifted)
+        if not judge.subjects and not runner.asserts:
+            raise _nothing_to_compare(findings)
+    except CrashTestError as error:
+        sentences = [f"{runner.name}: {error}"]
+        if isinstance(error, UnsteadyError) and not findings.has_random_data:
+            sentences.append(_LEFTOVER_STATE_ADVICE)
+        if cause := chance.cause(findings):
+            sentences.append(cause)
+        raise CrashTestError(f"{' '.join(sentences)}\n\n{story_text(second.story)}") from None
+    return judge
+
+
+def _play_without_fault(runner: Runner, options: RunOptions, shift_seconds: int) -> Outcome:
+    return runner.run(runner.new_world((), options), shift_seconds)
+
+
+def _judge_of(runner: Runner, first: Run, second: Run, shifted: Outcome) -> Judge:
+    """Return a judge of these runs. If they differ only because the first did extra work, leave that one out.
+
+    For example, a job can fetch an access token in the first run and keep it for the later ones.
+    """
+    play = partial(_play_without_fault, runner)
+    try:
+        return Judge([second.outcome, first.outcome, shifted], play, runner.findings)
+    except CrashTestError as error:
+        extra_steps = _steps_only_in(first.story, second.story)
+        if not extra_steps or _steps_only_in(second.story, first.story) or not second.outcome.effects:
+            raise
+        try:
+            judge = Judge([second.outcome, play(RunOptions(), 0), shifted], play, runner.findings)
+        except CrashTestError:
+            raise error from None
+
+    for step in extra_steps:
+        _report_untested(step, runner.findings)
+    return judge
+
+
+def _steps_only_in(story: Story, other: Story) -> list[Line]:
+    """Return the steps with an effect that one run has made more often than another."""
+    more = _count_effects(story) - _count_effects(other)
+    return [step for step in story.steps if (step.name, step.where) in more]
+
+
+def _count_effects(story: Story) -> Counter[tuple[str, str]]:
+    return Counter((step.name, step.where) for step in story.steps if step.changed)
+
+
+def _report_untested(step: Line, findings: Findings) -> None:
+    """Tell the user of a step that only the first run made."""
+    note = f"Only the first run made {step.name} ({step.where}), so no fault struck there."
+    if step.where in findings.lines_run:  # the line ran again and made no step, so a library has a cache
+        findings.note(note)
+    else:  # the user's own state has skipped the line
+        cure = "If a variable remembers that step, reset it in the test's body."
+        findings.warnings[step.where] = f"{note} {cure}"
+
+
+def _nothing_to_compare(findings: Findings) -> CrashTestError:
+    problem = (
+        "without a fault the job changes nothing that is compared, so no story could fail. "
+        "Give it work to do, give it a fake that keeps its calls, or add an assertion."
+    )
+    if findings.ignore:
+        problem += " Check that ignore=[...] doesn't name all its effects."
+    return CrashTestError(problem)

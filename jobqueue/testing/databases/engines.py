@@ -1,0 +1,137 @@
+"""Makes a driver's connection fail instead of waiting for a lock (locks.py says why), and closes it cleanly.
+
+connections.py wraps each connection from `trial.connect` in an `Engine`. There are subclasses for `sqlite3` and
+psycopg, which are recognized by name, so that no driver is imported. Any other driver gets the base class.
+"""
+
+from collections.abc import Callable
+from contextlib import suppress
+from typing import TYPE_CHECKING, Any, NamedTuple
+from weakref import WeakSet
+
+from jobqueue.testing.databases.locks import NO_WAIT, POSTGRES, SQLITE, in_savepoint, is_lock_error
+from jobqueue.testing.databases.sql import first_word
+
+if TYPE_CHECKING:
+    from jobqueue.testing.story import Line
+
+
+class DatabaseName(NamedTuple):
+    """A database system, and the name or the file of a database."""
+
+    vendor: str
+    name: str
+
+
+class Engine:
+    """Wraps one open connection of any DB-API driver. This base class can't prevent waits for locks.
+
+    Attributes:
+        cursors: the connection's cursors, which `close` closes too.
+        uncommitted: the steps that have written since the last commit.
+        rewrite: if set, it's given each statement's text, and returns the text to run.
+    """
+
+    def __init__(self, connection: Any) -> None:
+        self.connection = connection
+        self.cursors: WeakSet[Any] = WeakSet()
+        self.uncommitted: list[Line] = []
+        self.rewrite: Callable[[str], str] | None = None
+
+    def database_name(self) -> DatabaseName:
+        """Return which database the connection leads to."""
+        return DatabaseName(vendor=type(self.connection).__module__, name="")
+
+    def in_transaction(self) -> bool:
+        """Return whether a transaction is open."""
+        return not getattr(self.connection, "autocommit", False)
+
+    def prepare(self) -> None:
+        """Make statements fail instead of waiting for a lock."""
+
+    def without_waiting(self, sql: str, run: Callable[[], Any]) -> Any:  # noqa: ARG002 - subclasses use it
+        """Run a statement. If it finds a lock taken, undo what it has started, and raise."""
+        was_idle = not self.in_transaction()
+        try:
+            return run()
+        except Exception as error:
+            if was_idle and is_lock_error(error):
+                self.connection.rollback()
+            raise
+
+    def rollback(self) -> None:
+        """Roll back."""
+        self.uncommitted.clear()
+        self.connection.rollback()
+
+    def close(self) -> None:
+        """Close without a commit. The locks are free when this returns."""
+        for end in (*(cursor.close for cursor in self.cursors), self.rollback, self._unlock):
+            with suppress(Exception):  # the job may have closed it already
+                end()
+        self.connection.close()
+
+    def _unlock(self) -> None:
+        """Release the locks that outlast a transaction."""
+
+
+class Sqlite(Engine):
+    """A connection of `sqlite3`."""
+
+    def database_name(self) -> DatabaseName:
+        """Return the main database's file, which is "" in memory."""
+        main = self.connection.execute("PRAGMA database_list").fetchone()
+        return DatabaseName(SQLITE, main[2])  # the columns are a number, a name and the file
+
+    def in_transaction(self) -> bool:
+        """Return whether a transaction is open."""
+        return bool(self.connection.in_transaction)
+
+    def prepare(self) -> None:
+        """Turn the busy timeout off."""
+        self.connection.execute(NO_WAIT[SQLITE])
+
+    def without_waiting(self, sql: str, run: Callable[[], Any]) -> Any:
+        """Run a statement with the busy timeout turned off again, since many jobs set their own."""
+        self.prepare()
+        return super().without_waiting(sql, run)
+
+
+class Postgres(Engine):
+    """A connection of psycopg."""
+
+    def database_name(self) -> DatabaseName:
+        """Return the database's name on its server."""
+        return DatabaseName(POSTGRES, self.connection.info.dbname)
+
+    def in_transaction(self) -> bool:
+        """Return whether a transaction is open."""
+        return self.connection.info.transaction_status.name in {"INTRANS", "INERROR"}
+
+    def prepare(self) -> None:
+        """Set a short lock timeout."""
+        was_idle = not self.in_transaction()
+        self.connection.execute(NO_WAIT[POSTGRES])
+        if was_idle:
+            self.connection.commit()  # or the job's first rollback would undo the setting
+
+    def without_waiting(self, sql: str, run: Callable[[], Any]) -> Any:
+        """Run a statement; inside a transaction, use a savepoint so that a lock timeout can be undone."""
+        # SET takes no lock, and SET TRANSACTION is refused after a savepoint.
+        if self.connection.info.transaction_status.name != "INTRANS" or first_word(sql) == "SET":
+            return super().without_waiting(sql, run)
+        return in_savepoint(self.connection.execute, run)
+
+    def _unlock(self) -> None:
+        # The server would release them a moment after the close, and the next worker would race with that.
+        self.connection.execute("SELECT pg_advisory_unlock_all()")
+
+
+def engine_of(connection: object) -> Engine:
+    """Return the engine for a connection, by its driver's name."""
+    drivers = {kind.__module__.partition(".")[0] for kind in type(connection).__mro__}
+    if "sqlite3" in drivers:
+        return Sqlite(connection)
+    if "psycopg" in drivers:
+        return Postgres(connection)
+    return Engine(connection)

@@ -1,0 +1,91 @@
+"""What the crash test knows about one connection of Django or SQLAlchemy, and about its open transaction.
+
+libraries/django_orm.py and libraries/sqlalchemy.py create an `OrmConnection` for each connection that a worker
+or the test gets, and pass it to the functions in statements.py.
+"""
+
+from collections.abc import Callable
+from contextlib import closing
+from dataclasses import dataclass, field
+from typing import Any
+
+from jobqueue.testing.databases.database import Database
+from jobqueue.testing.databases.locks import SQLITE
+from jobqueue.testing.outside.world import World
+from jobqueue.testing.story import Line
+from jobqueue.testing.workers.attempt import Attempt, running_attempt
+from jobqueue.testing.workers.fault_errors import FaultErrors
+
+
+@dataclass(slots=True)
+class Transaction:
+    """What has happened on a connection since its last commit or rollback.
+
+    Attributes:
+        writes: the steps that have written rows.
+        postponed: on SQLite, the BEGIN and the savepoints that wait for the first write (sqlite_emulation.py).
+        new_ids: on SQLite, the ids of the inserted rows.
+    """
+
+    writes: list[Line] = field(default_factory=list)
+    postponed: list[str] = field(default_factory=list)
+    new_ids: set[str] = field(default_factory=set)
+
+
+@dataclass(eq=False)
+class OrmConnection:
+    """One connection of an ORM. Creating it adds it to `orm_connections`.
+
+    Attributes:
+        library: `Tag.DJANGO` or `Tag.SQLALCHEMY`.
+        dbapi: the DB-API connection.
+        driver: the driver's own connection. It's `dbapi`, unless that adapts an async driver.
+        in_transaction: returns whether the next statement belongs to a transaction, as the ORM sees it.
+        errors: what a broken connection raises.
+        attempt: the attempt that has the connection; None for the test.
+    """
+
+    world: World
+    library: str
+    database: Database
+    dbapi: Any
+    driver: Any
+    in_transaction: Callable[[], bool]
+    errors: FaultErrors
+    attempt: Attempt | None = field(default_factory=running_attempt.get)
+    transaction: Transaction = field(default_factory=Transaction)
+
+    def __post_init__(self) -> None:
+        orm_connections(self.world).append(self)
+
+    @property
+    def emulates_postgres(self) -> bool:
+        """Whether this is a job's SQLite connection that is made to behave like PostgreSQL."""
+        return self.world.auto and self.attempt is not None and self.database.vendor == SQLITE
+
+    def execute(self, sql: str) -> Any:
+        """Run a statement of our own, which the ORM doesn't see. Return its first row, if it has any."""
+        with closing(self.dbapi.cursor()) as cursor:
+            cursor.execute(sql)
+            return cursor.fetchone() if cursor.description else None
+
+    def end_transaction(self, *, is_committed: bool) -> None:
+        """Forget the transaction. Its writes count as changes only if it was committed."""
+        for step in self.transaction.writes:
+            step.changed = is_committed
+        self.transaction = Transaction()
+
+
+def orm_connections(world: World) -> list[OrmConnection]:
+    """Return the connections that this run has used."""
+    return world.per_run("ORM connections", list[OrmConnection])
+
+
+def connections_of(world: World, attempt: Attempt | None) -> list[OrmConnection]:
+    """Return the connections of one attempt, or with None the test's own."""
+    return [connection for connection in orm_connections(world) if connection.attempt is attempt]
+
+
+def early_sub_tasks(world: World) -> dict[int, Attempt]:
+    """Return the numbers of the jobs that were submitted inside a transaction, with the attempt that did it."""
+    return world.per_run("early sub-tasks", dict[int, Attempt])

@@ -1,0 +1,82 @@
+"""Runs an ORM's statement that may need a lock which the other worker holds. locks.py explains the method.
+
+The connection is told not to wait only while two workers are alive, and only for one statement at a time.
+"""
+
+from collections.abc import Callable
+from functools import partial
+from typing import Any
+
+from jobqueue.testing.databases.locks import NO_WAIT, SQLITE, in_savepoint, is_lock_error, retry_while_locked
+from jobqueue.testing.databases.orm_connection import OrmConnection, connections_of, early_sub_tasks
+from jobqueue.testing.workers.attempt import Attempt
+
+_ON_SQLITE = (
+    "This ran on SQLite, where a worker had to wait for the one lock that all writers share. That can hide a "
+    "race that PostgreSQL has."
+)
+
+
+class TooEarlyError(AssertionError):
+    """A sub-task ran ahead of its parent's commit."""
+
+
+def run_when_unlocked(connection: OrmConnection, run: Callable[[], Any], table: str = "") -> Any:
+    """Run a statement on `table`. While the other worker holds a lock that it needs, let that worker run."""
+    attempt = connection.attempt
+    vendor = connection.database.vendor
+    if attempt is None or vendor not in NO_WAIT:
+        return run()
+    try:
+        return retry_while_locked(
+            connection.world.delivery,
+            attempt,
+            run=partial(_run_without_waiting, connection, run),
+            on_lock=partial(_on_lock, connection, attempt, table),
+        )
+    except Exception as error:
+        # Treat it like an injected error: with PostgreSQL's row locks, there might be no deadlock.
+        if vendor == SQLITE and is_lock_error(error):
+            attempt.got_injected_error = True
+        raise
+
+
+def _run_without_waiting(connection: OrmConnection, run: Callable[[], Any]) -> Any:
+    """Run a statement so that it fails instead of waiting for the other worker's lock."""
+    if not connection.world.delivery.is_contested:
+        return run()
+    vendor = connection.database.vendor
+    if vendor == SQLITE:
+        (usual_timeout,) = connection.execute("PRAGMA busy_timeout")
+        reset = f"PRAGMA busy_timeout = {usual_timeout}"
+    elif connection.in_transaction():
+        return in_savepoint(connection.execute, run)
+    else:
+        reset = "RESET lock_timeout"
+
+    connection.execute(NO_WAIT[vendor])
+    try:
+        return run()
+    finally:
+        connection.execute(reset)
+
+
+def _on_lock(connection: OrmConnection, attempt: Attempt, table: str) -> None:
+    """Handle a wait for SQLite's write lock: note it in the report, and check for an early sub-task.
+
+    The run fails if a sub-task waits for a table in which its parent job has uncommitted rows. PostgreSQL
+    wouldn't wait, and would show the table without those rows.
+    """
+    world = connection.world
+    if connection.emulates_postgres:
+        world.findings.note(_ON_SQLITE)
+    parent = early_sub_tasks(world).get(attempt.job)
+    if parent is None or connection.database.vendor != SQLITE:
+        return
+    for parents_connection in connections_of(world, parent):
+        if any(step.subject == table for step in parents_connection.transaction.writes):
+            why = (
+                f"A sub-task uses {table} before the job that submitted it has committed its rows there. "
+                "SQLite makes it wait; PostgreSQL would show it the table without them."
+            )
+            world.delivery.stop(attempt, TooEarlyError(why))

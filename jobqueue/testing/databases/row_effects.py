@@ -1,0 +1,90 @@
+"""Turns the rows that a run's jobs have changed into effects, to compare with a run without faults.
+
+    an inserted row   Effect("orders", "", {"id": "new", "total": 17})
+    an updated row    Effect("orders", "id=3", {"total": 20})
+    a deleted row     Effect("orders", "id=3", {"deleted": True})
+
+database.py creates a `RowEffects` when a run first uses a database.
+"""
+
+import re
+from collections.abc import Iterator
+
+from jobqueue.testing.databases.tables import Change, Row, Table, Tables
+from jobqueue.testing.outside.effects import Effect, Fields, Outcome, flat
+
+_TIMESTAMP = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d")  # the start of "2024-01-01 09:30:00"
+
+_KeysByTable = dict[str, set[object]]
+
+
+class RowEffects:
+    """Compares a database's rows after the jobs with those before them.
+
+    Attributes:
+        original: the rows before the test's body wrote any.
+    """
+
+    def __init__(self, tables: Tables) -> None:
+        self._tables = tables
+        self.original = tables.read()
+        self._before_jobs = self.original
+
+    def read_before_jobs(self) -> None:
+        """Read the rows again, because what the test's body has written so far is no effect of the jobs."""
+        self._before_jobs = self._tables.read()
+
+    def add_to(self, outcome: Outcome) -> None:
+        """Add the jobs' effects to `outcome`, and the ids of all new rows, the test's own included."""
+        now = self._tables.read()
+        inserted = {name: rows.keys() - self._before_jobs.get(name, {}).keys() for name, rows in now.items()}
+        for name, rows in now.items():
+            new_keys = rows.keys() - self.original.get(name, {}).keys()
+            outcome.ids.update({key[0] for key in new_keys if isinstance(key, tuple)})
+            change = Change(self._tables.tables[name], old=self._before_jobs.get(name, {}), now=rows)
+            outcome.effects += self._effects_of(change, inserted)
+
+    def _effects_of(self, change: Change, inserted: _KeysByTable) -> Iterator[Effect]:
+        """Yield an effect for each row of one table that is new, changed or gone."""
+        table, old, now = change
+        for key, row in now.items():
+            if key not in old:
+                yield Effect(table.name, "", self._inserted_fields(table, row, inserted))
+            elif row.value != old[key].value:
+                yield Effect(table.name, _label(table, key), self._updated_fields(table, old[key], row))
+        for key in old.keys() - now.keys():
+            # Without a primary key, only its values say which row is gone.
+            fields = {} if table.key else flat(self._tables.fields_of(table, old[key]))
+            yield Effect(table.name, _label(table, key), {"deleted": True, **fields})
+
+    def _inserted_fields(self, table: Table, row: Row, inserted: _KeysByTable) -> Fields:
+        """Return a new row without the ids that the database chose: they depend on the order of inserts."""
+        fields = self._tables.fields_of(table, row)
+        for column, parent in table.references:
+            parent_id = fields.get(column)
+            if isinstance(parent_id, int) and (parent_id,) in inserted.get(parent, ()):
+                fields[column] = "a new row"
+        for column in ("id", f"{table.name}_id"):
+            if table.key == (column,) and isinstance(fields[column], int):
+                fields[column] = "new"
+        return flat(fields)
+
+    def _updated_fields(self, table: Table, old: Row, new: Row) -> Fields:
+        """Return a row's changed columns, plus all its timestamp columns.
+
+        Otherwise `updated_at` would be left out whenever two writes fall within the same second.
+        """
+        old_fields = self._tables.fields_of(table, old)
+        changed = {
+            name: value
+            for name, value in self._tables.fields_of(table, new).items()
+            if value != old_fields.get(name) or _TIMESTAMP.match(str(value))
+        }
+        return flat(changed)
+
+
+def _label(table: Table, key: object) -> str:
+    """Return a row's primary key as in "id=17"; "" if it has none."""
+    if not isinstance(key, tuple):
+        return ""
+    return " ".join(f"{column}={value}" for column, value in zip(table.key, key, strict=False))

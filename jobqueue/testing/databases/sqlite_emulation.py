@@ -1,0 +1,67 @@
+"""With `auto`: makes a job's transactions on SQLite race as they would on PostgreSQL.
+
+SQLite lets only one transaction write, and ignores `FOR UPDATE`. So a transaction really starts only with its
+first write or locking read, which lets its earlier reads go stale:
+
+    the ORM sends     SQLite gets
+    BEGIN             nothing: `postpone` keeps it
+    SELECT ...        the SELECT, outside any transaction
+    SAVEPOINT s1      nothing: `postpone` keeps it
+    UPDATE ...        BEGIN IMMEDIATE and SAVEPOINT s1, from `start_writing`, and then the UPDATE
+
+statements.py calls both functions, for a connection whose `emulates_postgres` is true.
+"""
+
+import re
+from functools import partial
+
+from jobqueue.testing.databases.orm_connection import OrmConnection, connections_of
+from jobqueue.testing.databases.orm_locks import run_when_unlocked
+from jobqueue.testing.outside.world import World
+from jobqueue.testing.workers.attempt import running_attempt
+
+_ASSUMES_LOCKS = "It assumes that SELECT FOR UPDATE locks, as on PostgreSQL. SQLite itself ignores it."
+# Digits with no letter or digit next to them, as in "order-17" or "order_17".
+_NUMBER = re.compile(r"(?<![^\W_])\d+(?![^\W_])")
+
+
+def postpone(connection: OrmConnection, verb: str, sql: str) -> bool:
+    """Keep a BEGIN or a savepoint's statement until the first write. Return whether it was kept."""
+    if connection.driver.in_transaction:  # the first write has happened
+        return False
+    transaction = connection.transaction
+    if sql.upper().split() in (["BEGIN"], ["BEGIN", "DEFERRED"]):
+        transaction.postponed = [sql]
+        return True
+    if verb in {"SAVEPOINT", "RELEASE", "ROLLBACK"} and (transaction.postponed or connection.in_transaction()):
+        if not transaction.postponed:  # the ORM has left the BEGIN to the driver
+            transaction.postponed.append("BEGIN")
+        transaction.postponed.append(sql)
+        return True
+    return False
+
+
+def start_writing(connection: OrmConnection, table: str, *, locks: bool) -> None:
+    """Before a write or a locking read, take SQLite's write lock, and run the postponed savepoints."""
+    if locks:
+        connection.world.findings.note(_ASSUMES_LOCKS)
+    if connection.driver.in_transaction:
+        return
+    run_when_unlocked(connection, partial(connection.execute, "BEGIN IMMEDIATE"), table)
+    savepoints = connection.transaction.postponed[1:]  # the first is the BEGIN
+    connection.transaction.postponed = []
+    for savepoint in savepoints:
+        connection.execute(savepoint)
+
+
+def warn_of_uncommitted_id(world: World, key: str, where: str) -> None:
+    """Warn of an idempotency key that holds the id of a row that the running attempt hasn't committed."""
+    numbers = set(_NUMBER.findall(key))
+    if any(
+        connection.transaction.new_ids & numbers for connection in connections_of(world, running_attempt.get())
+    ):
+        world.findings.warn(
+            f"The idempotency key at {where} seems to hold the id of a row that isn't committed. After a "
+            "rollback, SQLite gives the retry's row the same id, but PostgreSQL gives it a new one. Derive the "
+            "key from the job's arguments, or test on PostgreSQL."
+        )

@@ -1,0 +1,169 @@
+"""Tries every plan of faults within the bounds, the shortest first, and returns the `Report`.
+
+It's a breadth-first search. The run without faults shows the points at which a fault can be injected. Each run
+that passes is then extended by one more move, at each point after its last one:
+
+    (no fault)  ->  crash@1, crash@2, ... zombie@1, ...  ->  zombie@1 switch@2, zombie@1 switch@3, ...
+
+story.py explains plans, points and moves. search.py calls `Search.run`, or `Search.replay` for one given plan.
+"""
+
+from collections import deque
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import NamedTuple
+
+from jobqueue.testing import midnight
+from jobqueue.testing.baseline import play_baseline
+from jobqueue.testing.player import Player, Run
+from jobqueue.testing.report import Bounds, Report
+from jobqueue.testing.story import (
+    CRASH,
+    ERROR,
+    OVERLAP,
+    SWITCH,
+    UNAVAILABLE,
+    ZOMBIE,
+    CrashTestError,
+    Plan,
+    Point,
+    Story,
+    faults_of,
+)
+
+__tracebackhide__ = True  # pytest shows the story, not this file's frames
+
+_REPLAYS_AGAINST_CHANCE = 8
+"""With random data, a run must fail this often, and the run without faults must pass as often."""
+
+
+class _Candidate(NamedTuple):
+    """A plan to try, and the points up to its last move, which a deterministic test repeats."""
+
+    plan: Plan
+    expected_points: list[Point]
+
+
+class Search:
+    """One search of a test's plans."""
+
+    def __init__(self, player: Player, bounds: Bounds) -> None:
+        self.player = player
+        self.bounds = bounds
+        self.name = player.name
+
+    def run(self) -> Report:
+        """Try every plan within the bounds, and return the report.
+
+        After a failure, it skips plans with the same kinds of fault and goes on with the others.
+        """
+        baseline = play_baseline(self.player)
+        plain = baseline.story
+        if plain.harm:  # unsafe even without a fault, so there is nothing to search
+            plain.failure = AssertionError(plain.harm)
+            return Report(self.name, self.bounds, stories=1, plain=plain, story=plain, unsafe_with=((),))
+
+        failed: dict[frozenset[str], Story] = {}  # the first failing run with each set of faults
+        tried = 1
+        # A branch yields the extensions of one run that passed. The loop adds branches while it drains them.
+        branches = deque([self._extensions(baseline)])
+        for plan, expected_points in _drain(branches):
+            kinds = frozenset(faults_of(plan))
+            has_failing_faults = any(known <= kinds for known in failed)
+            if has_failing_faults:  # it would only show a known failure again
+                continue
+            if tried == self.bounds.max_stories:
+                return self._report(plain, list(failed.values()), tried, stopped_at=len(plan))
+
+            run = self.player.play(plan)
+            tried += 1
+            if run.story.points[: len(expected_points)] != expected_points:
+                raise self.player.other_steps_error()
+            if run.story.failure is None:
+                branches.append(self._extensions(run))
+            else:
+                failed[kinds] = run.story
+
+        if tried == 1 and (self.bounds.auto or self.bounds.faults == (OVERLAP,)):
+            raise CrashTestError(
+                f"{self.name}: {' or '.join(self.bounds.faults)} can strike nowhere, so the test can't fail. "
+                "An overlap needs two jobs."
+            )
+        if not failed and CRASH in self.bounds.faults and self.player.findings.reads_clock_at:
+            midnight.check(self.player.runner, plain)
+        return self._report(plain, list(failed.values()), tried)
+
+    def replay(self, plan: Plan) -> Report:
+        """Run one given plan instead of searching, and return its report."""
+        plain = play_baseline(self.player).story
+        story = self.player.play(plan).story
+        for index, move in plan:
+            if index >= len(story.points) or move not in story.points[index].moves:
+                raise CrashTestError(
+                    f"{self.name}: the story doesn't fit the job's steps. Run it without story=."
+                )
+        return replace(self._report(plain, [story] if story.failure else [], tried=1), replayed=plan)
+
+    def _extensions(self, run: Run) -> Iterator[_Candidate]:
+        """Return the plans that extend a run's by one move. Each is made when its turn comes."""
+        moves = self._moves_left(run)
+        if not moves:
+            return iter(())  # this keeps none of the run's points in memory
+        return _extended(run.story.plan, run.story.points, moves)
+
+    def _moves_left(self, run: Run) -> list[str]:
+        """Return the faults and switches that can be added to a run's plan within the bounds."""
+        plan = run.story.plan
+        faults = faults_of(plan)
+        moves: list[str] = []
+        if len(faults) < self.bounds.max_faults:
+            moves += self.bounds.faults
+            # The 503 comes last: a job that other faults break too is shown with one of those.
+            if ERROR in self.bounds.faults:
+                moves.append(UNAVAILABLE)
+
+        # A job that is slow before its first step only lets the next job start first. Interrupting
+        # that one is the mirror image of an overlap, so the switch is free.
+        free_switches = sum(1 for index, move in plan if move == OVERLAP and index in run.first_steps)
+        switches = len(plan) - len(faults)
+        has_two_workers = ZOMBIE in faults or OVERLAP in faults
+        if has_two_workers and switches < self.bounds.max_switches + free_switches:
+            moves.append(SWITCH)
+        return moves
+
+    def _report(self, plain: Story, failed: list[Story], tried: int, stopped_at: int | None = None) -> Report:
+        """Return the search's report, after making sure that its first failure can be repeated."""
+        player = self.player
+        story = None
+        if failed:
+            for _ in range(_REPLAYS_AGAINST_CHANCE if player.findings.chance else 1):
+                player.confirm(plain)  # state that piles up from story to story must not be blamed on a fault
+                story = player.confirm(failed[0])
+        return Report(
+            self.name,
+            self.bounds,
+            stories=tried,
+            plain=plain,
+            story=story,
+            unsafe_with=tuple(faults_of(run.plan) for run in failed),
+            stopped_at=stopped_at,
+            unwatched=player.findings.unwatched_calls(),
+            notes=tuple(player.findings.notes) if player.findings.auto else (),
+            counts_unwatched=player.steps_unwatched,
+            doubts=tuple(player.findings.warnings.values()),
+        )
+
+
+def _extended(plan: Plan, points: list[Point], moves: list[str]) -> Iterator[_Candidate]:
+    """Yield the plan with each of the moves added, at each later point where that move is possible."""
+    start = max((index + 1 for index, _ in plan), default=0)
+    for move in moves:
+        for index in range(start, len(points)):
+            if move in points[index].moves:
+                yield _Candidate((*plan, (index, move)), expected_points=points[: index + 1])
+
+
+def _drain(branches: deque[Iterator[_Candidate]]) -> Iterator[_Candidate]:
+    """Yield the candidates of each branch in turn, also of the branches that are added meanwhile."""
+    while branches:
+        yield from branches.popleft()

@@ -1,0 +1,135 @@
+"""Converts the arguments of `trial.run` into the `Job`s that the run's queue delivers.
+
+trial.run(lambda: charge(17))       a callable without arguments
+trial.run((send_receipt, "17"))     a handler and its payload
+trial.run(send_receipt, "17")       the same, if `@handler` has marked the function
+trial.run(send_receipt.s(17))       a library's own job, which an adapter in libraries/ converts
+"""
+
+import inspect
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
+from dataclasses import replace
+from functools import partial
+from types import FunctionType, MethodType
+from typing import Any
+
+from jobqueue import Context
+from jobqueue.arguments import json_text
+from jobqueue.handler_lookup import by_type, handlers_in
+from jobqueue.heartbeat import Heartbeat, HeldLease
+from jobqueue.testing.outside.hooks import Adapter
+from jobqueue.testing.outside.world import World
+from jobqueue.testing.story import CHECKPOINT
+from jobqueue.testing.workers.run_queue import Job
+from jobqueue.testing.workers.watching import Watcher
+from jobqueue.testing.workers.wording import call_words
+
+
+def jobs_from(arguments: Iterable[object], world: World, adapters: list[Adapter]) -> list[Job]:
+    """Return the jobs for the arguments of one `trial.run`; raise `TypeError` for one that is no job."""
+    jobs: list[Job] = []
+    # An adapter makes a task's id from its number. With `auto`, the numbers go on from the last `trial.run`.
+    earlier_jobs = len(world.delivery.queue.jobs) if world.auto else 0
+    for argument in _with_payloads(arguments):
+        number = earlier_jobs + len(jobs) + 1
+        converted = _convert(argument, number, world, adapters)
+        jobs += [replace(job, call=job.call or _call_identity(argument)) for job in converted]
+    return jobs
+
+
+def _with_payloads(arguments: Iterable[object]) -> Iterator[object]:
+    """Yield the arguments, with each marked handler and its payload put into a tuple."""
+    remaining = list(arguments)
+    while remaining:
+        argument = remaining.pop(0)
+        if not _types_of(argument):
+            yield argument
+            continue
+        payload_follows = remaining and not callable(remaining[0]) and not isinstance(remaining[0], tuple)
+        yield argument, remaining.pop(0) if payload_follows else ""
+
+
+def _convert(argument: Any, number: int, world: World, adapters: list[Adapter]) -> list[Job]:
+    """Return the jobs for one argument. It's one job, but a Celery group can be several."""
+    match argument:
+        case tuple((handler, payload)) if callable(handler):
+            return [_handler_job(handler, payload, world)]
+
+    if not _needs_arguments(argument):
+        for adapter in adapters:
+            if (jobs := adapter(world, argument, number)) is not None:
+                return jobs
+        if callable(argument):
+            return [Job(type="job", payload="", work=lambda *_: argument())]
+
+    if inspect.iscoroutine(argument):
+        argument.close()  # or Python warns that it was never awaited
+    advice = "Pass the job without calling it: trial.run(lambda: charge(17))."
+    if any(base.__module__ == "huey.api" for base in type(argument).__mro__):
+        advice = "Calling a huey task only enqueues it. To run it, write: trial.run(charge.s(17).execute)."
+    raise TypeError(
+        f"run: expected a callable without arguments or (handler, payload), got {argument!r}. {advice}"
+    )
+
+
+def _handler_job(handler: Callable[..., Any], payload: object, world: World) -> Job:
+    by_type({"job": handler})  # raises for a handler that a real worker would refuse
+    text = payload if isinstance(payload, str) else json_text("payload", payload)
+    types = _types_of(handler)
+
+    def work(held: HeldLease, heart: Heartbeat) -> object:
+        return handler(_Context(Watcher(world.delivery), held, heart))
+
+    return Job(type=types[0] if types else "job", payload=text, work=work)
+
+
+class _Context(Context):
+    """A real context whose checkpoints are steps, and whose waits take no time."""
+
+    def __init__(self, watcher: Watcher, held: HeldLease, heart: Heartbeat) -> None:
+        super().__init__(held, heart)
+        self._watcher = watcher
+
+    def checkpoint(self, text: str) -> bool:
+        words = partial(call_words, CHECKPOINT, (text,), {})
+        with suppress(ConnectionError, TimeoutError):  # a real checkpoint never raises
+            keep = partial(super().checkpoint, text)
+            return bool(self._watcher.call(CHECKPOINT, words, keep))
+        return False
+
+    def wait(self, millis: int) -> bool:  # noqa: ARG002 - no story waits
+        return self.cancelled
+
+
+def _types_of(job: object) -> list[str]:
+    """Return the types that `@handler` has marked a function with."""
+    return list(handlers_in({"job": job}))
+
+
+def _call_identity(job: object) -> object:
+    """Return a value that is equal for two jobs that make the same call, such as two equal lambdas.
+
+    verdict/doubts.py uses it to tell the same work, submitted twice, from two different jobs.
+    """
+    if type(job) is partial:
+        return job.func, _call_identity((*job.args, *job.keywords.values()))
+    if type(job) is FunctionType:
+        code = job.__code__
+        variables = [id(cell) for cell in job.__closure__ or ()]
+        return code.co_code, code.co_consts, code.co_names, _call_identity(job.__defaults__), variables
+    if type(job) is tuple:
+        return list(map(_call_identity, job))
+    # Another object's `==` or `repr` could query a database.
+    return job if type(job) in {str, bytes, int, float, dict, list, MethodType} else id(job)
+
+
+def _needs_arguments(job: Callable[..., object]) -> bool:
+    """Return whether a job is a plain function with required arguments; False for any other callable."""
+    if type(job) is not FunctionType:
+        return False
+    try:
+        inspect.signature(job, follow_wrapped=False).bind()
+    except TypeError:
+        return True
+    return False

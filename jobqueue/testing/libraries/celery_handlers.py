@@ -1,0 +1,70 @@
+"""Notices a Celery task's handler, such as `on_success` or `on_retry`, that raises an error of its own.
+
+A real worker only logs that error, so a broken handler is easy to miss. celery.py calls `watch` before a task
+runs, and passes in what is needed of Celery, because only that file imports it.
+"""
+
+from collections.abc import Callable
+from functools import partial
+from typing import Any
+
+from jobqueue.arguments import error_text
+from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.world import World
+from jobqueue.testing.story import ERROR, LOST_REPLY
+from jobqueue.testing.workers.attempt import Attempt, running_attempt
+from jobqueue.testing.workers.error_handling import line_of
+
+_ERROR_HANDLERS = ("on_retry", "on_failure")
+_HANDLERS = ("before_start", "on_success", *_ERROR_HANDLERS, "after_return")
+
+
+def watch(hooks: Hooks, task_class: type, base: type, deliberate: type[Exception]) -> None:
+    """Wrap the handlers that a task's class overrides.
+
+    Args:
+        hooks: the search's hooks.
+        task_class: the class of the task that is about to run.
+        base: Celery's `Task`, whose own handlers do nothing.
+        deliberate: the base class of `Retry`, `Ignore` and `Reject`, which a handler can raise on purpose.
+    """
+    for name in _HANDLERS:
+        if getattr(task_class, name, None) is not getattr(base, name, None):
+            hooks.wrap(task_class, name, partial(_run_handler, name, deliberate))
+
+
+def _run_handler(
+    name: str,
+    deliberate: type[Exception],
+    world: World,
+    real: Callable[..., Any],
+    task: Any,
+    *args: Any,
+    **kwargs: Any,
+) -> Any:
+    """Run the handler `name`, and report it if it raises although no error was injected into it."""
+    attempt = running_attempt.get()
+    lines_before = len(world.story.lines)
+    try:
+        return real(task, *args, **kwargs)
+    except Exception as error:
+        was_injected = any(line.fault in {ERROR, LOST_REPLY} for line in world.story.lines[lines_before:])
+        if attempt is None or was_injected or isinstance(error, deliberate):
+            raise
+        _report(world, attempt, task.name, name, error)
+
+        always_raising = world.per_search("hooks that always raise", set[tuple[str, str]])
+        if not world.has_faults:
+            always_raising.add((task.name, name))
+        # Without `auto`, the task goes on regardless. But a `before_start` that usually works can stop it.
+        if world.auto or (name == "before_start" and (task.name, name) not in always_raising):
+            raise
+        return None
+
+
+def _report(world: World, attempt: Attempt, task_name: str, name: str, error: Exception) -> None:
+    """Warn of a broken handler. With `auto`, a broken error handler also makes the run unsafe."""
+    words = f"The hook {name} of {task_name} raises {error_text(error)}, at {line_of(error)}."
+    if world.auto and name in _ERROR_HANDLERS and world.delivery.live.has_lease(attempt):
+        world.mark_unsafe(f"{words} So the task's error handling never finishes.")
+    world.findings.warn(f"{words} Mend it, or replace what it uses with a fake.", about=f"{task_name}.{name}")

@@ -1,0 +1,119 @@
+"""Warns of signs that a request which http.py takes for harmless does harm when it's repeated.
+
+A test's server is usually a mock, so its real behaviour can't be seen. These are guesses, and never make a run
+unsafe. http.py calls `check` with each of a job's requests that succeeds.
+"""
+
+import inspect
+import traceback
+from typing import NamedTuple
+
+from jobqueue.testing import guesses
+from jobqueue.testing.libraries.http_request import Request
+from jobqueue.testing.outside.effects import flat, parsed
+from jobqueue.testing.outside.world import World
+from jobqueue.testing.story import Line
+from jobqueue.testing.tags import Tag
+from jobqueue.testing.workers.call_sites import is_users
+
+
+def check(world: World, line: Line, sent: Request, reply: bytes | None) -> None:
+    """Look at one request. `line` is its step, and `reply` is its response's body, if that has been read."""
+    _warn_of_action(world, line, sent)
+    _warn_of_static_mock(world, line, sent, reply if sent.reads else sent.body)
+    _warn_of_repeated_delete(world, line, sent)
+
+
+def _warn_of_action(world: World, line: Line, sent: Request) -> None:
+    """Warn of a GET, PUT or DELETE whose URL or field names suggest that repeating it does harm."""
+    if sent.key or sent.method not in {"GET", "PUT", "DELETE"}:
+        return
+    if guesses.looks_like_action(f"{sent.parts.path}?{sent.parts.query}", [*sent.query, *sent.fields]):
+        world.findings.warn(
+            f"{sent.endpoint} ({line.where}) looks like an action, but a repeated {sent.method} counts as "
+            "harmless. Use trial.patch on the function that sends it, with a fake that keeps its calls. "
+            f'If it is harmless, pass ignore=["{sent.endpoint}"].',
+            about=line.where,
+        )
+
+
+class _Transfer(NamedTuple):
+    """A successful request, with the data that it has read or written. Its path ends in a slash."""
+
+    method: str
+    path: str
+    data: object
+
+
+def _warn_of_static_mock(world: World, line: Line, sent: Request, data: object) -> None:
+    """Warn if a static HTTP mock may hide a double update.
+
+    The sign is a retry that writes again after a GET returned the same data as before the first write:
+
+        GET stock -> 5, PUT stock 4, crash, GET stock -> 5 again, PUT stock 4
+
+    A real server would have answered 4, and the retry would have written 3.
+    """
+    this = _Transfer(sent.method, f"{sent.parts.path.rstrip('/')}/", data)
+    transfers = world.per_run(("requests", sent.parts.netloc), list[_Transfer])
+    stale_reads = _unchanged_reads(transfers, this)
+    transfers.append(this)
+    repeat_counts_once = sent.tag() in {Tag.REPLACES, Tag.KEYED}
+    if not world.has_faults or not repeat_counts_once:
+        return
+
+    if any(_builds_on(this, read) for read in stale_reads):
+        world.findings.warn(
+            f"After a fault, {line.name} ({line.where}) is repeated after a GET that didn't show the first "
+            f"{sent.method}. A change such as stock - 1 would be made twice unnoticed. Let the mock answer "
+            f"with what the {sent.method} left, and start it from a value that the job changes.",
+            about=line.where,
+        )
+
+
+def _unchanged_reads(transfers: list[_Transfer], write: _Transfer) -> list[_Transfer]:
+    """Return the GETs that got the same answer before and after the first request like `write`."""
+    for index, earlier in enumerate(transfers):
+        if (earlier.method, earlier.path) == (write.method, write.path):
+            before = transfers[:index]
+            return [read for read in transfers[index:] if read.method == "GET" and read in before]
+    return []
+
+
+def _builds_on(write: _Transfer, read: _Transfer) -> bool:
+    """Return whether a write replaces what was read, or sends another number in a field that was read."""
+    if not isinstance(read.data, bytes):
+        return False
+    is_related_path = write.path.startswith(read.path) or read.path.startswith(write.path)
+    if is_related_path and write.method in {"PUT", "DELETE"}:
+        return True
+    old_values = _by_last_name(read.data)
+    return any(
+        isinstance(value, int | float) and old_values.get(name, value) != value
+        for name, value in _by_last_name(write.data).items()
+    )
+
+
+def _warn_of_repeated_delete(world: World, line: Line, sent: Request) -> None:
+    """Warn if a retry's DELETE succeeds again, and the code that sends it doesn't mention the status 404."""
+    if sent.method != "DELETE":
+        return
+    first = world.per_run(("deleted", sent.url), lambda: line)
+    if first is line or not world.has_faults:
+        return
+
+    stack = [frame.f_code for frame, _ in traceback.walk_stack(inspect.currentframe())]
+    # A function's constants and names show a `404` or a `NOT_FOUND` without its source.
+    used = [(code.co_consts, code.co_names) for code in stack if is_users(code.co_filename)]
+    if not guesses.mentions_404(repr(used)):
+        world.findings.warn(
+            f"After a fault, {line.name} ({line.where}) is repeated, and succeeds again. A real server may "
+            "answer 404, and then every retry fails. Treat a 404 as success.",
+            about=line.where,
+        )
+
+
+def _by_last_name(data: object) -> dict[str, object]:
+    """Return the values in a JSON body by their innermost names: "stock" for "item.stock"."""
+    fields = flat(parsed(data)) if isinstance(data, str | bytes) else {}
+    return {name.rpartition(".")[2]: value for name, value in fields.items()}

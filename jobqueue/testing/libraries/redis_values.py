@@ -1,0 +1,44 @@
+"""Reads a Redis key of any type as the fields of effects, so that two runs' values can be compared.
+
+The string "17" becomes [{"value": 17}], and the set {"a", "b"} becomes [{"member": "a"}, {"member": "b"}].
+redis.py calls `read_value` before and after each command, with its own client, which returns bytes.
+"""
+
+from contextlib import suppress
+from typing import Any
+
+from jobqueue.testing.outside.effects import Fields, flat, parsed, text_of
+
+
+def read_value(client: Any, key: bytes) -> list[Fields]:
+    """Return a key's value: one set of fields for each member of a collection, and [] if it's missing."""
+    match as_text(client.type(key)):
+        case "none":
+            parts = []
+        case "string":
+            parts = [flat(parsed(client.get(key) or b""), "value")]
+        case "hash":
+            parts = [_hash_fields(client.hgetall(key))]
+        case "list":
+            parts = [flat(parsed(member), "member") for member in client.lrange(key, 0, -1)]
+        case "set":
+            parts = [flat(parsed(member), "member") for member in sorted(client.smembers(key))]
+        case "zset":
+            scores = client.zrange(key, 0, -1, withscores=True)
+            parts = [{"member": text_of(member), "score": score} for member, score in scores]
+        case "stream":
+            parts = [_hash_fields(entry) for _id, entry in client.xrange(key)]
+        case _:  # a module's type, which we can only compare as bytes
+            parts = [flat(client.dump(key), "value")]
+    return parts
+
+
+def _hash_fields(values: dict[bytes, bytes]) -> Fields:
+    return flat({text_of(name): parsed(value) for name, value in values.items()})
+
+
+def as_text(part: object) -> str:
+    """Return a reply or a part of a command as text, whether it's bytes or anything else."""
+    with suppress(TypeError):  # it isn't like bytes
+        return text_of(bytes(memoryview(part)))  # type: ignore[arg-type]
+    return str(part)

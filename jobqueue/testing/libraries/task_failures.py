@@ -1,0 +1,104 @@
+"""Ends an attempt at a Celery or RQ task that has failed, as the task's own queue would.
+
+If that queue would retry the task, its hooks raise `Retry`. Otherwise they call `give_up`, which also decides
+what the failure means for the verdict:
+
+    it fails without any fault             there is no verdict; without `auto`, only a warning
+    it fails on an error that we injected  no harm by itself, unless its `except` block is broken
+    it has used up its retries             unsafe: something that an earlier attempt left makes it fail
+    it fails for another reason            with `auto`, a warning
+"""
+
+from typing import NoReturn
+
+from jobqueue import PermanentError, RetryAfter
+from jobqueue.arguments import error_text
+from jobqueue.testing.outside.world import World
+from jobqueue.testing.story import NO_RETRY, CrashTestError
+from jobqueue.testing.workers.attempt import Attempt, running_attempt
+from jobqueue.testing.workers.error_handling import handler_bug_in, line_of
+
+
+class Retry(RetryAfter):
+    """A task has asked its queue for a retry in `seconds`. `reason` is its error, if it has one."""
+
+    def __init__(self, seconds: float, reason: object) -> None:
+        super().__init__(seconds * 1000.0)
+        self._reason = reason
+        self.__cause__ = reason if isinstance(reason, BaseException) else None
+
+    def __str__(self) -> str:
+        delay = f"in {self.millis / 1000:g} s"
+        return f"{delay}, after {error_text(self._reason)}" if self._reason else delay
+
+
+def give_up(world: World, queue: str, name: str, error: BaseException, *, retries: int = 0) -> NoReturn:
+    """End an attempt with an error that the job's queue doesn't retry.
+
+    Args:
+        world: the run's world.
+        queue: "Celery" or "RQ".
+        name: the task's name.
+        error: its last error.
+        retries: how many retries it has used up, if that is why there is no further one.
+    """
+    attempt = running_attempt.get()
+    if not world.has_faults:
+        _fails_without_a_fault(world, name, error)
+    elif attempt is not None and name not in world.findings.failing:
+        if world.delivery.live.has_lease(attempt):  # a zombie's failure counts for nothing
+            _judge_failure(world, attempt, name, error, retries)
+        if world.auto and attempt.got_injected_error and not world.story.harm:
+            # Raising the error itself makes the run's queue retry it. Otherwise every job without automatic
+            # retries would be unsafe, and its real bugs would stay hidden.
+            world.findings.note(
+                f"{queue} wouldn't retry {name} after some errors. The test ran it again, as you would by hand."
+            )
+            raise error
+    raise PermanentError(f"{queue} {NO_RETRY} {error_text(error)}") from error
+
+
+def _fails_without_a_fault(world: World, name: str, error: BaseException) -> None:
+    """Handle a task that fails without any fault: with `auto` stop the search, otherwise only warn."""
+    refusal = CrashTestError(f"{name} fails without any fault: {error_text(error)}")
+    refusal.__cause__ = error
+    if world.auto:
+        world.abort_search(refusal)
+    world.findings.failing[name] = refusal
+    world.findings.warn(
+        f"{refusal}, at {line_of(error)}. Check that the test means to try a failing task.", about=name
+    )
+
+
+def _judge_failure(world: World, attempt: Attempt, name: str, error: BaseException, retries: int) -> None:
+    """Mark the run as unsafe, or warn, when a task ends as failed after a fault."""
+    if attempt.got_injected_error:
+        _check_error_handling(world, attempt, error)
+        return
+
+    what = f"{error_text(error)}, at {line_of(error)}"
+    is_deliberate = type(error).__name__ == "Reject"  # with which a Celery task drops its message
+    if retries:
+        world.mark_unsafe(
+            f"{name} fails again and again until its retries are used up: {what}. Let a retry recognize what "
+            "an earlier attempt has done, or let the retries outlast a dead worker's lock."
+        )
+    elif world.auto and not is_deliberate:
+        world.findings.warn(
+            f"After some faults {name} ends as failed, with {what}. Only its effects were compared. Let a "
+            "second delivery recognize what the first one has done.",
+            about=name,
+        )
+
+
+def _check_error_handling(world: World, attempt: Attempt, error: BaseException) -> None:
+    """Mark the run as unsafe, or warn, if the error came from a bug in an `except` or `finally` block."""
+    bug = handler_bug_in(error, attempt)
+    if bug is None:
+        return
+    if bug.is_certain and world.auto:
+        world.mark_unsafe(f"{bug.words} So the task ends as failed, and the rest of that block never runs.")
+    else:
+        world.findings.warn(
+            f"{bug.words} The task ends as failed. Check that you mean that.", about=line_of(error)
+        )

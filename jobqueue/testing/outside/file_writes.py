@@ -1,0 +1,136 @@
+"""With `auto`: makes steps of a job's writes to the files that it opens, and of its waits for `flock`.
+
+A write is a step when Python's buffer goes to the operating system. So a crash can leave an empty or half
+file, and it loses what was still in the buffer, as a real one does. Python has no audit event for a write, so
+`open` is hooked, and builds a job's file on a `_SteppingFile`. files.py handles all other file operations.
+"""
+
+import builtins
+import importlib
+import inspect
+import io
+import os
+import shutil
+import sys
+import tempfile
+import traceback
+import weakref
+from collections.abc import Callable
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+from jobqueue.testing.outside.files import PLUMBING, file_step
+from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.hooks_off import hooks_are_on
+from jobqueue.testing.outside.world import World
+from jobqueue.testing.workers.attempt import Attempt, in_job, running_attempt
+from jobqueue.testing.workers.call_sites import called_through, users_line
+
+_MOST_WRITE_STEPS = 3  # of one file: a fault at a later write would tell the same story
+_OPEN_PARAMETERS = ("file", "mode", "buffering", "encoding", "errors", "newline", "closefd", "opener")
+_OPEN_DEFAULTS = {"mode": "r", "buffering": -1, "closefd": True}  # the others are None
+
+
+def install(hooks: Hooks) -> None:
+    """With `auto`, hook `open` and `flock`."""
+    if hooks.auto:
+        tempfile.gettempdir()  # its first call writes a file, which mustn't become a job's step
+        hooks.wrap(builtins, "open", _open, any_thread=True)
+        hooks.wrap(io, "open", _open, any_thread=True)
+        for shortcut in ("_USE_CP_SENDFILE", "_USE_CP_COPY_FILE_RANGE", "_HAS_FCOPYFILE"):
+            hooks.replace(shutil, shortcut, value=False)  # these copy a file without a `write`
+        with suppress(ImportError):  # Windows has none
+            hooks.wrap(importlib.import_module("fcntl"), "flock", _flock, any_thread=True)
+
+
+def _open(_world: World, real: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
+    """Stand in for `open`: a file that a job opens for writing uses `_SteppingFile`, so writes are steps."""
+    given: dict[str, Any] = _OPEN_DEFAULTS | dict(zip(_OPEN_PARAMETERS, args, strict=False)) | kwargs
+    mode = given["mode"]
+    attempt = running_attempt.get()
+    if attempt is None or _only_reads(mode) or called_through(inspect.currentframe(), PLUMBING):
+        return real(*args, **kwargs)
+
+    # The same layers as `open` builds: the raw file, a buffer, and for text an encoder.
+    file = given["file"] if isinstance(given["file"], int) else os.fspath(given["file"])
+    raw = _SteppingFile(file, mode.replace("t", ""), given["closefd"], given.get("opener"))
+    if given["buffering"] == 0:
+        return raw
+    buffered = io.BufferedRandom(raw) if "+" in mode else io.BufferedWriter(raw)
+    if "b" in mode:
+        return _lost_in_a_crash(attempt, buffered)
+    options: dict[str, Any] = {name: given.get(name) for name in ("encoding", "errors", "newline")}
+    text = io.TextIOWrapper(buffered, line_buffering=given["buffering"] == 1, **options)
+    vars(text)["mode"] = mode  # the real `open` sets this too
+    return _lost_in_a_crash(attempt, text)
+
+
+def _only_reads(mode: str) -> bool:
+    return set(mode).isdisjoint("wax+")
+
+
+def _lost_in_a_crash(attempt: Attempt, file: io.IOBase) -> io.IOBase:
+    """Return the file, after arranging that its unflushed buffer is discarded if the worker crashes."""
+    reference = weakref.ref(file)  # a file that the job drops must still close at once
+
+    def lose_buffer() -> None:
+        if attempt.is_dead and (still_open := reference()) is not None:
+            with suppress(ValueError):  # it's closed
+                still_open.flush()  # `_SteppingFile` drops what a dead worker writes
+
+    attempt.cleanup.callback(lose_buffer)
+    return file
+
+
+class _SteppingFile(io.FileIO):
+    """The raw file beneath what `open` returns to a job. Its first few writes to the OS are steps."""
+
+    def __init__(self, *args: Any) -> None:
+        self._writes = 0
+        self._opener = running_attempt.get()
+        self._world = World.active
+        super().__init__(*args)
+
+    def write(self, data: Any, /) -> int:
+        if self._is_dead_workers_write():
+            return len(data)  # a dead worker's buffer is lost
+        self._writes += 1
+        world = World.active
+        is_jobs_own = in_job() and hooks_are_on()
+        if world is None or not is_jobs_own or self._writes > _MOST_WRITE_STEPS:
+            return super().write(data)
+
+        name = Path(os.fsdecode(self.name)).name if isinstance(self.name, str | bytes | Path) else "the file"
+        words = f"write {len(data)} bytes to {name}"
+        with file_step(world, "write file", words) as line:
+            line.changed = True
+            return super().write(data)
+
+    def truncate(self, size: int | None = None, /) -> int:
+        if self._is_dead_workers_write():
+            return size or 0  # a dead worker's `with` blocks still unwind, and ZipFile's truncates its file
+        return super().truncate(size)
+
+    def _is_dead_workers_write(self) -> bool:
+        """Return whether a dead worker is writing, or a finalizer or a later run writes to its file."""
+        if (attempt := running_attempt.get()) is not None and attempt.is_dead:
+            return True
+        if self._opener is None or not self._opener.is_dead:
+            return False
+        # A dead worker opened this file. A later attempt of the same run can still use it on purpose.
+        stack = traceback.walk_stack(inspect.currentframe())
+        return self._world is not World.active or any(frame.f_code.co_name == "__del__" for frame, _ in stack)
+
+
+def _flock(world: World, real: Callable[..., Any], file: object, operation: int) -> Any:
+    """Stand in for `fcntl.flock`: while the other worker holds the lock, let that worker run."""
+    attempt = running_attempt.get()
+    without_waiting = sys.modules["fcntl"].LOCK_NB
+    while attempt is not None and not operation & without_waiting:
+        with suppress(BlockingIOError):
+            return real(file, operation | without_waiting)
+        if not world.delivery.wait_for_other(attempt):
+            where = users_line(inspect.currentframe())
+            world.delivery.give_up(attempt, f"it waits forever for a lock, at {where}")
+    return real(file, operation)

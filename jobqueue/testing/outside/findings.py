@@ -1,0 +1,73 @@
+"""What all runs of one search share: its settings, what the report will say, and what the hooks have noticed.
+
+search.py creates one `Findings` for a search, and each run's `World` adds to it. A line is given as text, such
+as "tasks.py:12", and is "" until one is noticed. A dict whose values are None serves as an ordered set.
+"""
+
+from collections.abc import Hashable
+from contextlib import ExitStack
+from dataclasses import dataclass, field
+from typing import Any
+
+from jobqueue.testing.story import CrashTestError
+
+
+@dataclass
+class Findings:
+    """The state that lasts for a whole search."""
+
+    # -- the options of `crash_test`
+    auto: bool = False
+    ignore: tuple[str, ...] = ()
+
+    # -- for the report
+    notes: dict[str, None] = field(default_factory=dict)
+    """What the verdict assumes."""
+    warnings: dict[str, str] = field(default_factory=dict)
+    """Why a pass may be wrong, by what each warning is about."""
+    unwatched: dict[str, str] = field(default_factory=dict)
+    """Without `auto`: the I/O that no fault could reach, by its line."""
+    has_library_calls: bool = False
+    """Whether some of that I/O went through a hooked library, so that a second search can try it."""
+
+    # -- why there may be no verdict
+    unfit: dict[str, str] = field(default_factory=dict)
+    """For each library whose version lacks a function that we hook, a message that says so."""
+    failing: dict[str, CrashTestError] = field(default_factory=dict)
+    """Without `auto`: the error for each task that fails even without a fault, by the task's name."""
+
+    # -- noticed by probe.py
+    lines_run: set[str] = field(default_factory=set)
+    """The user's lines that made any call."""
+    asks_for_pid: bool = False
+    """Whether the job asks for its process id."""
+    reads_clock_at: dict[str, None] = field(default_factory=dict)
+    """The lines at which the job reads the date or the time."""
+    draws_token_at: str = ""
+    """The first line at which the job makes a random value."""
+
+    # -- noticed by chance.py and pools.py
+    chance: str = ""
+    """Where the test or a job draws random data, in words such as "at test_shop.py:7"."""
+    has_random_data: bool = False
+    """Whether the test itself draws it. A job's random data is usually only a token."""
+    pool_at: str = ""
+    """The line at which the job uses a thread pool."""
+
+    # -- resources
+    kept: dict[Hashable, Any] = field(default_factory=dict)
+    """The values of `World.per_search`, such as connections."""
+    cleanup: ExitStack = field(default_factory=ExitStack)
+    """Closes those, and removes the hooks, when the search ends."""
+
+    def unwatched_calls(self) -> tuple[str, ...]:
+        """Return a description and the line of each I/O call at which no fault could be injected."""
+        return tuple(f"{what} ({where})" for where, what in self.unwatched.items())
+
+    def note(self, assumption: str) -> None:
+        """Add a sentence to the report, unless it's there already."""
+        self.notes[assumption] = None
+
+    def warn(self, warning: str, about: str = "") -> None:
+        """Add a warning that names a line and a remedy. Only the first with the same `about` is kept."""
+        self.warnings.setdefault(about or warning, warning)

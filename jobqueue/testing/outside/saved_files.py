@@ -1,0 +1,122 @@
+"""Saves what is at a path before a run changes it, to report the jobs' effects and to restore it afterwards.
+
+files.py calls `save` just before each change. When the jobs have ended, each path that differs from before
+them gives effects, such as `Effect("file", "/tmp/out.csv", {"line": "17,paid"})` for each line of a text.
+"""
+
+import stat
+from collections.abc import Iterable
+from contextlib import suppress
+from pathlib import Path
+from typing import NamedTuple
+
+from jobqueue.testing.outside.effects import Effect, Fields, Outcome, content
+from jobqueue.testing.outside.world import World
+from jobqueue.testing.workers.attempt import in_job
+
+FILE = "file"
+"""The subject of all steps and effects on files."""
+
+
+class _State(NamedTuple):
+    """What is at a path: a file's bytes, a link's target, or None for a folder."""
+
+    data: bytes | Path | None
+    mode: int
+
+
+class _BeforeJobs(NamedTuple):
+    """What was at a path before a job first changed it, if anything, and the call site that changed it."""
+
+    state: _State | None
+    site: str
+
+
+def save(world: World, paths: Iterable[Path], site: str) -> None:
+    """Remember what is at these paths, before the call at `site` changes them."""
+
+    def start_saving() -> _SavedFiles:
+        saved = _SavedFiles()
+        world.readers.append(saved.add_effects)
+        world.undo_later(saved.restore)
+        return saved
+
+    world.per_run(FILE, start_saving).add(paths, site)
+
+
+class _SavedFiles:
+    """The paths that one run changes."""
+
+    def __init__(self) -> None:
+        self._original: dict[Path, _State | None] = {}  # before the test or a job changed it
+        self._before_jobs: dict[Path, _BeforeJobs] = {}
+
+    def add(self, paths: Iterable[Path], site: str) -> None:
+        for path in paths:
+            if path not in self._original:
+                self._original[path] = _state(path)
+            if in_job() and path not in self._before_jobs:
+                self._before_jobs[path] = _BeforeJobs(_state(path), site)
+
+    def add_effects(self, outcome: Outcome) -> None:
+        """Add an effect to `outcome` for each file or link that the jobs have changed."""
+        for path, (old, site) in self._before_jobs.items():
+            new = _state(path)
+            if old is None and new is None:  # created and removed again, so it was a temporary file
+                outcome.scratch_sites.add(site)
+                continue
+            old_data = old.data if old else None
+            new_data = new.data if new else None
+            if new_data != old_data:
+                created_at = site if old is None else ""
+                outcome.effects += [
+                    Effect(FILE, str(path), part, created_at) for part in _content_fields(new_data)
+                ]
+
+    def restore(self) -> None:
+        """Delete what has changed, a folder's contents first. Then put back what was there, a folder first."""
+        changed = sorted(path for path, old in self._original.items() if _state(path) != old)
+        for path in reversed(changed):
+            if path.is_symlink() or path.is_file():
+                path.unlink()
+            elif path.is_dir():
+                with suppress(OSError):  # it holds a file that isn't ours to delete
+                    path.rmdir()
+
+        for path in changed:
+            if (old := self._original[path]) is not None:
+                _put_back(path, old)
+
+
+def _state(path: Path) -> _State | None:
+    """Return what is at a path now; None if nothing is."""
+    try:
+        mode = path.lstat().st_mode
+    except OSError:
+        return None
+    permissions = stat.S_IMODE(mode)
+    if stat.S_ISLNK(mode):
+        return _State(path.readlink(), permissions)
+    if stat.S_ISREG(mode):
+        return _State(path.read_bytes(), permissions)
+    return _State(None, permissions)
+
+
+def _content_fields(data: bytes | Path | None) -> list[Fields]:
+    """Return the fields of the effects that stand for a path's new content."""
+    if isinstance(data, bytes):
+        return content(data)
+    if isinstance(data, Path):
+        return [{"link": str(data)}]
+    return [{"deleted": True}]
+
+
+def _put_back(path: Path, state: _State) -> None:
+    if isinstance(state.data, Path):
+        path.symlink_to(state.data)
+        return
+    if state.data is None:
+        path.mkdir(exist_ok=True)
+    else:
+        path.write_bytes(state.data)
+    path.chmod(state.mode)

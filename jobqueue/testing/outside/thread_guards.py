@@ -1,0 +1,82 @@
+"""Notices a job that hands work to another thread, where its calls would make no steps.
+
+With `auto`, the work for a `ThreadPoolExecutor` runs in the job's own thread instead (pools.py). Any other
+thread is unwatched I/O, unless a watched function starts it: then it's part of that function's step.
+
+A wrapper gets the run's `World`, Python's real method, and then the call's own arguments.
+"""
+
+import inspect
+import threading
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from contextvars import Context
+from functools import partial
+from typing import Any
+
+from jobqueue.testing.outside import pools, sockets
+from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.hooks_off import hooks_off
+from jobqueue.testing.outside.unwatched_io import notice
+from jobqueue.testing.outside.world import World
+from jobqueue.testing.workers.attempt import in_job, stepping_attempt
+from jobqueue.testing.workers.call_sites import called_through
+
+
+def install(hooks: Hooks) -> None:
+    """Hook threads and executors."""
+    hooks.wrap(threading.Thread, "start", _start_thread, any_thread=True)
+    hooks.wrap(ThreadPoolExecutor, "submit", _submit_to_pool, any_thread=True)
+    if hooks.auto:
+        hooks.wrap(ThreadPoolExecutor, "shutdown", _shut_down, any_thread=True)
+
+
+def _start_thread(world: World, real: Callable[..., Any], thread: threading.Thread) -> Any:
+    """Stand in for `Thread.start`."""
+    cure = "Do that work in the job's own thread, or watch the function that starts it."
+    notice(world, "starts a thread", cure)
+    if in_job():
+        sockets.helper_threads(world).add(thread)
+    return real(thread)
+
+
+def _submit_to_pool(
+    world: World, real: Callable[..., Any], pool: Any, work: Any, /, *args: Any, **kwargs: Any
+) -> Any:
+    """Stand in for an executor's `submit`: with `auto` run a job's work at once, and otherwise notice it."""
+    # `asyncio.to_thread` takes the attempt along, so calls that the test watches by hand are steps there too.
+    keeps_attempt = isinstance(work, partial) and isinstance(getattr(work.func, "__self__", None), Context)
+    if called_through(inspect.currentframe(), ("asgiref.",)):
+        cure = "Those run in another thread: test the sync code."
+        notice(world, "uses sync_to_async or Django's async ORM", cure)
+    elif world.auto and stepping_attempt.get() is not None:
+        return pools.submit(world, pool, partial(work, *args, **kwargs), partial(_call_initializer, pool))
+    elif world.auto or not keeps_attempt:
+        cure = "Do that work in the job's own thread, or watch the function around it."
+        notice(world, "uses a thread pool", cure)
+
+    if world.auto and in_job():
+        work = partial(_as_helper, sockets.helper_threads(world), work)
+    with hooks_off():
+        return real(pool, work, *args, **kwargs)
+
+
+def _as_helper(helpers: set[threading.Thread], work: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
+    """Do a watched function's work in a pool's thread, and mark that thread as one of the job's."""
+    helpers.add(threading.current_thread())
+    return work(*args, **kwargs)
+
+
+def _call_initializer(pool: Any) -> None:
+    """Call a `ThreadPoolExecutor`'s initializer, which is in a private attribute that Python 3.14 changed."""
+    if create := getattr(pool, "_create_worker_context", None):
+        create().initialize()
+    elif initializer := vars(pool)["_initializer"]:
+        initializer(*vars(pool)["_initargs"])
+
+
+def _shut_down(world: World, real: Callable[..., Any], pool: object, wait: bool = True, **options: Any) -> Any:  # noqa: FBT001, FBT002
+    """Stand in for an executor's `shutdown`, which with `wait` counts as waiting for all its work."""
+    if wait:
+        pools.join(world, pool)
+    return real(pool, wait, **options)

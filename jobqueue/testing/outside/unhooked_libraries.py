@@ -1,0 +1,102 @@
+"""Notices a job's call into a library that has no working hooks, so that its effects would go unseen.
+
+probe.py calls `entered` and `left` around each Python function that a job calls. There are two cases:
+
+- An unfit library: we have hooks for it, but its version lacks a function that they wrap.
+- A sender: a queue or mail library, such as Dramatiq, that guesses.py recognizes by its names. In a test it
+  keeps its messages in memory, where no guard sees them.
+"""
+
+from functools import cache
+from types import CodeType, FrameType
+from typing import NamedTuple
+
+from jobqueue.testing import guesses
+from jobqueue.testing.outside import files
+from jobqueue.testing.outside.world import World
+from jobqueue.testing.story import CrashTestError
+from jobqueue.testing.workers.attempt import stepping_attempt
+from jobqueue.testing.workers.call_sites import called_through, is_users, users_line
+
+
+class _Sending(NamedTuple):
+    """A call in progress that seems to send a message, and how many lines the story had when it began."""
+
+    library: str
+    lines_before: int
+
+
+def entered(world: World, frame: FrameType) -> None:
+    """Look at a function that has just been called."""
+    may_matter = world.findings.unfit or _is_named_like_a_send(frame.f_code.co_name)
+    if not may_matter or stepping_attempt.get() is None:
+        return
+    module = str(frame.f_globals.get("__name__"))
+    unfit = [words for name, words in world.findings.unfit.items() if f"{module}.".startswith(f"{name}.")]
+    sender = _sending_library(frame.f_code, module)
+    if not (unfit or sender) or called_through(frame, files.PLUMBING):
+        return
+
+    if unfit:
+        _report_unfit(world, frame, module, unfit[0])
+    elif guesses.KNOWN_SENDER.match(module):
+        _warn_of_sender(world, frame, sender)
+    else:  # it may only wrap a library that has a hook, so `left` warns only if it made no step
+        _sends_in_progress(world)[frame] = _Sending(sender, lines_before=len(world.story.lines))
+
+
+def left(world: World, frame: FrameType) -> None:
+    """Warn if a function that seemed to send a message returns without having made a step."""
+    if not _is_named_like_a_send(frame.f_code.co_name):
+        return
+    call = _sends_in_progress(world).pop(frame, None)
+    if call is not None and call.lines_before == len(world.story.lines):
+        _warn_of_sender(world, frame, call.library)
+
+
+def _report_unfit(world: World, frame: FrameType, module: str, problem: str) -> None:
+    if not world.auto:
+        world.report_unwatched(problem)
+        return
+    where = _line_that_called(frame, module.partition(".")[0])
+    words = f"{problem}. The job uses it at {where}. Its calls would go unseen"
+    world.abort_search(CrashTestError(f"{words}, so there is no verdict."))
+
+
+def _sends_in_progress(world: World) -> dict[FrameType, _Sending]:
+    return world.per_run("sending", dict[FrameType, _Sending])
+
+
+def _warn_of_sender(world: World, frame: FrameType, sender: str) -> None:
+    if not world.auto:
+        world.report_unwatched(f"sends through {sender}")
+        return
+    where = _line_that_called(frame, sender)
+    world.findings.warn(
+        f"The job sends through {sender} at {where}, and the crash test has no hook for that. "
+        "A lost or repeated message can go unnoticed. Watch the function that sends, with "
+        'trial.patch("module.function", Mock()).'
+    )
+
+
+@cache  # the probe asks at each call and each return
+def _is_named_like_a_send(function: str) -> bool:
+    return guesses.SENDING_FUNCTION.fullmatch(function) is not None
+
+
+def _sending_library(code: CodeType, module: str) -> str:
+    """Return the library's name if this function sends a message for a queue or mail library; else ""."""
+    if not _is_named_like_a_send(code.co_name):
+        return ""
+    if known := guesses.KNOWN_SENDER.match(module):
+        return known[0]
+    if guesses.LIKELY_SENDER.match(module) and not is_users(code.co_filename):
+        return module.partition(".")[0]
+    return ""
+
+
+def _line_that_called(frame: FrameType, library: str) -> str:
+    """Return the user's line that called a library, even if the library is vendored in the user's project."""
+    while frame.f_back and str(frame.f_globals.get("__name__")).startswith(library):
+        frame = frame.f_back
+    return users_line(frame)

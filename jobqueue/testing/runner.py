@@ -1,0 +1,131 @@
+"""Calls the test function once, in a fresh world that is restored afterwards. It doesn't judge the result.
+
+search.py creates one `Runner` for a search. A run takes two calls:
+
+    world = runner.new_world(plan)   # a new queue and new workers, with the faults to inject
+    outcome = runner.run(world)      # `world.story` then has the steps, and the test's error if it failed
+
+player.py does that for the runs that are judged, and midnight.py for those on another date.
+"""
+
+import time
+from collections.abc import Callable
+from contextlib import ExitStack
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from jobqueue.testing.outside import chance, file_writes, guards, process
+from jobqueue.testing.outside.effects import Outcome, without
+from jobqueue.testing.outside.findings import Findings
+from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.story_time import StoryTime
+from jobqueue.testing.outside.world import RunOptions, World
+from jobqueue.testing.story import CrashTestError, Plan, Story
+from jobqueue.testing.story_table import story_text
+from jobqueue.testing.trial import Trial
+from jobqueue.testing.verdict.fake_effects import effects_on_fakes
+from jobqueue.testing.verdict.fakes import UncheckedCalls
+from jobqueue.testing.workers import garbage
+from jobqueue.testing.workers.attempt import is_hit_by_fault
+from jobqueue.testing.workers.delivery import Delivery
+from jobqueue.testing.workers.run_queue import NeverCompletesError
+
+if TYPE_CHECKING:
+    from collections import Counter
+
+__tracebackhide__ = True  # pytest shows the story, not this file's frames
+
+
+class Runner:
+    """Runs one test function repeatedly.
+
+    Args:
+        name: the test's name.
+        body: the test function.
+        hang_millis: how long a worker can run without a step.
+        hooks: the libraries' hooks, which are installed.
+        asserts: whether the test has assertions of its own.
+
+    Attributes:
+        usual_calls: how often each call occurs without a fault. None until baseline.py has counted them.
+        clocks: with `auto`, the patched clocks that a job reads.
+        unchecked_calls: what the runs so far have shown about the test's fakes.
+    """
+
+    def __init__(
+        self, name: str, body: Callable[[Trial], None], hang_millis: int, hooks: Hooks, *, asserts: bool
+    ) -> None:
+        self.name = name
+        self.findings = hooks.findings
+        self.asserts = asserts
+        self.usual_calls: Counter[str] | None = None
+        self.clocks = StoryTime(hooks) if hooks.auto else None
+        self.unchecked_calls = UncheckedCalls(asserts=asserts)
+        self._body = body
+        self._hang_millis = hang_millis
+        self._hooks = hooks
+
+        # These patch the whole process. `Hooks.installed` undoes them when the search ends.
+        self.findings.cleanup.enter_context(garbage.collector_off(is_hit_by_fault))
+        guards.install(hooks)
+        file_writes.install(hooks)
+        process.install(hooks)
+        chance.install(hooks)
+
+    def new_world(
+        self, plan: Plan, options: RunOptions, *, explains: bool = True, findings: Findings | None = None
+    ) -> World:
+        """Return the world for a run with the faults in `plan`.
+
+        Args:
+            plan: the faults to inject.
+            options: how else the run differs from an ordinary one.
+            explains: whether to record the details that a report needs, such as each step's source line.
+            findings: where the run's notes and warnings go, if not into the search's own findings.
+        """
+        garbage.start_run()
+        delivery = Delivery(Story(plan), self.usual_calls, self._hang_millis, explains=explains)
+        return World(delivery, findings or self.findings, options)
+
+    def run(self, world: World, shift_seconds: int = 0) -> Outcome:
+        """Call the test, with the clock set ahead by `shift_seconds`. With `auto`, return its effects."""
+        story = world.story
+        started = time.time()
+        if self.clocks is not None:
+            self.clocks.shift_seconds = shift_seconds
+            self.clocks.patch_imported_names()
+
+        try:
+            self._call_test(world)
+        except CrashTestError as error:  # there can be no verdict; show how far the run got
+            words = f"{self.name}: {error}\n\n{story_text(story)}".strip()
+            raise type(error)(words) from error.__cause__
+        except BaseException as error:
+            if not _is_test_failure(error):
+                raise
+            story.failure = error
+
+        if not self.findings.auto:
+            return Outcome()
+        ended = time.time() + shift_seconds + world.delivery.now() / 1000
+        effects = world.outcome.effects + effects_on_fakes(world, asserts=self.asserts)
+        return replace(
+            world.outcome, effects=without(effects, self.findings.ignore), started=started, ended=ended
+        )
+
+    def _call_test(self, world: World) -> None:
+        # The world is restored after the test's own connections have closed, and before its folder goes.
+        with ExitStack() as folders, world.entered(), ExitStack() as cleanup:
+            trial = Trial(world.delivery, cleanup)
+            trial._join(world, self._hooks, folders)  # noqa: SLF001 - no part of what a test gets
+            try:
+                self._body(trial)
+            finally:
+                if world.refusal is not None:  # a library can have caught it, or raised its own error
+                    raise world.refusal
+
+
+def _is_test_failure(error: BaseException) -> bool:
+    """Return whether an error means that the test has failed, unlike `KeyboardInterrupt` or a skip."""
+    is_from_pytest = type(error).__name__ == "Failed"  # `pytest.fail` and `pytest.raises` raise no `Exception`
+    return isinstance(error, Exception | NeverCompletesError) or is_from_pytest

@@ -1,0 +1,123 @@
+"""Shows one run as a table with a column for each worker, in text or HTML. report.py puts it in its verdict.
+
+In text, a crash after a charge looks like this:
+
+    worker A                        worker B
+    bank.charge(17)                                                 shop.py:7
+    crashes before it reports
+                                    takes J1, attempt 2
+                                    bank.charge(17) <-- again       shop.py:7
+"""
+
+import re
+import textwrap
+from collections.abc import Container
+from itertools import groupby
+
+from jobqueue.testing.story import Line, Story
+from jobqueue.wording import plural
+
+_REPEAT_MARKER = "<-- again"
+_CONTROL_CHARACTERS = re.compile(r"[\x00-\x09\x0b-\x1f\x7f-\x9f]")  # all but the newline
+
+_MAX_COLUMN_WIDTH = 48
+_COLUMN_GAP = 2
+_MAX_CALL_LENGTH = 200
+
+# A run with more than _MAX_LINES lines is shown as excerpts.
+_MAX_LINES = 60
+_MAX_HIGHLIGHTS = 6
+_CONTEXT_LINES = 4
+
+# Translucent, so that they fit both a light and a dark page.
+_REPEAT_TINT = "#e5484d40"
+_FAULT_TINT = "#f5a62340"
+
+
+def story_text(story: Story, again: Container[Line] = ()) -> str:
+    """Format a run as text, with a column for each worker; the lines in `again` are marked as repeats."""
+    rows = _rows(story, again)
+    workers = story.workers
+
+    longest = max((len(text) for _, text in rows), default=0)
+    text_width = min(longest, _MAX_COLUMN_WIDTH)
+    column_width = text_width + _COLUMN_GAP
+    table_width = column_width * len(workers)
+
+    header = "".join(f"worker {worker}".ljust(column_width) for worker in workers)
+    output = [header]
+    for line, text in rows:
+        indent = " " * column_width * workers.index(line.worker)
+        first, *rest = textwrap.wrap(text, text_width, subsequent_indent="    ", break_on_hyphens=False)
+        output.append((indent + first).ljust(table_width) + line.where)
+        output.extend(indent + continuation for continuation in rest)
+
+    table = "\n".join(f"    {row}".rstrip() for row in output)
+    return escape_control_characters(table)
+
+
+def story_html(story: Story, repeated: Container[Line]) -> str:
+    """Format a run as an HTML table, with a column for each worker."""
+    # Imported here, so that a test in a terminal doesn't load the simulator.
+    from jobqueue.simulation.drawing.columns import Step, worker_columns  # noqa: PLC0415
+    from jobqueue.simulation.drawing.svg import tag  # noqa: PLC0415
+
+    steps = []
+    for line, text in _rows(story, repeated):
+        if line in repeated:
+            tint = _REPEAT_TINT
+        elif line.fault:
+            tint = _FAULT_TINT
+        else:
+            tint = "none"
+
+        is_call = bool(line.name)
+        font = "font-family:monospace" if is_call else "font-style:italic"
+        description = tag("span", text, style=font)
+        location = tag("small", line.where, style="opacity:.75;display:inline-block")
+        steps.append(Step(line.worker, f"{description} {location}", tint))
+    return worker_columns(story.workers, steps)
+
+
+def _rows(story: Story, repeated: Container[Line]) -> list[tuple[Line, str]]:
+    """Return a run's lines, each with its text. One row stands in for each stretch of hidden lines."""
+    visible = _visible_indexes(story.lines, repeated)
+    rows: list[tuple[Line, str]] = []
+    for is_visible, indexes in groupby(range(len(story.lines)), key=lambda index: index in visible):
+        lines = [story.lines[index] for index in indexes]
+        if is_visible:
+            rows.extend((line, _line_text(line, repeated)) for line in lines)
+        else:
+            placeholder = Line("", worker=lines[0].worker)
+            rows.append((placeholder, f"... {plural(len(lines), 'line')} ..."))
+    return rows
+
+
+def _visible_indexes(lines: list[Line], repeated: Container[Line]) -> set[int]:
+    """Choose the lines to show: in a long run, those near its start, its end, a fault or a repeated effect."""
+    if len(lines) <= _MAX_LINES:
+        return set(range(len(lines)))
+
+    highlights = [index for index, line in enumerate(lines) if line.fault or line in repeated]
+    visible: set[int] = set()
+    for index in [0, *highlights[:_MAX_HIGHLIGHTS], len(lines) - 1]:
+        visible.update(range(index - _CONTEXT_LINES, index + _CONTEXT_LINES + 1))
+    return visible
+
+
+def _line_text(line: Line, repeated: Container[Line]) -> str:
+    parts = [_truncate(text) for text in (line.words, line.outcome) if text]
+    if line in repeated:
+        parts.append(_REPEAT_MARKER)
+    return " ".join(parts)
+
+
+def _truncate(text: str) -> str:
+    if len(text) <= _MAX_CALL_LENGTH:
+        return text
+    return text[: _MAX_CALL_LENGTH - len("...")] + "..."
+
+
+def escape_control_characters(text: str) -> str:
+    """Keep a terminal from acting on a job's data, by showing such characters as Python would write them."""
+    return _CONTROL_CHARACTERS.sub(lambda match: repr(match[0]).strip("'"), text)

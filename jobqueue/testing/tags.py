@@ -1,0 +1,37 @@
+"""The tags that a step can carry in `Line.tags`: facts about a call that its name doesn't show.
+
+The hooks in libraries/ and databases/ set them, and verdict/ reads them to choose its warnings and advice.
+A statement that writes also has its SQL verb as a tag, such as "UPDATE".
+"""
+
+
+class Tag:
+    """The tags' values. They are plain strings, because a test can read them from `trial.story`."""
+
+    READ = "read"  # the call changes nothing
+
+    # Statements of an ORM
+    DJANGO = "django"
+    SQLALCHEMY = "sqlalchemy"
+    LOCKS = "locks"  # SELECT FOR UPDATE
+    MANY_COLUMNS = "many columns"  # an UPDATE that sets more than one
+    RELATIVE = "relative"  # an UPDATE that computes its value, as in "SET stock = stock - 1"
+
+    # Requests
+    HTTP = "http"
+    AWS = "aws"
+    REPLACES = "replaces"  # a PUT or a DELETE, of which only the last one counts
+    KEYED = "keyed"  # a write with an idempotency key
+    UNKEYED = "unkeyed"  # a write without one
+
+    # Setting a key of Redis or a cache only if it's missing
+    TAKES_LOCK = "takes lock"  # the key was missing
+    FINDS_LOCK = "finds lock"  # it was there already
+
+    # Submitting a sub-task
+    UNCOMMITTED = "uncommitted"  # the job has written rows, and hasn't committed them yet
+
+    # Calls of something that the test watches by hand
+    ORM = "orm"  # it's an ORM's object, so one call can run several statements
+    COMPARED = "compared"  # it goes on into a hooked library, whose effects are compared
+    TIMED = "timed"  # it reads the simulated clock, as a lock with a timeout does

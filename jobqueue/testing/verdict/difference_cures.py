@@ -1,0 +1,154 @@
+"""With `auto`: suggests a fix for each effect that differs from a run without faults, if its cause is known.
+
+A difference (differences.py) says what is wrong, such as an extra row in "orders". The steps on that table or
+service say why: one took effect twice, or overwrote another job's change. The rules read the steps' tags
+(tags.py). Each returns a list with its advice, or an empty one if it doesn't apply. cures.py calls them.
+"""
+
+import re
+
+from jobqueue.testing.outside.effects import MAIL, TIMEOUT
+from jobqueue.testing.story import OVERLAP, ZOMBIE, Difference, Line, Story, faults_of
+from jobqueue.testing.tags import Tag
+from jobqueue.testing.verdict import mails
+from jobqueue.testing.verdict.advice import named
+from jobqueue.testing.verdict.idioms import idioms_of
+from jobqueue.testing.verdict.repeats import repeats
+from jobqueue.testing.verdict.shared_tokens import DISAGREES
+
+
+def cures_for_differences(story: Story, plain: Story) -> list[str]:
+    """Return the advice for each difference that has a known cause; `plain` is the run without faults."""
+    first_of = repeats(story, plain)
+    found = []
+    for difference in story.differences:
+        steps = [step for step in story.steps if step.subject == difference.subject]
+        found += (
+            _half_done(difference)
+            or _lost_update(story, difference, steps)
+            or _duplicate(story, difference, [step for step in steps if step in first_of], first_of)
+        )
+    return found
+
+
+def _half_done(difference: Difference) -> list[str]:
+    """Return advice if two related writes disagree, or a Redis key lacks its timeout; otherwise []."""
+    if difference.how == DISAGREES:
+        cure = "Store one first, unless one is stored already. Then read it back, and use that."
+        return [f"Each attempt made its own random value. {cure}"]
+    # That's how differences.py words a field that an effect lacks.
+    if difference.subject == "redis" and difference.words.endswith(f": {TIMEOUT} is untouched, not True"):
+        return [
+            "The key never expires. Set a value and its timeout in one step: set(..., ex=...), or a pipeline."
+        ]
+    return []
+
+
+def _lost_update(story: Story, difference: Difference, steps: list[Line]) -> list[str]:
+    """Return advice if one of a table's steps overwrote a change that another job had made; otherwise []."""
+    had_two_workers = not {ZOMBIE, OVERLAP}.isdisjoint(faults_of(story.plan))
+    if difference.how == "extra" or not had_two_workers:
+        return []
+    write = _stale_write(steps)
+    if write is None:
+        return []
+
+    idioms = idioms_of(write)
+    if any(_is_number(found) and usual is not None for found, usual in difference.values):
+        cure = f"Let the database add, with {idioms.add}, or read with {idioms.lock}."
+    elif Tag.MANY_COLUMNS in write.tags:
+        cure = f"Write only your own columns, with {idioms.own_columns}, or read with {idioms.lock}."
+    else:
+        cure = f"Read with {idioms.lock}."
+    return [f"{named(write)} overwrote another job's change with what it had read before. {cure}"]
+
+
+def _stale_write(steps: list[Line]) -> Line | None:
+    """Return the first UPDATE before which another job wrote, since its attempt's last read without a lock."""
+    for index, write in enumerate(steps):
+        if "UPDATE" not in write.tags or not write.changed or Tag.RELATIVE in write.tags:
+            continue
+        reads = [step for step in steps[:index] if Tag.READ in step.tags and step.is_same_attempt(write)]
+        if not reads or Tag.LOCKS in reads[-1].tags:
+            continue
+        since_the_read = steps[steps.index(reads[-1]) : index]
+        if any(step.changed and step.job != write.job for step in since_the_read):
+            return write
+    return None
+
+
+def _is_number(value: object) -> bool:
+    return isinstance(value, int | float) and not isinstance(value, bool)
+
+
+def _duplicate(
+    story: Story, difference: Difference, repeated: list[Line], first_of: dict[Line, Line]
+) -> list[str]:
+    """Return advice if a difference comes from one of the steps that took effect twice; otherwise []."""
+    if not repeated:
+        return []
+    if difference.subject == MAIL and mails.is_only_overlap(story):
+        return [f"Two jobs that overlap both sent {named(repeated[0])}. {mails.LOCK_IT}"]
+    if difference.how == "missing":
+        return []
+
+    # Requests to one host share a subject, and an ignored one can be repeated too.
+    on_this_path = [
+        step for step in repeated if Tag.HTTP in step.tags and f" {_path(step)} " in f"{difference.words} "
+    ]
+    step = on_this_path[0] if on_this_path else repeated[0]
+    return [_cure_for_repeat(step, first_of[step], difference)]
+
+
+def _cure_for_repeat(step: Line, first: Line, difference: Difference) -> str:
+    """Return the advice for a step that took effect again; `first` is the step that it repeats."""
+    start = f"{named(step)} took effect again"
+    has_other_arguments = step.words != first.words
+    # The words of a call to AWS don't show its token.
+    if Tag.KEYED in step.tags and (has_other_arguments or Tag.AWS in step.tags):
+        cure = f"{start}, with another idempotency key. Derive the key from the job's arguments."
+    elif Tag.UNKEYED in step.tags:
+        cure = (
+            f"{start}. A retry can't know whether the first request arrived. Send an idempotency key that each "
+            'attempt derives in the same way: headers={"Idempotency-Key": ...}. '
+            f'If the request only reads, pass ignore=["{endpoint_pattern(step)}"].'
+        )
+    elif step.subject == MAIL:
+        cure = (
+            f"{start}. {mails.RECORD_IT} Read each record right before its mail, because a zombie's list of "
+            "recipients is out of date. Then a fault repeats only the one in flight. "
+            "If two such jobs can overlap, they need a lock too: pass both to trial.run."
+        )
+    elif "INSERT" in step.tags and difference.how == "extra":
+        cure = (
+            f"{start}. Only the database can refuse a duplicate row: add a UniqueConstraint, and insert with "
+            f'{idioms_of(step).insert_once}. If duplicates do no harm, pass ignore=["{step.subject}"].'
+        )
+    elif "UPDATE" in step.tags and difference.how == "different":
+        cure = (
+            f"{start}. In the same transaction, record that the job is done, and skip the work if it is: "
+            f"insert a row with a UniqueConstraint, or check a flag with {idioms_of(step).lock}."
+        )
+    elif (step.subject == "s3" or Tag.REPLACES in step.tags) and has_other_arguments:
+        cure = f"{start}, under another name. Derive the name from the job's arguments."
+    elif step.subject in {"redis", "cache"}:
+        cure = (
+            f"{start}. A retry can't know how far the last attempt got. "
+            f'If each attempt should count, as in a rate limit, pass ignore=["{step.subject} KEY*"].'
+        )
+    else:
+        cure = f"{start}. A retry can't know how far the last attempt got."
+    return cure
+
+
+def endpoint_pattern(line: Line) -> str:
+    """Return an `ignore` pattern for a request's method, host and path, with `*` for numeric ids.
+
+    A pattern for the whole host would hide the job's other requests too.
+    """
+    return line.subject + re.sub(r"/\d+(?=/|$)", "/*", _path(line))
+
+
+def _path(request: Line) -> str:
+    """Return a request's path from its words: "/charges" for "POST bank.test/charges?a=1"."""
+    return re.split(r"[? ]", request.words.removeprefix(request.subject))[0]

@@ -1,0 +1,91 @@
+"""Puts the effects that matching.py has left over into words, as the `Difference`s that a report lists.
+
+    extra: mail (to='ann@shop.test', subject='Receipt')
+    missing: POST bank.test /charges (cents=100)
+    different: orders id=3: total is 2, not 1
+
+An extra and a missing effect on the same row, key or path are reported together, as "different".
+"""
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from jobqueue.testing.outside.effects import LABEL, Effect, Fields, Outcome, ignore_patterns
+from jobqueue.testing.story import Difference
+from jobqueue.testing.verdict.matching import Unmatched
+from jobqueue.testing.verdict.patterns import Patterns
+
+_LONGEST_VALUE = 60
+_MOST_CANDIDATES = 50  # among this many extra effects, a report looks for the one that a missing effect became
+
+
+class _Candidate(NamedTuple):
+    """An extra effect that a missing one may have become, and the fields in which the two differ."""
+
+    effect: Effect
+    mismatched: list[str]
+
+
+def describe(unmatched: Unmatched, outcome: Outcome, patterns: Patterns) -> Iterator[Difference]:
+    """Yield a `Difference` for each extra or missing effect of the run `outcome`."""
+    extra = list(unmatched.extra)
+    for expected in unmatched.missing:
+        closest = _closest(expected, extra[:_MOST_CANDIDATES], outcome, patterns)
+        if closest is None:
+            yield _extra_or_missing("missing", expected)
+        else:
+            extra.remove(closest.effect)
+            yield _different(closest.effect, expected, closest.mismatched)
+    for effect in extra:
+        yield _extra_or_missing("extra", effect)
+
+
+def _closest(expected: Effect, extra: list[Effect], outcome: Outcome, patterns: Patterns) -> _Candidate | None:
+    """Return the extra effect on the same row, key or path that differs least from `expected`."""
+    candidates = []
+    for effect in extra:
+        if effect.subject != expected.subject:
+            continue
+        mismatched = _mismatched_fields(patterns.of(expected), effect.labelled(), outcome, patterns)
+        if LABEL not in mismatched:
+            candidates.append(_Candidate(effect, mismatched))
+    return min(candidates, key=lambda candidate: len(candidate.mismatched), default=None)
+
+
+def _mismatched_fields(pattern: Fields, fields: Fields, outcome: Outcome, patterns: Patterns) -> list[str]:
+    """Return the names of the fields that don't fit the pattern, or that only one of the two has."""
+    names = []
+    for name in pattern | fields:
+        is_in_both = name in pattern and name in fields
+        if not is_in_both or not patterns.fits(pattern[name], fields[name], outcome):
+            names.append(name)
+    return names
+
+
+def _extra_or_missing(how: str, effect: Effect) -> Difference:
+    words = f"{how}: {_name(effect)}"
+    if effect.fields:
+        values = ", ".join(f"{name}={_value(effect, name)}" for name in effect.fields)
+        words += f" ({values})"
+    return Difference(how, effect.subject, words, patterns=ignore_patterns(effect))
+
+
+def _different(found: Effect, expected: Effect, names: list[str]) -> Difference:
+    changes = "; ".join(f"{name} is {_value(found, name)}, not {_value(expected, name)}" for name in names)
+    values = tuple((found.fields.get(name), expected.fields.get(name)) for name in names)
+    words = f"different: {_name(found)}: {changes}"
+    return Difference("different", found.subject, words, values, ignore_patterns(found, names))
+
+
+def _name(effect: Effect) -> str:
+    label = effect.label
+    if len(label) > _LONGEST_VALUE:
+        label = f"...{label[-_LONGEST_VALUE // 2 :]}"
+    return f"{effect.subject} {label}".strip()
+
+
+def _value(effect: Effect, name: str) -> str:
+    if name not in effect.fields:
+        return "untouched"  # cures.py looks for this word
+    text = repr(effect.fields[name])
+    return text if len(text) <= _LONGEST_VALUE else f"{text[: _LONGEST_VALUE - 3]}..."

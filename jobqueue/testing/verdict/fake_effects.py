@@ -1,0 +1,65 @@
+"""With `auto`: turns a run's calls to the test's own fakes into effects, to compare with a run without faults.
+
+A call that changed its fake becomes `Effect("bank.charge", "", {"call": "bank.charge(17)"})`. Of the calls with
+one idempotency key only the first counts. If the test has assertions, those judge its fakes instead, and only
+the keys are checked here. runner.py calls `effects_on_fakes` after each run.
+"""
+
+from jobqueue.testing.outside.effects import Effect, matches_ignore
+from jobqueue.testing.outside.keys import FirstUses, warn_of_possible_reuse
+from jobqueue.testing.outside.world import World
+from jobqueue.testing.story import ERROR, Line
+
+
+def calls_to_fakes(world: World) -> list[Line]:
+    """Return a run's calls that reached a fake. One that got an injected error didn't."""
+    return [line for line in world.story.lines if line.fake and line.fault != ERROR]
+
+
+def effects_on_fakes(world: World, *, asserts: bool) -> list[Effect]:
+    """Return the effects of a run's calls to fakes; none if the test `asserts` something itself."""
+    first_uses = FirstUses()
+    effects: dict[object, Effect] = {}  # calls with the same dict key count as one effect
+    for call in _writes(calls_to_fakes(world)):
+        if asserts:
+            world.findings.note(f"Only your own assertions judge {call.name}.")
+        elif call.key:
+            world.findings.note(f"It assumes that {call.name} honours its idempotency key.")
+
+        key_is_credential = _check_key_reuse(world, call, first_uses, asserts=asserts)
+        effect = Effect(call.name, "", {"call": call.words})
+        if call.doubtful_key_name and not call.changed:
+            # Only a guess says that this call changes anything. If it's repeated, fakes.py warns.
+            effects[call.name] = Effect(call.name, "", {})
+        elif call.key:
+            identity = call.words if key_is_credential else call.key
+            effects.setdefault((call.name, identity), effect)
+        else:
+            effects[call] = effect
+    return [] if asserts else list(effects.values())
+
+
+def _writes(calls: list[Line]) -> list[Line]:
+    """Return the calls that changed a fake. If a fake keeps nothing, its calls with a key count too."""
+    changed_fakes = {call.fake for call in calls if call.changed}
+    return [call for call in calls if call.changed or (call.key and call.fake not in changed_fakes)]
+
+
+def _check_key_reuse(world: World, call: Line, first_uses: FirstUses, *, asserts: bool) -> bool:
+    """Warn, or mark the run as unsafe, if a call has the idempotency key of a different call.
+
+    Returns:
+        Whether the value seems to be a credential and no key, so that the call still counts by itself.
+    """
+    if not call.key or matches_ignore(world.findings.ignore, call.name):
+        return False
+    conflict = first_uses.conflict(call.name, call.key, call.words, f"{call.words} ({call.where})")
+    if not conflict:
+        return False
+    if call.doubtful_key_name:
+        return warn_of_possible_reuse(world, call.name, call.doubtful_key_name, conflict)
+    if asserts:
+        world.findings.warn(conflict, about=call.name)
+    else:
+        world.mark_unsafe(conflict)
+    return False

@@ -1,0 +1,91 @@
+"""Pairs a run's effects with the expected ones, whatever their order, and returns those that are left over.
+
+An expected effect is one from a run without faults, with a pattern in which ids, times and tokens can vary
+(patterns.py). Each can be paired only once, so a mail that is sent twice leaves one "extra".
+comparison.py calls `match`.
+"""
+
+from collections import defaultdict
+from collections.abc import Callable
+from itertools import chain
+from typing import NamedTuple
+
+from jobqueue.testing.outside.effects import Effect, Fields, Outcome
+from jobqueue.testing.verdict.patterns import Patterns
+
+
+class Expected(NamedTuple):
+    """An effect of a run without faults, and its pattern from `Patterns.of`."""
+
+    effect: Effect
+    pattern: Fields
+
+
+class Unmatched(NamedTuple):
+    """The effects of a run that fit no pattern, and the expected effects that it lacks."""
+
+    extra: list[Effect]
+    missing: list[Effect]
+
+    def size(self) -> int:
+        """Return how many effects are left over on both sides."""
+        return len(self.extra) + len(self.missing)
+
+
+def match(all_expected: list[Expected], outcome: Outcome, patterns: Patterns) -> Unmatched:
+    """Pair as many of a run's effects as possible with the expected ones, and return the rest."""
+    expected, found = _without_equal_pairs(all_expected, outcome.effects)
+    found_fields = [effect.labelled() for effect in found]
+
+    def fits(expected_index: int, found_index: int) -> bool:
+        effect, pattern = expected[expected_index]
+        fields = found_fields[found_index]
+        if found[found_index].subject != effect.subject or fields.keys() != pattern.keys():
+            return False
+        return all(patterns.fits(pattern[name], value, outcome) for name, value in fields.items())
+
+    pairs = _maximum_matching(len(expected), len(found), fits)
+    paired = set(pairs.values())
+    return Unmatched(
+        extra=[effect for index, effect in enumerate(found) if index not in pairs],
+        missing=[effect for index, (effect, _) in enumerate(expected) if index not in paired],
+    )
+
+
+def _without_equal_pairs(expected: list[Expected], found: list[Effect]) -> tuple[list[Expected], list[Effect]]:
+    """Return both lists without the pairs in which nothing varies. A look-up finds those quickly."""
+    found_by_content: dict[object, list[Effect]] = defaultdict(list)
+    for effect in found:
+        found_by_content[effect.subject, frozenset(effect.labelled().items())].append(effect)
+
+    still_expected = []
+    for effect, pattern in expected:
+        if equal := found_by_content.get((effect.subject, frozenset(pattern.items()))):
+            equal.pop()
+        else:
+            still_expected.append(Expected(effect, pattern))
+    return still_expected, list(chain.from_iterable(found_by_content.values()))
+
+
+def _maximum_matching(patterns: int, effects: int, fits: Callable[[int, int], bool]) -> dict[int, int]:
+    """Pair as many patterns as possible with an effect each, by their indexes. Return each effect's pattern.
+
+    An effect can fit several patterns, so the first fit isn't always right. This is bipartite matching: a
+    pattern takes an effect from an earlier pattern if that one can find another.
+    """
+    pattern_of: dict[int, int] = {}
+
+    def find_effect(pattern: int, tried: set[int]) -> bool:
+        free_first = sorted(range(effects), key=lambda effect: effect in pattern_of)
+        for effect in free_first:
+            if effect in tried or not fits(pattern, effect):
+                continue
+            tried.add(effect)
+            if effect not in pattern_of or find_effect(pattern_of[effect], tried):
+                pattern_of[effect] = pattern
+                return True
+        return False
+
+    for pattern in range(patterns):
+        find_effect(pattern, set())
+    return pattern_of

@@ -1,0 +1,50 @@
+"""Finds the steps of a failing run that took effect again, such as a retry's second charge.
+
+A report marks those with "<-- again", and the advice is based on them. A loop makes a call several times
+without any fault, so a step is a repeat only beyond what the same line of code does in the run without faults.
+"""
+
+from collections import Counter, defaultdict
+
+from jobqueue.testing.story import Line, Story
+
+
+def repeats(story: Story, plain: Story) -> dict[Line, Line]:
+    """Map each step that takes effect again to the first such step; `plain` is the run without faults.
+
+    If `auto` has found differences, only the effects that differ when the run ends count. Job numbers are
+    then ignored, so a sub-task that was submitted twice counts as one job.
+    """
+    by_job = not story.differences
+    usual_by_site: dict[object, Counter[str]] = defaultdict(Counter)  # the counts, by a call's words
+    for step in plain.lines:
+        if step.changed:
+            usual_by_site[_site(step, by_job=by_job)][step.words] += 1
+
+    earlier: dict[object, list[Line]] = defaultdict(list)
+    first_of = {}
+    for step in _effects_that_matter(story):
+        site = _site(step, by_job=by_job)
+        usual = usual_by_site[site]
+        is_in_loop = usual.total() > 1  # then other arguments are just the next item, and no repeat
+        same_calls = earlier[site, step.words if is_in_loop else None]
+        # The words can hold ids that differ between runs. Then the line's most frequent call is the measure.
+        allowed = usual[step.words] or max(usual.values(), default=1)
+        if len(same_calls) >= allowed:
+            first_of[step] = same_calls[0]
+        same_calls.append(step)
+    return first_of
+
+
+def _effects_that_matter(story: Story) -> list[Line]:
+    """Return the steps that changed something; with differences, only those on a subject that is wrong."""
+    effects = [step for step in story.lines if step.changed]
+    if not story.differences:
+        return effects
+    wrong_subjects = {difference.subject for difference in story.differences if difference.how != "missing"}
+    return [step for step in effects if (step.subject or step.name) in wrong_subjects]
+
+
+def _site(step: Line, *, by_job: bool) -> object:
+    """Return what identifies a call across runs, whatever its arguments."""
+    return (step.job, step.name, step.where) if by_job else (step.name, step.where)
