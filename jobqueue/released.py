@@ -211,6 +211,9 @@ MOVED = {
     "lesson_threads": "lesson.props.l06_threads",
     "lesson_timeline": "lesson.views lesson.embedding lesson.references",
     "lesson_tiny": "lesson.tiny_queue lesson.tiny_play lesson.own_function",
+    "webui.bench.growth": "webui.bench.latency",
+    "webui.bench.races": "webui.bench.tables",
+    "webui.compare.driver": "webui.compare.processes",
     "webui.site.manual": "webui.reading.manual",
 }
 """For each module, the places that now have its names, separated by spaces; `module:Class` for methods."""

@@ -12,7 +12,7 @@ from click.testing import CliRunner
 
 from webui.bench.kit import Kit, kit
 from webui.bench.race import Contestant, Race, run
-from webui.bench.races import figures, table
+from webui.bench.tables import figures, table
 from webui.cli import main
 
 if TYPE_CHECKING:

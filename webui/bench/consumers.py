@@ -13,7 +13,7 @@ from contextlib import closing, contextmanager
 from functools import cache, partial
 from importlib import import_module
 from socket import create_connection, create_server
-from typing import Any, TextIO
+from typing import Any, NamedTuple, TextIO
 
 from jobqueue import RetryPolicy, SystemClock, open_queue
 from webui.bench.race import Contestant, Subject
@@ -32,7 +32,7 @@ def _send(channel: TextIO, text: str) -> None:
 
 # -- in the worker's process -------------------------------------------------------------------------------
 
-_done: list[str] = []
+_done: list[str] = []  # the payloads since the last gate
 
 
 @cache
@@ -53,20 +53,27 @@ def job(payload: str) -> None:
 
 
 handlers = {"mail": lambda context: job(context.lease.payload)}
+"""What `jobkit worker --handlers` finds in this module."""
 
 
-def _huey_at(file: str) -> tuple[Any, Callable[[str], object]]:
-    """Return a huey on this SQLite file, and the function that submits a payload to it."""
+class _Huey(NamedTuple):
+    """A huey instance, and its task, which submits a job when it's called with a payload."""
+
+    instance: Any
+    submit: Callable[[str], object]
+
+
+def _huey_at(file: str) -> _Huey:
+    """Return a huey on this SQLite file, with `job` as its task."""
     huey = import_module("huey").SqliteHuey(filename=file, results=False, strict_fifo=True, fsync=True)
-    return huey, huey.task()(job)
+    return _Huey(huey, submit=huey.task()(job))
 
 
 def __getattr__(name: str) -> Any:
-    """Return `huey`, the instance that its consumer asks for."""
+    """Return this module's `huey`, which huey's consumer asks for. It's made on demand: huey is optional."""
     if name != "huey":
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    huey, _ = _huey_at(os.environ[_FILE])
-    return huey
+    return _huey_at(os.environ[_FILE]).instance
 
 
 # -- in the benchmark's process ----------------------------------------------------------------------------
@@ -86,7 +93,7 @@ class Consumer:
 
     def work(self, batch: int) -> list[str]:  # noqa: ARG002 - one by one
         """Unblock the worker, wait until it reaches the next gate job, and return the payloads it did."""
-        _send(self._channel, "")
+        _send(self._channel, "")  # any line opens the gate
         return self._channel.readline().removesuffix("\n").split("\t")
 
 

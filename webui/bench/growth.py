@@ -1,33 +1,23 @@
-"""Measures how jobkit's throughput scales with batch size, rows, workers and tenants, and a job's latency."""
+"""Measures how jobkit's throughput changes with the batch size, and the number of rows, workers and tenants.
+
+Each measurement is an untitled `Race` (race.py) with only jobkit in it. cli/bench.py prints each series as a
+`chart`. `new_file` and `new_database` return the URL of a new, empty queue; without a server it is None.
+"""
 
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from functools import partial
-from queue import Queue
-from random import Random
-from statistics import median, quantiles
-from threading import Event, Thread
-from time import perf_counter
+from statistics import median
 
-from jobqueue import JobQueue, RetryPolicy, SystemClock, WeightedBands, Worker, open_queue
-from jobqueue.client import QueueClient
-from jobqueue.worker_queue import LeasingQueue
-from webui import create_app
-from webui.auth import Access, Grant, Role, hash_of
-from webui.bench.kit import Kit, kit
+from jobqueue import JobQueue, SystemClock, WeightedBands, open_queue
+from webui.bench.kit import POLICY, Kit, kit
 from webui.bench.race import Contestant, NewPlace, Race, run
-from webui.live.service import Service
-from webui.server import listen, serving
 
 BATCHES = (1, 5, 20, 100)
 WORKERS = (1, 2, 4)
 ROWS = (0, 1_000, 10_000, 100_000)
 TENANTS = (1, 100, 10_000)
-POLICY = RetryPolicy(3, 1000, 60_000)
 _BAR_WIDTH = 30
-_TOKEN = "bench"  # noqa: S105 - a server that only this program knows, for a minute
-_REST_SECONDS = (0.02, 0.2)
-"""The range of the random pause before each submit, which lets the worker become idle."""
 
 
 def growth(
@@ -41,7 +31,7 @@ def growth(
         rates = {batch: _rate(Race("", [kit()], place, jobs, batch=batch), rounds) for batch in BATCHES}
         yield (f"{name}: jobs claimed and completed per second, by size of the batch", rates)
 
-        rates = _rates_by_size(_beside_rows, ROWS, place, jobs, rounds)
+        rates = _rates_by_size(_with_waiting_rows, ROWS, place, jobs, rounds)
         yield (f"{name}: the same one by one, by the number of other jobs that are due later", rates)
 
     if new_database is not None:
@@ -77,7 +67,7 @@ def _rates_by_size(
 
 
 @contextmanager
-def _beside_rows(rows: int, place: str) -> Iterator[Kit]:
+def _with_waiting_rows(rows: int, place: str) -> Iterator[Kit]:
     """Open a queue that already holds `rows` jobs, which are due in the far future."""
     with open_queue(place, SystemClock(), POLICY) as queue:
         for _ in range(rows // 1000):
@@ -88,13 +78,19 @@ def _beside_rows(rows: int, place: str) -> Iterator[Kit]:
 @contextmanager
 def _with_tenants(tenants: int, place: str) -> Iterator[Kit]:
     """Open a queue with fair scheduling, whose jobs are dealt out among this many tenants."""
+    yield _KitWithTenants(open_queue(place, SystemClock(), POLICY, scheduler=WeightedBands()), tenants)
 
-    class Shared(Kit):
-        def submit(self, payloads: Sequence[str], batch: int) -> None:  # noqa: ARG002 - one by one
-            for number, payload in enumerate(payloads):
-                self._queue.submit("mail", payload, tenant=f"{number % tenants:05}")
 
-    yield Shared(open_queue(place, SystemClock(), POLICY, scheduler=WeightedBands()))
+class _KitWithTenants(Kit):
+    """Submits its jobs for one tenant after another."""
+
+    def __init__(self, queue: JobQueue, tenants: int) -> None:
+        super().__init__(queue)
+        self._tenants = tenants
+
+    def submit(self, payloads: Sequence[str], batch: int) -> None:  # noqa: ARG002 - one by one
+        for number, payload in enumerate(payloads):
+            self._queue.submit("mail", payload, tenant=f"{number % self._tenants:05}")
 
 
 def chart(title: str, rates: dict[int, float]) -> str:
@@ -112,57 +108,3 @@ def chart(title: str, rates: dict[int, float]) -> str:
         bar = "#" * int(rate / highest * _BAR_WIDTH)
         lines.append(f"    {size:>7,}  {bar:<{_BAR_WIDTH}}  {rate:>6,.0f}")
     return "\n".join(lines)
-
-
-def latencies(queue: LeasingQueue, submit: Callable[[str], object], jobs: int) -> tuple[float, float]:
-    """Return the median and 95th percentile of the time from a submit to the job's start, in milliseconds.
-
-    Args:
-        queue: the queue that the worker polls.
-        submit: submits a job of the given type to that queue, possibly over another connection.
-        jobs: how many jobs to time, one after the other; at least two.
-    """
-    started: Queue[float] = Queue()
-    worker = Worker(
-        queue, {"mail": lambda _: started.put(perf_counter())}, worker_id="w", lease_millis=60_000, seed=1
-    )
-    thread = Thread(target=worker.run)
-    thread.start()
-    random = Random(1)  # noqa: S311 - it spreads submits
-    waits_millis = []
-    try:
-        for _ in range(jobs):
-            Event().wait(random.uniform(*_REST_SECONDS))
-            began = perf_counter()
-            submit("mail")
-            waits_millis.append((started.get(timeout=60) - began) * 1000)
-    finally:
-        worker.stop()
-        thread.join()
-    cuts = quantiles(waits_millis, n=20, method="inclusive")  # at 5%, 10%, ... 95%
-    return cuts[9], cuts[18]
-
-
-@contextmanager
-def _served(queue: JobQueue) -> Iterator[QueueClient]:
-    """Serve a queue over HTTP; yield a worker's client of it."""
-    access = Access([(hash_of(_TOKEN), Grant("bench", Role.WORKER, None))], is_configured=True)
-    sock = listen("127.0.0.1", None, defaults=())
-    port = sock.getsockname()[1]
-    with serving(create_app({}, Service(queue, access)), sock):
-        yield QueueClient(f"http://127.0.0.1:{port}/", _TOKEN)
-
-
-def all_latencies(places: dict[str, str], jobs: int) -> dict[str, tuple[float, float]]:
-    """Return (median, p95) start latencies for each queue URL by name, and for the memory queue over HTTP."""
-    found = {}
-    for name, place in places.items():
-        with open_queue(place, SystemClock(), POLICY) as queue:
-            if place == "memory:":
-                found[name] = latencies(queue, queue.submit, jobs)
-                with _served(queue) as client:
-                    found[f"{name}, over HTTP"] = latencies(client, queue.submit, jobs)
-            else:
-                with open_queue(place, SystemClock(), POLICY) as other:  # as another process would
-                    found[name] = latencies(queue, other.submit, jobs)
-    return found

@@ -9,6 +9,7 @@ from jobqueue import JobQueue, RetryPolicy, SystemClock, open_queue
 from webui.bench.race import Contestant, Subject
 
 LEASE_MILLIS = 60_000
+POLICY = RetryPolicy(max_attempts=3, base_backoff_millis=1000, max_backoff_millis=60_000)
 
 
 class Kit:
@@ -43,7 +44,7 @@ class Kit:
 
 @contextmanager
 def _open(place: str, *, has_board: bool = False, **options: Any) -> Iterator[Subject]:
-    with open_queue(place, SystemClock(), RetryPolicy(3, 1000, 60_000), **options) as queue:
+    with open_queue(place, SystemClock(), POLICY, **options) as queue:
         if has_board:  # ask what the live pages ask, so that the store creates their indexes
             queue.stats()
             queue.list_jobs()

@@ -1,16 +1,19 @@
-"""The in-memory benchmark's contestants: jobkit, a bare heap, `queue.PriorityQueue` and huey."""
+"""The in-memory benchmark's contestants: jobkit, a bare heap, `queue.PriorityQueue` and huey.
+
+Each adapter is a `Subject` (race.py): it submits a round's jobs, and then works until none is left.
+"""
 
 import heapq
 import threading
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Sequence
+from contextlib import nullcontext
 from importlib import import_module
 from itertools import count
 from queue import Empty, PriorityQueue
 from typing import Any
 
 from webui.bench.kit import kit
-from webui.bench.race import Contestant, Subject
+from webui.bench.race import Contestant
 
 
 class BareHeap:
@@ -29,22 +32,22 @@ class BareHeap:
             with self._lock:
                 number = next(self._numbers)
                 self._jobs[number] = payload
-                heapq.heappush(self._ready, (0, number))
+                heapq.heappush(self._ready, (0, number))  # all jobs have the priority 0
 
     def work(self, batch: int) -> list[str]:  # noqa: ARG002 - one by one
         """Pop and finish jobs until none is left, and return their payloads."""
         done = []
         while self._ready:
-            with self._lock:
+            with self._lock:  # the claim
                 _, number = heapq.heappop(self._ready)
                 self._running[number] = "w"
-            with self._lock:
+            with self._lock:  # the completion, which is a separate call in a real queue
                 del self._running[number]
                 done.append(self._jobs[number])
         return done
 
 
-class Standard:
+class StandardQueue:
     """The benchmark adapter for `queue.PriorityQueue`, which keeps no record of a job once it is taken."""
 
     def __init__(self) -> None:
@@ -61,25 +64,11 @@ class Standard:
         done = []
         try:
             while True:
-                done.append(self._queue.get_nowait()[2])
+                _priority, _number, payload = self._queue.get_nowait()
+                done.append(payload)
                 self._queue.task_done()
         except Empty:
             return done
-
-
-@contextmanager
-def _heap(_: str) -> Iterator[Subject]:
-    yield BareHeap()
-
-
-@contextmanager
-def _standard(_: str) -> Iterator[Subject]:
-    yield Standard()
-
-
-@contextmanager
-def _huey(_: str) -> Iterator[Subject]:
-    yield Huey(import_module("huey").MemoryHuey(results=False))
 
 
 class Huey:
@@ -110,9 +99,14 @@ class Huey:
         return done
 
 
+def _memory_huey() -> Huey:
+    return Huey(import_module("huey").MemoryHuey(results=False))
+
+
+# A contestant is opened with a queue's URL. These need none, and have nothing to close.
 CONTESTANTS = (
     kit(),
-    Contestant("bare heap under a lock", _heap),
-    Contestant("queue.PriorityQueue", _standard),
-    Contestant("huey, MemoryHuey", _huey, "huey"),
+    Contestant("bare heap under a lock", lambda _url: nullcontext(BareHeap())),
+    Contestant("queue.PriorityQueue", lambda _url: nullcontext(StandardQueue())),
+    Contestant("huey, MemoryHuey", lambda _url: nullcontext(_memory_huey()), package="huey"),
 )

@@ -1,5 +1,6 @@
 """Runs a benchmark (a "race"): several queues do the same jobs in rounds, and their results are verified.
 
+In each round, every queue submits the same jobs and then claims and finishes them, and both parts are timed.
 A machine's load varies, so queues are only compared within one round, and the median over the rounds counts.
 """
 
@@ -10,7 +11,6 @@ from importlib.metadata import PackageNotFoundError, version
 from itertools import count
 from multiprocessing import get_context
 from multiprocessing.connection import Connection
-from statistics import median
 from time import perf_counter
 from typing import NamedTuple, Protocol
 
@@ -94,13 +94,8 @@ class Result:
     submit: list[float] = field(default_factory=list)
     work: list[float] = field(default_factory=list)
 
-    def ratio(self, first: "Result", part: str) -> float:
-        """Return how many times as fast `first` was in "submit" or "work", as the median over the rounds."""
-        pairs: Iterator[tuple[float, float]] = zip(getattr(self, part), getattr(first, part), strict=True)
-        return median(seconds / of_first for seconds, of_first in pairs)
 
-
-class _Lane(NamedTuple):
+class _OpenQueue(NamedTuple):
     """A queue that is open for a benchmark."""
 
     subject: Subject
@@ -113,41 +108,40 @@ def run(race: Race, rounds: int) -> list[Result]:
     results = [Result(contestant.name, contestant.version()) for contestant in race.contestants]
     job_numbers = count()
     with ExitStack() as stack:
-        lanes = []
+        queues = []
         for contestant, result in zip(race.contestants, results, strict=True):
             if result.version is None:
                 result.fault = f"not installed: {contestant.package}"
                 continue
             place = race.place()
             subject = stack.enter_context(contestant.opens(place))
-            if race.workers > 1:
-                lanes.append(_Lane(subject, stack.enter_context(_workers(contestant, place, race)), result))
-            else:
-                lanes.append(_Lane(subject, subject.work, result))
+            work = stack.enter_context(_workers(contestant, place, race)) if race.workers > 1 else subject.work
+            queues.append(_OpenQueue(subject, work, result))
 
         for round_number in range(rounds + 1):
             payloads = [f"job {next(job_numbers)}" for _ in range(race.jobs)]
             # Another queue begins each round: the first one finds the machine as the last round left it.
-            for turn in range(len(lanes)):
-                lane = lanes[(round_number + turn) % len(lanes)]
-                if not lane.result.fault:
-                    _run_round(race, lane, payloads, is_warm_up=round_number == 0)
+            for turn in range(len(queues)):
+                queue = queues[(round_number + turn) % len(queues)]
+                if not queue.result.fault:
+                    _run_round(race, queue, payloads, is_warm_up=round_number == 0)
     return results
 
 
-def _run_round(race: Race, lane: _Lane, payloads: list[str], *, is_warm_up: bool) -> None:
+def _run_round(race: Race, queue: _OpenQueue, payloads: list[str], *, is_warm_up: bool) -> None:
     """Have one queue submit and do a round's jobs. Record its fault, if any, and its timings."""
     began = perf_counter()
-    lane.subject.submit(payloads, race.batch)
+    queue.subject.submit(payloads, race.batch)
     submitted = perf_counter()
-    done = lane.work(race.batch)
+    done = queue.work(race.batch)
     ended = perf_counter()
 
-    in_any_order = race.batch if race.workers == 1 else race.jobs  # several workers keep no order
-    lane.result.fault = fault_of(payloads, done, in_any_order)
+    # The order within a batch is free. Several workers keep no order, so their whole round counts as one batch.
+    batch = race.batch if race.workers == 1 else race.jobs
+    queue.result.fault = fault_of(payloads, done, batch)
     if not is_warm_up:
-        lane.result.submit.append(submitted - began)
-        lane.result.work.append(ended - submitted)
+        queue.result.submit.append(submitted - began)
+        queue.result.work.append(ended - submitted)
 
 
 def fault_of(submitted: Sequence[str], done: Sequence[str], batch: int) -> str:

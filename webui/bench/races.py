@@ -1,24 +1,22 @@
-"""Lists the benchmarks of `jobkit bench`, and formats their results as tables and as JSON values.
+"""Lists the benchmarks of `jobkit bench`, and provides the files and databases that they run on.
 
-`cli/bench.py` calls these. A race is one benchmark (`race.py`), and a place is the URL of a queue to run it on.
-A row holds one queue's figures, as they appear in the JSON report.
+cli/bench.py calls these. A race is one benchmark of several queues (race.py), and a place is the URL of a new,
+empty queue to run it on. tables.py formats the results.
 """
 
 import os
 import platform
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from datetime import UTC, datetime
 from itertools import count
 from pathlib import Path
-from statistics import median
 from tempfile import mkdtemp
 from typing import Any
 
 from exercises import postgres_server
 from webui.bench import consumers, memory, sqlite
-from webui.bench.race import NewPlace, Race, Result
-from webui.bench.simulation import JOBS_A_MILLI
+from webui.bench.race import NewPlace, Race
 
 BATCH_ON_SQLITE = 50
 BATCH_ON_POSTGRES = 10
@@ -97,69 +95,3 @@ def machine() -> dict[str, Any]:
         "python": platform.python_version(),
         "sqlite": sqlite.VERSION,
     }
-
-
-def figures(result: Result, first: Result, jobs: int) -> dict[str, Any]:
-    """Return a queue's jobs per second and its ratios to the first queue, or its fault if it has one."""
-    row: dict[str, Any] = {"name": result.name, "version": result.version}
-    if result.fault or first.fault:
-        return {**row, "fault": result.fault or f"{first.name}: {first.fault}"}
-    for part in ("submit", "work"):
-        row[f"{part}_per_second"] = round(jobs / median(getattr(result, part)))
-        row[f"{part}_ratio"] = round(result.ratio(first, part), 2)
-    return row
-
-
-def table(title: str, rows: Sequence[Mapping[str, Any]]) -> str:
-    """Return the results of one benchmark as a Markdown table."""
-    speed = f"{rows[0]['name']}'s speed"
-    heads = [title, "submits/s", speed, "claims + completions/s", speed]
-    body = []
-    for row in rows:
-        name = f"{row['name']} {row['version'] or ''}".strip()
-        if "fault" in row:
-            body.append([name, row["fault"], "", "", ""])
-            continue
-        cells = [name]
-        for part in ("submit", "work"):
-            cells += [f"{row[f'{part}_per_second']:,}", f"{row[f'{part}_ratio']:.2f} x"]
-        body.append(cells)
-    return _markdown_table(heads, body)
-
-
-def latency_table(found: Mapping[str, tuple[float, float]]) -> str:
-    """Return the latencies as a table in Markdown."""
-    rows = [[name, f"{middle:.1f} ms", f"{high:.1f} ms"] for name, (middle, high) in found.items()]
-    return _markdown_table(["An idle worker starts a new job after", "median", "p95"], rows)
-
-
-def speed_table(found: Mapping[str, float | str]) -> str:
-    """Return how fast simulations are, as a table in Markdown."""
-    events = 3 * 1000 * JOBS_A_MILLI  # in a simulated second: each job arrives, starts and ends
-    rows = []
-    for name, speed in found.items():
-        if isinstance(speed, str):  # why it couldn't be measured
-            rows.append([name, speed, ""])
-        else:
-            rows.append([name, f"{speed:.1f} x", f"{speed * events:,.0f}"])
-    heads = ["10,000 jobs/s for 2,000 slots, simulated", "real time", "events/s"]
-    return _markdown_table(heads, rows)
-
-
-def _markdown_table(heads: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
-    """Format a Markdown table, with its first column aligned to the left and the others to the right.
-
-    >>> print(_markdown_table(["a", "b"], [["long", "1"]]))
-    | a    |   b |
-    | ---- | --: |
-    | long |   1 |
-    """
-    widths = [max(len("---"), *map(len, column)) for column in zip(heads, *rows, strict=True)]
-    name_width, *figure_widths = widths
-    rule = ["-" * name_width, *(":".rjust(width, "-") for width in figure_widths)]
-
-    lines = []
-    for name, *cells in (heads, rule, *rows):
-        aligned = [cell.rjust(width) for cell, width in zip(cells, figure_widths, strict=True)]
-        lines.append(f"| {' | '.join([name.ljust(name_width), *aligned])} |")
-    return "\n".join(lines)

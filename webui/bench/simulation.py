@@ -1,4 +1,8 @@
-"""Benchmarks the simulator against SimPy, on a load of 10,000 jobs a second for 2,000 worker slots."""
+"""Benchmarks the simulator against SimPy, on a load of 10,000 jobs a second for 2,000 worker slots.
+
+Ten jobs arrive in each millisecond, and each takes 180 ms, so 1,800 slots are busy and no job waits.
+cli/bench.py calls `speeds`.
+"""
 
 from collections.abc import Callable
 from functools import partial
@@ -7,45 +11,55 @@ from statistics import median
 from time import process_time
 from typing import Any
 
-from jobqueue import JobQueue, Lease, ManualClock, RetryPolicy
+from jobqueue import JobQueue, Lease, ManualClock
 from jobqueue.simulation.engine import Engine
+from webui.bench.kit import LEASE_MILLIS, POLICY
 
 JOBS_A_MILLI = 10
 SLOTS = 2_000
 WORK_MILLIS = 180
 
 
-def with_jobkit(millis: int) -> int:
-    """Simulate `millis` of the load on a real `JobQueue`, with leases. Return how many jobs were done."""
-    clock = ManualClock()
-    engine = Engine(clock)
-    queue = JobQueue(clock, RetryPolicy(3, 1000, 60_000), keep_finished=0)
-    free_slots = SLOTS
-    done = 0
+class _JobkitLoad:
+    """The load on a real `JobQueue`, with leases. The engine calls each method at its simulated time."""
 
-    def arrive() -> None:
+    def __init__(self, millis: int) -> None:
+        self._millis = millis
+        self._clock = ManualClock()
+        self._engine = Engine(self._clock)
+        self._queue = JobQueue(self._clock, POLICY, keep_finished=0)
+        self._free_slots = SLOTS
+        self._done = 0
+
+    def run(self) -> int:
+        """Simulate until the last job has had time to finish, and return how many were done."""
+        self._engine.plan(0, self._arrive)
+        self._engine.run_until(self._millis + WORK_MILLIS)
+        return self._done
+
+    def _arrive(self) -> None:
         for _ in range(JOBS_A_MILLI):
-            queue.submit("mail")
-        start()
-        if clock.now() + 1 < millis:
-            engine.plan(clock.now() + 1, arrive)
+            self._queue.submit("mail")
+        self._fill_slots()
+        next_arrival = self._clock.now() + 1
+        if next_arrival < self._millis:
+            self._engine.plan(next_arrival, self._arrive)
 
-    def start() -> None:
-        nonlocal free_slots
-        while free_slots and (lease := queue.poll("w", 60_000)):
-            free_slots -= 1
-            engine.plan(clock.now() + WORK_MILLIS, partial(finish, lease))
+    def _fill_slots(self) -> None:
+        while self._free_slots and (lease := self._queue.poll("w", LEASE_MILLIS)):
+            self._free_slots -= 1
+            self._engine.plan(self._clock.now() + WORK_MILLIS, partial(self._finish, lease))
 
-    def finish(lease: Lease) -> None:
-        nonlocal free_slots, done
-        queue.complete(lease.job_id, lease.token)
-        free_slots += 1
-        done += 1
-        start()
+    def _finish(self, lease: Lease) -> None:
+        self._queue.complete(lease.job_id, lease.token)
+        self._free_slots += 1
+        self._done += 1
+        self._fill_slots()
 
-    engine.plan(0, arrive)
-    engine.run_until(millis + WORK_MILLIS)
-    return done
+
+def with_jobkit(millis: int) -> int:
+    """Simulate `millis` of the load with jobkit's simulator. Return how many jobs were done."""
+    return _JobkitLoad(millis).run()
 
 
 def with_simpy(millis: int) -> int:
@@ -80,6 +94,7 @@ def speeds(millis: int, rounds: int) -> dict[str, float | str]:
 
 
 def _speed(simulate: Callable[[int], int], millis: int, rounds: int) -> float | str:
+    """Return simulated time divided by processor time, as the median of the rounds; or why there is none."""
     spent = []
     for _ in range(rounds):
         began = process_time()

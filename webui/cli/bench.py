@@ -39,8 +39,9 @@ def bench(parts: tuple[str, ...], jobs: int, rounds: int, server: str | None, fi
     "jobkit's speed" next to a queue is the median of all rounds: 2.00 x means that jobkit is twice as fast. A
     queue that loses a job, does one twice or breaks the order gets no figures.
     """
-    from webui.bench import races  # noqa: PLC0415 - the other commands don't need it
-    from webui.bench.growth import all_latencies, chart, growth  # noqa: PLC0415 - likewise
+    from webui.bench import races, tables  # noqa: PLC0415 - the other commands don't need it
+    from webui.bench.growth import chart, growth  # noqa: PLC0415 - likewise
+    from webui.bench.latency import all_latencies  # noqa: PLC0415 - likewise
     from webui.bench.race import run  # noqa: PLC0415 - likewise
     from webui.bench.simulation import speeds  # noqa: PLC0415 - likewise
 
@@ -59,19 +60,19 @@ def bench(parts: tuple[str, ...], jobs: int, rounds: int, server: str | None, fi
         with tempfile.TemporaryDirectory(prefix="jobkit-bench-") as folder, races.databases(server) as new_db:
             for race in races.races(parts, jobs, Path(folder), new_db):
                 results = run(race, rounds)
-                rows = [races.figures(result, results[0], race.jobs) for result in results]
+                rows = [tables.figures(result, results[0], race.jobs) for result in results]
                 report["races"].append({"title": race.title, "jobs": race.jobs, "queues": rows})
-                say_lines("\n" + races.table(race.title, rows))
+                say_lines("\n" + tables.table(race.title, rows))
             if "latency" in parts:
                 report["latency"] = all_latencies(races.places(Path(folder), new_db), min(jobs, _ENOUGH_WAITS))
-                say_lines("\n" + races.latency_table(report["latency"]))
+                say_lines("\n" + tables.latency_table(report["latency"]))
             if "growth" in parts:
                 for title, rates in growth(races.new_files(Path(folder)), new_db, jobs, rounds):
                     report["growth"][title] = rates
                     say_lines(f"\n{chart(title, rates)}")
             if "simulation" in parts:
                 report["simulation"] = speeds(jobs * _MILLIS_A_JOB, rounds)
-                say_lines("\n" + races.speed_table(report["simulation"]))
+                say_lines("\n" + tables.speed_table(report["simulation"]))
     except ConnectionError as error:
         raise click.ClickException(str(error)) from error
     if file is not None:

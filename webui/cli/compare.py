@@ -6,8 +6,8 @@ from collections.abc import Iterable
 import click
 
 from webui.cli.terminal import examples, say, say_lines
-from webui.compare.driver import RunFailedError
 from webui.compare.outcome import OUTCOMES, Run
+from webui.compare.processes import RunFailedError
 from webui.compare.recorded import live_or_recorded, table
 from webui.compare.source import task_source
 from webui.compare.systems import STORIES, SYSTEMS, Settings, find

@@ -1,4 +1,4 @@
-"""The job that every system runs, and the journal in which all processes of a run note what happens.
+"""The job that every system runs, and what each process of a run knows about its experiment.
 
 The driver gives each process its name, the experiment, the settings and the broker's URL in the environment.
 They're read on import, and are empty outside a run. The files are in the current folder, which is the run's.
@@ -12,9 +12,9 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from webui.compare import journal
 from webui.compare.systems import LONG_SECONDS
 
-JOURNAL = "journal.jsonl"
 AT_THE_EFFECT = "at-the-effect"
 """A file that the zombie creates when it's ready to be frozen."""
 _GIVEN: dict[str, Any] = json.loads(os.environ.get("JOBKIT_RUN", "{}"))
@@ -41,9 +41,8 @@ class Status(NamedTuple):
 
 
 def note(kind: str, detail: object = None) -> None:
-    """Add a line to the journal. One short append doesn't mix with another process's."""
-    with Path(JOURNAL).open("a", encoding="utf-8") as journal:
-        journal.write(json.dumps([time.time(), WHO, kind, detail]) + "\n")
+    """Add an entry to the journal, in this process's name."""
+    journal.append(Path(), WHO, kind, detail)
 
 
 def work(should_stop: Callable[[], bool] = lambda: False) -> str:
@@ -55,7 +54,8 @@ def work(should_stop: Callable[[], bool] = lambda: False) -> str:
             note("dies")
             os.kill(os.getpid(), signal.SIGKILL)
         # In slices: a time limit can only interrupt a thread between two calls.
-        for _ in range(10 * (LONG_SECONDS if STORY == "slow" else 1)):
+        seconds = LONG_SECONDS if STORY == "slow" else 1
+        for _ in range(10 * seconds):
             time.sleep(0.1)
     except BaseException as error:
         note("stops", type(error).__name__)
@@ -75,5 +75,5 @@ def _wait_to_be_frozen() -> None:
         Path(AT_THE_EFFECT).touch(exist_ok=False)  # only the first attempt can create it
     except FileExistsError:
         return
-    while '"thawed"' not in Path(JOURNAL).read_text(encoding="utf-8"):
+    while not any(entry.kind == "thawed" for entry in journal.read(Path())):
         time.sleep(0.02)

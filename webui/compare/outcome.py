@@ -44,7 +44,14 @@ _ENDINGS = {"effect": "succeeded", "stops": "failed", "dies": "failed", "killed"
 
 
 class Line(NamedTuple):
-    """One line of a journal: milliseconds since the submit, the process, what happened, and more about it."""
+    """One line of a journal.
+
+    Attributes:
+        at: milliseconds since the submit.
+        who: the process, such as "A" or "producer".
+        kind: what happened.
+        detail: for "status", the values of a `Status`; for "stops", the reason; otherwise None.
+    """
 
     at: int
     who: str

@@ -13,6 +13,7 @@ TIMEOUT_SECONDS = 3
 LONG_SECONDS = 7
 """How long the slow job takes, and how long the delayed job waits."""
 ATTEMPTS = 3
+"""How many attempts a job gets where a system has a limit. With more starts than that, it counts as a loop."""
 
 STORIES = {
     "crash": "The worker is killed in the middle of the job.",

@@ -1,0 +1,105 @@
+"""Turns the benchmarks' results into figures for the JSON report, and into Markdown tables for the terminal.
+
+cli/bench.py calls these. In a benchmark of several queues, each is compared with the first, jobkit.
+"""
+
+from collections.abc import Mapping, Sequence
+from statistics import median
+from typing import NotRequired, TypedDict
+
+from webui.bench.latency import Latency
+from webui.bench.race import Result
+from webui.bench.simulation import JOBS_A_MILLI
+
+
+class Figures(TypedDict):
+    """One queue's row in the JSON report. It has either a fault or the four numbers.
+
+    A ratio of 2 means that the first queue was twice as fast as this one.
+    """
+
+    name: str
+    version: str | None
+    fault: NotRequired[str]
+    submit_per_second: NotRequired[int]
+    submit_ratio: NotRequired[float]
+    work_per_second: NotRequired[int]
+    work_ratio: NotRequired[float]
+
+
+def figures(result: Result, first: Result, jobs: int) -> Figures:
+    """Return a queue's jobs per second and its ratios to the first queue, or its fault if it has one."""
+    if result.fault or first.fault:
+        fault = result.fault or f"{first.name}: {first.fault}"
+        return Figures(name=result.name, version=result.version, fault=fault)
+    return Figures(
+        name=result.name,
+        version=result.version,
+        submit_per_second=round(jobs / median(result.submit)),
+        submit_ratio=_ratio(result.submit, first.submit),
+        work_per_second=round(jobs / median(result.work)),
+        work_ratio=_ratio(result.work, first.work),
+    )
+
+
+def _ratio(seconds: list[float], first_seconds: list[float]) -> float:
+    """Return the median of the rounds' ratios. A machine's load varies, so only times of one round compare."""
+    return round(median(own / first for own, first in zip(seconds, first_seconds, strict=True)), 2)
+
+
+def table(title: str, rows: Sequence[Figures]) -> str:
+    """Return the results of one benchmark as a Markdown table."""
+    speed = f"{rows[0]['name']}'s speed"
+    heads = [title, "submits/s", speed, "claims + completions/s", speed]
+    return _markdown_table(heads, [_cells(row) for row in rows])
+
+
+def _cells(row: Figures) -> list[str]:
+    name = f"{row['name']} {row['version'] or ''}".strip()
+    if "fault" in row:
+        return [name, row["fault"], "", "", ""]
+    return [
+        name,
+        f"{row['submit_per_second']:,}",
+        f"{row['submit_ratio']:.2f} x",
+        f"{row['work_per_second']:,}",
+        f"{row['work_ratio']:.2f} x",
+    ]
+
+
+def latency_table(found: Mapping[str, Latency]) -> str:
+    """Return the latencies as a table in Markdown."""
+    rows = [[name, f"{latency.median:.1f} ms", f"{latency.p95:.1f} ms"] for name, latency in found.items()]
+    return _markdown_table(["An idle worker starts a new job after", "median", "p95"], rows)
+
+
+def speed_table(found: Mapping[str, float | str]) -> str:
+    """Return how fast simulations are, as a table in Markdown."""
+    events = 3 * 1000 * JOBS_A_MILLI  # in a simulated second: each job arrives, starts and ends
+    rows = []
+    for name, speed in found.items():
+        if isinstance(speed, str):  # why it couldn't be measured
+            rows.append([name, speed, ""])
+        else:
+            rows.append([name, f"{speed:.1f} x", f"{speed * events:,.0f}"])
+    heads = ["10,000 jobs/s for 2,000 slots, simulated", "real time", "events/s"]
+    return _markdown_table(heads, rows)
+
+
+def _markdown_table(heads: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
+    """Format a Markdown table, with its first column aligned to the left and the others to the right.
+
+    >>> print(_markdown_table(["a", "b"], [["long", "1"]]))
+    | a    |   b |
+    | ---- | --: |
+    | long |   1 |
+    """
+    widths = [max(len("---"), *map(len, column)) for column in zip(heads, *rows, strict=True)]
+    name_width, *figure_widths = widths
+    rule = ["-" * name_width, *(":".rjust(width, "-") for width in figure_widths)]
+
+    lines = []
+    for name, *cells in (heads, rule, *rows):
+        aligned = [cell.rjust(width) for cell, width in zip(cells, figure_widths, strict=True)]
+        lines.append(f"| {' | '.join([name.ljust(name_width), *aligned])} |")
+    return "\n".join(lines)

@@ -1,0 +1,105 @@
+"""Starts, signals and ends the real processes of one experiment, for driver.py.
+
+Each runs process.py in the experiment's folder, and is known by a name such as "broker", "producer" or "A".
+It gets a process group of its own, so that a signal reaches the children of a worker too.
+"""
+
+import json
+import os
+import signal
+import subprocess
+import time
+from collections.abc import Mapping
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+from jobqueue.installation import module_command
+from webui.compare import journal
+
+_START_SECONDS = 90
+_ENVIRONMENT = ("PATH", "PYTHONPATH", "PYTHONHOME", "LANG", "LC_ALL", "LD_LIBRARY_PATH", "DYLD_LIBRARY_PATH")
+"""The only environment variables that the processes inherit: CELERY_BROKER_URL could point to production."""
+
+
+class RunFailedError(Exception):
+    """A process of a run didn't start, or ended by itself."""
+
+
+class Processes:
+    """The processes of one experiment. `title` names their queue system in errors."""
+
+    def __init__(self, folder: Path, title: str) -> None:
+        self._folder = folder
+        self._title = title
+        self._by_name: dict[str, subprocess.Popen[bytes]] = {}
+
+    def start(self, who: str, role: str, name: str, experiment: Mapping[str, object]) -> None:
+        """Start the process `who`. process.py explains `role` and `name`, and job.py reads `experiment`."""
+        environment = {key: os.environ[key] for key in _ENVIRONMENT if key in os.environ} | {
+            "JOBKIT_RUN": json.dumps({"who": who, **experiment}),
+            "HOME": str(self._folder),
+            "AWS_EC2_METADATA_DISABLED": "true",
+            "no_proxy": "*",
+            "OBJC_DISABLE_INITIALIZE_FORK_SAFETY": "YES",  # macOS ends a worker's forked child otherwise
+        }
+        with (self._folder / f"{who}.log").open("ab") as log:
+            self._by_name[who] = subprocess.Popen(  # noqa: S603 - our own program
+                module_command("webui.compare.process", role, name),
+                cwd=self._folder,
+                env=environment,
+                stdin=subprocess.PIPE,  # never written to: the process ends itself when the pipe closes
+                stdout=log,
+                stderr=log,
+                process_group=0,
+            )
+
+    def wait_for(self, who: str, kind: str, after: int = 0) -> Any:
+        """Wait for a process's entry in the journal, beyond the first `after`, and return its detail."""
+        until = time.monotonic() + _START_SECONDS
+        while True:
+            for entry in journal.read(self._folder)[after:]:
+                if entry.who == who and entry.kind == kind:
+                    return entry.detail
+            if self._by_name[who].poll() is not None or time.monotonic() > until:
+                raise self.failure(who, "didn't start")
+            time.sleep(0.05)
+
+    def failure(self, who: str, what: str) -> RunFailedError:
+        """Return the error for a process that did `what`, with the last line of its output."""
+        log = (self._folder / f"{who}.log").read_text(encoding="utf-8", errors="replace").strip()
+        last = log.rpartition("\n")[2] or "nothing"
+        return RunFailedError(f"{self._title}'s process {who!r} {what}. Its last line: {last}")
+
+    def exited(self) -> list[str]:
+        """Return the names of the processes that are no longer running."""
+        return [who for who, process in self._by_name.items() if process.poll() is not None]
+
+    def signal_process(self, who: str, number: int) -> None:
+        """Send a signal to one process, and not to its children."""
+        self._by_name[who].send_signal(number)
+
+    def signal_tree(self, who: str, number: int) -> None:
+        """Send a signal to a process and its descendants. RQ runs each job in a process group of its own."""
+        import psutil  # noqa: PLC0415 - it comes with the extra
+
+        process = self._by_name[who]
+        descendants = []
+        if process.returncode is None:
+            with suppress(psutil.Error):
+                descendants = psutil.Process(process.pid).children(recursive=True)
+        with suppress(ProcessLookupError, PermissionError):  # the group is empty, or has only dead members
+            os.killpg(process.pid, number)
+        for descendant in descendants:
+            with suppress(psutil.Error):
+                descendant.send_signal(number)
+
+    def end(self, who: str) -> None:
+        """Kill a process and all that it has started."""
+        self.signal_tree(who, signal.SIGKILL)
+        self._by_name[who].communicate()
+
+    def end_all(self) -> None:
+        """Kill every process."""
+        for who in self._by_name:
+            self.end(who)
