@@ -169,7 +169,9 @@ MOVED = {
     "jobqueue.testing.statements": "jobqueue.testing.databases.statements jobqueue.testing.databases.database jobqueue.testing.databases.orm_connection jobqueue.testing.databases.orm_locks",
     "jobqueue.testing.tables": "jobqueue.testing.databases.tables jobqueue.testing.databases.sqlite_tables jobqueue.testing.databases.postgres_tables",
     "jobqueue.testing.connections": "jobqueue.testing.databases.connections jobqueue.testing.databases.engines",
-    "jobqueue.testing.delivery": "jobqueue.testing.workers.delivery jobqueue.testing.workers.run_queue",
+    "jobqueue.testing.delivery": "jobqueue.testing.workers.delivery jobqueue.testing.workers.run_queue jobqueue.testing.workers.turns",
+    "jobqueue.testing.effects": "jobqueue.testing.outside.effects jobqueue.testing.outside.flattening jobqueue.testing.outside.ignoring",
+    "jobqueue.testing.process": "jobqueue.testing.outside.signals jobqueue.testing.outside.process_id",
     "jobqueue.testing.files": "jobqueue.testing.outside.files jobqueue.testing.outside.file_writes jobqueue.testing.outside.saved_files",
     "jobqueue.testing.libraries.sub_tasks": "jobqueue.testing.libraries.task_failures",
     "jobqueue.testing.watching": "jobqueue.testing.workers.watching jobqueue.testing.workers.watched jobqueue.testing.workers.snapshots jobqueue.testing.workers.fault_errors",
@@ -178,7 +180,7 @@ MOVED = {
         f"jobqueue.testing.{module}": f"jobqueue.testing.{folder}.{module}"
         for folder, modules in {
             "databases": "locks sql",
-            "outside": "chance effects guards hooks pools probe process sockets story_time unwatched_fakes world",
+            "outside": "chance guards hooks pools probe sockets story_time unwatched_fakes world",
             "verdict": "advice comparison cures doubts fakes judge shared_tokens",
             "workers": "context error_handling garbage",
         }.items()
@@ -290,7 +292,8 @@ RENAMED = {
     "jobqueue.testing.attempt.current": "jobqueue.testing.workers.attempt:stepping_attempt",
     "jobqueue.testing.attempt.is_struck": "jobqueue.testing.workers.attempt:is_hit_by_fault",
     "jobqueue.testing.attempt.owner": "jobqueue.testing.workers.attempt:running_attempt",
-    "jobqueue.testing.effects.is_named": "jobqueue.testing.outside.effects:matches_ignore",
+    "jobqueue.testing.effects.is_named": "jobqueue.testing.outside.ignoring:matches_ignore",
+    "jobqueue.testing.effects.without": "jobqueue.testing.outside.ignoring:without_ignored",
     "jobqueue.testing.error_handling.Slip": "jobqueue.testing.workers.error_handling:HandlerBug",
     "jobqueue.testing.error_handling.slip_in": "jobqueue.testing.workers.error_handling:handler_bug_in",
     "jobqueue.testing.locks.patiently": "jobqueue.testing.databases.locks:retry_while_locked",

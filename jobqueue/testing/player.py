@@ -9,7 +9,7 @@ from contextlib import nullcontext
 from typing import TYPE_CHECKING, NamedTuple
 
 from jobqueue.arguments import error_text
-from jobqueue.testing.outside import chance, process
+from jobqueue.testing.outside import chance, process_id
 from jobqueue.testing.outside.effects import Outcome
 from jobqueue.testing.outside.probe import probe
 from jobqueue.testing.outside.world import RunOptions, World
@@ -99,7 +99,7 @@ class Player:
         The simulated workers are threads with one process id, so the result of such a run can't be trusted.
         """
         story = world.story
-        where = process.line_that_read_pid(world)
+        where = process_id.line_that_read_pid(world)
         if not where or not world.has_faults:
             return
         words = (

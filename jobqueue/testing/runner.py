@@ -14,10 +14,11 @@ from contextlib import ExitStack
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from jobqueue.testing.outside import chance, file_writes, guards, process
-from jobqueue.testing.outside.effects import Outcome, without
+from jobqueue.testing.outside import chance, file_writes, guards, log_locks, signals
+from jobqueue.testing.outside.effects import Outcome
 from jobqueue.testing.outside.findings import Findings
 from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.ignoring import without_ignored
 from jobqueue.testing.outside.story_time import StoryTime
 from jobqueue.testing.outside.world import RunOptions, World
 from jobqueue.testing.story import CrashTestError, Plan, Story
@@ -69,7 +70,8 @@ class Runner:
         self.findings.cleanup.enter_context(garbage.collector_off(is_hit_by_fault))
         guards.install(hooks)
         file_writes.install(hooks)
-        process.install(hooks)
+        signals.install(hooks)
+        log_locks.install(hooks)
         chance.install(hooks)
 
     def new_world(
@@ -110,7 +112,7 @@ class Runner:
         ended = time.time() + shift_seconds + world.delivery.now() / 1000
         effects = world.outcome.effects + effects_on_fakes(world, asserts=self.asserts)
         return replace(
-            world.outcome, effects=without(effects, self.findings.ignore), started=started, ended=ended
+            world.outcome, effects=without_ignored(effects, self.findings.ignore), started=started, ended=ended
         )
 
     def _call_test(self, world: World) -> None:

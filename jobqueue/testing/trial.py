@@ -2,7 +2,7 @@
 
 runner.py creates one for each run, and calls `_join` before the test gets it. `watch` and `connect` return
 proxies from workers/watched.py and databases/connections.py. `run` converts its arguments with
-job_arguments.py, and hands the jobs to workers/delivery.py.
+job_arguments.py, and hands the jobs to workers/turns.py.
 """
 
 import inspect
@@ -33,6 +33,7 @@ from jobqueue.testing.workers.attempt import running_attempt
 from jobqueue.testing.workers.delivery import Delivery
 from jobqueue.testing.workers.fault_errors import FaultErrors, Raises
 from jobqueue.testing.workers.proxy import Proxy
+from jobqueue.testing.workers.turns import run_jobs
 from jobqueue.testing.workers.watched import watched
 from jobqueue.testing.workers.watching import Watcher
 
@@ -126,7 +127,7 @@ class Trial:
             for prepare in self._hooks.before_run:
                 prepare(world)
         with self._hooks.on_top(), world.running():
-            self._delivery.run(ready)
+            run_jobs(self._delivery, ready)
 
         pools.check(world)
         if world.has_faults:  # the rest checks only a run without faults

@@ -1,4 +1,9 @@
-"""The SQLite benchmark's contestants, equally durable: jobkit, plain SQL, huey, persist-queue, litequeue."""
+"""The SQLite benchmark's contestants: jobkit, hand-written SQL, huey, persist-queue and litequeue.
+
+Each has an adapter, which is a `Subject` (race.py), and a function that opens it on a new file. All get the
+same `PRAGMA synchronous`, so that they are equally durable. The other libraries are optional, so they are
+imported when a queue is opened. races.py calls `contestants`.
+"""
 
 import sqlite3
 from collections.abc import Iterator, Sequence

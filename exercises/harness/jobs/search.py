@@ -27,7 +27,7 @@ from exercises.harness.jobs.world import Harm, World
 from exercises.harness.new_process import hash_of_process
 from jobqueue.arguments import error_text
 from jobqueue.testing import CrashTestError, Story, Trial, crash_test
-from jobqueue.testing.outside.story_time import StoryDatetime
+from jobqueue.testing.outside.story_datetime import StoryDatetime
 from jobqueue.testing.story import Line, faults_of
 from jobqueue.testing.workers.attempt import running_attempt
 from jobqueue.testing.workers.run_queue import NeverCompletesError

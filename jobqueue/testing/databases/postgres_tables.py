@@ -12,7 +12,8 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from jobqueue.testing.databases.tables import Change, KeyedRow, Row, Table, Tables, quoted
-from jobqueue.testing.outside.effects import Fields, flat
+from jobqueue.testing.outside.effects import Fields
+from jobqueue.testing.outside.flattening import flat
 
 
 class _Value(NamedTuple):

@@ -11,7 +11,8 @@ import re
 from collections.abc import Iterator
 
 from jobqueue.testing.databases.tables import Change, Row, Table, Tables
-from jobqueue.testing.outside.effects import Effect, Fields, Outcome, flat
+from jobqueue.testing.outside.effects import Effect, Fields, Outcome
+from jobqueue.testing.outside.flattening import flat
 
 _TIMESTAMP = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d")  # the start of "2024-01-01 09:30:00"
 

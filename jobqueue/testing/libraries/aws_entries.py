@@ -11,7 +11,8 @@ from functools import partial
 from typing import Any
 from urllib.parse import urlsplit
 
-from jobqueue.testing.outside.effects import Entry, Fields, content, flat, parsed
+from jobqueue.testing.outside.effects import Entry, Fields
+from jobqueue.testing.outside.flattening import content, flat, parsed
 from jobqueue.testing.outside.sockets import is_local
 
 _OBJECT_WRITES = {"PutObject", "CopyObject", "CompleteMultipartUpload", "DeleteObject"}

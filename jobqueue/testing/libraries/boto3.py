@@ -14,7 +14,8 @@ from botocore.client import BaseClient
 from botocore.exceptions import EndpointConnectionError, ReadTimeoutError
 
 from jobqueue.testing.libraries.aws_entries import entries_of, host_of, is_mocked_or_local
-from jobqueue.testing.outside.effects import MAIL, Effect, Fields, flat, parsed
+from jobqueue.testing.outside.effects import MAIL, Effect, Fields
+from jobqueue.testing.outside.flattening import flat, parsed
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.keys import FirstUses
 from jobqueue.testing.outside.world import World

@@ -27,7 +27,8 @@ from kombu.exceptions import OperationalError
 
 from jobqueue.testing.libraries import celery_handlers, sub_tasks, task_failures
 from jobqueue.testing.libraries.celery_messages import Message
-from jobqueue.testing.outside.effects import Effect, flat
+from jobqueue.testing.outside.effects import Effect
+from jobqueue.testing.outside.flattening import flat
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import CRASH, CrashTestError, faults_of

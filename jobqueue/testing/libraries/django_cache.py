@@ -10,7 +10,8 @@ from typing import Any
 
 from django.core.cache.backends.locmem import LocMemCache
 
-from jobqueue.testing.outside.effects import Entry, Fields, flat
+from jobqueue.testing.outside.effects import Entry, Fields
+from jobqueue.testing.outside.flattening import flat
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import CRASH, ERROR, FAULTS, ZOMBIE

@@ -13,7 +13,8 @@ from typing import Any
 from django.core import mail
 from django.core.mail.backends.base import BaseEmailBackend
 
-from jobqueue.testing.outside.effects import MAIL, Effect, flat
+from jobqueue.testing.outside.effects import MAIL, Effect
+from jobqueue.testing.outside.flattening import flat
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.workers.fault_errors import FaultErrors

@@ -19,7 +19,9 @@ from jobqueue.testing import guesses
 from jobqueue.testing.databases.sqlite_emulation import warn_of_uncommitted_id
 from jobqueue.testing.libraries import http_warnings
 from jobqueue.testing.libraries.http_request import Request
-from jobqueue.testing.outside.effects import Effect, flat, matches_ignore, without
+from jobqueue.testing.outside.effects import Effect
+from jobqueue.testing.outside.flattening import flat
+from jobqueue.testing.outside.ignoring import matches_ignore, without_ignored
 from jobqueue.testing.outside.keys import FirstUses, warn_of_possible_reuse
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import FAULTS, UNAVAILABLE, Line
@@ -119,7 +121,7 @@ def _check_key_reuse(world: World, line: Line, receiver: str, key: guesses.Key, 
     Returns:
         The request's content, if the key seems to be a credential and only the content tells requests apart.
     """
-    not_ignored = without([effect], world.findings.ignore)
+    not_ignored = without_ignored([effect], world.findings.ignore)
     if not not_ignored:
         return None
 

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from urllib.parse import parse_qs, urlsplit
 
 from jobqueue.testing import guesses
-from jobqueue.testing.outside.effects import flat, parsed
+from jobqueue.testing.outside.flattening import flat, parsed
 from jobqueue.testing.tags import Tag
 
 

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from jobqueue.testing import guesses
 from jobqueue.testing.libraries.http_request import Request
-from jobqueue.testing.outside.effects import flat, parsed
+from jobqueue.testing.outside.flattening import flat, parsed
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import Line
 from jobqueue.testing.tags import Tag

@@ -18,7 +18,8 @@ import redis.asyncio
 from redis.commands.core import AsyncScript, Script
 
 from jobqueue.testing.libraries.redis_values import as_text, read_value
-from jobqueue.testing.outside.effects import Effect, Entry, flat, parsed, text_of
+from jobqueue.testing.outside.effects import Effect, Entry
+from jobqueue.testing.outside.flattening import flat, parsed, text_of
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.hooks_off import hooks_off
 from jobqueue.testing.outside.sockets import is_local

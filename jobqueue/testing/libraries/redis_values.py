@@ -7,7 +7,8 @@ redis.py calls `read_value` before and after each command, with its own client, 
 from contextlib import suppress
 from typing import Any
 
-from jobqueue.testing.outside.effects import Fields, flat, parsed, text_of
+from jobqueue.testing.outside.effects import Fields
+from jobqueue.testing.outside.flattening import flat, parsed, text_of
 
 
 def read_value(client: Any, key: bytes) -> list[Fields]:

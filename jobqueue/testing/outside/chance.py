@@ -1,6 +1,7 @@
 """Notices random data in a test or a job. Two runs can then differ without any fault being the cause.
 
 The search doesn't stop the randomness. It replays a failure more often, and names the line in its errors.
+The hooks here only set `Findings.chance` and `Findings.has_random_data`; runner.py installs them.
 """
 
 import inspect
@@ -31,7 +32,10 @@ def install(hooks: Hooks) -> None:
 
 
 def _draw(world: World, real: Callable[..., Any], *args: Any) -> Any:
-    """Record the first line that draws random data. A line of the test replaces one of a job."""
+    """Stand in for a generator's method, and record the first line that draws random data.
+
+    A line of the test replaces one of a job, since random test data is the likelier cause of a difference.
+    """
     findings = world.findings
     is_tests_own = world.is_tests_thread()
     is_first_of_the_test = is_tests_own and not findings.has_random_data
@@ -45,7 +49,10 @@ def _draw(world: World, real: Callable[..., Any], *args: Any) -> Any:
 
 @contextmanager
 def noticed(findings: Findings) -> Iterator[None]:
-    """Record in `findings` if the block changes the `random` module's state, which no hook can see."""
+    """Record in `findings` if the block changes the `random` module's state, which no hook can see.
+
+    Functions such as `random.random` are bound to their generator on import, so they bypass `install`'s hooks.
+    """
     before = random.getstate()
     yield
     if not findings.chance and random.getstate() != before:

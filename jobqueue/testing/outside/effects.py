@@ -4,23 +4,10 @@ The hooks create effects, `World` collects those of one run in an `Outcome`, and
 outcomes. A new row could be `Effect(subject="shop_invoice", label="", fields={"id": "new", "total": 17})`.
 """
 
-import gzip
-import hashlib
-import io
-import json
-import re
-import zipfile
-import zlib
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Mapping
-from contextlib import suppress
-from dataclasses import dataclass, field, replace
-from fnmatch import fnmatchcase
-from itertools import product
-from pathlib import PurePath
+from collections.abc import Callable
+from dataclasses import dataclass, field
 from typing import NamedTuple
-
-from jobqueue.testing.workers.wording import shown
 
 Fields = dict[str, object]
 """An effect's values by name. Each is text, a number, a bool or None."""
@@ -118,111 +105,3 @@ class Entry:
         if parts and self.expires():
             return [{**part, TIMEOUT: True} for part in parts]
         return parts
-
-
-def flat(value: object, name: str = "") -> Fields:
-    """Flatten a nested value into a dict of scalars, with dotted keys such as "user.tags.0"."""
-    if isinstance(value, set | frozenset):
-        value = sorted(value, key=shown)
-    if not isinstance(value, Mapping | list | tuple) or not value:
-        return {name or "value": _scalar(value)}
-
-    prefix = f"{name}." if name else ""
-    fields: Fields = {}
-    for key, item in value.items() if isinstance(value, Mapping) else enumerate(value):
-        fields |= flat(item, f"{prefix}{key}")
-    return fields
-
-
-def _scalar(value: object) -> object:
-    """Return a value as text, a number, a bool or None, in a form that is the same in each run."""
-    if isinstance(value, bytes | bytearray | memoryview):
-        return text_of(bytes(value))
-    if isinstance(value, float) or type(value).__name__ == "Decimal":
-        return round(float(value), 6)  # type: ignore[arg-type]  # a sum's last digits depend on its order
-    if value is None or isinstance(value, str | int):
-        return value
-    return str(value) if type(value).__module__ in {"datetime", "uuid"} else shown(value)
-
-
-def text_of(data: bytes) -> str:
-    """Return bytes as text, or their hash and size if they aren't text."""
-    with suppress(UnicodeDecodeError):
-        if "\0" not in (text := data.decode()):
-            return text
-    # verdict/comparison.py reads the size back from this form.
-    return f"binary-{hashlib.sha256(data).hexdigest()[:16]}-{len(data)}"
-
-
-def parsed(data: bytes | str) -> object:
-    """Parse data as a JSON object, array or number; return anything else as text."""
-    text = data if isinstance(data, str) else text_of(data)
-    with suppress(ValueError, RecursionError):
-        if re.match(r"\s*[-\d[{]", text):
-            return json.loads(text)
-    return text
-
-
-def content(data: bytes) -> list[Fields]:
-    """Split a file's bytes into effect fields: one set per line, or a single set if it's JSON.
-
-    An archive holds the time of its writing, so its bytes differ in every run, which would hide a double
-    append. So a gzip file counts as what it unpacks to, and a zip file also by its members' names.
-    """
-    members: list[Fields] = []
-    with suppress(OSError, EOFError, zlib.error, zipfile.BadZipFile):  # a broken archive is only bytes
-        if data.startswith(b"\x1f\x8b"):  # gzip
-            data = gzip.decompress(data)
-        elif data.startswith(b"PK\x03\x04"):  # zip
-            with zipfile.ZipFile(io.BytesIO(data)) as archive:
-                members = [{"member": name} for name in archive.namelist()]
-
-    value = parsed(data)
-    if isinstance(value, str):
-        lines: list[Fields] = [{"line": line} for line in value.split("\n")]
-        return members + lines
-    return [*members, flat(value)]
-
-
-def without(effects: Iterable[Effect], ignore: tuple[str, ...]) -> list[Effect]:
-    """Return the effects, leaving out each effect or field that an `ignore` pattern matches."""
-    if not ignore:
-        return list(effects)
-    kept = []
-    for effect in effects:
-        subject = effect.subject
-        # A pattern can name a whole store or host, a key as in "redis hits", or a path as in "POST a.test/b".
-        if matches_ignore(ignore, subject, f"{subject} {effect.label}", subject + effect.label):
-            continue
-        fields = {
-            name: value
-            for name, value in effect.fields.items()
-            if not matches_ignore(ignore, f"{subject}.{name}")
-        }
-        if fields or not effect.fields:
-            kept.append(replace(effect, fields=fields))
-    return kept
-
-
-def ignore_patterns(effect: Effect, field_names: Iterable[str] = ()) -> tuple[str, ...]:
-    """Return narrow `ignore` patterns for an effect, or for some of its fields. `*` stands for a number."""
-    subject = effect.subject
-    if subject == "file":  # its folder is usually a temporary one
-        return ("file *" + _without_numbers(PurePath(effect.label).name),)
-    if subject in {"redis", "cache", "s3", "dynamodb"}:
-        return (f"{subject} {_without_numbers(effect.label)}",)
-    if field_names:
-        return tuple(f"{subject}.{name}" for name in field_names)
-    is_request = effect.label.startswith("/")
-    return (subject + _without_numbers(effect.label),) if is_request else (subject,)
-
-
-def _without_numbers(label: str) -> str:
-    return re.sub(r"[\d\[\]]+", "*", label)  # in a pattern, brackets have a meaning of their own
-
-
-def matches_ignore(ignore: tuple[str, ...], *names: str) -> bool:
-    """Return whether an `ignore` pattern matches one of the names; "bank" also matches "bank.charge"."""
-    return any(
-        fnmatchcase(name, pattern) or name.startswith(f"{pattern}.") for pattern, name in product(ignore, names)
-    )

@@ -15,10 +15,10 @@ from typing import Any
 from unittest import mock
 
 from jobqueue.testing import guesses
-from jobqueue.testing.outside import files, process, sockets, thread_guards
-from jobqueue.testing.outside.effects import matches_ignore
+from jobqueue.testing.outside import files, process_id, sockets, thread_guards
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.hooks_off import hooks_are_on
+from jobqueue.testing.outside.ignoring import matches_ignore
 from jobqueue.testing.outside.unwatched_io import USE_CONNECT, notice
 from jobqueue.testing.outside.world import WATCH_IT, World
 from jobqueue.testing.workers.attempt import stepping_attempt
@@ -64,7 +64,7 @@ def _audit(event: str, args: tuple[Any, ...]) -> None:
         sockets.keep_local(world, event, args)
     elif event in files.EVENTS and hooks_are_on():
         if event == "open" and not files.open_flags(args) & os.O_WRONLY:
-            process.notice_read(world, args[0])
+            process_id.notice_read(world, args[0])
         files.audit(world, event, args)
 
 

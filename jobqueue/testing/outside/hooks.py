@@ -4,23 +4,19 @@ A hook is a wrapper of ours in place of a library's function. Each module in lib
 calls `wrap`. After `hooks.wrap(Session, "send", wrapper)`, a job's `session.send(request)` becomes
 `wrapper(world, real_send, session, request)`. Between runs, and while the hooks are off, it goes straight
 through.
-
-`Hooks` is also an import finder, to hook a library that is imported in the middle of a search.
 """
 
 import importlib
-import importlib.util
 import sys
 import threading
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager
 from functools import partial, wraps
-from importlib.machinery import ModuleSpec
-from types import ModuleType, SimpleNamespace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from jobqueue.testing.outside.findings import Findings
 from jobqueue.testing.outside.hooks_off import hooks_are_on, hooks_off
+from jobqueue.testing.outside.late_imports import ImportWatcher
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.workers.run_queue import Job
 
@@ -60,8 +56,6 @@ class Hooks:
         self.adapters: list[Adapter] = []
         self.before_run: list[Callable[[World], object]] = []
         self._wrapped: dict[tuple[Any, str], _Hook] = {}  # by the class or module, and the function's name
-        # The libraries that aren't imported yet, each with the module of ours that hooks it.
-        self._waiting: dict[str, str] = {}
 
     @contextmanager
     def installed(self, libraries: Mapping[str, str]) -> Iterator[None]:
@@ -71,12 +65,12 @@ class Hooks:
             libraries: for each library's module, the module of ours that has its `install`.
         """
         with _ONE_SEARCH, self.findings.cleanup as cleanup:
-            self._waiting = dict(libraries)
+            watcher = ImportWatcher(libraries, on_import=lambda name: self._install(name, libraries[name]))
             for name in libraries:
-                if sys.modules.get(name) is not None and name in self._waiting:
-                    self._install(name, self._waiting.pop(name))
-            sys.meta_path.insert(0, self)
-            cleanup.callback(sys.meta_path.remove, self)
+                if sys.modules.get(name) is not None:
+                    watcher.imported(name)
+            sys.meta_path.insert(0, watcher)
+            cleanup.callback(sys.meta_path.remove, watcher)
             yield
 
     def wrap(self, holder: Any, name: str, wrapper: Wrapper, *, any_thread: bool = False) -> None:
@@ -127,22 +121,3 @@ class Hooks:
         except Exception as error:  # it matters only if the job uses the library, and the probe notices that
             words = f"this version of {library} lacks a hook that the crash test needs ({error})"
             self.findings.unfit[library] = words
-
-    def find_spec(self, name: str, *_: object) -> ModuleSpec | None:
-        """Hook a library as soon as its import has ended. Python asks this for each new module."""
-        if (ours := self._waiting.pop(name, None)) is None:
-            return None
-        spec = importlib.util.find_spec(name)  # this asks us again, and now the name isn't waiting
-        self._waiting[name] = ours  # somebody may only be asking whether it's installed
-        if spec is None or (loader := spec.loader) is None:
-            return spec
-
-        def execute(module: ModuleType) -> None:
-            """Put the real loader back, import the library with it, and then hook the library."""
-            module.__loader__ = spec.loader = loader
-            loader.exec_module(module)
-            if self._waiting.pop(name, None):
-                self._install(name, ours)
-
-        spec.loader = SimpleNamespace(create_module=loader.create_module, exec_module=execute)  # type: ignore[assignment]
-        return spec

@@ -10,7 +10,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
-from jobqueue.testing.outside.effects import Effect, Fields, Outcome, content
+from jobqueue.testing.outside.effects import Effect, Fields, Outcome
+from jobqueue.testing.outside.flattening import content
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.workers.attempt import in_job
 

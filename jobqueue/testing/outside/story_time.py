@@ -5,7 +5,7 @@ lease expires or a retry backs off. A patched clock returns the real time plus t
 `StoryTime` for each search.
 
 The functions of `time` are replaced in their module. The module `datetime` stays as it is. Instead, a user's
-module that has imported it or its classes gets stand-ins, which read the patched `time.time`.
+module that has imported it or its classes gets the stand-ins in story_datetime.py.
 """
 
 import asyncio
@@ -14,55 +14,13 @@ import sys
 import time
 from collections.abc import Callable
 from types import ModuleType
-from typing import Any, Self
+from typing import Any
 
 from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.story_datetime import REAL_DATE, REAL_DATETIME, StoryDate, StoryDatetime
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.workers.attempt import stepping_attempt
 from jobqueue.testing.workers.call_sites import is_users
-
-_REAL_DATE = datetime.date
-_REAL_DATETIME = datetime.datetime
-
-
-class _PassesForRealClass(type):
-    """A metaclass that makes `isinstance` and `issubclass` treat a stand-in as the class that it replaces.
-
-    Stand-ins create only real dates and datetimes. Without this, a job's `isinstance(value, datetime)` would
-    be false for all of them.
-    """
-
-    def __instancecheck__(cls, value: object) -> bool:
-        return issubclass(value.__class__, cls)
-
-    def __subclasscheck__(cls, kind: type) -> bool:
-        real_class = _REAL_DATETIME if issubclass(cls, _REAL_DATETIME) else _REAL_DATE
-        return issubclass(kind, real_class)
-
-
-class _StoryDate(_REAL_DATE, metaclass=_PassesForRealClass):
-    """Stands in for `date`. From Python 3.14 on, only a subclass's `today` calls `time.time`."""
-
-    def __new__(cls, *args: Any, **kwargs: Any) -> Any:
-        return _REAL_DATE(*args, **kwargs)
-
-
-class StoryDatetime(_REAL_DATETIME, metaclass=_PassesForRealClass):
-    """Stands in for `datetime`, whose `now` is written in C and doesn't call `time.time`."""
-
-    def __new__(cls, *args: Any, **kwargs: Any) -> Any:
-        """Return a plain `datetime`."""
-        return _REAL_DATETIME(*args, **kwargs)
-
-    @classmethod
-    def now(cls, tz: datetime.tzinfo | None = None) -> Self:
-        """Return the current time from `time.time`, which the crash test has patched."""
-        return cls.fromtimestamp(time.time(), tz)
-
-    @classmethod
-    def utcnow(cls) -> Self:
-        """Return the patched current time in UTC, as a naive `datetime`."""
-        return cls.now(datetime.UTC).replace(tzinfo=None)
 
 
 class StoryTime:
@@ -81,7 +39,7 @@ class StoryTime:
         vars(self._datetime_module).update(vars(datetime), datetime=StoryDatetime)
         # The key is the `id` of the real class, module or function. A module's values aren't all hashable.
         self._stand_ins_by_id: dict[int, object] = {
-            id(_REAL_DATETIME): StoryDatetime,
+            id(REAL_DATETIME): StoryDatetime,
             id(datetime): self._datetime_module,
         }
 
@@ -116,11 +74,11 @@ class StoryTime:
 
         Only midnight.py's runs ask for this. It lasts until the search ends.
         """
-        is_already_patched = id(_REAL_DATE) in self._stand_ins_by_id
+        is_already_patched = id(REAL_DATE) in self._stand_ins_by_id
         if is_already_patched:
             return
-        self._stand_ins_by_id[id(_REAL_DATE)] = _StoryDate
-        vars(self._datetime_module)["date"] = _StoryDate
+        self._stand_ins_by_id[id(REAL_DATE)] = StoryDate
+        vars(self._datetime_module)["date"] = StoryDate
         self._patch_time_function("gmtime", _simulated_struct_time)
         self._patch_time_function("localtime", _simulated_struct_time)
         self._patch_time_function("strftime", _simulated_strftime)
@@ -130,7 +88,7 @@ class StoryTime:
         """Replace a function of `time`. During a run it calls `clock(world, real_function, *args)`."""
         real = getattr(time, name)
 
-        def read_clock(*args: Any) -> Any:
+        def read_clock(*args: Any) -> Any:  # probe.py knows it by this name
             return real(*args) if World.active is None else clock(World.active, real, *args)
 
         self._stand_ins_by_id[id(real)] = read_clock

@@ -11,7 +11,7 @@ from types import FrameType
 from typing import NamedTuple
 
 from jobqueue.testing import guesses
-from jobqueue.testing.outside.effects import matches_ignore
+from jobqueue.testing.outside.ignoring import matches_ignore
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.workers.call_sites import is_users, place
 from jobqueue.testing.workers.snapshots import state_of

@@ -166,7 +166,7 @@ def _learn(runs: list[Outcome], patterns: Patterns) -> list[Expected]:
 def _binary_sizes(effects: list[Effect]) -> Counter[str]:
     """Return how many bytes of binary data the effects hold, for each table or service.
 
-    `text_of` in outside/effects.py has turned such data into "binary-<hash>-<size>".
+    `text_of` in outside/flattening.py has turned such data into "binary-<hash>-<size>".
     """
     sizes = Counter[str]()
     for effect in effects:

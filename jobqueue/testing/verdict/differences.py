@@ -10,7 +10,8 @@ An extra and a missing effect on the same row, key or path are reported together
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from jobqueue.testing.outside.effects import LABEL, Effect, Fields, Outcome, ignore_patterns
+from jobqueue.testing.outside.effects import LABEL, Effect, Fields, Outcome
+from jobqueue.testing.outside.ignoring import ignore_patterns
 from jobqueue.testing.story import Difference
 from jobqueue.testing.verdict.matching import Unmatched
 from jobqueue.testing.verdict.patterns import Patterns

@@ -7,7 +7,7 @@ import re
 from typing import NamedTuple
 
 from jobqueue import PermanentError, RetryAfter
-from jobqueue.testing.outside.effects import matches_ignore
+from jobqueue.testing.outside.ignoring import matches_ignore
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import ERROR, Line
 from jobqueue.testing.workers.error_handling import handler_bug_in, line_of

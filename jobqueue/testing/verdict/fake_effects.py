@@ -5,7 +5,8 @@ one idempotency key only the first counts. If the test has assertions, those jud
 the keys are checked here. runner.py calls `effects_on_fakes` after each run.
 """
 
-from jobqueue.testing.outside.effects import Effect, matches_ignore
+from jobqueue.testing.outside.effects import Effect
+from jobqueue.testing.outside.ignoring import matches_ignore
 from jobqueue.testing.outside.keys import FirstUses, warn_of_possible_reuse
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import ERROR, Line

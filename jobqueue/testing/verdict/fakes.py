@@ -11,7 +11,7 @@ from collections import Counter
 from typing import NamedTuple
 
 from jobqueue.testing import guesses
-from jobqueue.testing.outside.effects import matches_ignore
+from jobqueue.testing.outside.ignoring import matches_ignore
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.story import Line
 from jobqueue.testing.tags import Tag

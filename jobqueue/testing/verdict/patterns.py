@@ -1,58 +1,30 @@
-"""Learns from the runs without a fault which parts of an effect can vary.
+"""Learns from the runs without a fault which values of an effect can vary, and how.
 
-Ids, times and random tokens differ from run to run anyway. So those runs are compared with each other, word by
-word, and each effect becomes a pattern in which only the words that differ can vary.
+Ids, times and random tokens differ from run to run anyway. So each effect becomes a pattern: its fields, with a
+`Varying` in place of each such value.
 
-If two runs store "receipt 17 for Ann" and "receipt 18 for Ann", the pattern accepts any word in place of the
-number: that's a gap. The other words are steady. An instant is a timestamp, which must fit the run's clock.
+    the same in all runs         must be equal
+    a timestamp (an "instant")   must fit the run's clock
+    an id or a numeric token     can be any value
+    any other number             is an error, because it could hide a double effect
+    a text                       must keep its steady words (text_patterns.py)
+
 comparison.py creates the `Patterns`, and calls `loosen` if they turn out too strict.
 """
 
-import datetime
 import re
-from dataclasses import dataclass
 
 from jobqueue.testing import guesses
 from jobqueue.testing.outside.effects import LABEL, Effect, Field, Fields, Outcome, values_by_field
 from jobqueue.testing.story import CrashTestError
 from jobqueue.testing.verdict.shared_tokens import is_shared
+from jobqueue.testing.verdict.text_patterns import INSTANT, Varying, Words, seconds_of, with_gaps, words_of
 
-# As in 2024-01-01T09:30:00.5+01:00. The fraction and the zone are optional.
-_INSTANT = r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:?\d\d)?"
-_WORD = re.compile(
-    "|".join(
-        [
-            _INSTANT,
-            r"\d\d?:\d\d(?::\d\d)?",  # a time of day
-            r"\d+\.\d+",
-            r"[\w-]+",
-            ".",  # any other character is a word by itself
-        ]
-    ),
-    re.DOTALL,
-)
-_FRACTION_OF_A_SECOND = re.compile(r":\d\d\.\d*[1-9]")
+_FRACTION_OF_A_SECOND = re.compile(r":\d\d\.\d*[1-9]")  # as in 09:30:00.25
 _UNSET = (None, "")
 _YEAR_SECONDS = 366 * 86_400
 _NOW_SECONDS = 60  # an instant this close to a run is a reading of the clock
 _SLACK_SECONDS = 2  # a timestamp can be rounded to seconds
-_MOST_GAPS = 10  # with more, a text's pattern accepts any text
-
-Words = set[tuple[int, str]]
-"""Words of a text, each with its index."""
-
-
-@dataclass(frozen=True, slots=True)
-class _Varying:
-    """A value that differs between runs without a fault.
-
-    Attributes:
-        text: a pattern for the whole value, with a group for each instant; None accepts any non-empty value.
-        instants: the instants in the first run, in seconds.
-    """
-
-    text: re.Pattern[str] | None = None
-    instants: tuple[float, ...] = ()
 
 
 class Patterns:
@@ -92,15 +64,15 @@ class Patterns:
 
     def fits(self, expected: object, value: object, outcome: Outcome) -> bool:
         """Return whether a value from the run `outcome` matches a field of a pattern."""
-        if not isinstance(expected, _Varying):
+        if not isinstance(expected, Varying):
             return expected == value
         if value in _UNSET:
             return False
 
         if expected.text is None:
-            instants = [self.instant(value) for _ in expected.instants]
+            instants = [self.instant(value)] if expected.instants else []  # the whole value can be one
         elif match := expected.text.fullmatch(str(value)):
-            instants = [_seconds(text) for text in match.groups()]
+            instants = [seconds_of(text) for text in match.groups()]
         else:
             return False
         pairs = zip(instants, expected.instants, strict=True)
@@ -109,7 +81,7 @@ class Patterns:
     def instant(self, value: object) -> float | None:
         """Return a timestamp, given as text or a number, in seconds since 1970; None for any other value."""
         if isinstance(value, str):
-            return _seconds(value) if re.fullmatch(_INSTANT, value) else None
+            return seconds_of(value) if re.fullmatch(INSTANT, value) else None
         if isinstance(value, int | float):
             # It's a timestamp if, as seconds, milli-, micro- or nanoseconds, it's within a year of the run.
             for seconds in (value, value / 1e3, value / 1e6, value / 1e9):
@@ -127,7 +99,7 @@ class Patterns:
         return instant == usual or least <= instant - usual <= most
 
     def _expected(self, field: Field, value: object) -> object:
-        """Return the value if it's the same in every fault-free run, or else a `_Varying` pattern for it."""
+        """Return the value if it's the same in every fault-free run, or else a `Varying` pattern for it."""
         is_in_all_runs = all(value in values[field] for values in self.values)
         if is_in_all_runs and _FRACTION_OF_A_SECOND.search(str(value)):
             return value  # no clock gives the same fraction of a second in every run: it's the test's data
@@ -137,16 +109,16 @@ class Patterns:
         if instant is not None and abs(instant - self._first.started) < run_seconds + _NOW_SECONDS:
             # Even if it's the same in all runs: a database's clock isn't set ahead, and may count in seconds.
             self.noise.add(f"{field.subject}.{field.name}")
-            return _Varying(instants=(instant,))
+            return Varying(instants=(instant,))
 
         if value in _UNSET or is_in_all_runs:
             return value
         return self._varying(field, value, instant)
 
-    def _varying(self, field: Field, value: object, instant: float | None) -> _Varying:
+    def _varying(self, field: Field, value: object, instant: float | None) -> Varying:
         """Return the pattern for a value that some run without a fault lacks."""
         if field not in self.steady_words:
-            self.steady_words[field] = set.intersection(*(_words(values[field]) for values in self.values))
+            self.steady_words[field] = set.intersection(*(words_of(values[field]) for values in self.values))
 
         is_number = isinstance(value, int | float)
         if is_number and instant is None and not self._is_id(field) and not self._is_token(field):
@@ -157,12 +129,12 @@ class Patterns:
         self.noise.add(f"{field.subject}.{key_column[1]}" if key_column else str(field))
 
         if field in self._loose:
-            return _Varying()
+            return Varying()
         if instant is not None:
-            return _Varying(instants=(instant,))
+            return Varying(instants=(instant,))
         if is_number:
-            return _Varying()
-        return _with_gaps(str(value), self.steady_words[field])
+            return Varying()
+        return with_gaps(str(value), self.steady_words[field])
 
     def _varying_number_error(self, field: Field, value: object) -> CrashTestError:
         name = f"{field.subject}.{field.name}"
@@ -198,46 +170,3 @@ class Patterns:
 
     def _steady_values(self, field: Field) -> set[object]:
         return set.intersection(*(values[field] for values in self.values))
-
-
-def _words(values: set[object]) -> Words:
-    words: Words = set()
-    for value in values:
-        words.update(enumerate(_WORD.findall(str(value))))
-    return words
-
-
-def _with_gaps(text: str, steady: Words) -> _Varying:
-    """Return a pattern for a text, with a wildcard for each word that isn't in `steady`.
-
-    A text with too many wildcards has no structure worth checking, so its pattern accepts any text.
-    """
-    parts = []
-    instants = []
-    gaps = 0
-    for index, word in enumerate(_WORD.findall(text)):
-        if re.fullmatch(_INSTANT, word) and (seconds := _seconds(word)) is not None:
-            parts.append(f"({_INSTANT})")
-            instants.append(seconds)
-        elif (index, word) in steady:
-            parts.append(re.escape(word))
-        elif word.isalpha():  # a random name can have more words next time
-            parts.append(".+?")
-            gaps += 2  # it counts double, because this wildcard accepts the most
-        else:
-            parts.append(r"[\w:.+/=-]+?")
-            if not word.isdigit():  # a number doesn't count
-                gaps += 1
-
-    if gaps > _MOST_GAPS:
-        return _Varying()
-    return _Varying(re.compile("".join(parts)), tuple(instants))
-
-
-def _seconds(text: str) -> float | None:
-    """Return an ISO timestamp in seconds since 1970, in UTC if it has no zone; None if it's invalid."""
-    try:
-        instant = datetime.datetime.fromisoformat(text)
-    except ValueError:
-        return None
-    return instant.replace(tzinfo=instant.tzinfo or datetime.UTC).timestamp()

@@ -1,8 +1,11 @@
 """Finds the fakes that the rest of a test can't read, so that no assertion can be about them.
 
-trial.py asks after `trial.run`, without `auto`. This file reads the names in the test's remaining bytecode, and
-follows their values to every object that they hold. A fake is unread if it shares no object with those.
-If there are too many objects to follow, every fake counts as read. fakes.py uses the result for a warning.
+    trial.run(job)
+    assert bank.total == 100    # this can read `bank`, but not `mailer`
+
+trial.py asks after `trial.run`, without `auto`, and fakes.py uses the result for a warning. This file takes the
+names in the test's remaining bytecode, and follows their values to every object that they hold. A fake is
+unread if it shares no object with those. With too many objects to follow, every fake counts as read.
 """
 
 import dis

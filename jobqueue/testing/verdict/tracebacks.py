@@ -1,4 +1,8 @@
-"""Cuts the libraries' frames out of the tracebacks that a test runner prints above a verdict."""
+"""Cuts the libraries' frames out of the tracebacks that a test runner prints above a verdict.
+
+An injected error passes through many frames of an HTTP client or an ORM, which would bury the user's own
+line. search.py calls `keep_users_frames` just before it raises.
+"""
 
 from types import TracebackType
 
@@ -13,15 +17,15 @@ def keep_users_frames(error: BaseException) -> None:
     """
     errors = chain(error)
     # By id, because an exception can be unhashable.
-    shortened = {id(link): _users_entries(link.__traceback__) for link in errors}
-    for link in errors:
-        link.__traceback__ = shortened[id(link)] or link.__traceback__
+    shortened = {id(current): _users_entries(current.__traceback__) for current in errors}
+    for current in errors:
+        current.__traceback__ = shortened[id(current)] or current.__traceback__
 
-        earlier = _led_to(link)
+        earlier = _led_to(current)
         if earlier is None or shortened[id(earlier)]:
             continue
         # Skip ahead to the next error that has a frame of the user's.
-        link.__cause__ = next((cause for cause in chain(earlier) if shortened[id(cause)]), None)
+        current.__cause__ = next((cause for cause in chain(earlier) if shortened[id(cause)]), None)
 
 
 def _led_to(error: BaseException) -> BaseException | None:
@@ -37,6 +41,7 @@ def _users_entries(entry: TracebackType | None) -> TracebackType | None:
             entries.append(entry)
         entry = entry.tb_next
 
+    # A traceback is a linked list from the outermost frame inwards, so build the copy from its end.
     copy = None
     for kept in reversed(entries):
         copy = TracebackType(copy, kept.tb_frame, kept.tb_lasti, kept.tb_lineno)

@@ -3,7 +3,7 @@
 A thread is how Python freezes a function in the middle. Only one thread runs at a time, so the operating
 system's scheduler decides nothing, and a run is the same on every machine.
 
-delivery.py creates the attempts. The test's thread calls `resume` and blocks in `wait`, until the attempt's
+turns.py creates the attempts. The test's thread calls `resume` and blocks in `wait`, until the attempt's
 thread calls `pause` or ends. A crash is the exception `Killed`: the job's stack unwinds, but no further step
 takes effect.
 """

@@ -1,4 +1,8 @@
-"""Gives a worker the context variables of the test, as a forked worker inherits those that its modules set."""
+"""Gives a worker the context variables of the test, as a forked worker inherits those that its modules set.
+
+A new thread starts without any. A job that runs inside the test's `with app.app_context():` would then find no
+Flask app. attempt.py calls `inherit` first thing in each attempt's thread.
+"""
 
 import copy
 from contextlib import ExitStack, suppress

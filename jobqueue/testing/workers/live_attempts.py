@@ -3,7 +3,7 @@
 An attempt starts as the holder. The faults "zombie" and "overlap" set it aside, so that the next lease can have
 a new holder. An attempt that is set aside never becomes the holder again, but it can get more turns.
 
-Only delivery.py changes this. One thread runs at a time, so it needs no lock.
+Only delivery.py and turns.py change this. One thread runs at a time, so it needs no lock.
 """
 
 from dataclasses import dataclass

@@ -1,6 +1,6 @@
 """The queue of one run: a real `JobQueue` on a manual clock, with the function that does each job.
 
-delivery.py leases the jobs here, and reports how each attempt has ended. Nothing waits in real time: the clock
+turns.py leases the jobs here, and reports how each attempt has ended. Nothing waits in real time: the clock
 jumps ahead when a lease has to expire, or when all jobs are backing off.
 """
 

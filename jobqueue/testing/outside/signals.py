@@ -1,21 +1,18 @@
-"""Gives each simulated worker, which is a thread, its own signal handlers and logging locks.
+"""Gives each simulated worker its own signal handlers, as a real worker has in its own process.
 
-A real worker is a process. A thread can't have its own process id, so a run that depends on one isn't judged.
+The workers are threads, and Python lets only the main thread set a handler. So in a job, `signal.signal` only
+stores the handler for that attempt, and a signal that the job sends to its own process calls the stored
+handler. Timers never go off. runner.py installs this for each search.
 
-In a job, `signal.signal` only stores the handler for that attempt, and a signal that the job sends to its own
-process calls the stored handler. runner.py installs these hooks, and player.py asks `line_that_read_pid`.
+Each stand-in gets the run's `World`, the real function, and then the call's own arguments.
 """
 
 import inspect
-import logging
 import os
-import re
 import signal
 import sys
 from collections.abc import Callable
-from contextlib import suppress
 from functools import partial
-from pathlib import Path
 from typing import Any
 
 from jobqueue.testing.outside.hooks import Hooks
@@ -24,11 +21,9 @@ from jobqueue.testing.outside.world import World
 from jobqueue.testing.workers.attempt import in_job, running_attempt
 from jobqueue.testing.workers.call_sites import users_line
 
-_LONGEST_LOCK_FILE = 1000  # bytes
-
 
 def install(hooks: Hooks) -> None:
-    """Hook the signals and the logging handlers."""
+    """Hook the functions that set, send or schedule a signal."""
     native = sys.modules["_signal"]  # `from signal import signal` ends up here too
     for holder, name, ours in (
         (native, "signal", _set_handler),
@@ -43,7 +38,6 @@ def install(hooks: Hooks) -> None:
     ):
         if hasattr(holder, name):  # Windows lacks some
             hooks.wrap(holder, name, partial(_ours_in_a_job, ours), any_thread=True)
-    hooks.wrap(logging.Handler, "handle", partial(_handle_log_record, hooks), any_thread=True)
 
 
 def _ours_in_a_job(
@@ -51,9 +45,6 @@ def _ours_in_a_job(
 ) -> Any:
     """Call `ours` in a job, and the real function anywhere else."""
     return ours(world, real, *args, **kwargs) if in_job() else real(*args, **kwargs)
-
-
-# -- signals -------------------------------------------------------------------------------------------------
 
 
 def _signal_handlers(world: World) -> dict[int, Any]:
@@ -98,63 +89,5 @@ def _kill(world: World, real: Callable[[int, int], object], pid: int, number: in
         real(pid, number)
     elif number:
         _raise_signal(world, partial(real, pid), number)
-    else:  # signal 0 asks whether a process lives
+    else:  # signal 0 asks whether a process lives, as a lock does of its holder (process_id.py)
         world.reads_pid_at = users_line(inspect.currentframe())
-
-
-# -- the process id ------------------------------------------------------------------------------------------
-
-
-def line_that_read_pid(world: World) -> str:
-    """Return the line at which a job read its process id back, from a file or in a reply; "" if none did."""
-    if world.reads_pid_at or not world.findings.asks_for_pid:
-        return world.reads_pid_at
-    reads = (step for step in world.story.steps if has_pid(step.outcome))
-    return next((step.where or step.name for step in reads), "")
-
-
-def has_pid(text: str) -> bool:
-    """Return whether a text has this process's id as a word, and not as a count of rows."""
-    return re.search(rf"(?<!\d){os.getpid()}(?!\d| row)", text) is not None
-
-
-def notice_read(world: World, file: object) -> None:
-    """Notice a job that has asked for its process id, and now opens a file that holds it."""
-    if world.findings.asks_for_pid and in_job() and isinstance(file, str | Path):
-        with hooks_off(), suppress(OSError):
-            path = Path(file)
-            is_small = path.is_file() and path.stat().st_size <= _LONGEST_LOCK_FILE
-            if is_small and has_pid(path.read_text("latin-1")):
-                world.reads_pid_at = users_line(inspect.currentframe())
-
-
-# -- logging -------------------------------------------------------------------------------------------------
-
-
-class _SkippedLock:
-    """A logging handler's lock that workers skip. A worker that froze while it logs would stop the others."""
-
-    def __init__(self, lock: Any) -> None:
-        self._lock = lock
-
-    def __getattr__(self, name: str) -> Any:
-        return getattr(self._lock, name)
-
-    def acquire(self, *args: Any, **kwargs: Any) -> bool:
-        return in_job() or bool(self._lock.acquire(*args, **kwargs))
-
-    def release(self, *_: object) -> None:
-        if not in_job():
-            self._lock.release()
-
-    __enter__ = acquire
-    __exit__ = release
-
-
-def _handle_log_record(
-    hooks: Hooks, _world: World, real: Callable[..., Any], handler: Any, record: object
-) -> Any:
-    """Stand in for a logging handler's `handle`: replace the handler's lock when a job first logs."""
-    if in_job() and handler.lock and not isinstance(handler.lock, _SkippedLock):
-        hooks.replace(handler, "lock", _SkippedLock(handler.lock))
-    return real(handler, record)

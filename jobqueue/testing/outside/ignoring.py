@@ -1,0 +1,62 @@
+"""Applies the option `ignore=[...]` of `crash_test` to effects, and suggests patterns for it.
+
+A pattern can have wildcards, and names one of these:
+
+    "shop_log"                 a table, a store or a host, with all its effects
+    "shop_export.attempts"     one field
+    "redis hits*"              keys of a store
+    "POST search.test/query"   requests to one path
+"""
+
+import re
+from collections.abc import Iterable
+from dataclasses import replace
+from fnmatch import fnmatchcase
+from itertools import product
+from pathlib import PurePath
+
+from jobqueue.testing.outside.effects import Effect
+
+
+def matches_ignore(ignore: tuple[str, ...], *names: str) -> bool:
+    """Return whether an `ignore` pattern matches one of the names; "bank" also matches "bank.charge"."""
+    return any(
+        fnmatchcase(name, pattern) or name.startswith(f"{pattern}.") for pattern, name in product(ignore, names)
+    )
+
+
+def without_ignored(effects: Iterable[Effect], ignore: tuple[str, ...]) -> list[Effect]:
+    """Return the effects, leaving out each effect or field that an `ignore` pattern matches."""
+    if not ignore:
+        return list(effects)
+    kept = []
+    for effect in effects:
+        subject = effect.subject
+        if matches_ignore(ignore, subject, f"{subject} {effect.label}", subject + effect.label):
+            continue
+        fields = {
+            name: value
+            for name, value in effect.fields.items()
+            if not matches_ignore(ignore, f"{subject}.{name}")
+        }
+        has_only_ignored_fields = effect.fields and not fields
+        if not has_only_ignored_fields:
+            kept.append(replace(effect, fields=fields))
+    return kept
+
+
+def ignore_patterns(effect: Effect, field_names: Iterable[str] = ()) -> tuple[str, ...]:
+    """Return narrow `ignore` patterns for an effect, or for some of its fields. `*` stands for a number."""
+    subject = effect.subject
+    if subject == "file":  # its folder is usually a temporary one
+        return ("file *" + _without_numbers(PurePath(effect.label).name),)
+    if subject in {"redis", "cache", "s3", "dynamodb"}:
+        return (f"{subject} {_without_numbers(effect.label)}",)
+    if field_names:
+        return tuple(f"{subject}.{name}" for name in field_names)
+    is_request = effect.label.startswith("/")
+    return (subject + _without_numbers(effect.label),) if is_request else (subject,)
+
+
+def _without_numbers(label: str) -> str:
+    return re.sub(r"[\d\[\]]+", "*", label)  # in a pattern, brackets have a meaning of their own
