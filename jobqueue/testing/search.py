@@ -19,15 +19,7 @@ from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.player import Player
 from jobqueue.testing.report import Bounds, Report, UnsafeJobError, in_notebook
 from jobqueue.testing.runner import Runner
-from jobqueue.testing.story import (
-    ALL_FAULTS,
-    CRASH,
-    FAULTS,
-    UNWATCHED,
-    ZOMBIE,
-    CrashTestError,
-    read_plan,
-)
+from jobqueue.testing.story import ALL_FAULTS, CRASH, FAULTS, UNWATCHED, ZOMBIE, CrashTestError, read_plan
 from jobqueue.testing.users_test import UsersTest
 from jobqueue.testing.verdict.tracebacks import keep_users_frames
 

@@ -72,9 +72,8 @@ def _call_mock(world: World, real: Callable[..., Any], fake: Any, /, *args: Any,
     """Stand in for a `Mock`'s call: refuse a job's call of a mock that the test doesn't watch."""
     if stepping_attempt.get() is not None:
         name = fake._extract_mock_name()  # noqa: SLF001 - a mock has no public name
-        if name.rpartition(".")[2] not in guesses.HARMLESS_MOCKS and not matches_ignore(
-            world.findings.ignore, name
-        ):
+        is_harmless = name.rpartition(".")[2] in guesses.HARMLESS_MOCKS
+        if not is_harmless and not matches_ignore(world.findings.ignore, name):
             cure = f'Put it in place with trial.patch. If it changes nothing, pass ignore=["{name}"].'
             notice(world, f"calls the mock {name}", cure)
     return real(fake, *args, **kwargs)

@@ -15,13 +15,7 @@ from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace
 
-from jobqueue.testing.outside.effects import (
-    MAIL,
-    TIMEOUT,
-    Effect,
-    Outcome,
-    values_by_field,
-)
+from jobqueue.testing.outside.effects import MAIL, TIMEOUT, Effect, Outcome, values_by_field
 from jobqueue.testing.story import CrashTestError, Difference
 from jobqueue.testing.verdict.differences import describe
 from jobqueue.testing.verdict.matching import Expected, Unmatched, match

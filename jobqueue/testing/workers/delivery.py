@@ -30,7 +30,9 @@ from jobqueue.testing.workers.run_queue import MINUTE, NeverCompletesError, RunQ
 POLLS_BEFORE_YIELDING = 10
 """A worker that repeats a call this often waits for something, so the other worker gets a turn."""
 MOST_POLLS = 100
+"""A worker that repeats a call this often, with nobody else to wait for, would never stop."""
 MOST_STEPS = 20_000
+"""A run with more steps than this is taken for an endless loop."""
 
 
 class Delivery:
