@@ -1,4 +1,4 @@
-"""Starts a search: runs the test without a fault, and checks that it can be crash-tested at all.
+"""Starts a search: runs the test without a fault, and checks that it can be crash-tested.
 
 That run is called `plain`. It must pass, make at least one step, and go the same way when it's repeated.
 Its points are the places at which exploration.py then injects faults.

@@ -3,7 +3,7 @@
 Such a lock asks whether its holder is still alive. The simulated workers are threads with one process id, so a
 crashed worker would seem to be. player.py therefore asks `line_that_read_pid`, and doesn't trust such a run.
 
-probe.py sees whether the job asks for its id at all. Only then are its files and its steps' results searched.
+probe.py sees whether the job ever asks for its id. Only then are its files and its steps' results searched.
 """
 
 import inspect
