@@ -1,6 +1,6 @@
 """Calls the methods of a learner's queue, which lives in the answer's process, and checks what comes back.
 
-answer_queue.py uses this during a story. process/loaded_answer.py describes the commands, and judging/replies.py
+answer_queue.py uses this during a story. process/loaded_answer.py lists the commands, and judging/replies.py
 the replies.
 """
 

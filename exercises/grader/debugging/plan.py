@@ -8,7 +8,7 @@ from exercises.grader.judging.case import NO_REPLY
 from exercises.grader.judging.records import CheckResult
 
 Message = dict[str, Any]
-"""A command to the answer, or its reply. process/loaded_answer.py and judging/replies.py describe their keys."""
+"""A command to the answer, or its reply. process/loaded_answer.py and judging/replies.py list their keys."""
 
 UNANSWERED = f" -> {NO_REPLY}"  # how the trace ends while a call runs
 
