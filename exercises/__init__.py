@@ -1,15 +1,16 @@
 """The exercises of the kit, and the grader that checks answers to them.
 
-exNN_topic/         one exercise: its task, starter, solution, checks and known mistakes
-harness/            what an exercise's `checks.py` imports
-grader/             runs an answer, judges it and reports; keeps the learner's progress; grades a class
-course/             the course's lessons and paths, as data
-playback/           plays a learner's own queue on the board
-postgres_server.py  starts a PostgreSQL server for exercises, lessons and tests
-cell_starter.py     words a starter for a notebook's cell
-conftest.py         tells who runs pytest in here how to start an exercise
-files.py            writes a file in one step
-escaping.py         makes foreign text safe to print
+exNN_topic/            one exercise: its task, starter, solution, checks and known mistakes
+harness/               what an exercise's `checks.py` imports
+grader/                runs an answer, judges it and reports; keeps the learner's progress; grades a class
+course/                the course's lessons and paths, as data
+playback/              plays a learner's own queue on the board
+postgres_server.py     starts a PostgreSQL server for exercises, lessons and tests
+installed_postgres.py  runs it with the programs of this machine
+cell_starter.py        words a starter for a notebook's cell
+conftest.py            tells who runs pytest in here how to start an exercise
+files.py               writes a file in one step
+escaping.py            makes foreign text safe to print
 """
 
 from jobqueue.released import keep_old_names

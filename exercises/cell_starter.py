@@ -1,4 +1,4 @@
-"""Words a starter's first lines for a notebook, where the task is above the cell and running it checks it."""
+"""Rewrites a starter's instructions for a notebook, where the task is above the cell and a run checks it."""
 
 import re
 

@@ -11,17 +11,18 @@ def write_whole(
 ) -> None:
     """Write bytes, or text as UTF-8, and make the folder if needed. Several processes can write at once.
 
-    A reader finds the old file or the new one, never a part.
+    A reader finds the old file or the new one, never a part. `before_replacing` is called once the new content
+    is safely written, and can back up the old file.
     """
     path.parent.mkdir(parents=True, exist_ok=True)
-    fresh = path.with_name(f"{path.name}.{secrets.token_hex(4)}.new")
+    temporary = path.with_name(f"{path.name}.{secrets.token_hex(4)}.new")
     try:
-        with _naming(path):
-            fresh.write_bytes(content.encode() if isinstance(content, str) else content)
+        with _errors_named(path):
+            temporary.write_bytes(content.encode() if isinstance(content, str) else content)
         before_replacing()
-        fresh.replace(path)
+        temporary.replace(path)
     finally:
-        fresh.unlink(missing_ok=True)
+        temporary.unlink(missing_ok=True)
 
 
 def write_new(path: Path, content: str | bytes) -> bool:
@@ -31,7 +32,7 @@ def write_new(path: Path, content: str | bytes) -> bool:
     except FileExistsError:
         return False
     try:
-        with _naming(path), file:
+        with _errors_named(path), file:
             file.write(content)  # type: ignore[arg-type]  # the mode fits the content
     except BaseException:
         path.unlink(missing_ok=True)  # else the next try would take it for somebody's work, and keep it
@@ -40,7 +41,7 @@ def write_new(path: Path, content: str | bytes) -> bool:
 
 
 @contextmanager
-def _naming(path: Path) -> Iterator[None]:
+def _errors_named(path: Path) -> Iterator[None]:
     """Add the file's name to the error of a failed write, which has none."""
     try:
         yield

@@ -1,4 +1,9 @@
-"""How long lessons and exercises take, estimated for a slow reader whose English is a second language."""
+"""Estimates how long lessons and exercises take, for a slow reader whose English is a second language.
+
+The course's map shows `exercise_minutes`. `lesson_minutes` is written into the course by
+`pytest tests/notebooks/test_paths.py --rewrite`. A lesson is a notebook, and the texts of its questions are in
+notebooks/feedback/.
+"""
 
 import ast
 import json
@@ -6,18 +11,28 @@ import re
 import tomllib
 from collections.abc import Iterator, Mapping
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 WORDS_A_MINUTE = 100
 _LINES_READ_A_MINUTE = 10
 _MINUTES_A_LINE_WRITTEN = 1.5
 _MINUTES_A_CELL = 0.1
-_MINUTES_A_QUESTION = 0.25
-"""The minutes allowed for thinking about a question, on top of the time to read it."""
+_MINUTES_A_QUESTION = 0.25  # to think about it, on top of the time to read it
+# The calls that show something interactive, each with the time to play with it.
 _MINUTES_TO_TRY = {"lesson.drag(": 1, "lesson.board(": 2, "lesson.own(": 5, "lesson.mission(": 5}
-_MINUTES_A_TASK = 3
+_MINUTES_A_TASK = 3  # for an optional task, on top of the time for its cells
+_ROUNDED_TO_MINUTES = 5
+_QUESTION = re.compile(r'"\d\d\w?/(\w+)"')  # finds lease_end in lesson.predict("03/lease_end")
 
 Cell = Mapping[str, Any]
+"""A cell as a notebook's JSON has it."""
+
+
+class LessonMinutes(NamedTuple):
+    """The time for a lesson itself, and for its optional tasks and its mission (0 if it has none)."""
+
+    required: int
+    optional: int
 
 
 def with_tasks(cells: list[Cell]) -> Iterator[tuple[str, Cell]]:
@@ -32,48 +47,67 @@ def with_tasks(cells: list[Cell]) -> Iterator[tuple[str, Cell]]:
         yield task, cell
 
 
-def lesson_minutes(notebook: Path) -> tuple[int, int]:
-    """Return the minutes for a lesson, and those for its optional tasks and its mission."""
-    feedback = tomllib.loads((notebook.parent / "feedback" / f"{notebook.stem}.toml").read_text("utf-8"))
-    needed, optional, tasks = 0.0, 0.0, set()
-    for task, cell in with_tasks(json.loads(notebook.read_text("utf-8"))["cells"]):
-        minutes = _cell_minutes(cell, feedback)
+def lesson_minutes(notebook: Path) -> LessonMinutes:
+    """Estimate the time for the lesson in a notebook file."""
+    questions = tomllib.loads((notebook.parent / "feedback" / f"{notebook.stem}.toml").read_text("utf-8"))
+    cells = json.loads(notebook.read_text("utf-8"))["cells"]
+
+    required = 0.0
+    optional = 0.0
+    tasks = set()
+    for task, cell in with_tasks(cells):
+        if task:
+            tasks.add(task)
         if task or cell["id"].startswith("mission"):
-            optional += minutes
+            optional += _cell_minutes(cell, questions)
         else:
-            needed += minutes
-        tasks |= {task} - {""}
-    return _rounded(needed), _rounded(optional + _MINUTES_A_TASK * len(tasks)) if optional else 0
+            required += _cell_minutes(cell, questions)
+
+    if not optional:
+        return LessonMinutes(_rounded(required), optional=0)
+    return LessonMinutes(_rounded(required), _rounded(optional + _MINUTES_A_TASK * len(tasks)))
 
 
-def _cell_minutes(cell: Cell, feedback: Mapping[str, Any]) -> float:
+def _cell_minutes(cell: Cell, questions: Mapping[str, Any]) -> float:
     source = "".join(cell["source"])
     if cell["cell_type"] == "markdown":
-        return len(source.split()) / WORDS_A_MINUTE
-    minutes = _MINUTES_A_CELL + sum(more for call, more in _MINUTES_TO_TRY.items() if call in source)
-    if not cell["metadata"]:
-        minutes += sum(map(bool, source.splitlines())) / _LINES_READ_A_MINUTE
+        return _reading_minutes(source)
+
+    minutes = _MINUTES_A_CELL + sum(extra for call, extra in _MINUTES_TO_TRY.items() if call in source)
+    is_folded = bool(cell["metadata"])  # a lesson folds a cell through its metadata
+    if not is_folded:
+        code_lines = [line for line in source.splitlines() if line]
+        minutes += len(code_lines) / _LINES_READ_A_MINUTE
+
+    # A cell that reveals an answer names the question again, which is counted where it's asked.
     if "lesson.reveal(" not in source:
-        for name in re.findall(r'"\d\d\w?/(\w+)"', source):
-            asked = feedback[name]
-            words = " ".join([asked["question"], *map(str, asked["options"]), asked.get("because", "")])
-            minutes += _MINUTES_A_QUESTION + len(words.split()) / WORDS_A_MINUTE
+        for name in _QUESTION.findall(source):
+            question = questions[name]
+            text = " ".join([question["question"], *map(str, question["options"]), question.get("because", "")])
+            minutes += _MINUTES_A_QUESTION + _reading_minutes(text)
     return minutes
+
+
+def _reading_minutes(text: str) -> float:
+    return len(text.split()) / WORDS_A_MINUTE
 
 
 def exercise_minutes(folder: Path) -> int:
     """Return the minutes to read an exercise's task, and to write the statements that its starter lacks."""
-    words = len((folder / "task.md").read_text("utf-8").split())
-    lines = len(_statements(folder / "solution.py") - _statements(folder / "starter.py"))
-    return _rounded(words / WORDS_A_MINUTE + lines * _MINUTES_A_LINE_WRITTEN)
+    task = (folder / "task.md").read_text("utf-8")
+    to_write = _statements(folder / "solution.py") - _statements(folder / "starter.py")
+    return _rounded(_reading_minutes(task) + len(to_write) * _MINUTES_A_LINE_WRITTEN)
 
 
 def _statements(file: Path) -> set[str]:
     """Return the first line of each statement, without docstrings. A teacher's exercise can lack the file."""
     tree = ast.parse(file.read_bytes() if file.is_file() else "")
-    found = {ast.unparse(node).partition("\n")[0] for node in ast.walk(tree) if isinstance(node, ast.stmt)}
-    return {line for line in found if not line.startswith(("'", '"'))}
+    first_lines = {
+        ast.unparse(node).partition("\n")[0] for node in ast.walk(tree) if isinstance(node, ast.stmt)
+    }
+    return {line for line in first_lines if not line.startswith(("'", '"'))}
 
 
 def _rounded(minutes: float) -> int:
-    return max(5, 5 * round(minutes / 5))
+    """Round to a multiple of five minutes, but never to zero."""
+    return _ROUNDED_TO_MINUTES * max(1, round(minutes / _ROUNDED_TO_MINUTES))

@@ -3,7 +3,7 @@
 In the order in which a `jobkit check` passes through them:
 
     judging/    reads the exercise and the answer, runs the checks, and names the misconception
-    process/    the answer's own process, with its limits; wire.py has the values on the pipe to it
+    process/    the answer's own process, with its limits; channel.py, replies.py and wire.py are the pipe to it
     races/      the race finder: schedules an answer's threads
     reports/    the result in words, and hints; lines.py has a report's lines
     debugging/  runs one check with the answer in this process, under a debugger

@@ -1,24 +1,21 @@
 """How a value travels between the answer's process and the grader's: as plain JSON, never as an object.
 
-An object of the answer could claim to equal everything, or to be of another type. So what it is gets decided by
-its true type, only its fields cross the pipe, and the grader compares those.
+An object of the answer could claim to equal everything, or to be of another type. So `pack` goes by its true
+type. Only its fields cross the pipe, and the grader compares what `unpack` returns:
 
-Both processes import this module. The answer's side uses `pack` and `Channel`; the grader's uses `read_reply`
-and `unpack`. Each reply starts with a nonce, a random text that tells it apart from what the answer prints.
+    value                 packed                                              unpacked
+    None, 1, 1.5, "a"     as it is                                            as it is
+    a list or tuple       a list                                              a list
+    a dict                {"pairs": [[key, value], ...]}                      a dict
+    Lease(token="J1:1")   {"record": "Lease", "fields": {"token": "J1:1"}}    `Record`
+    anything else         {"opaque": "a value of type set"}                   `Opaque`
+
+channel.py sends the replies that hold such values, and replies.py reads them.
 """
 
-import faulthandler
-import io
-import json
-import os
-import signal
-from _thread import start_new_thread
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from enum import Enum
-from json import dumps, loads
-from os import _exit, getpid, write
-from queue import SimpleQueue
 from types import AsyncGeneratorType, CoroutineType, GeneratorType
 from typing import Any
 
@@ -28,9 +25,7 @@ LONGEST_NAME = 100
 MOST_ITEMS = 1_000
 DEEPEST = 6
 WIDEST_INTEGER_BITS = 4_096
-ROOM = 100_000  # the size limit of a reply: each value counts 1, and a text 1 more per character
-LARGEST_REPLY_BYTES = 2_000_000  # a character takes 12 bytes at most, so this is always enough for the room
-CANNOT_REPLY = 97  # the exit code of an answer's process that can say nothing any more
+SIZE_LIMIT = 100_000  # the size limit of a reply: each value counts 1, and a text 1 more per character
 
 NEVER_RUN: dict[type, str] = {
     GeneratorType: "a generator (with a yield in it, a function runs only when somebody asks for its values)",
@@ -105,67 +100,76 @@ def pack(value: object) -> Any:
     >>> pack(object())
     {'opaque': 'a value of type object'}
     """
-    return _Packing().value(value, 0)
+    return _Packer().pack(value, depth=0)
 
 
-class _Packing:
+class _Packer:
     """Converts one value to JSON, and tracks how much of the reply's size limit is left."""
 
     def __init__(self) -> None:
-        self._left = ROOM
+        self._size_left = SIZE_LIMIT
 
-    def value(self, value: Any, depth: int) -> Any:  # noqa: PLR0911  one for each kind of value
-        """Pack a value or one of its parts."""
-        self._use_room(1)
+    def pack(self, value: Any, depth: int) -> Any:
+        """Pack a value or one of its parts. `depth` counts the containers around it."""
+        self._count_size(1)
         kind = type(value)
         if value is None or kind is bool:
             return value
-        if kind is str or kind is int:  # a shortcut for the commonest values
-            return self._text(value) if kind is str else self._integer(value)
+        if kind is str:  # these two are a shortcut for the commonest values
+            return self._text(value)
+        if kind is int:
+            return self._integer(value)
         if kind is Handle:
             return {"handle": value.name}
-        kinds = ancestors_of(kind)
-        # A subclass is converted by the base type's own method, such as `float.__pos__`, never by its own.
-        for plain, packed in ((float, float.__pos__), (str, self._text), (int, self._integer)):
-            if plain in kinds and Enum not in kinds:
-                return packed(value)
+        return self._by_ancestors(value, kind, depth)
+
+    def _by_ancestors(self, value: Any, kind: type, depth: int) -> Any:
+        """Pack a value as the built-in type that it derives from, with that type's methods and not its own."""
+        ancestors = ancestors_of(kind)
+        if Enum not in ancestors:
+            if float in ancestors:
+                return float.__pos__(value)  # a plain float
+            if str in ancestors:
+                return self._text(value)
+            if int in ancestors:
+                return self._integer(value)
         if depth >= DEEPEST:
             return _opaque("a deeply nested value")
-        if Enum in kinds:
-            return self.value(_of_enum(value), depth + 1)
-        return self._parts(value, kind, kinds, depth)
+        if Enum in ancestors:
+            return self.pack(_of_enum(value), depth + 1)
+        return self._container(value, kind, ancestors, depth)
 
     def _text(self, value: str) -> Any:
-        text = str.__str__(value)
+        text = str.__str__(value)  # a plain str, whatever a subclass overrides
         if len(text) > LONGEST_TEXT:
             return _opaque(f"a text of {len(text)} characters")
-        self._use_room(len(text))
+        self._count_size(len(text))
         return text
 
     def _integer(self, value: int) -> Any:
         number = int.__pos__(value)  # a plain int, whatever a subclass overrides
         if number.bit_length() > WIDEST_INTEGER_BITS:
             return _opaque("a giant integer")
-        self._use_room(number.bit_length() // 3)  # about its decimal digits
+        self._count_size(number.bit_length() // 3)  # about its decimal digits
         return number
 
-    def _parts(self, value: Any, kind: type, kinds: tuple[type, ...], depth: int) -> Any:
+    def _container(self, value: Any, kind: type, ancestors: tuple[type, ...], depth: int) -> Any:
         """Pack a record, a sequence or a dict, part by part. Anything else, or too long, becomes opaque."""
-        names = _field_names(value, kind, kinds)
+        names = _field_names(value, kind, ancestors)
         if names is not None:
-            fields = {self._text(name): self.value(_field(value, name), depth + 1) for name in names}
+            fields = {self._text(name): self.pack(_field(value, name), depth + 1) for name in names}
             return {"record": name_of(kind), "fields": fields}
         for sequence in (list, tuple):
-            if sequence in kinds and sequence.__len__(value) <= MOST_ITEMS:
-                return [self.value(item, depth + 1) for item in sequence.__iter__(value)]
-        if dict in kinds and dict.__len__(value) <= MOST_ITEMS:
+            if sequence in ancestors and sequence.__len__(value) <= MOST_ITEMS:
+                return [self.pack(item, depth + 1) for item in sequence.__iter__(value)]
+        if dict in ancestors and dict.__len__(value) <= MOST_ITEMS:
             items = list(dict.items(value))
-            return {"pairs": [[self.value(key, depth + 1), self.value(item, depth + 1)] for key, item in items]}
+            return {"pairs": [[self.pack(key, depth + 1), self.pack(item, depth + 1)] for key, item in items]}
         return _opaque(NEVER_RUN.get(kind) or f"a value of type {name_of(kind)}")
 
-    def _use_room(self, room: int) -> None:
-        self._left -= room
-        if self._left < 0:
+    def _count_size(self, size: int) -> None:
+        self._size_left -= size
+        if self._size_left < 0:
             raise TooLarge
 
 
@@ -188,11 +192,11 @@ def _opaque(description: str) -> dict[str, str]:
     return {"opaque": description}
 
 
-def _field_names(value: Any, kind: type, kinds: tuple[type, ...]) -> list[str] | None:
+def _field_names(value: Any, kind: type, ancestors: tuple[type, ...]) -> list[str] | None:
     """Return the names of a record's fields; None for a value that is no record."""
     if hasattr(kind, "__dataclass_fields__"):
         return _usable_names(kind.__dataclass_fields__)
-    if tuple in kinds and hasattr(kind, "_fields"):
+    if tuple in ancestors and hasattr(kind, "_fields"):
         return _usable_names(kind._fields)
     if kind.__module__ != "builtins" and hasattr(value, "__dict__"):
         return [name for name in _usable_names(vars(value)) if not name.startswith("_")]
@@ -225,118 +229,3 @@ def _hashable(key: Any) -> Any:
     if isinstance(key, list):
         return tuple(_hashable(item) for item in key)
     return str(key) if isinstance(key, dict | Record) else key
-
-
-def read_reply(line: bytes) -> dict[str, Any]:
-    """Parse and validate one reply line from the answer's process.
-
-    Raises:
-        ValueError: The reply is malformed, so the grader's own code didn't write it.
-    """
-    try:
-        reply = json.loads(line)
-        is_valid = isinstance(reply, dict) and all(
-            _is_valid_field(name, value) for name, value in reply.items()
-        )
-        if not is_valid or not NEEDED[reply["kind"]] <= reply.keys():
-            raise ValueError("a reply lacks something or holds something strange")
-        unpack(reply.get("value"))  # only to raise now if it can't be unpacked
-    except (LookupError, TypeError, AttributeError, RecursionError) as problem:
-        raise ValueError(f"a reply cannot be read: {problem}") from problem
-    return {"threads": 1, "line": None, **reply}
-
-
-# The fields that each kind of reply must have.
-NEEDED: dict[str, set[str]] = {
-    "ready": {"number"},
-    "value": {"number", "value"},
-    "missing": {"number", "name", "present"},
-    "raised": {"number", "error", "message", "ancestors"},
-    "too large": {"number"},
-    "asks": {"number", "name", "value"},
-    "begun": {"number"},  # this kind and the following ones are the race finder's replies
-    "explored": {"number", "outcomes", "tried", "finished", "nested"},
-    "retold": {"number", "outcome", "events", "id"},
-    "lost": {"number", "place"},
-}
-LONGEST_PLACE = 20  # the most items of a reply's `line`; see `_is_place`
-WATCHDOG_SHARE = 0.8  # of a call's time limit; the process is then asked for a stack dump, before it's killed
-TELL_WHERE = getattr(signal, "SIGUSR1", None)  # the signal that asks for the stack dump; Windows has none
-# The fields of the race finder's replies; `races.service` writes them.
-ABOUT_THREADS = {"blind", "outcomes", "tried", "finished", "nested", "outcome", "events", "id", "place"}
-
-
-def _is_place(kinds: list[type]) -> bool:
-    """Return whether these types describe a source location: a line, a function name, then preceding lines."""
-    return kinds[:2] == [int, str] and set(kinds[2:]) <= {int} and len(kinds) <= LONGEST_PLACE
-
-
-def _is_valid_field(name: str, value: Any) -> bool:
-    """Return whether a reply can have a field of this name, with this value."""
-    match name:
-        case "number" | "threads":
-            return type(value) is int
-        case "kind" | "error" | "message" | "name":
-            return isinstance(value, str)
-        case "ancestors" | "present":
-            return isinstance(value, list) and all(isinstance(item, str) for item in value)
-        case "line":
-            return value is None or (isinstance(value, list) and _is_place([type(item) for item in value]))
-    return name in {"value", "peeked", "at_breakpoint"} | ABOUT_THREADS
-
-
-class Channel:
-    """The answer process's end of the pipe to the grader. Commands come in; replies go out with a nonce."""
-
-    def __init__(self) -> None:
-        """Take over stdin and stdout for the pipe. The answer gets an empty stdin and prints to stderr."""
-        # Keep private copies of file descriptors 0 and 1 (stdin and stdout), then redirect the originals.
-        self._commands = io.open(os.dup(0), encoding="utf-8")  # noqa: SIM115, UP020  open for the whole life
-        self._replies = os.dup(1)
-        self._inbox: SimpleQueue[str] = SimpleQueue()
-        self._number = 0  # of the command that is being carried out
-        self._owner = getpid()
-        nothing = os.open(os.devnull, os.O_RDONLY)
-        os.dup2(nothing, 0)
-        os.dup2(2, 1)
-        os.close(nothing)
-        self.opening = loads(self._commands.readline())  # the first line, with the limits and folders
-        self._nonce = self.opening.pop("nonce")
-
-    def listen(self, gone: Callable[[], None]) -> None:
-        """Receive commands from now on; call `gone` when the grader's end of the pipe has closed.
-
-        A thread of its own does it, so that an answer that sleeps does not outlive its grader.
-        """
-        if TELL_WHERE is not None:  # Python's fault handler works even in an endless loop
-            faulthandler.register(TELL_WHERE, file=self._replies)
-        start_new_thread(self._receive, (gone,))
-
-    def _receive(self, gone: Callable[[], None]) -> None:
-        try:
-            while line := self._commands.readline():
-                self._inbox.put(line)
-        finally:
-            gone()
-
-    def next_command(self) -> dict[str, Any]:
-        """Wait for the next command."""
-        command: dict[str, Any] = loads(self._inbox.get())
-        self._number = command.get("number", self._number)
-        return command
-
-    def ask_back(self, fields: dict[str, Any]) -> dict[str, Any]:
-        """Send a request to the grader in the middle of a command, and return the grader's response."""
-        if getpid() != self._owner:
-            _exit(0)  # a copy that the answer forked: only one of the two may ask
-        self.reply({"number": self._number, **fields})
-        return self.next_command()
-
-    def reply(self, fields: dict[str, Any]) -> None:
-        """Send one line. It begins with a newline, so that junk written before it cannot swallow it."""
-        rest = f"\n{self._nonce} {dumps(fields)}\n".encode()
-        if len(rest) > LARGEST_REPLY_BYTES:
-            return self.reply({"number": fields["number"], "kind": "too large"})
-        while rest:
-            rest = rest[write(self._replies, rest) :]
-        return None

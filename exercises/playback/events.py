@@ -37,7 +37,7 @@ class _LeaseState:
 
         leased     `is_open`: from a poll or a renewal, until a report or until the expiry is revealed
         undecided  `failed_at` is set: the attempt has failed, and a retry or a dead letter will follow
-        settled    neither: the job is new, done, dead, or is_undecided for a retry that is recorded
+        settled    neither: the job is new, done, dead, or waits for a retry that is recorded
 
     Attributes:
         generation: how often the job was handed out.

@@ -14,7 +14,7 @@ import psycopg
 import pytest
 from psycopg.conninfo import conninfo_to_dict
 
-from exercises.postgres_server import SERVICE
+from exercises.installed_postgres import SERVICE
 from jobqueue import Lease, Limits, ManualClock, StoreError, SystemClock, WeightedBands, Worker, open_queue
 from jobqueue.stores.postgres import connection as postgres_connection
 from tests.contract.observations import outcome

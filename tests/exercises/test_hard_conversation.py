@@ -16,7 +16,8 @@ from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.process import answer_process
 from exercises.grader.process.answer_process import Limits
 from exercises.grader.process.workspace import host
-from exercises.grader.wire import Opaque, Record, pack, read_reply, unpack
+from exercises.grader.replies import read_reply
+from exercises.grader.wire import Opaque, Record, pack, unpack
 from tests.cases import one_in
 from tests.exercises.graded_answers import (
     EXERCISE,

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from exercises.grader.classroom import record
+from exercises.grader.classroom import from_result
 from exercises.grader.judging import catalogue, runner
 from exercises.grader.judging.case import Case
 from exercises.grader.judging.queues_under_test import subjects
@@ -233,7 +233,7 @@ def test_a_test_file_that_misses_one_variant_is_told_the_family_for_some_seed() 
     reported = (check.how, check.trace, check.expected, check.got, check.line, check.printed)
     assert reported == ("hidden", ("a hidden queue of the family 'leases'",), "", "", None, "")
     assert (missed.points, lucky.points, missed.possible) == (31, 32, 32)
-    grade = record.graded(missed, EXERCISE)
+    grade = from_result.graded(missed, EXERCISE)
     for said in (words(missed), str(grade)):
         assert "family 'leases'" in said.replace("\\'", "'")
         assert "checks pass" not in said

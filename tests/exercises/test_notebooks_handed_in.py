@@ -8,7 +8,8 @@ import pytest
 
 from exercises.grader.classroom.answer_cells import Notebook, answer_in, newest_answer
 from exercises.grader.classroom.cell_choice import choose_answer
-from exercises.grader.classroom.cells import BadNotebookError, as_python, cells_in
+from exercises.grader.classroom.cells import BadNotebookError, cells_in
+from exercises.grader.classroom.magics import as_python
 from exercises.grader.classroom.notebook import notebook
 from exercises.grader.classroom.other_cells import continued, stray_work
 from exercises.grader.classroom.single import grade

@@ -79,7 +79,13 @@ LAYERS = (
     ),
     ("jobqueue.simulation",),
     ("jobqueue.testing",),
-    ("exercises", "exercises.escaping", "exercises.files", "exercises.postgres_server"),
+    (
+        "exercises",
+        "exercises.escaping",
+        "exercises.files",
+        "exercises.installed_postgres",
+        "exercises.postgres_server",
+    ),
     ("exercises.course", "exercises.cell_starter"),
     ("exercises.grader", "exercises.conftest"),
     ("exercises.harness",),
@@ -222,7 +228,12 @@ def test_a_database_driver_is_known_to_its_engine_alone(driver: Any) -> None:
     }
     engine = {"sqlite3": "sqlite", "psycopg": "postgres"}[driver]
     others = (
-        {"exercises.postgres_server", "notebooks.lesson.props.l09_server", LIBRARIES["psycopg"]}
+        {
+            "exercises.postgres_server",
+            "exercises.installed_postgres",
+            "notebooks.lesson.props.l09_server",
+            LIBRARIES["psycopg"],
+        }
         if driver == "psycopg"
         else set()
     )

@@ -12,7 +12,7 @@ import click
 
 from exercises.grader.judging.answers import workplace
 from exercises.grader.lines import Line, wrapped
-from exercises.grader.progress.exercise_progress import note_win
+from exercises.grader.progress.mission_wins import note_win
 from exercises.grader.progress.progress_file import Progress
 from jobqueue.simulation.missions import Mission, Move, find_mission, played
 from jobqueue.simulation.missions.proofs import proofs

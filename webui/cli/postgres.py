@@ -4,7 +4,7 @@ from pathlib import Path
 
 import click
 
-from exercises import postgres_server
+from exercises import installed_postgres, postgres_server
 from jobqueue.installation import install_command
 from webui.cli.terminal import examples, say
 from webui.stopping import stop_politely, wait_for_stop
@@ -26,7 +26,7 @@ def postgres(data: Path) -> None:
     data = data.resolve()
     try:
         data.mkdir(parents=True, exist_ok=True)
-        if url := postgres_server.running_in(data):
+        if url := installed_postgres.running_in(data):
             process = (data / "postmaster.pid").read_text().split()[0]  # its first line
             raise click.ClickException(f"a server is running in {data} already, as process {process}: {url}")
         server = postgres_server.server_in(data)
@@ -44,7 +44,7 @@ def postgres(data: Path) -> None:
             server.start()
         except Exception as error:  # whatever its programs or the machine object to
             raise click.ClickException(f"PostgreSQL did not start in {data}: {error}") from error
-        say(f"PostgreSQL:   {postgres_server.url_in(data)}")
+        say(f"PostgreSQL:   {installed_postgres.url_in(data)}")
         say("Give it to open_queue, or to jobkit board, worker and demo-load as --db.")
         say("Ctrl-C stops it and keeps the data.")
         wait_for_stop()

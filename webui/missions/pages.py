@@ -10,7 +10,7 @@ from functools import lru_cache
 from flask import Blueprint, Response, abort, redirect, render_template, request
 from werkzeug.wrappers import Response as BaseResponse
 
-from exercises.grader.progress.exercise_progress import note_win
+from exercises.grader.progress.mission_wins import note_win
 from jobqueue.simulation.missions import CHAPTERS, MISSIONS, find_mission
 from jobqueue.simulation.missions.mission import as_test, codes_of, moves_of, short_name
 from jobqueue.simulation.missions.proofs import won_words

@@ -3,7 +3,7 @@
 Reading the download:
 
     download.py        reads a folder or zip file, with zip_members.py; skipped_files.py says what it leaves out
-    file_names.py      the exercise, person and version in a name
+    file_names.py      the exercise, person and version in a name; spelling.py normalises names
 
 Whose file is which:
 
@@ -34,11 +34,12 @@ Grading:
 
     class_run.py       collects the grades; worker_pool.py runs a process for each, inside isolation.py
     single.py          that process; failure_causes.py says why an answer couldn't run
-    answer_cells.py    the answers in a notebook; cells.py reads it, and other_cells.py adds to an answer
-    cell_choice.py     which of those answers counts
-    required_code.py   what an exercise asks for; trimming.py cuts an answer down to that
-    similarity.py      notices copies
-    record.py          the grades of a learner and of the class
+    answer_cells.py    the answers in a notebook; cells.py and magics.py read it
+    other_cells.py     what the other cells add to an answer
+    cell_choice.py     which of the answers counts
+    required_code.py   what an exercise asks for; trimming.py cuts an answer down to that, by global_names.py
+    similarity.py      notices copies, by comparing statement_bags.py
+    record.py          the grades of a learner and of the class; from_result.py makes a grade
 
 Results:
 

@@ -17,14 +17,13 @@ from exercises.grader.classroom.cells import (
     EXERCISE_LINE,
     BadNotebookError,
     Cell,
-    as_python,
     cells_in,
     definition_in_text,
     python_cells,
-    without_magics,
 )
 from exercises.grader.classroom.download import is_notebook
 from exercises.grader.classroom.file_names import KITS_ID
+from exercises.grader.classroom.magics import as_python, without_magics
 from exercises.grader.classroom.required_code import (
     A_TEST,
     is_untouched,

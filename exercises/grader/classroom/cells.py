@@ -1,12 +1,12 @@
-"""Reads a notebook's cells: their text as Python, and what the file records of when each one was run.
+"""Reads a notebook's cells: their text, and what the file records of when each one was run.
 
+answer_cells.py looks for answers in these cells, and cell_choice.py uses the order of their runs.
 Source: the notebook format 4.5; nbgrader's cell metadata; the times that JupyterLab and nbclient can record.
 """
 
-import importlib
 import json
 import re
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime
@@ -14,19 +14,13 @@ from itertools import takewhile
 from typing import Any
 
 from exercises.grader import ExerciseError
-from exercises.grader.judging.syntax import UNREADABLE, parse
 
-MAGIC = re.compile(r"(?m)get_ipython\(\)\.(run_line_magic|run_cell_magic|getoutput|system)\(.*\)$")
-"""The call that IPython turns a magic or a shell command into."""
-MAGIC_LINE = re.compile(r"(?m)^[ \t]*(\w+ *= *)?[%!]\w")  # like `%pip install x` or `files = !ls`
-CELL_MAGICS = re.compile(r"\A(?:\s*%%.*)*(?:\s*\n)?")  # at the top of a cell, with the blank lines around them
 EXERCISE_LINE = re.compile(r"(?m)^[ \t]*%%exercise\b(?P<arguments>.*)$")
-# The `%time` in `result = %time run()`. Only the magic is removed, since Python follows it.
-TIMED = re.compile(r"^([ \t]*(?:[\w, ]+= *)?)%time +(?:--[\w-]+ +)?", re.MULTILINE)
 DEFINITION = re.compile(r"(?m)^[ \t]*(?:class|def) +(\w+)")
 NOT_PYTHON = re.compile(r"\s*%%(script|bash|sh|markdown|html|latex|javascript|js)\b")
 REPORT = re.compile(r"(?m)^ex\d\d .* (\d+) of \d+ points$")  # the first line of what `%%exercise` shows
-GOES_ON = re.compile(r"(?:[ \t]*(?:#.*)?\n)*[ \t]+(?:def \w+\( *self\b|@(?!dataclass))")  # an indented method
+# An indented method or its decorator, after any blank lines and comments: the rest of a class that was split.
+STARTS_WITH_METHOD = re.compile(r"(?:[ \t]*(?:#.*)?\n)*[ \t]+(?:def \w+\( *self\b|@(?!dataclass))")
 
 
 class BadNotebookError(ExerciseError):
@@ -68,12 +62,12 @@ def cells_in(content: bytes) -> list[Cell]:
         BadNotebookError: The file isn't a notebook.
     """
     try:
-        return [_cell(number, saved) for number, saved in enumerate(json.loads(content)["cells"], 1)]
+        return [_read_cell(number, saved) for number, saved in enumerate(json.loads(content)["cells"], 1)]
     except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
         raise BadNotebookError("It isn't a notebook that can be read.") from None
 
 
-def _cell(number: int, saved: dict[str, Any]) -> Cell:
+def _read_cell(number: int, saved: dict[str, Any]) -> Cell:
     if saved["cell_type"] != "code":
         return Cell(number, "".join(saved.get("source", "")), kind=saved["cell_type"])
     count = saved.get("execution_count")
@@ -82,7 +76,7 @@ def _cell(number: int, saved: dict[str, Any]) -> Cell:
         "".join(saved["source"]).replace("\r\n", "\n"),
         grade_id=saved.get("metadata", {}).get("nbgrader", {}).get("grade_id", ""),
         count=count if isinstance(count, int) else None,
-        ran_at=next(_times(saved), None),
+        ran_at=next(_run_times(saved), None),
         shown_points=_shown_points(saved),
     )
 
@@ -95,7 +89,7 @@ def _shown_points(saved: dict[str, Any]) -> int | None:
     return None
 
 
-def _times(saved: dict[str, Any]) -> Iterator[int]:
+def _run_times(saved: dict[str, Any]) -> Iterator[int]:
     """Yield when a cell was run: as `%%exercise` notes it in its output, then as Jupyter recorded it."""
     for output in saved.get("outputs") or ():
         with suppress(KeyError, TypeError, ValueError, OverflowError):
@@ -136,7 +130,7 @@ def python_cells(cells: Sequence[Cell]) -> list[Cell]:
     for cell in cells:
         if not cell.is_code or not cell.text.strip() or NOT_PYTHON.match(cell.text):
             continue
-        if joined and GOES_ON.match(cell.text):
+        if joined and STARTS_WITH_METHOD.match(cell.text):
             joined[-1] = replace(joined[-1], text=f"{joined[-1].text}\n{cell.text}")
         else:
             joined.append(cell)
@@ -149,18 +143,22 @@ def run_last(cells: Sequence[Cell], notebook: Sequence[Cell]) -> Cell | None:
     Recorded times decide, or else the execution counts. Those start again at 1 in a new kernel, so they prove
     nothing if any two cells of the notebook have the same count.
     """
-    ran = [cell for cell in cells if cell.count is not None]
-    counts = [cell.count for cell in notebook if cell.count is not None]
-    if all(cell.ran_at for cell in ran):
-        order = [cell.ran_at or 0 for cell in ran]
-    elif len(set(counts)) == len(counts):
-        order = [cell.count or 0 for cell in ran]
-    else:
-        return None
+    counts = {cell: cell.count for cell in cells if cell.count is not None}
+    times = {cell: cell.ran_at for cell in counts if cell.ran_at}
+    if len(times) == len(counts):
+        return _sole_highest(times)
 
-    if not order or order.count(max(order)) > 1:
-        return None
-    return ran[order.index(max(order))]
+    all_counts = [cell.count for cell in notebook if cell.count is not None]
+    if len(set(all_counts)) == len(all_counts):
+        return _sole_highest(counts)
+    return None
+
+
+def _sole_highest(numbers: Mapping[Cell, int]) -> Cell | None:
+    """Return the cell with the highest number; None if there is a tie, or no cell."""
+    highest = max(numbers.values(), default=None)
+    cells = [cell for cell, number in numbers.items() if number == highest]
+    return cells[0] if len(cells) == 1 else None
 
 
 def were_run_in_a_row(upper: Cell, lower: Cell, notebook: Sequence[Cell]) -> bool:
@@ -170,69 +168,19 @@ def were_run_in_a_row(upper: Cell, lower: Cell, notebook: Sequence[Cell]) -> boo
     """
     # Cell numbers start at 1, so this slice runs from the cell below `upper` down to `lower` itself.
     runnable = [cell for cell in notebook[upper.number : lower.number] if cell.is_code and cell.text.strip()]
-    return 0 < (lower.count or 0) - (upper.count or 0) <= len(runnable)
+    runs_later = (lower.count or 0) - (upper.count or 0)
+    return 0 < runs_later <= len(runnable)
 
 
 def label_of(cell: Cell, notebook: Sequence[Cell]) -> str:
     """Return what the learner calls a cell: the last line of a text cell above it, and its opening comments."""
-    lines = list(takewhile(lambda line: line.lstrip()[:1] in {"", "#", "%"}, cell.text.split("\n")))
+    lines = list(takewhile(_is_no_code, cell.text.split("\n")))
     cells_above = notebook[: cell.number - 1]
     if cells_above and not cells_above[-1].is_code:
         lines.insert(0, cells_above[-1].text.strip().split("\n")[-1])
     return "\n".join(lines)
 
 
-def as_python(cell: str) -> str:
-    r"""Return a cell's text without its magics and shell commands. Every line keeps its number.
-
-    >>> as_python("%%exercise ex03\nx = 1\n")
-    '\nx = 1\n'
-
-    Raises:
-        BadNotebookError: The cell has line magics, and IPython isn't installed.
-    """
-    code = CELL_MAGICS.sub("", cell)
-    blank_lines = "\n" * (cell.count("\n") - code.count("\n"))
-    if not _is_python(code):
-        code = _without_line_magics(code)
-    return blank_lines + code
-
-
-def _without_line_magics(code: str) -> str:
-    """Replace each line magic and shell command by `None`. Code that IPython can't read stays as it is."""
-    try:
-        transformer = importlib.import_module("IPython.core.inputtransformer2").TransformerManager()
-        transformed = transformer.transform_cell(TIMED.sub(r"\1", code))
-    except ImportError:
-        if MAGIC_LINE.search(code):
-            raise BadNotebookError("Its magics can only be read with IPython: pip install ipython") from None
-        return code
-    except (SyntaxError, ValueError):
-        return code
-
-    python = MAGIC.sub("None", transformed)
-    # No statement may stand above an import from __future__.
-    return re.sub(r"(?m)^None$(?=[\s\S]*^from __future__)", "", python)
-
-
-def _is_python(text: str) -> bool:
-    try:
-        parse(text)
-    except UNREADABLE:
-        return False
-    return True
-
-
-def without_magics(script: str) -> str:
-    r"""Return the text of a .py file without the magics that were pasted into it with a notebook's cells.
-
-    >>> without_magics("import heapq\n%%exercise ex03\nx = 1\n")
-    'import heapq\n\nx = 1\n'
-
-    Raises:
-        BadNotebookError: It has line magics, and IPython isn't installed.
-    """
-    if _is_python(script):
-        return script
-    script = re.sub(r"(?m)^[ \t]*%%\w.*$", "", script)
-    return as_python(script) if MAGIC_LINE.search(script) else script
+def _is_no_code(line: str) -> bool:
+    """Return whether a line is blank, a comment or a magic."""
+    return not line.strip() or line.lstrip().startswith(("#", "%"))

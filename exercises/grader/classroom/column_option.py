@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.column_evidence import plain_title
 from exercises.grader.classroom.exports import Column
-from exercises.grader.classroom.file_names import spaced
 from exercises.grader.classroom.roster import Roster
+from exercises.grader.classroom.spelling import spaced
 
 
 def columns_named(wanted: str, roster: Roster) -> list[Column]:

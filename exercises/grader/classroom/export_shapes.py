@@ -19,7 +19,7 @@ from exercises.grader.classroom.exports import (
     PersonField,
     points_possible,
 )
-from exercises.grader.classroom.file_names import letters, spaced
+from exercises.grader.classroom.spelling import letters, spaced
 from exercises.grader.classroom.table_cells import EXPONENT, NUMBER, cell, without_thousands
 
 PARTICIPANT = re.compile(r"(?P<word>[^\W\d][^\d@]*?) ?(?P<id>\d+)")

@@ -5,7 +5,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum, auto
 
-from exercises.grader.classroom.file_names import letters
+from exercises.grader.classroom.spelling import letters
 from exercises.grader.classroom.table_cells import NUMBER
 
 # `Roster` compares these with the names of the downloads' layouts, the keys of `layouts.READERS`.

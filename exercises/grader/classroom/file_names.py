@@ -1,37 +1,50 @@
-"""Reads the name of one file or folder: the exercise, the person and the version that it names."""
+"""Reads the name of one file or folder: the exercise, the person and the version that it names.
+
+People name files freely. A name is split at its exercise, and what is left on either side, without words like
+"final" or "copy", is taken for the person:
+
+    Ada Quill_ex01_final.py    exercise ex01, person "Ada Quill", marked as final
+    ex01_v2 (1).py             exercise ex01, no person, version 2
+"""
 
 import re
-import unicodedata
 from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from exercises.grader.classroom.spelling import spaced
+
 GAP = r"[ _.+-]"  # what people put between the words of a file's name
 ENDINGS = re.compile(r"(?i)(\.(py|ipynb|txt|json|zip|pdf|docx?|html?|md|png|jpe?g|rar|7z|tar|gz|tgz))+$")
-# An exercise with its number, like "ex01" or "Exercise 1". It's found in "AdaEx01", but not in "alex01".
-EXERCISE = re.compile(rf"(?:(?<![^\W\d_])|(?<=[a-z])(?=Ex))(?i:exercise|ex){GAP}?(\d{{1,2}})(?!\d)")
-KITS_ID = re.compile(r"(?i)(?<![a-z])ex\d\d(?!\d)")  # any course can have an "Exercise 1" of its own
+EXERCISE = re.compile(
+    rf"""
+    (?: (?<![^\W\d_]) | (?<=[a-z])(?=Ex) )  # not behind a letter, as in "alex01"; but "AdaEx01" counts
+    (?i:exercise|ex) {GAP}?
+    (\d{{1,2}}) (?!\d)                      # the number, in "ex01" or "Exercise 1"
+    """,
+    re.VERBOSE,
+)
+# Only the kit's own form, "ex01". That is surer than `EXERCISE`: any course can have an "Exercise 1".
+KITS_ID = re.compile(r"(?i)(?<![a-z])ex\d\d(?!\d)")
 # These are cut off a name. None is a surname, so cutting them can't make one person of two.
-_EXTRA = rf"""
+_EXTRA_WORDS = rf"""
     final | draft | fixed | corrected | revised | updated | backup
     | solutions? | answers? | submissions | test
     | (?:v|version|attempt){GAP}?\d\d?                          # v2
     | (?:hw|homework|assignment|week|lab|pset|sheet){GAP}?\d?\d?  # hw, week 3
 """
-EXTRA = re.compile(rf"^(?:{_EXTRA})(?:{GAP}+|$) | {GAP}+(?:{_EXTRA})$", re.IGNORECASE | re.VERBOSE)
-# What a system adds to the name of a copy: "ex01 (1)", "ex01 copy 2", "ex01 - Kopie", "Copy of ex01".
-SECOND_FILE = re.compile(rf"(?i) ?\(\d+\)$|(?:^|{GAP}+)(?:copy|[ck]opi[ae]) ?\d*$|^copy of ")
-# Letters that Unicode doesn't split into a plain letter and an accent.
-PLAIN_LETTERS = str.maketrans(
-    {"ø": "o", "ł": "l", "đ": "d", "ð": "d", "\u0131": "i", "æ": "ae", "œ": "oe", "þ": "th"}
+EXTRA_WORD = re.compile(
+    rf"^(?:{_EXTRA_WORDS})(?:{GAP}+|$) | {GAP}+(?:{_EXTRA_WORDS})$", re.IGNORECASE | re.VERBOSE
 )
-NOT_YET = "not|non|no|never|un|almost|nearly|semi|pre|before|maybe"  # before "final", these take it back
-CALLED_LATE = re.compile(r"(?<=[_-])LATE(?=[_-]|$)")
+# What a system adds to the name of a copy: "ex01 (1)", "ex01 copy 2", "ex01 - Kopie", "Copy of ex01".
+COPY_MARK = re.compile(rf"(?i) ?\(\d+\)$|(?:^|{GAP}+)(?:copy|[ck]opi[ae]) ?\d*$|^copy of ")
+CALLED_LATE = re.compile(r"(?<=[_-])LATE(?=[_-]|$)")  # as Canvas marks it: ada_LATE_ex01
+VERSION_NUMBER = re.compile(rf"(?:\(|{GAP}(?:v|version|attempt)?)(\d{{1,2}})(?=\)|{GAP})")  # (2), _v2, -2
 # A name made of these words alone names nobody. Beside a name they stay: Kim Late isn't Kim.
-NOBODY = re.compile(
+GENERIC_NAME = re.compile(
     r"(?i)(?:(?:my|new|old|late|first|second|last|latest|try|main|src|code|work|files?|project|python|jobkit|docs?"
     r"|data|tests?|untitled|starter|submission|resubmissions?|uploads?|downloads?|archive|exercises?|notebooks?)"
-    rf"{GAP}*)+|untitled\d+|"
+    rf"{GAP}*)+|untitled\d+"
 )
 
 
@@ -50,7 +63,7 @@ class Name:
         exercises: The ids of the exercises that it names.
         is_numbered: Whether it has a number like ex99, even if there's no such exercise.
         person: What is left once the exercise and words like `final` are gone; empty if nothing is.
-        person_first: Whether the person stands before the exercise. Behind it, any word could be a remark.
+        is_person_first: Whether the person stands before the exercise. Behind it, any word could be a remark.
         is_late: Whether it's marked as late.
         is_test: Whether it's named as pytest's files are.
         is_old: Whether it's marked as a draft or a backup.
@@ -60,7 +73,7 @@ class Name:
     exercises: tuple[str, ...]
     is_numbered: bool
     person: str
-    person_first: bool
+    is_person_first: bool
     is_late: bool
     is_test: bool
     is_old: bool
@@ -80,8 +93,8 @@ class NameReader:
 
     def __init__(self, exercises: Iterable[str], classes: Iterable[str] = ()) -> None:
         """Take the exercises' ids and class names. With those, waiting_room.py isn't taken for a person."""
-        self._ids_by_number = {int(exercise_id[2:4]): exercise_id for exercise_id in exercises}
-        self._folders: dict[str, Name] = {}
+        self._ids_by_number = {int(short_name(id).removeprefix("ex")): id for id in exercises}
+        self._folders: dict[str, Name] = {}  # a cache: each file in a folder asks for its name again
 
         # A topic is a list of words: who, is, next from ex01_who_is_next, and Waiting, Room from WaitingRoom.
         topics = [exercise_id.split("_")[1:] for exercise_id in self._ids_by_number.values()]
@@ -111,7 +124,7 @@ class NameReader:
             text = CALLED_LATE.sub("", text)
 
         # The person stands before the first exercise, or else behind the last.
-        before, *rest = EXERCISE.split(text)
+        before, *rest = EXERCISE.split(text)  # "ada_ex01_v2" gives "ada_", "01" and "_v2"
         after = rest[-1] if rest else ""
         person_before = self._person(before, is_file=is_file)
         person_after = self._person(after, is_file=is_file)
@@ -126,7 +139,7 @@ class NameReader:
             exercises=tuple(dict.fromkeys(exercises)),
             is_numbered=bool(numbers),
             person=person_before or person_after,
-            person_first=bool(person_before and numbers),
+            is_person_first=bool(person_before and numbers),
             is_late=has_late_mark or (late_is_a_remark and _has_word(remarks, "late")),
             is_test=bool(re.search(rf"(?i)(?:^|{GAP})tests?(?:{GAP}|$)", text)),
             is_old=_has_word(remarks, "old|draft|backup"),
@@ -139,10 +152,10 @@ class NameReader:
         previous = None
         while person != previous:  # cutting one word off can bring the next to the end: ada_final_v2
             previous = person
-            person = EXTRA.sub("", person.strip(" _.+-"))
+            person = EXTRA_WORD.sub("", person.strip(" _.+-"))
             if is_file:
-                person = SECOND_FILE.sub("", person)
-        return "" if NOBODY.fullmatch(person) else person
+                person = COPY_MARK.sub("", person)
+        return "" if GENERIC_NAME.fullmatch(person) else person
 
 
 def _has_word(remarks: str, words: str) -> bool:
@@ -152,8 +165,9 @@ def _has_word(remarks: str, words: str) -> bool:
 
 def _version_in(remarks: str) -> Version:
     is_called_final = _has_word(remarks, "final|fixed|corrected|revised|updated|new|latest")
-    numbers = re.findall(rf"(?:\(|{GAP}(?:v|version|attempt)?)(\d{{1,2}})(?=\)|{GAP})", remarks)  # (2), _v2, -2
-    return Version(is_called_final and not _has_word(remarks, NOT_YET), max(map(int, numbers), default=0))
+    is_negated = _has_word(remarks, "not|non|no|never|un|almost|nearly|semi|pre|before|maybe")  # "not final"
+    numbers = [int(digits) for digits in VERSION_NUMBER.findall(remarks)]
+    return Version(is_final=is_called_final and not is_negated, number=max(numbers, default=0))
 
 
 def short_name(exercise_id: str) -> str:
@@ -163,36 +177,3 @@ def short_name(exercise_id: str) -> str:
     'ex03'
     """
     return exercise_id[: len("ex03")]
-
-
-def spaced(text: str) -> str:
-    r"""Write every kind of space as one plain space, and drop what is invisible.
-
-    >>> spaced("2:15\u202fPM \u00a0x\u200b")
-    '2:15 PM x'
-    """
-    if not text.isascii():
-        text = "".join(character for character in text if unicodedata.category(character) != "Cf")
-    return " ".join(text.split())
-
-
-def folded(name: str) -> str:
-    """Return a name in lower case with single spaces for underscores and gaps, to compare spellings."""
-    return " ".join(name.replace("_", " ").casefold().split())
-
-
-def letters(text: str) -> str:
-    """Return only the letters and digits of a text, without case and accents.
-
-    >>> letters("Łukasz O'Marrón")
-    'lukaszomarron'
-    """
-    # NFKD splits a letter from its accent, which then isn't alphanumeric.
-    decomposed = unicodedata.normalize("NFKD", text.casefold().translate(PLAIN_LETTERS))
-    return "".join(filter(str.isalnum, decomposed))
-
-
-def words_of(name: str) -> list[str]:
-    """Split a person's name into lower-case words, given names first: `Quill, Ada` gives ada, quill."""
-    last, _, first = name.casefold().partition(",")
-    return [word for word in re.split(r"[\s_.,]+", f"{first} {last}") if any(map(str.isalnum, word))]

@@ -10,15 +10,16 @@ from dataclasses import dataclass, field, replace
 from exercises.grader.classroom import exports
 from exercises.grader.classroom.columns import Request, choose_columns
 from exercises.grader.classroom.exports import EXCUSED, NO_GRADE, Column, is_grade, points_possible
-from exercises.grader.classroom.file_names import letters, short_name
+from exercises.grader.classroom.file_names import short_name
 from exercises.grader.classroom.record import Record, scaled
 from exercises.grader.classroom.roster import Roster
 from exercises.grader.classroom.roster_entry import Entry
+from exercises.grader.classroom.spelling import letters
 from exercises.grader.classroom.table_cells import cell, number_in
 
 FILE = "gradebook.csv"
 NEEDED_HEADINGS = {"section", "integrationid", "rootaccount", "endoflineindicator"}
-"""Besides the learners' own columns, an importer expects these."""
+"""Besides the learners' own columns, an importer expects these. They are without case and gaps."""
 
 
 @dataclass(slots=True)
@@ -42,6 +43,9 @@ class Gradebook:
     """A course system's exported gradebook, with the columns chosen for the points.
 
     Attributes:
+        roster: The file, read as a class list.
+        system: The course system that exported it; empty if that is unknown.
+        columns: The columns that get points.
         doubt: Why the teacher has to decide on the column. Then `columns` is empty, and nothing is filled in.
         notes: What the teacher should know about the other columns.
 
@@ -53,12 +57,14 @@ class Gradebook:
         self.roster = roster
         self.system = roster.export.system
         self._points = request.points
-        self._rows = [list(row) for row in roster.table.rows]
+        self._rows = [list(row) for row in roster.table.rows]  # a copy, which can get a new column
 
         chosen = choose_columns(roster, request)
         self.doubt = chosen.doubt
         self.notes = chosen.notes
-        self.columns = (self._add_column(chosen.to_add, request.maximum),) if chosen.to_add else chosen.columns
+        self.columns = chosen.columns
+        if chosen.to_add:
+            self.columns = (self._add_column(chosen.to_add, request.maximum),)
 
     def _add_column(self, title: str, maximum: float | None) -> Column:
         """Add a gradebook column and return it. Canvas and Brightspace can import it as an assignment."""
@@ -95,8 +101,10 @@ class Gradebook:
 
     def awaits_grading(self, entry: Entry) -> bool:
         """Return whether Blackboard marks this learner's work as ungraded, by a word instead of points."""
+        if self.system != exports.BLACKBOARD:
+            return False
         texts = [cell(self._rows[entry.row], column.index) for column in self.columns]
-        if self.system != exports.BLACKBOARD or any(map(EXCUSED.match, texts)):
+        if any(map(EXCUSED.match, texts)):
             return False
         return any(text not in NO_GRADE and not is_grade(text, self.system) for text in texts)
 
@@ -156,14 +164,15 @@ class Gradebook:
         """Return the indexes of the columns to upload. Other assignments are left out, to keep newer grades."""
         headings = self._rows[0]
         indexes = range(len(headings))
-        if self.system in {"", exports.WORKSHEET}:
+        if not self.system or self.system == exports.WORKSHEET:  # no column is known to be another assignment
             return list(indexes)
 
         kept = {*self.roster.people, *(column.index for column in self.columns)}
         kept.update(index for index in indexes if letters(headings[index]) in NEEDED_HEADINGS)
-        if self.system == exports.MOODLE_GRADEBOOK:  # by the last column, it notices grades that have changed
-            graded = [column.index for column in self.roster.export.assignments]
-            kept.update(index for index in indexes if not min(graded) <= index <= max(graded))
+        if self.system == exports.MOODLE_GRADEBOOK:
+            # Keep all before and after the assignments: by the last column, Moodle notices changed grades.
+            assignments = [column.index for column in self.roster.export.assignments]
+            kept.update(index for index in indexes if index < min(assignments) or index > max(assignments))
         return [index for index in indexes if index in kept]
 
     def _cell_text(self, points: int, column: Column) -> str:

@@ -19,7 +19,7 @@ from typing import Any
 
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.download import GRADESCOPE_METADATA, Listing
-from exercises.grader.classroom.file_names import spaced
+from exercises.grader.classroom.spelling import spaced
 from exercises.grader.classroom.uploads import PathMatch, Upload, are_minority, files_matching
 
 GRADESCOPE_NAME = re.compile(r"submission_(?P<id>\d+)")

@@ -1,7 +1,7 @@
 """Notices signs that a learner's work is in a file that isn't graded. Each sign becomes a flag.
 
-A flag is a sentence for the teacher. The gradebook gets no points for a flagged learner. submissions.py calls
-these checks after it has chosen each learner's files.
+A flag is a sentence for the teacher. The gradebook gets no points for a flagged learner. learner_files.py
+calls these checks after it has chosen each learner's files.
 """
 
 from collections.abc import Collection, Mapping, Sequence

@@ -2,6 +2,8 @@
 
 Inside there is no network, none of the teacher's environment, and no file but Python, the system's programs and
 libraries, the kit and a scratch folder. Only the scratch folder is writable.
+
+worker_pool.py asks `obstacle` once whether this works, and then starts each process through `isolated`.
 """
 
 import os
@@ -31,6 +33,7 @@ SYSTEM = (
 SYSTEM_FILES = ("/etc/ld.so.cache", "/etc/alternatives", "/etc/localtime", "/etc/passwd", "/etc/group")
 OF_A_PYTHON = ("bin", "lib", "lib64", "pyvenv.cfg")  # the parts of a Python's prefix that are mounted
 NOBODY = "65534"  # the id of the user and group without privileges
+SCRATCH_INSIDE = "/tmp"  # noqa: S108  where the scratch folder appears to the isolated process
 TRIAL_SECONDS = 60
 
 
@@ -54,8 +57,10 @@ def obstacle(command: Sequence[str], scratch: Path, expected: str) -> str:
         )
     except (OSError, subprocess.TimeoutExpired) as problem:
         return f"bubblewrap doesn't start: {problem}"
-    last = tried.stderr.decode("utf-8", "replace").strip().rpartition("\n")[2]
-    return "" if tried.stdout == expected.encode() else f"bubblewrap doesn't work here: {last}"
+    if tried.stdout == expected.encode():
+        return ""
+    last_line = tried.stderr.decode("utf-8", "replace").strip().rpartition("\n")[2]
+    return f"bubblewrap doesn't work here: {last_line}"
 
 
 def isolated(command: Sequence[str], scratch: Path, *readable: Path) -> list[str]:
@@ -67,38 +72,38 @@ def isolated(command: Sequence[str], scratch: Path, *readable: Path) -> list[str
         *readable: Further folders that it can read.
     """
     # As process 1 the grader gets no signal from the answer, and all that the answer started ends with it.
-    line = [
-        shutil.which("bwrap") or "bwrap",
-        "--unshare-all",
-        "--die-with-parent",
-        "--new-session",
-        "--as-pid-1",
-    ]
+    options = ["--unshare-all", "--die-with-parent", "--new-session", "--as-pid-1"]
     if sys.platform == "linux" and os.getuid() == 0:  # root would keep its capabilities; PostgreSQL refuses it
-        line += ["--unshare-user", "--uid", NOBODY, "--gid", NOBODY, "--cap-drop", "ALL"]
-    line += ["--proc", "/proc", "--dev", "/dev", "--bind", str(scratch), "/tmp"]  # noqa: S108
+        options += ["--unshare-user", "--uid", NOBODY, "--gid", NOBODY, "--cap-drop", "ALL"]
+    options += ["--proc", "/proc", "--dev", "/dev", "--bind", str(scratch), SCRATCH_INSIDE]
 
     # A dict keeps the paths in order, and each only once.
     mounts = dict.fromkeys(map(str, (*SYSTEM, *SYSTEM_FILES, *_python_paths(), *readable)))
     for path in mounts:
-        line += ["--ro-bind-try", path, path]
-
-    link = Path(sys.executable)
-    while link.is_symlink():  # the way to the interpreter can lead through any folder, such as ~/.local/bin
-        if not any(map(link.is_relative_to, mounts)):
-            line += ["--symlink", str(link.resolve()), str(link)]
-        link = Path(os.path.normpath(link.parent / link.readlink()))
+        options += ["--ro-bind-try", path, path]
+    for link in _links_to_python():
+        if not any(link.is_relative_to(mount) for mount in mounts):
+            options += ["--symlink", str(link.resolve()), str(link)]
 
     environment = {
         "PATH": "/usr/bin:/bin",
-        "HOME": "/tmp",  # noqa: S108
+        "HOME": SCRATCH_INSIDE,
         "PYTHONPATH": str(PACKAGE_ROOT),
         "PYTHONUTF8": "1",
         "PYTHONUSERBASE": site.getuserbase(),  # where `pip install --user` puts packages
     }
     for name, value in environment.items():
-        line += ["--setenv", name, value]
-    return [*line, "--remount-ro", "/", "--chdir", "/tmp", "--", *command]  # noqa: S108
+        options += ["--setenv", name, value]
+    options += ["--remount-ro", "/", "--chdir", SCRATCH_INSIDE]
+    return [shutil.which("bwrap") or "bwrap", *options, "--", *command]
+
+
+def _links_to_python() -> Iterator[Path]:
+    """Yield each symbolic link on the way to the interpreter. They can be anywhere, such as in ~/.local/bin."""
+    link = Path(sys.executable)
+    while link.is_symlink():
+        yield link
+        link = Path(os.path.normpath(link.parent / link.readlink()))
 
 
 def _python_paths() -> Iterator[Path]:

@@ -15,8 +15,9 @@ from typing import NamedTuple
 
 from exercises.grader.classroom.brightspace_layout import brightspace
 from exercises.grader.classroom.download import Listing
-from exercises.grader.classroom.file_names import EXERCISE, spaced
+from exercises.grader.classroom.file_names import EXERCISE
 from exercises.grader.classroom.gradescope_layout import gradescope
+from exercises.grader.classroom.spelling import spaced
 from exercises.grader.classroom.uploads import PathMatch, Upload, are_minority, files_matching, local_timestamp
 from exercises.grader.judging.answers import source_of
 

@@ -9,11 +9,11 @@ import unicodedata
 
 from exercises.grader.classroom import name_keys as keys
 from exercises.grader.classroom.exports import BLACKBOARD
-from exercises.grader.classroom.file_names import letters
 from exercises.grader.classroom.learners import Learner
 from exercises.grader.classroom.roster import Roster
 from exercises.grader.classroom.roster_entry import Entry
 from exercises.grader.classroom.roster_index import index_entries, look_up
+from exercises.grader.classroom.spelling import letters
 
 NEAR_MATCHES = {keys.WITHOUT_ACCENTS, keys.WITHOUT_MIDDLE_NAMES, keys.PART_OF_THE_NAME}
 

@@ -12,13 +12,13 @@ from functools import cache
 from itertools import chain
 
 from exercises.grader.classroom import name_keys as keys
-from exercises.grader.classroom.file_names import letters
 from exercises.grader.classroom.learners import Learner, SortedDownload
 from exercises.grader.classroom.match_check import MatchCheck
 from exercises.grader.classroom.name_keys import Rule
 from exercises.grader.classroom.roster import Roster
 from exercises.grader.classroom.roster_entry import Entry
 from exercises.grader.classroom.roster_index import Index, index_entries, look_up
+from exercises.grader.classroom.spelling import letters
 
 
 @dataclass(slots=True)

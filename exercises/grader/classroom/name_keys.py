@@ -9,9 +9,9 @@ from collections.abc import Callable, Iterable, Sequence
 from itertools import combinations_with_replacement, product
 from typing import NamedTuple
 
-from exercises.grader.classroom.file_names import letters, words_of
 from exercises.grader.classroom.learners import Learner
 from exercises.grader.classroom.roster_entry import Entry
+from exercises.grader.classroom.spelling import letters, words_of
 
 UMLAUTS = str.maketrans({"ä": "ae", "ö": "oe", "ü": "ue", "ø": "oe", "å": "aa"})  # codespell:ignore ue
 

@@ -10,8 +10,8 @@ Each cell is known by its form, and a line that looks like a title is skipped:
 import re
 from collections.abc import Sequence
 
-from exercises.grader.classroom.file_names import words_of
 from exercises.grader.classroom.roster_entry import NO_LEARNER, Entry, clean_cell
+from exercises.grader.classroom.spelling import words_of
 
 EMAIL = re.compile(r"[\w.+-]+@[\w.-]+")
 LIST_MARKER = re.compile(r"^(?:\d{1,3}[.)]|[-*\u2022]) ")  # "1. ", "1) ", or a bullet

@@ -13,7 +13,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import chain
 
-from exercises.grader.classroom.file_names import folded
+from exercises.grader.classroom.spelling import folded
 from exercises.grader.classroom.trails import PathName, TrailedFile
 
 Key = tuple[str, ...]

@@ -1,6 +1,7 @@
 """The records of grades: for a check, an exercise, a learner and a class. Every output is made from them.
 
-Learners see their records, so a hidden check's inputs are left out: only its name, verdict and points stay.
+A `Record` is saved as JSON, and `Record.read` has to open what any release saved. So the fields of `Grade` and
+`CheckMark` keep their names, and a new one needs a default.
 """
 
 from collections.abc import Mapping, Sequence
@@ -9,9 +10,7 @@ from typing import Any, Self
 
 from exercises.grader.classroom.similarity import Group
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.records import CheckResult, Result, SourceLine, Verdict
-from exercises.grader.lines import Line
-from exercises.grader.reports import report
+from exercises.grader.judging.records import Verdict
 
 VERSION = 1  # of the JSON format
 UNDECIDED = {Verdict.INCONCLUSIVE, Verdict.GRADER_FAULT}
@@ -33,11 +32,22 @@ class CheckMark:
 
 @dataclass(frozen=True, slots=True)
 class Grade:
-    """One learner's grade for one exercise. If it couldn't be graded, `problem` says why, and it has no checks.
+    """One learner's grade for one exercise.
 
-    `report` holds the lines that `jobkit check` would print, each with its tone. `likeness` is the same for
-    answers that differ only in names, comments and layout; an untouched starter has none. `note` says what
-    was done to grade it, or why it doesn't load. `flag` says what the teacher has to decide about its points.
+    Args:
+        exercise: The exercise's id.
+        title: The exercise's title.
+        file: The answer's path in the download.
+        points: The points earned.
+        possible: The exercise's full points.
+        passed: Whether every check passed.
+        problem: Why it couldn't be graded. Then it has no checks.
+        misconception: The title of the diagnosed mistake, if there is a clear one.
+        checks: The result of each check.
+        report: The lines that `jobkit check` would print, each as its text and its tone.
+        likeness: A hash that is equal for answers that differ only in names, comments and layout.
+        note: What was done to grade it, or why it doesn't load.
+        flag: What the teacher has to decide about its points.
     """
 
     exercise: str
@@ -192,68 +202,8 @@ def scaled(points: int, possible: int, maximum: float) -> str:
     return f"{points * maximum / possible:.2f}".rstrip("0").rstrip(".")
 
 
-def graded(result: Result, exercise: Exercise) -> Grade:
-    """Turn the grader's result into a `Grade`, without the details of hidden checks."""
-    seen = without_hidden(result, exercise)
-    *lines, _ = report.lines(seen, exercise, every=True)  # the last one is about the learner's own machine
-    return Grade(
-        exercise=exercise.id,
-        title=exercise.title,
-        file=result.path,
-        points=result.points,
-        possible=result.possible,
-        passed=result.passed,
-        misconception=seen.diagnosis.title if seen.diagnosis and not seen.diagnosis.rivals else "",
-        checks=tuple(_mark(check, result.path) for check in seen.checks),
-        report=tuple((line.text, line.tone) for line in lines),
-    )
-
-
 def ungraded(exercise: Exercise, file: str, problem: str) -> Grade:
     """Return the `Grade` of a submission that couldn't be graded: no points, and the reason."""
     return Grade(
         exercise.id, exercise.title, file, points=0, possible=exercise.points, passed=False, problem=problem
     )
-
-
-def without_hidden(result: Result, exercise: Exercise) -> Result:
-    """Return a result without the inputs and traces of hidden checks. Their names and verdicts stay."""
-    hidden = {check.name: check.hidden for check in exercise.checks if check.hidden}
-    if not hidden:
-        return result
-    checks = tuple(
-        _without_details(check, hidden[check.name]) if check.name in hidden else check
-        for check in result.checks
-    )
-    diagnosis = result.diagnosis if result.diagnosis and result.diagnosis.check not in hidden else None
-    return Result(result.exercise, result.path, checks, diagnosis)
-
-
-def _without_details(check: CheckResult, family: str) -> CheckResult:
-    failed = check.verdict in {Verdict.FAIL, Verdict.STOPPED}
-    reason = f"The hidden family {family!r} fails." if failed else check.reason
-    return CheckResult(check.name, check.task, check.points, check.promise, check.verdict, check.about, reason)
-
-
-def _mark(check: CheckResult, path: str) -> CheckMark:
-    passed = check.verdict is Verdict.PASS
-    return CheckMark(
-        name=check.name,
-        task=check.task,
-        promise=check.promise,
-        verdict=str(check.verdict),
-        earned=check.points if passed else 0,
-        points=check.points,
-        finding=() if passed else _finding(check, path),
-        line=check.line.number if check.line and not passed else 0,
-    )
-
-
-def _finding(check: CheckResult, path: str) -> tuple[str, ...]:
-    """Return the lines that say why a check didn't pass: the reason, the values, and the learner's line."""
-    found = [check.reason or check.promise]
-    if check.expected:
-        found.append(f"expected {check.expected}, got {check.got}")
-    if isinstance(check.line, SourceLine):
-        found.append(f"{path}:{check.line.number}: {check.line.text}")
-    return tuple(Line(words).text for words in found)  # whatever it quotes, it is a visible line

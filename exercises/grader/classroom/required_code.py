@@ -7,7 +7,7 @@ exercise of the kind "tests" no names are required; any test that takes the fixt
 import ast
 import re
 
-from exercises.grader.classroom.cells import as_python
+from exercises.grader.classroom.magics import as_python
 from exercises.grader.classroom.trimming import definitions_in, extends_its_namesake
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.syntax import FUNCTIONS, UNREADABLE

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Callable, Collection
 
-from exercises.grader.classroom.file_names import folded
+from exercises.grader.classroom.spelling import folded
 
 _MONTH = r"(?:0?[1-9]|1[0-2])"
 _DAY = r"(?:0?[1-9]|[12]\d|3[01])"

@@ -11,12 +11,12 @@ from pathlib import Path
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.export_shapes import export_of
 from exercises.grader.classroom.exports import BLACKBOARD, CANVAS, MOODLE_GRADEBOOK, WORKSHEET, Export
-from exercises.grader.classroom.file_names import spaced
 from exercises.grader.classroom.learners import MOST_LEARNERS
 from exercises.grader.classroom.name_list import guess_entry, is_title
 from exercises.grader.classroom.roster_entry import Entry
 from exercises.grader.classroom.roster_headings import NOT_IDENTIFYING, person_fields, table_from_headings
 from exercises.grader.classroom.roster_rows import read_entries
+from exercises.grader.classroom.spelling import spaced
 from exercises.grader.classroom.tables import Table, readings
 
 
@@ -70,9 +70,7 @@ def read_roster(path: Path, heading: str | None = None) -> Roster:
         roster = _without_known_headings(path, table, heading)
 
     if not roster.entries:
-        raise ExerciseError(
-            f"{path} names nobody. It needs a name on each line, or a column headed Name."
-        )
+        raise ExerciseError(f"{path} names nobody. It needs a name on each line, or a column headed Name.")
     if len(roster.entries) > MOST_LEARNERS:
         raise ExerciseError(f"{path} names {len(roster.entries):,} people, and the limit is {MOST_LEARNERS:,}.")
     return roster

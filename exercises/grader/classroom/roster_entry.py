@@ -4,7 +4,7 @@ import re
 import unicodedata
 from dataclasses import dataclass
 
-from exercises.grader.classroom.file_names import spaced
+from exercises.grader.classroom.spelling import spaced
 
 # Rows that stand among the learners but are none, such as "Points Possible" or "24 students".
 NO_LEARNER = re.compile(r"(?i)points possible|student, test|test student|(?:grand )?total\b.*|average|\d+ \w+s")

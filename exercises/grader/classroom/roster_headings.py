@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from exercises.grader.classroom.export_shapes import PARTICIPANT, export_of
 from exercises.grader.classroom.exports import Export, PersonField
-from exercises.grader.classroom.file_names import letters
+from exercises.grader.classroom.spelling import letters
 from exercises.grader.classroom.table_cells import cell
 from exercises.grader.classroom.tables import Table
 

@@ -9,10 +9,10 @@ from dataclasses import replace
 
 from exercises.grader.classroom.export_shapes import PARTICIPANT
 from exercises.grader.classroom.exports import BLACKBOARD, WORKSHEET, Export, PersonField
-from exercises.grader.classroom.file_names import letters, spaced
 from exercises.grader.classroom.name_list import is_title
 from exercises.grader.classroom.roster_entry import NO_LEARNER, Entry, clean_cell
 from exercises.grader.classroom.roster_headings import Fields
+from exercises.grader.classroom.spelling import letters, spaced
 from exercises.grader.classroom.table_cells import cell
 from exercises.grader.classroom.tables import Table
 

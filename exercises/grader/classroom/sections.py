@@ -10,8 +10,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from itertools import chain
 
-from exercises.grader.classroom.file_names import folded
 from exercises.grader.classroom.name_tree import Key, Node, several_people_in
+from exercises.grader.classroom.spelling import folded
 
 # A folded name like "section a", "group-2" or "sec1".
 SECTION = re.compile(

@@ -20,13 +20,15 @@ from typing import NamedTuple, TypedDict
 
 from exercises.grader.classroom.answer_cells import Answer, Notebook, join_sources
 from exercises.grader.classroom.cell_choice import choose_answer
-from exercises.grader.classroom.cells import BadNotebookError, without_magics
+from exercises.grader.classroom.cells import BadNotebookError
 from exercises.grader.classroom.download import is_notebook
 from exercises.grader.classroom.failure_causes import load_failure, missing_import_or_file, why_it_never_ran
-from exercises.grader.classroom.file_names import letters
+from exercises.grader.classroom.from_result import graded
+from exercises.grader.classroom.magics import without_magics
 from exercises.grader.classroom.other_cells import continued, is_patched, other_code, stray_work
-from exercises.grader.classroom.record import Grade, graded, ungraded
+from exercises.grader.classroom.record import Grade, ungraded
 from exercises.grader.classroom.required_code import required_names
+from exercises.grader.classroom.spelling import letters
 from exercises.grader.classroom.trimming import trimmed
 from exercises.grader.judging import provenance, runner
 from exercises.grader.judging.answers import source_of

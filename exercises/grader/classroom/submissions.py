@@ -19,12 +19,13 @@ from pathlib import PurePosixPath
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.answer_files import PYTHON, Finding, Findings, Recogniser
 from exercises.grader.classroom.download import GRADESCOPE_METADATA, Listing, is_notebook
-from exercises.grader.classroom.file_names import NameReader, folded, letters
+from exercises.grader.classroom.file_names import NameReader
 from exercises.grader.classroom.layouts import PLAIN, Layout, recognise_layout
 from exercises.grader.classroom.learner_files import DownloadFacts, add_learner
 from exercises.grader.classroom.learners import MOST_LEARNERS, SortedDownload
 from exercises.grader.classroom.own_tests import own_tests
 from exercises.grader.classroom.plain_layout import plain_uploads
+from exercises.grader.classroom.spelling import folded, letters
 from exercises.grader.classroom.uploads import Upload
 from exercises.grader.judging.catalogue import Exercise
 

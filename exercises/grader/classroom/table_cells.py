@@ -3,7 +3,7 @@
 import re
 from collections.abc import Sequence
 
-from exercises.grader.classroom.file_names import spaced
+from exercises.grader.classroom.spelling import spaced
 
 EXPONENT = r"(?:[eE][-+]?\d\d?)?"  # a spreadsheet can save 100 as 1.00E+02
 NUMBER = re.compile(rf"\d+(?:[.,]\d+)?{EXPONENT}")

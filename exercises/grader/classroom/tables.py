@@ -1,4 +1,8 @@
-"""Reads a table as people save it: text with any separator and encoding, or an Excel workbook."""
+"""Reads a table as people save it: text with any separator and encoding, or an Excel workbook.
+
+The separator isn't guessed here. `readings` returns every possibility, and roster.py takes the one in which it
+recognises the most.
+"""
 
 import codecs
 import csv
@@ -66,14 +70,15 @@ def readings(path: Path) -> list[Table]:
 
     newline = "\r\n" if "\r" in text else "\n"
     separators = SEPARATORS
-    if hint := re.match(r'"?sep=(.)"?[\r\n]+', text):  # a first line for Excel
+    if hint := re.match(r'"?sep=(.)"?[\r\n]+', text):  # a first line like "sep=;", which Excel obeys
         text = text[hint.end() :]
         separators = hint[1]
 
     tables = []
     problem = None
     for separator in separators:
-        has_gaps = f'{separator} "' in text  # as typed by hand; otherwise a cell keeps its spaces
+        # In a hand-typed `1, "Quill, Ada"` the quotes count only if the space is skipped. Elsewhere it stays.
+        has_gaps = f'{separator} "' in text
         try:
             rows = csv.reader(io.StringIO(text, newline=""), delimiter=separator, skipinitialspace=has_gaps)
             tables.append(Table(list(rows), separator, encoding, newline))

@@ -8,10 +8,10 @@ Names are compared as `letters` writes them: "teamred".
 from collections.abc import Sequence
 from dataclasses import replace
 
-from exercises.grader.classroom.file_names import letters
 from exercises.grader.classroom.learners import SortedDownload
 from exercises.grader.classroom.roster import Roster
 from exercises.grader.classroom.roster_entry import Entry
+from exercises.grader.classroom.spelling import letters
 
 
 def share_with_members(found: SortedDownload, rosters: Sequence[Roster]) -> None:

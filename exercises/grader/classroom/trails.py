@@ -11,7 +11,8 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import PurePosixPath
 
-from exercises.grader.classroom.file_names import ENDINGS, EXERCISE, NameReader, folded, spaced
+from exercises.grader.classroom.file_names import ENDINGS, EXERCISE, NameReader
+from exercises.grader.classroom.spelling import folded, spaced
 
 LONGEST_NAME = 100
 
@@ -95,7 +96,7 @@ def _read_trail(
             continue
         is_folder = is_zip or depth < len(all_names)
         home = parts if is_folder else parts[:-1]
-        trail.append(PathName(name.person, home, is_folder, is_before_exercise=name.person_first))
+        trail.append(PathName(name.person, home, is_folder, is_before_exercise=name.is_person_first))
 
     is_late = any(name.is_late for name in all_names)
     return TrailedFile(path, exercises, tuple(trail), file_name.is_numbered, is_late)

@@ -1,21 +1,23 @@
 """Trims an answer down to what the exercise asks for: its classes, and what they need.
 
 Learners leave `input()`, `sys.exit()` and experiments below a right class. Those shouldn't cost points.
+single.py grades the `trimmed` text if the answer as handed in can't run. answer_cells.py passes a notebook's
+other cells through `without_try_outs` before it joins them with the answer.
 """
 
 import ast
 import re
 import sys
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import suppress
 
+from exercises.grader.classroom.global_names import DEFINITIONS, names_bound, names_read
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.syntax import UNREADABLE, lines_of, parse
 
-DEFINITIONS = (ast.ClassDef, ast.FunctionDef, ast.AsyncFunctionDef)
 IMPORTS = (ast.Import, ast.ImportFrom)
 SAVED_ANSWER = re.compile(r"(?:answers\.)?ex\d\d")  # a module like answers.ex01_who_is_next
-OF_THE_KIT = {"jobqueue", "exercises", "lesson"}
+KIT_PACKAGES = {"jobqueue", "exercises", "lesson"}
 # Appended to an answer, this hides the built-in `print` and changes no line's number.
 SILENT_PRINT = "def print(*_, **__): pass\n"
 
@@ -58,10 +60,11 @@ def _unneeded(body: Sequence[ast.stmt], wanted: set[str]) -> set[ast.stmt]:
     """Return the statements that none of the wanted names depends on, directly or not."""
     # A star import can provide any name, and one from __future__ changes how the rest is read.
     needed = wanted | {"*", "__future__"}
-    unneeded = {statement: set(_names_bound(statement)) for statement in body if not _is_docstring(statement)}
+    # All statements start as unneeded, with the names that they bind. Each round moves some to the needed.
+    unneeded = {statement: set(names_bound(statement)) for statement in body if not _is_docstring(statement)}
     while newly_needed := [statement for statement, names in unneeded.items() if names & needed]:
         for statement in newly_needed:
-            needed |= _names_read(statement)
+            needed |= names_read(statement)
             del unneeded[statement]
     return set(unneeded)
 
@@ -90,13 +93,13 @@ def without_try_outs(cell: str, wanted: set[str], answer: str) -> str:
     body = parse(cell).body
     own_names = set(wanted)
     with suppress(*UNREADABLE):
-        own_names.update(_names_bound(parse(answer)))
+        own_names.update(names_bound(parse(answer)))
     dropped = {statement for statement in body if _replaces_answer(statement, own_names)}
 
-    steps = [statement for statement in body if not isinstance(statement, (*DEFINITIONS, *IMPORTS))]
-    uses_the_answer = any(_names_read(step) & wanted for step in steps)
+    actions = [statement for statement in body if not isinstance(statement, (*DEFINITIONS, *IMPORTS))]
+    uses_the_answer = any(names_read(action) & wanted for action in actions)
     if uses_the_answer and not patches(cell, wanted):
-        dropped.update(steps)
+        dropped.update(actions)
 
     # Statement by statement, because one line can hold several: `import sys; room = Room()`.
     return "\n".join(ast.unparse(statement) for statement in body if statement not in dropped)
@@ -110,9 +113,9 @@ def _replaces_answer(statement: ast.stmt, own_names: set[str]) -> bool:
     if isinstance(statement, ast.ImportFrom) and statement.module:
         module = statement.module
     package = module.partition(".")[0]
-    names = set(_names_bound(statement))
+    names = set(names_bound(statement))
 
-    if SAVED_ANSWER.match(module) or ("*" in names and package in OF_THE_KIT):
+    if SAVED_ANSWER.match(module) or ("*" in names and package in KIT_PACKAGES):
         return True
     return package not in sys.stdlib_module_names and bool(names & own_names)
 
@@ -141,58 +144,3 @@ def _line_numbers(statements: Iterable[ast.stmt]) -> set[int]:
             first = statement.decorator_list[0].lineno
         numbers.update(range(first, (statement.end_lineno or first) + 1))
     return numbers
-
-
-def _names_bound(node: ast.AST) -> Iterator[str]:
-    """Yield the global names that a statement binds or changes."""
-    match node:
-        case ast.ClassDef(name=name) | ast.FunctionDef(name=name) | ast.AsyncFunctionDef(name=name):
-            yield name
-            yield from _decorator_arguments(node.decorator_list)
-        case ast.ImportFrom(module="__future__"):
-            yield "__future__"
-        case ast.alias():
-            yield node.asname or node.name.partition(".")[0]
-        case (
-            ast.Name(id=name, ctx=ast.Store())
-            | ast.Attribute(value=ast.Name(id=name), ctx=ast.Store())
-            | ast.Subscript(value=ast.Name(id=name), ctx=ast.Store())
-            | ast.Expr(ast.Call(ast.Name(id="setattr"), [ast.Name(id=name), *_]))
-            | ast.Expr(ast.Call(ast.Attribute(ast.Name(id=name), "append" | "extend" | "update" | "add")))
-        ):
-            yield name
-        case ast.Tuple(elts=parts) | ast.List(elts=parts) | ast.Set(elts=parts):  # a, b = ...
-            for part in parts:
-                yield from _names_bound(part)
-        case _ if not isinstance(node, ast.expr):  # a comprehension's variable isn't global
-            for child in ast.iter_child_nodes(node):
-                yield from _names_bound(child)
-
-
-def _decorator_arguments(decorators: Sequence[ast.expr]) -> Iterator[str]:
-    """Yield the names that are passed to decorators. `@add_to(Queue)` changes that class."""
-    for decorator in decorators:
-        if isinstance(decorator, ast.Call):
-            yield from (argument.id for argument in decorator.args if isinstance(argument, ast.Name))
-
-
-def _names_read(statement: ast.AST) -> set[str]:
-    """Return the global names that a statement reads."""
-    if isinstance(statement, ast.ClassDef):  # each method has local names of its own
-        return set[str]().union(*map(_names_read, ast.iter_child_nodes(statement)))
-
-    read = set()
-    assigned = set()
-    declared_global: set[str] = set()
-    for node in ast.walk(statement):
-        match node:
-            case ast.Name(id=name, ctx=ast.Load()):
-                read.add(name)
-            case ast.Name(id=name, ctx=ast.Store()) | ast.arg(arg=name):
-                assigned.add(name)
-            case ast.Global(names=names):
-                declared_global.update(names)
-
-    if isinstance(statement, DEFINITIONS):  # what a function assigns is local to it
-        return (read - assigned) | declared_global
-    return read

@@ -8,7 +8,7 @@ from pathlib import PurePosixPath
 from typing import NamedTuple
 
 from exercises.grader.classroom.download import Listing
-from exercises.grader.classroom.file_names import spaced
+from exercises.grader.classroom.spelling import spaced
 
 
 @dataclass(frozen=True, slots=True)

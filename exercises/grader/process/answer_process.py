@@ -1,6 +1,6 @@
 """Runs an answer in a process of its own, with limits, and ends it with all processes that it started.
 
-This is the grader's side; `child.py` is the answer's, and `wire.py` has the format. There are three pipes, and
+This is the grader's side; `child.py` is the answer's, `replies.py` has the format. There are three pipes, and
 each has a thread here, so an answer that stops reading or floods a pipe can't block the grader:
 
     stdin   commands, one at a time, each with a number                   command_writer.py
@@ -18,6 +18,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from exercises.grader.channel import CANNOT_REPLY, TELL_WHERE, WATCHDOG_SHARE
 from exercises.grader.process.command_writer import CommandWriter
 from exercises.grader.process.interpreter import (
     close_quietly,
@@ -30,7 +31,6 @@ from exercises.grader.process.interpreter import (
 from exercises.grader.process.output_reader import FLOOD_MEGABYTES, OutputReader
 from exercises.grader.process.reply_reader import Frame, ReplyReader
 from exercises.grader.process.stopwatch import Stopwatch
-from exercises.grader.wire import CANNOT_REPLY, TELL_WHERE, WATCHDOG_SHARE
 
 START_SECONDS = 20.0  # Python itself may start slowly on a busy machine; that is not the answer's fault
 PIPE_SECONDS = 1.0  # the longest wait for something that is already on its way through a pipe

@@ -20,6 +20,7 @@ from sys import _getframe, setprofile, setrecursionlimit, settrace
 from typing import Any
 
 import jobqueue
+from exercises.grader.channel import CANNOT_REPLY, Channel
 from exercises.grader.process.closed_folder import FILE_EVENTS, PROGRAM_EVENTS, ClosedFolder
 from exercises.grader.process.loaded_answer import LoadedAnswer
 from exercises.grader.process.process_tree import adopt_orphans, end_process_tree, limit_resources
@@ -27,7 +28,6 @@ from exercises.grader.process.remote_proxies import RemoteProxies
 from exercises.grader.process.remove_tree import remove_tree
 from exercises.grader.process.seeding import seed_randomness
 from exercises.grader.process.stand_ins import stand_ins
-from exercises.grader.wire import CANNOT_REPLY, Channel
 
 # Python's state before any answer has run, which `GuardedAnswer` restores.
 BUILTINS = dict(vars(builtins))

@@ -16,7 +16,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import IO, Any
 
-from exercises.grader.wire import LARGEST_REPLY_BYTES, read_reply
+from exercises.grader.replies import LARGEST_REPLY_BYTES, read_reply
 
 MOST_JUNK_BYTES = 4_000_000  # stack dumps count too
 MOST_FRAMES = 100

@@ -1,4 +1,8 @@
-"""The optional clock of a timed challenge, which never costs points. Without hints, it's a rehearsal."""
+"""The optional clock of a timed challenge, which never costs points. Without hints, it's a rehearsal.
+
+The timer is kept in an `ExerciseProgress`. While it runs, `clock` is when it started. A pass stops it: `clock`
+becomes None, and `took` has the seconds. `now` is in seconds since the epoch.
+"""
 
 from dataclasses import replace
 
@@ -7,7 +11,7 @@ from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import Result
 from exercises.grader.progress.exercise_progress import ExerciseProgress
 
-MINUTE = 60
+MINUTE = 60  # seconds
 
 
 def start(
@@ -38,7 +42,7 @@ def is_rehearsal(state: ExerciseProgress, exercise: Exercise, now: int) -> bool:
     """Whether hints are withheld now. A rehearsal ends with a pass, or when its time is over."""
     if not state.no_hints or state.clock is None:
         return False
-    return now - state.clock < _minutes(state, exercise) * MINUTE
+    return now - state.clock < _limit_minutes(state, exercise) * MINUTE
 
 
 def without_hints(result: Result) -> Result:
@@ -51,7 +55,7 @@ def note(state: ExerciseProgress, exercise: Exercise, result: Result, now: int) 
     if state.clock is None:
         return
     spent = max(0, now - state.clock)  # the system's clock may have been set back
-    if spent <= _minutes(state, exercise) * MINUTE:
+    if spent <= _limit_minutes(state, exercise) * MINUTE:
         state.in_time = max(state.in_time, result.points)
     if result.passed:
         state.took = spent
@@ -72,26 +76,23 @@ def words(state: ExerciseProgress, exercise: Exercise, now: int) -> str:
     >>> words(ExerciseProgress(took=38 * 60, in_time=42), challenge, 0)
     'The clock: all of it in 38 of 45 minutes.'
     """
-    minutes = _minutes(state, exercise)
+    minutes = _limit_minutes(state, exercise)
+    points = f"{state.in_time} of {exercise.points} points"
     if state.took is not None:
         spent = state.took // MINUTE
         if state.took <= minutes * MINUTE:
             return f"The clock: all of it in {spent} of {minutes} minutes."
-        reached = f"{_points(state, exercise)} in the first {minutes}"
-        return f"The clock: all of it in {spent} minutes; {reached}."
+        return f"The clock: all of it in {spent} minutes; {points} in the first {minutes}."
     if state.clock is None:
         return ""
+
     spent = max(0, now - state.clock) // MINUTE
     if spent < minutes:
         rehearsal = " No hints until the time is over." if state.no_hints else ""
         return f"The clock: {spent} of {minutes} minutes.{rehearsal}"
-    over = f"The clock: the {minutes} minutes are over, with {_points(state, exercise)} in time."
-    return f"{over} {'Hints are back.' if state.no_hints else 'Go on as long as you like.'}"
+    advice = "Hints are back." if state.no_hints else "Go on as long as you like."
+    return f"The clock: the {minutes} minutes are over, with {points} in time. {advice}"
 
 
-def _minutes(state: ExerciseProgress, exercise: Exercise) -> int:
+def _limit_minutes(state: ExerciseProgress, exercise: Exercise) -> int:
     return state.minutes or exercise.minutes
-
-
-def _points(state: ExerciseProgress, exercise: Exercise) -> str:
-    return f"{state.in_time} of {exercise.points} points"

@@ -1,19 +1,22 @@
-"""A learner's progress in one exercise and their mission wins, and how to read both from untrusted JSON."""
+"""A learner's progress in one exercise, and how to read it from untrusted JSON.
 
-from collections.abc import Callable, Collection
+progress_file.py stores an `ExerciseProgress` under its fields' names, so renaming a field would lose what
+learners have saved.
+"""
+
+from collections.abc import Callable
 from dataclasses import dataclass, field, fields
 from typing import Any
-
-from exercises.grader.lines import Line
 
 # Limits on what a progress file can hold. A field beyond its limit is ignored.
 MOST_POINTS = 100_000
 MOST_SECONDS = 2**40
 MOST_MINUTES = 7 * 24 * 60
-MOST_HINTED = 50  # entries in `hints`; each new version of an answer can add one
-MOST_WORDS = 20  # the lines of a finding, and the hints shown for one diagnosis
-MOST_MET = 200
-LONGEST_WORDS = 20_000  # the characters of any text
+MOST_HINT_COUNTS = 50  # entries in `hints`; each new version of an answer can add one
+MOST_FINDING_LINES = 20
+MOST_HINTS_SHOWN = 20  # for one diagnosis
+MOST_MET = 200  # entries in `met`
+LONGEST_TEXT = 20_000  # characters
 
 
 @dataclass(slots=True)
@@ -62,23 +65,24 @@ class ExerciseProgress:
         """Derive `has_passed` from the scores, since older progress files lack it."""
         self.has_passed = self.has_passed or 0 < self.possible <= self.best
 
-    def meet(self, *names: str) -> None:
+    def note_mistakes(self, *names: str) -> None:
         """Add misconception ids and check names to `met`, in order and without duplicates."""
         self.met = list(dict.fromkeys([*self.met, *names]))[:MOST_MET]
 
     @property
     def shown(self) -> int:
         """How many hints were shown for the last diagnosis. At least 1, since the report shows the first."""
-        return self.hints.get(self._hinted, 1)
+        return self.hints.get(self._hint_key, 1)
 
     def show_next(self, top: int) -> None:
         """Count one more hint as shown for the last diagnosis, up to `top`."""
-        self.hints[self._hinted] = min(self.shown + 1, top)
-        for oldest in list(self.hints)[:-MOST_HINTED]:
+        self.hints[self._hint_key] = min(self.shown + 1, top)
+        while len(self.hints) > MOST_HINT_COUNTS:
+            oldest = next(iter(self.hints))
             del self.hints[oldest]
 
     @property
-    def _hinted(self) -> str:
+    def _hint_key(self) -> str:
         """The key in `hints` for the last diagnosis."""
         return f"{self.misconception} in {self.answer}"
 
@@ -95,44 +99,49 @@ def read_progress(saved: Any, wanted: tuple[str, ...]) -> tuple[ExerciseProgress
     valid = {}
     ignored = []
     for name in wanted:
+        if name not in saved and name in OPTIONAL_FIELDS:
+            continue
         if name in saved and IS_VALID[name](saved[name]):
             valid[name] = saved[name]
-        elif name in saved or name not in LATER:
+        else:
             ignored.append(name)
     return ExerciseProgress(**valid), ignored
 
 
-def _is_points(saved: Any) -> bool:
+def _is_points(saved: object) -> bool:
     return type(saved) is int and 0 <= saved <= MOST_POINTS
 
 
-def _is_seconds_or_none(saved: Any) -> bool:
+def _is_seconds_or_none(saved: object) -> bool:
     return saved is None or (type(saved) is int and 0 <= saved <= MOST_SECONDS)
 
 
-def _is_text(saved: Any) -> bool:
-    return isinstance(saved, str) and len(saved) <= LONGEST_WORDS
+def _is_text(saved: object) -> bool:
+    return isinstance(saved, str) and len(saved) <= LONGEST_TEXT
 
 
-def _is_text_or_none(saved: Any) -> bool:
+def _is_text_or_none(saved: object) -> bool:
     return saved is None or _is_text(saved)
 
 
-def _is_finding(saved: Any) -> bool:
-    return isinstance(saved, list) and len(saved) <= MOST_WORDS and all(_is_text(line) for line in saved)
+def _is_finding(saved: object) -> bool:
+    return (
+        isinstance(saved, list) and len(saved) <= MOST_FINDING_LINES and all(_is_text(line) for line in saved)
+    )
 
 
-def _is_list_of_names(saved: Any) -> bool:
+def _is_list_of_names(saved: object) -> bool:
     return isinstance(saved, list) and len(saved) <= MOST_MET and all(_is_text(name) for name in saved)
 
 
-def _is_hint_counts(saved: Any) -> bool:
-    countable = isinstance(saved, dict) and len(saved) <= MOST_HINTED
-    return countable and all(type(shown) is int and 1 <= shown <= MOST_WORDS for shown in saved.values())
+def _is_hint_counts(saved: object) -> bool:
+    if not isinstance(saved, dict) or len(saved) > MOST_HINT_COUNTS:
+        return False
+    return all(type(shown) is int and 1 <= shown <= MOST_HINTS_SHOWN for shown in saved.values())
 
 
-# Each field of `ExerciseProgress` needs an entry here. A new one also belongs in `LATER`.
-IS_VALID: dict[str, Callable[[Any], bool]] = {
+# Each field of `ExerciseProgress` needs an entry here. A new one also belongs in `OPTIONAL_FIELDS`.
+IS_VALID: dict[str, Callable[[object], bool]] = {
     "points": _is_points,
     "best": _is_points,
     "possible": _is_points,
@@ -151,44 +160,7 @@ IS_VALID: dict[str, Callable[[Any], bool]] = {
     "no_hints": lambda saved: isinstance(saved, bool),
     "minutes": lambda saved: type(saved) is int and 0 <= saved <= MOST_MINUTES,
 }
-LATER = {"clock", "in_time", "took", "met", "has_passed", "no_hints", "minutes"}  # older files lack them
-SCORES = ("points", "best", "possible", "passed")
-ALL = tuple(declared.name for declared in fields(ExerciseProgress))
-
-
-MOST_WINS = 500
-MOST_MOVES = 1_000
-LONGEST_NAME = 100
-
-
-def read_wins(saved: Any) -> tuple[dict[str, int], list[str]]:
-    """Return the valid mission wins (moves by mission) in untrusted JSON, and a list of the invalid ones.
-
-    >>> read_wins({"zombie": 3, "undead": -1})
-    ({'zombie': 3}, ['mission undead'])
-    """
-    if not isinstance(saved, dict) or len(saved) > MOST_WINS:
-        return {}, ["missions"]
-    sound = {
-        name: moves
-        for name, moves in saved.items()
-        if type(moves) is int and 1 <= moves <= MOST_MOVES and len(name) <= LONGEST_NAME
-    }
-    return sound, [f"mission {name[:LONGEST_NAME]}" for name in saved if name not in sound]
-
-
-def note_win(wins: dict[str, int], name: str, moves: int) -> bool:
-    """Remember a win if it's the first or the shortest so far; return whether it is."""
-    is_best = moves < wins.get(name, MOST_MOVES + 1)
-    if is_best:
-        wins[name] = moves
-    return is_best
-
-
-def wins_line(wins: Collection[str]) -> Line:
-    """Return the report line that says how many missions the learner has won."""
-    from jobqueue.simulation.missions import MISSIONS  # noqa: PLC0415 - a check would wait for all the stories
-
-    won = sum(name in wins for name in MISSIONS)
-    begin = "" if won else "  Begin with: jobkit mission zombie"
-    return Line(f"Missions won: {won} of {len(MISSIONS)}.{begin}", "strong")
+# Older files lack these, so their absence is no damage.
+OPTIONAL_FIELDS = {"clock", "in_time", "took", "met", "has_passed", "no_hints", "minutes"}
+SCORE_FIELDS = ("points", "best", "possible", "passed")
+ALL_FIELDS = tuple(declared.name for declared in fields(ExerciseProgress))

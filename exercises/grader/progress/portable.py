@@ -10,7 +10,8 @@ from pathlib import Path
 from exercises.files import write_new
 from exercises.grader import ExerciseError
 from exercises.grader.judging.catalogue import FOLDER_NAME
-from exercises.grader.progress.exercise_progress import MOST_HINTED, ExerciseProgress, note_win
+from exercises.grader.progress.exercise_progress import MOST_HINT_COUNTS, ExerciseProgress
+from exercises.grader.progress.mission_wins import note_win
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
 
@@ -83,7 +84,7 @@ def _merge(mine: ExerciseProgress, theirs: ExerciseProgress) -> None:
     mine.possible = max(mine.possible, theirs.possible)
     mine.has_passed = mine.has_passed or theirs.has_passed
     for hinted, shown in theirs.hints.items():
-        if hinted in mine.hints or len(mine.hints) < MOST_HINTED:
+        if hinted in mine.hints or len(mine.hints) < MOST_HINT_COUNTS:
             mine.hints[hinted] = max(shown, mine.hints.get(hinted, 0))
 
 

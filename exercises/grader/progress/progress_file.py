@@ -1,4 +1,8 @@
-"""Reads and writes progress.json, which holds the learner's scores, hints, mission wins and lessons."""
+"""Reads and writes progress.json, which holds the learner's scores, hints, mission wins and lessons.
+
+A command calls `Progress.read`, changes it with the `note_` methods, and calls `write`. Learners can edit the
+file, so it's untrusted: an invalid part is skipped and reported in `warning`, and the rest is kept.
+"""
 
 import hashlib
 import json
@@ -13,12 +17,12 @@ from exercises.grader.judging.answers import FOLDER, read_regular
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.progress.exercise_progress import (
-    ALL,
-    SCORES,
+    ALL_FIELDS,
+    SCORE_FIELDS,
     ExerciseProgress,
     read_progress,
-    read_wins,
 )
+from exercises.grader.progress.mission_wins import read_wins
 from exercises.grader.progress.standing import Standing
 
 FILE = "progress.json"
@@ -26,7 +30,7 @@ VERSION = 2
 MOST_BYTES = 2_000_000  # a larger file is cut off when it's read, and so counts as damaged
 LONGEST_ID = 100
 MOST_NAMED = 5  # ignored parts that the warning lists
-MOST_VERSIONS = 1_000_000
+MOST_VERSIONS = 1_000_000  # a higher version is damage, and no newer jobkit
 
 __all__ = ["ExerciseProgress", "Progress", "mark"]
 
@@ -68,14 +72,16 @@ class Progress:
     @classmethod
     def read_file(cls, path: Path) -> Self:
         """Read the progress file at `path`, skipping invalid parts. A missing file gives empty progress."""
-        found = cls(path)
+        progress = cls(path)
         try:
-            found._fill_from(json.loads(read_regular(found.path, MOST_BYTES)))
+            progress._fill_from(json.loads(read_regular(path, MOST_BYTES)))
         except FileNotFoundError:
-            return found
-        except (OSError, ValueError, RecursionError) as problem:
-            found.ignored.append(f"all ({getattr(problem, 'strerror', None) or problem})")
-        return found
+            pass
+        except OSError as problem:
+            progress.ignored.append(f"all ({problem.strerror or problem})")
+        except (ValueError, RecursionError) as problem:
+            progress.ignored.append(f"all ({problem})")
+        return progress
 
     @property
     def warning(self) -> str | None:
@@ -129,28 +135,28 @@ class Progress:
         if type(version) is not int or not 1 <= version <= MOST_VERSIONS:
             raise ValueError("it has no version")
         self.newer = version if version > VERSION else None
-        self.last = self._valid_or_none("last", saved.get("last"), str, type(None))
-        self.missions, ignored = read_wins(saved.get("missions", {}))
-        self.course, ignored_of_course = Standing.read(saved.get("course", {}))
-        self.ignored += ignored + ignored_of_course
 
-        exercises = self._valid_or_none("exercises", saved.get("exercises"), dict) or {}
+        last = saved.get("last")
+        if last is None or (isinstance(last, str) and len(last) <= LONGEST_ID):
+            self.last = last
+        else:
+            self.ignored.append("last")
+        self.missions, ignored_of_missions = read_wins(saved.get("missions", {}))
+        self.course, ignored_of_course = Standing.read(saved.get("course", {}))
+        self.ignored += ignored_of_missions + ignored_of_course
+
+        exercises = saved.get("exercises")
+        if not isinstance(exercises, dict):
+            self.ignored.append("exercises")
+            return
         for name, fields in exercises.items():
             if len(name) > LONGEST_ID:
                 self.ignored.append("an exercise with a long name")
                 continue
             # Of a file that another version wrote only the scores are certain.
-            state, ignored = read_progress(fields, ALL if version == VERSION else SCORES)
+            state, ignored = read_progress(fields, ALL_FIELDS if version == VERSION else SCORE_FIELDS)
             self.exercises[name] = state
             self.ignored += [f"{part} of {name}" for part in ignored]
-
-    def _valid_or_none(self, name: str, saved: Any, *kinds: type) -> Any:
-        """Return a saved value if it has one of these types; else add `name` to `ignored`, and return None."""
-        is_too_long = isinstance(saved, str) and len(saved) > LONGEST_ID
-        if type(saved) in kinds and not is_too_long:
-            return saved
-        self.ignored.append(name)
-        return None
 
     def of(self, exercise: str) -> ExerciseProgress:
         """Return the progress in one exercise, and create an empty entry if there is none."""
@@ -159,7 +165,7 @@ class Progress:
     def note_started(self, exercise: str) -> None:
         """Remember which exercise the learner works on."""
         self.last = exercise
-        self.of(exercise)
+        self.exercises.setdefault(exercise, ExerciseProgress())
 
     def note_reset(self, exercise: str) -> None:
         """Record that an exercise was reset: clear its last result and hints; keep best score and timer."""
@@ -195,9 +201,9 @@ class Progress:
         state.verdict = str(reported.verdict) if reported else ""
         state.misconception = diagnosis.misconception if diagnosis and not diagnosis.rivals else None
         if reported is not None and reported.verdict is Verdict.FAIL:
-            state.meet(reported.name)
+            state.note_mistakes(reported.name)
             if state.misconception is not None:
-                state.meet(state.misconception)
+                state.note_mistakes(state.misconception)
 
     def next_open(self, exercises: Sequence[Exercise], after: Exercise) -> Exercise | None:
         """Return the next unfinished exercise on the learner's path, else any unfinished one, else None."""
@@ -207,10 +213,10 @@ class Progress:
 
     def next_open_id(self, ids: Sequence[str], after: Exercise) -> str | None:
         """Like `next_open`, but with exercise ids only, which avoids the cost of loading every exercise."""
-        place = ids.index(after.id)
+        position = ids.index(after.id)
         # A coding round repeats the exercises before it, so it doesn't lead back to them.
-        earlier = [] if after.interview else ids[:place]
-        open_ids = [name for name in (*ids[place + 1 :], *earlier) if not self._has_passed(name)]
+        earlier = [] if after.interview else ids[:position]
+        open_ids = [name for name in (*ids[position + 1 :], *earlier) if not self._has_passed(name)]
         if not open_ids:
             return None
         by_short_name = {name.partition("_")[0]: name for name in open_ids}

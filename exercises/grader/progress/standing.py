@@ -16,7 +16,7 @@ STORY = "story"
 
 _MOST_NAMES = 1000
 _NAME = re.compile(r"\w{1,50}(/\w{1,50})?")  # a lesson's number, a story's name, or a question's
-_LISTS = ("begun", "finished", "watched", "missed")
+_LIST_FIELDS = ("begun", "finished", "watched", "missed")
 
 
 @dataclass(slots=True)
@@ -28,7 +28,7 @@ class Standing:
         begun: the numbers of the lessons in which a question was answered.
         finished: the numbers of the finished lessons.
         watched: the stories that were played to their answer.
-        missed: the questions whose guess was wrong and hasn't been made good since, oldest first.
+        missed: the questions whose guess was wrong and hasn't been answered right since, oldest first.
     """
 
     path: str = FIRST_HOUR
@@ -46,9 +46,9 @@ class Standing:
         """
         if not isinstance(saved, dict):
             return cls(), ["the course"]
-        given = {name: saved[name] for name in ("path", *_LISTS) if name in saved}
-        sound = {name: value for name, value in given.items() if _is_sound(name, value)}
-        return cls(**sound), [f"{name} of the course" for name in given if name not in sound]
+        given = {name: saved[name] for name in ("path", *_LIST_FIELDS) if name in saved}
+        valid = {name: value for name, value in given.items() if _is_valid(name, value)}
+        return cls(**valid), [f"{name} of the course" for name in given if name not in valid]
 
     @property
     def chosen(self) -> CoursePath:
@@ -62,23 +62,25 @@ class Standing:
         if not is_right:
             self.missed.append(question)
         if (lesson := question.partition("/")[0]) in IDEAS:
-            _add(self.begun, lesson)
+            _add_new(self.begun, lesson)
 
     def note_finished(self, lesson: str) -> None:
         """Remember that the lesson of this number is finished."""
-        _add(self.finished, lesson)
+        _add_new(self.finished, lesson)
 
     def note_watched(self, story: str) -> None:
         """Remember that a story was played to its answer."""
-        _add(self.watched, story)
+        _add_new(self.watched, story)
 
     def take_in(self, other: Self) -> None:
         """Merge in the progress from another machine. The local choice of path stays, unless none was made."""
-        # Releases before the first hour saved the whole course for a learner who had chosen nothing.
+        # Either of these can mean "not chosen": FIRST_HOUR is the default, and older files have WHOLE_COURSE.
         if self.path in {FIRST_HOUR, WHOLE_COURSE} and other.path != FIRST_HOUR:
             self.path = other.path
-        for name in _LISTS:
-            _add(getattr(self, name), *getattr(other, name))
+        _add_new(self.begun, *other.begun)
+        _add_new(self.finished, *other.finished)
+        _add_new(self.watched, *other.watched)
+        _add_new(self.missed, *other.missed)
 
     def missed_in(self, idea: Idea) -> list[str]:
         """Return the questions that the learner got wrong in one course topic's lesson and stories."""
@@ -91,15 +93,18 @@ class Standing:
 
     def next_idea(self, after: Idea | None = None) -> Idea | None:
         """Return the first unfinished topic on the path, or None. With `after`, try later topics first."""
-        return next((idea for idea in _from(self.chosen, after) if idea.number not in self.finished), None)
+        return next(
+            (idea for idea in _ideas_after(self.chosen, after) if idea.number not in self.finished), None
+        )
 
     def next_exercise(self, after: str, left: Collection[str]) -> str | None:
         """Return the exercise to do after `after`, among those `left`, or None. Names look like "ex03"."""
-        here = idea_of(after)
+        current = idea_of(after)
+        # A path with only one exercise has none to go on with.
         path = PATHS[WHOLE_COURSE] if self.chosen.one_exercise else self.chosen
-        ideas = list(_from(path, here))
-        if here is not None:
-            ideas.insert(0, here)
+        ideas = list(_ideas_after(path, current))
+        if current is not None:
+            ideas.insert(0, current)
         for idea in ideas:
             for name in idea.exercises:
                 if name in left:
@@ -109,10 +114,12 @@ class Standing:
     def lesson_between(self, done: str, following: str) -> Idea | None:
         """Return the lesson to read between two exercises; None if they share one, or it's finished."""
         idea = idea_of(following)
-        return idea if idea and idea != idea_of(done) and idea.number not in self.finished else None
+        if idea is None or idea == idea_of(done) or idea.number in self.finished:
+            return None
+        return idea
 
 
-def _from(path: CoursePath, after: Idea | None) -> Iterator[Idea]:
+def _ideas_after(path: CoursePath, after: Idea | None) -> Iterator[Idea]:
     """Yield a course path's topics that come after `after`, then wrap around to the earlier ones."""
     # Lesson numbers sort as text: "02" < "02b" < "03", and "" comes before all.
     number = after.number if after else ""
@@ -120,12 +127,12 @@ def _from(path: CoursePath, after: Idea | None) -> Iterator[Idea]:
     yield from (idea for idea in path.ideas if idea.number < number)
 
 
-def _add(names: list[str], *more: str) -> None:
+def _add_new(names: list[str], *more: str) -> None:
     """Append those names that aren't in the list yet."""
     names[:] = dict.fromkeys([*names, *more])
 
 
-def _is_sound(name: str, value: Any) -> bool:
+def _is_valid(name: str, value: Any) -> bool:
     if name == "path":
         return isinstance(value, str) and value in PATHS
     is_list = isinstance(value, list) and len(value) <= _MOST_NAMES

@@ -40,7 +40,7 @@ class RaceService:
     """The race-test commands for one loaded answer. Each public method is a command.
 
     `judging/race_search.py` sends the method's name, and reads the reply. `begin` comes first. Then `more`
-    searches, or `retell` and `find` replay one schedule. `wire.py` lists the keys that replies may have.
+    searches, or `retell` and `find` replay one schedule. `replies.py` lists the keys of replies.
 
     Args:
         code: The answer's compiled module.

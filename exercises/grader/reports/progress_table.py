@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterator
 
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.lines import Line
-from exercises.grader.progress.exercise_progress import wins_line
+from exercises.grader.progress.mission_wins import wins_line
 from exercises.grader.progress.progress_file import ExerciseProgress, Progress
 
 

@@ -1,6 +1,8 @@
 """The formats of a class's results, all made from `record.py`.
 
-table.py        the class as a table, and as JUnit XML
+table.py        the class as a table
+junit.py        the class as JUnit XML
 page.py         a learner's page and the class's, from the templates beside it
-autograders.py  one learner's result for Gradescope and GitHub Classroom
+autograders.py  one learner's result for Gradescope
+github.py       one learner's result for GitHub Classroom
 """

@@ -1,12 +1,8 @@
-"""One learner's result as Gradescope and GitHub's grading reporter take it: each check is a test.
+"""Writes one learner's result as Gradescope's `results.json`: each check is a test.
 
-Gradescope reads `results.json` (its autograder specification, output format). The reporter, made for GitHub
-Classroom, is a step of any Actions workflow. It reads, for each runner, the variable `<RUNNER>_RESULTS`: this
-JSON in base64, which an earlier step writes as its output `result`
-(github.com/classroom-resources/autograding-grading-reporter).
+Source: Gradescope's autograder specification, output format.
 """
 
-import base64
 import json
 from collections.abc import Iterator
 from itertools import chain
@@ -16,7 +12,7 @@ from exercises.grader.classroom.file_names import short_name
 from exercises.grader.classroom.record import CheckMark, Grade, Record
 from exercises.grader.judging.records import Verdict
 
-MOST_FILES = 20
+MOST_FILES = 20  # ungraded files that the summary lists
 
 
 def gradescope(record: Record) -> str:
@@ -34,6 +30,7 @@ def gradescope(record: Record) -> str:
 
 
 def _summary(record: Record) -> Iterator[str]:
+    """Yield the lines that the learner reads above the tests."""
     for grade in record.grades:
         if grade.problem:
             yield f"{grade.short} {grade.title}: not graded: {grade.problem}"
@@ -49,6 +46,7 @@ def _summary(record: Record) -> Iterator[str]:
 
 
 def _tests(grade: Grade) -> Iterator[dict[str, Any]]:
+    """Yield a test for each check, or a single one with the problem if the answer couldn't be graded."""
     if grade.problem:
         yield {
             "name": f"{grade.short}: not graded",
@@ -72,61 +70,4 @@ def _test(grade: Grade, check: CheckMark) -> dict[str, Any]:
         "output": check.promise if passed else "\n".join((f"{check.verdict}:", *check.finding)),
         "output_format": "text",
         "visibility": "visible",
-    }
-
-
-VERSION = 1
-STATUS = {Verdict.PASS: "pass", Verdict.INCONCLUSIVE: "error", Verdict.GRADER_FAULT: "error"}
-
-
-def github(record: Record) -> str:
-    """Return one learner's grades as the JSON that GitHub's grading reporter reads."""
-    tests = list(chain.from_iterable(map(_github_tests, record.grades)))
-    statuses = {test["status"] for test in tests}
-    if "error" in statuses:
-        status = "error"
-    elif statuses == {"pass"}:
-        status = "pass"
-    else:
-        status = "fail"
-
-    results: dict[str, Any] = {
-        "version": VERSION,
-        "status": status,
-        "max_score": record.possible,
-        "tests": tests,
-    }
-    return json.dumps(results, indent=2) + "\n"
-
-
-def as_output(result: str) -> str:
-    """Return the reporter's JSON as a base64 line to append to a workflow step's $GITHUB_OUTPUT."""
-    return f"result={base64.b64encode(result.encode()).decode()}\n"
-
-
-def _github_tests(grade: Grade) -> list[dict[str, Any]]:
-    if grade.problem:
-        name = f"{grade.short} {grade.title}"
-        return [
-            {
-                "name": name,
-                "status": "error",
-                "score": 0,
-                "message": grade.problem,
-                "filename": grade.file,
-                "line_no": 0,
-            }
-        ]
-    return [_github_test(grade, check) for check in grade.checks]
-
-
-def _github_test(grade: Grade, check: CheckMark) -> dict[str, Any]:
-    return {
-        "name": f"{grade.short}, task {check.task}: {check.name.replace('_', ' ')}",
-        "status": STATUS.get(Verdict(check.verdict), "fail"),
-        "score": check.earned,
-        "message": "\n".join(check.finding) or None,
-        "test_code": check.promise,
-        "filename": grade.file,
-        "line_no": check.line,
     }

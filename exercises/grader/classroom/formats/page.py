@@ -7,9 +7,10 @@ policy forbids loading or running anything.
 import base64
 import hashlib
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from exercises.grader.classroom.record import CheckMark, Course, Grade, Record
 from exercises.grader.judging.records import Verdict
@@ -18,10 +19,39 @@ if TYPE_CHECKING:
     from jinja2 import Environment
 
 BROKEN = {Verdict.FAIL, Verdict.STOPPED}
-Answers = list[tuple[Record, Grade]]
-Links = list[tuple[str, str]]
-"""Learners' names, each with the file of their page; "" if they have none."""
-Row = Sequence[str | Links]
+
+
+class Link(NamedTuple):
+    """A learner's label, and the file of their page; "" if they have none."""
+
+    label: str
+    page: str
+
+
+Row = Sequence[str | list[Link]]
+"""The cells of one row for the macro `table` in parts.html. class.html has each table's headings."""
+
+
+class HandedIn(NamedTuple):
+    """A learner, and their grade for one exercise."""
+
+    record: Record
+    grade: Grade
+
+
+@dataclass(frozen=True, slots=True)
+class ExerciseSection:
+    """What class.html shows about one exercise."""
+
+    id: str
+    heading: str
+    answer_count: int
+    passed_count: int
+    missing: list[str]  # the labels of the learners who didn't hand it in
+    mistakes: list[Row]
+    stuck: list[Row]
+    checks: list[Row]
+    similar: list[Row]
 
 
 def page(record: Record) -> str:
@@ -31,17 +61,17 @@ def page(record: Record) -> str:
 
 def class_page(course: Course) -> str:
     """Return the HTML page with the whole class's results."""
-    by_exercise: dict[str, Answers] = {}
+    by_exercise: dict[str, list[HandedIn]] = {}
     for record in course.records:
         for grade in record.grades:
-            by_exercise.setdefault(grade.exercise, []).append((record, grade))
+            by_exercise.setdefault(grade.exercise, []).append(HandedIn(record, grade))
 
     template = _templates().get_template("class.html")
     return template.render(
         course=course,
         late=[f"{record.label}: {', '.join(record.late)}" for record in course.records if record.late],
-        to_decide=list(_to_decide(course)),
-        exercises=[_exercise(course, name, by_exercise[name]) for name in sorted(by_exercise)],
+        to_decide=list(_rows_to_decide(course)),
+        exercises=[_section(course, by_exercise[exercise_id]) for exercise_id in sorted(by_exercise)],
     )
 
 
@@ -60,45 +90,48 @@ def _templates() -> "Environment":
     )
     templates.globals |= {
         "style": style,
+        # The content security policy in base.html allows only the style sheet with this hash.
         "style_hash": base64.b64encode(hashlib.sha256(style.encode()).digest()).decode(),
     }
     return templates
 
 
-def _exercise(course: Course, name: str, answers: Answers) -> dict[str, object]:
-    """Return what the class's page shows about one exercise."""
-    _, first_grade = answers[0]
-    handed_in = {record.label for record, _ in answers}
-    return {
-        "first": first_grade,
-        "answers": len(answers),
-        "passed": sum(grade.passed for _, grade in answers),
-        "missing": [record.label for record in course.records if record.label not in handed_in],
-        "mistakes": list(_mistakes(course, answers)),
-        "stuck": list(_stuck(course, answers)),
-        "checks": list(_checks(answers)),
-        "alike": list(_alike(course, name)),
-    }
+def _section(course: Course, answers: list[HandedIn]) -> ExerciseSection:
+    """Summarise the answers to one exercise. There is at least one."""
+    any_grade = answers[0].grade
+    labels = {answer.record.label for answer in answers}
+    return ExerciseSection(
+        id=any_grade.exercise,
+        heading=f"{any_grade.short} {any_grade.title}",
+        answer_count=len(answers),
+        passed_count=len([answer for answer in answers if answer.grade.passed]),
+        missing=[record.label for record in course.records if record.label not in labels],
+        mistakes=list(_mistake_rows(course, answers)),
+        stuck=list(_stuck_rows(course, answers)),
+        checks=list(_check_rows(answers)),
+        similar=list(_similarity_rows(course, any_grade.exercise)),
+    )
 
 
-def _mistakes(course: Course, answers: Answers) -> Iterator[Row]:
+def _mistake_rows(course: Course, answers: list[HandedIn]) -> Iterator[Row]:
     """Yield a table row for each diagnosed mistake, with who made it, the most common first."""
-    who: dict[str, list[Record]] = {}
+    records_by_mistake: dict[str, list[Record]] = {}
     for record, grade in answers:
         if grade.misconception:
-            who.setdefault(grade.misconception, []).append(record)
-    for title in sorted(who, key=lambda title: (-len(who[title]), title)):
-        yield title, str(len(who[title])), _links(course, who[title])
+            records_by_mistake.setdefault(grade.misconception, []).append(record)
+    for title in sorted(records_by_mistake, key=lambda title: (-len(records_by_mistake[title]), title)):
+        records = records_by_mistake[title]
+        yield title, str(len(records)), _links(course, records)
 
 
-def _stuck(course: Course, answers: Answers) -> Iterator[Row]:
+def _stuck_rows(course: Course, answers: list[HandedIn]) -> Iterator[Row]:
     """Yield a table row for each learner who hasn't passed, with their points and first failing check."""
     for record, grade in answers:
         if not grade.passed:
-            yield _links(course, [record]), f"{grade.points} of {grade.possible}", _where(grade)
+            yield _links(course, [record]), f"{grade.points} of {grade.possible}", _where_stuck(grade)
 
 
-def _where(grade: Grade) -> str:
+def _where_stuck(grade: Grade) -> str:
     if grade.problem:
         return f"Not graded: {grade.problem}"
     broken = next((check for check in grade.checks if check.verdict in BROKEN), None)
@@ -110,25 +143,25 @@ def _where(grade: Grade) -> str:
     return f"Task {to_write.task} is still to write." if to_write else ""
 
 
-def _checks(answers: Answers) -> Iterator[Row]:
+def _check_rows(answers: list[HandedIn]) -> Iterator[Row]:
     """Yield a table row for each check, with how many learners pass it."""
-    marks: dict[str, list[CheckMark]] = {}
+    marks_by_check: dict[str, list[CheckMark]] = {}
     for _, grade in answers:
         for check in grade.checks:
-            marks.setdefault(check.name, []).append(check)
-    for same in marks.values():
-        passed = sum(check.verdict == Verdict.PASS for check in same)
-        yield same[0].promise, f"{passed} of {len(same)}", str(same[0].task)
+            marks_by_check.setdefault(check.name, []).append(check)
+    for marks in marks_by_check.values():
+        passed = [mark for mark in marks if mark.verdict == Verdict.PASS]
+        yield marks[0].promise, f"{len(passed)} of {len(marks)}", str(marks[0].task)
 
 
-def _alike(course: Course, exercise_id: str) -> Iterator[Row]:
+def _similarity_rows(course: Course, exercise_id: str) -> Iterator[Row]:
     """Yield a table row for each group of similar answers."""
     for group in course.groups.get(exercise_id, ()):
-        links = [(label, course.pages.get(label, "")) for label in group.learners]
+        links = [Link(label, course.pages.get(label, "")) for label in group.learners]
         yield links, "the kit's solution" if group.has_the_kits else "each other"
 
 
-def _to_decide(course: Course) -> Iterator[Row]:
+def _rows_to_decide(course: Course) -> Iterator[Row]:
     """Yield a table row for each problem that needs the teacher's look: the learner, and the reason."""
     yield from (("unknown", doubt) for doubt in course.doubts)
     for record in course.records:
@@ -139,5 +172,5 @@ def _to_decide(course: Course) -> Iterator[Row]:
             yield links, f"{grade.file}: {grade.problem or grade.undecided}"
 
 
-def _links(course: Course, records: Iterable[Record]) -> Links:
-    return [(record.label, course.pages.get(record.label, "")) for record in records]
+def _links(course: Course, records: Iterable[Record]) -> list[Link]:
+    return [Link(record.label, course.pages.get(record.label, "")) for record in records]

@@ -1,0 +1,87 @@
+"""The answer process's end of the pipes to the grader. process/child.py creates the one `Channel`.
+
+Commands and replies are lines of JSON. Each reply starts with a nonce, a random text from the grader that
+distinguishes it from whatever the answer writes to the pipe.
+
+The answer may patch any module. So the functions that are used after it has run, such as `dumps` and `write`,
+are imported by name.
+"""
+
+import faulthandler
+import io
+import os
+import signal
+from _thread import start_new_thread
+from collections.abc import Callable
+from json import dumps, loads
+from os import _exit, getpid, write
+from queue import SimpleQueue
+from typing import Any
+
+from exercises.grader.replies import LARGEST_REPLY_BYTES
+
+STDIN = 0
+STDOUT = 1
+STDERR = 2
+CANNOT_REPLY = 97  # the exit code of an answer's process that can't send a reply
+WATCHDOG_SHARE = 0.8  # of a call's time limit; the process is then asked for a stack dump, before it's killed
+TELL_WHERE = getattr(signal, "SIGUSR1", None)  # the signal that asks for the stack dump; Windows has none
+
+
+class Channel:
+    """The answer process's end of the pipe to the grader. Commands come in; replies go out with a nonce."""
+
+    def __init__(self) -> None:
+        """Take over stdin and stdout for the pipe. The answer gets an empty stdin and prints to stderr."""
+        # Keep private copies of the two file descriptors, and then redirect the originals.
+        self._commands = io.open(os.dup(STDIN), encoding="utf-8")  # noqa: SIM115, UP020  it stays open
+        self._replies = os.dup(STDOUT)
+        nothing = os.open(os.devnull, os.O_RDONLY)
+        os.dup2(nothing, STDIN)
+        os.dup2(STDERR, STDOUT)
+        os.close(nothing)
+
+        self._inbox: SimpleQueue[str] = SimpleQueue()
+        self._number = 0  # of the command that is being carried out
+        self._own_pid = getpid()
+        self.opening = loads(self._commands.readline())  # the first line, with the limits and folders
+        self._nonce = self.opening.pop("nonce")
+
+    def listen(self, gone: Callable[[], None]) -> None:
+        """Receive commands from now on; call `gone` when the grader's end of the pipe has closed.
+
+        A thread of its own does it, so that an answer that sleeps does not outlive its grader.
+        """
+        if TELL_WHERE is not None:  # Python's fault handler works even in an endless loop
+            faulthandler.register(TELL_WHERE, file=self._replies)
+        start_new_thread(self._receive, (gone,))
+
+    def _receive(self, gone: Callable[[], None]) -> None:
+        try:
+            while line := self._commands.readline():
+                self._inbox.put(line)
+        finally:
+            gone()
+
+    def next_command(self) -> dict[str, Any]:
+        """Wait for the next command."""
+        command: dict[str, Any] = loads(self._inbox.get())
+        self._number = command.get("number", self._number)
+        return command
+
+    def ask_back(self, fields: dict[str, Any]) -> dict[str, Any]:
+        """Send a request to the grader in the middle of a command, and return the grader's response."""
+        if getpid() != self._own_pid:
+            _exit(0)  # a copy that the answer forked: only one of the two may ask
+        self.reply({"number": self._number, **fields})
+        return self.next_command()
+
+    def reply(self, fields: dict[str, Any]) -> None:
+        """Send one line. It begins with a newline, so that junk written before it cannot swallow it."""
+        unsent = f"\n{self._nonce} {dumps(fields)}\n".encode()
+        if len(unsent) > LARGEST_REPLY_BYTES:
+            self.reply({"number": fields["number"], "kind": "too large"})
+            return
+        while unsent:
+            sent_bytes = write(self._replies, unsent)
+            unsent = unsent[sent_bytes:]

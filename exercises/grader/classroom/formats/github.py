@@ -1,0 +1,71 @@
+"""Writes one learner's result as GitHub's grading reporter takes it: each check is a test.
+
+The reporter, made for GitHub Classroom, is a step of any Actions workflow. It reads, for each runner, the
+variable `<RUNNER>_RESULTS`: this JSON in base64, which an earlier step writes as its output `result`
+(github.com/classroom-resources/autograding-grading-reporter).
+"""
+
+import base64
+import json
+from itertools import chain
+from typing import Any
+
+from exercises.grader.classroom.record import CheckMark, Grade, Record
+from exercises.grader.judging.records import Verdict
+
+VERSION = 1  # of the reporter's format
+# Every other verdict is "fail".
+STATUS = {Verdict.PASS: "pass", Verdict.INCONCLUSIVE: "error", Verdict.GRADER_FAULT: "error"}
+
+
+def github(record: Record) -> str:
+    """Return one learner's grades as the JSON that GitHub's grading reporter reads."""
+    tests = list(chain.from_iterable(map(_tests, record.grades)))
+    statuses = {test["status"] for test in tests}
+    if "error" in statuses:
+        status = "error"
+    elif statuses == {"pass"}:
+        status = "pass"
+    else:
+        status = "fail"
+
+    results: dict[str, Any] = {
+        "version": VERSION,
+        "status": status,
+        "max_score": record.possible,
+        "tests": tests,
+    }
+    return json.dumps(results, indent=2) + "\n"
+
+
+def as_output(result: str) -> str:
+    """Return the reporter's JSON as a base64 line to append to a workflow step's $GITHUB_OUTPUT."""
+    return f"result={base64.b64encode(result.encode()).decode()}\n"
+
+
+def _tests(grade: Grade) -> list[dict[str, Any]]:
+    """Return a test for each check, or a single one with the problem if the answer couldn't be graded."""
+    if grade.problem:
+        return [
+            {
+                "name": f"{grade.short} {grade.title}",
+                "status": "error",
+                "score": 0,
+                "message": grade.problem,
+                "filename": grade.file,
+                "line_no": 0,
+            }
+        ]
+    return [_test(grade, check) for check in grade.checks]
+
+
+def _test(grade: Grade, check: CheckMark) -> dict[str, Any]:
+    return {
+        "name": f"{grade.short}, task {check.task}: {check.name.replace('_', ' ')}",
+        "status": STATUS.get(Verdict(check.verdict), "fail"),
+        "score": check.earned,
+        "message": "\n".join(check.finding) or None,
+        "test_code": check.promise,
+        "filename": grade.file,
+        "line_no": check.line,
+    }

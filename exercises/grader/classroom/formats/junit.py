@@ -1,0 +1,73 @@
+"""Writes a class's results as JUnit XML: a test suite for each grade, and a test case for each check.
+
+Source: the schema that Jenkins reads (testsuites, testsuite, testcase; failure, error and skipped).
+"""
+
+import re
+from collections.abc import Sequence
+from xml.etree.ElementTree import Element, SubElement, indent, tostring
+
+from exercises.grader.classroom.record import CheckMark, Grade, Record
+from exercises.grader.judging.records import Verdict
+
+NOT_IN_XML = re.compile("[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
+# The element that goes into a test case, by the check's verdict. A check that passes has none.
+TAGS = {
+    Verdict.FAIL: "failure",
+    Verdict.STOPPED: "failure",
+    Verdict.NOT_ATTEMPTED: "failure",
+    Verdict.INCONCLUSIVE: "error",
+    Verdict.GRADER_FAULT: "error",
+    Verdict.SKIPPED: "skipped",
+}
+# The attributes of a suite that count those elements.
+COUNT_ATTRIBUTES = {"failure": "failures", "error": "errors", "skipped": "skipped"}
+
+
+def junit(records: Sequence[Record]) -> str:
+    """Return the XML document for these learners."""
+    root = Element("testsuites", name="jobkit")
+    for record in records:
+        root.extend([_suite(record.label, grade) for grade in record.grades])
+    _add_counts(root)
+    indent(root)
+    return '<?xml version="1.0" encoding="UTF-8"?>\n' + tostring(root, encoding="unicode") + "\n"
+
+
+def _suite(learner: str, grade: Grade) -> Element:
+    suite = Element("testsuite", name=in_xml(f"{learner} {grade.exercise}"))
+    classname = in_xml(f"{learner}.{grade.exercise}")
+    if grade.problem:  # it has no checks, so one test case carries the problem
+        case = SubElement(suite, "testcase", classname=classname, name="graded")
+        error = SubElement(case, "error", message=in_xml(grade.problem))
+        error.text = in_xml(grade.file)
+    suite.extend([_case(classname, check) for check in grade.checks])
+    _add_counts(suite)
+    return suite
+
+
+def _case(classname: str, check: CheckMark) -> Element:
+    case = Element("testcase", classname=classname, name=check.name)
+    if check.verdict in TAGS:
+        tag = TAGS[Verdict(check.verdict)]
+        outcome = SubElement(case, tag, message=in_xml(check.finding[0] if check.finding else check.promise))
+        if tag != "skipped":
+            outcome.set("type", check.verdict)
+            outcome.text = in_xml("\n".join(check.finding))
+    return case
+
+
+def _add_counts(element: Element) -> None:
+    """Set the attributes that count the test cases below an element, in all and by outcome."""
+    element.set("tests", str(len(element.findall(".//testcase"))))
+    for tag, attribute in COUNT_ATTRIBUTES.items():
+        element.set(attribute, str(len(element.findall(f".//testcase/{tag}"))))
+
+
+def in_xml(text: str) -> str:
+    r"""Replace the characters that XML forbids by backslash escapes.
+
+    >>> in_xml("a\x00b")
+    'a\\x00b'
+    """
+    return NOT_IN_XML.sub(lambda found: found[0].encode("unicode_escape").decode(), text)

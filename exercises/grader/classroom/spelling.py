@@ -1,0 +1,42 @@
+"""Normalises names, so that different spellings of one name compare as equal."""
+
+import re
+import unicodedata
+
+# Letters that Unicode doesn't split into a plain letter and an accent.
+PLAIN_LETTERS = str.maketrans(
+    {"ø": "o", "ł": "l", "đ": "d", "ð": "d", "\u0131": "i", "æ": "ae", "œ": "oe", "þ": "th"}
+)
+
+
+def spaced(text: str) -> str:
+    r"""Write every kind of space as one plain space, and drop what is invisible.
+
+    >>> spaced("2:15\u202fPM \u00a0x\u200b")
+    '2:15 PM x'
+    """
+    if not text.isascii():
+        text = "".join(character for character in text if unicodedata.category(character) != "Cf")
+    return " ".join(text.split())
+
+
+def folded(name: str) -> str:
+    """Return a name in lower case with single spaces for underscores and gaps, to compare spellings."""
+    return " ".join(name.replace("_", " ").casefold().split())
+
+
+def letters(text: str) -> str:
+    """Return only the letters and digits of a text, without case and accents.
+
+    >>> letters("Łukasz O'Marrón")
+    'lukaszomarron'
+    """
+    # NFKD splits a letter from its accent, which then isn't alphanumeric.
+    decomposed = unicodedata.normalize("NFKD", text.casefold().translate(PLAIN_LETTERS))
+    return "".join(filter(str.isalnum, decomposed))
+
+
+def words_of(name: str) -> list[str]:
+    """Split a person's name into lower-case words, given names first: `Quill, Ada` gives ada, quill."""
+    last, _, first = name.casefold().partition(",")
+    return [word for word in re.split(r"[\s_.,]+", f"{first} {last}") if any(map(str.isalnum, word))]

@@ -1,0 +1,112 @@
+"""Turns source code into a bag (a multiset) of statements, and finds the bags that largely overlap.
+
+A statement is reduced to tokens, in which each name is replaced by a number. So `best = jobs[0]` and
+`first = waiting[0]` are the same statement, and renaming or reordering changes no bag.
+similarity.py uses this.
+"""
+
+import ast
+from collections import Counter
+from collections.abc import Collection, Iterator, Mapping
+from typing import NamedTuple
+
+from exercises.grader.judging.syntax import UNREADABLE, parse
+
+# Two bags are similar if this share of one is in the other. The kit's right answers share at most a third.
+SIMILAR_SHARE = 0.8
+NOT_COMPARED = {"ctx", "annotation", "type_comment", "kind"}  # fields of syntax nodes
+NOT_WORK = (ast.ClassDef, ast.FunctionDef, ast.Import, ast.ImportFrom, ast.Pass)
+
+Statement = tuple[str, ...]  # its tokens
+
+
+class Item(NamedTuple):
+    """One occurrence of a statement. Numbering the repeats from 0 lets a plain set serve as a multiset."""
+
+    statement: Statement
+    occurrence: int
+
+
+Bag = frozenset[Item]
+
+
+def bag_of(source: str, starter: Counter[Statement]) -> Bag:
+    """Return the statements that an answer adds to the starter's."""
+    numbered: list[Item] = []
+    for statement, count in (statements_in(source) - starter).items():
+        numbered += [Item(statement, occurrence) for occurrence in range(count)]
+    return frozenset(numbered)
+
+
+def weight_of(bag: Bag) -> int:
+    """Return the number of tokens in a bag, so that a long shared statement weighs more than `return None`."""
+    return sum(len(item.statement) for item in bag)
+
+
+def similar_bags(bags: Collection[Bag]) -> dict[Bag, set[Bag]]:
+    """Return for each bag the bags that are similar to it, itself included."""
+    bags_with: dict[Item, list[Bag]] = {}
+    for bag in bags:
+        for item in bag:
+            bags_with.setdefault(item, []).append(bag)
+
+    similar_to = {bag: {bag} for bag in bags}
+    for bag in bags:
+        least_overlap = SIMILAR_SHARE * weight_of(bag)
+        for other in _worth_comparing(bag, bags_with) - similar_to[bag]:
+            if weight_of(bag & other) >= least_overlap:
+                similar_to[bag].add(other)
+                similar_to[other].add(bag)
+    return similar_to
+
+
+def _worth_comparing(bag: Bag, bags_with: Mapping[Item, list[Bag]]) -> set[Bag]:
+    """Return a few bags, among which are all similar ones. This avoids comparing every pair of a large class.
+
+    A similar bag can lack only a small share of this one's weight. So of any statements that weigh more than
+    that, it has at least one. Taking the rarest statements leaves the fewest bags.
+    """
+    most_missing = (1 - SIMILAR_SHARE) * weight_of(bag)
+    candidates: set[Bag] = set()
+    rare_weight = 0
+    for item in sorted(bag, key=lambda item: len(bags_with[item])):
+        if rare_weight > most_missing:
+            break
+        rare_weight += len(item.statement)
+        candidates.update(bags_with[item])
+    return candidates
+
+
+def statements_in(source: str) -> Counter[Statement]:
+    """Count the statements in a source, at any depth. A source that can't be parsed has none."""
+    try:
+        statements = [node for node in ast.walk(parse(source)) if isinstance(node, ast.stmt)]
+        return Counter(tuple(_tokens(statement, {})) for statement in statements if _does_something(statement))
+    except UNREADABLE:
+        return Counter()
+
+
+def _does_something(statement: ast.stmt) -> bool:
+    is_docstring = isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)
+    is_declaration = isinstance(statement, ast.AnnAssign) and statement.value is None
+    return not (is_docstring or is_declaration or isinstance(statement, NOT_WORK))
+
+
+def _tokens(node: object, names: dict[str, str]) -> Iterator[str]:
+    """Yield a statement's tokens, without its nested statements. Each name is replaced by a number."""
+    match node:
+        case ast.Constant(str()) | ast.JoinedStr():
+            yield "text"
+        case ast.Constant(value):
+            yield repr(value)
+        case ast.AnnAssign(target, _, ast.expr() as value):  # `x: int = 1` is the same as `x = 1`
+            yield from _tokens(ast.Assign([target], value), names)
+        case ast.AST():
+            yield type(node).__name__
+            for field, value in ast.iter_fields(node):
+                children = value if isinstance(value, list) else [value]
+                for child in children:
+                    if field not in NOT_COMPARED and not isinstance(child, ast.stmt):
+                        yield from _tokens(child, names)
+        case str():  # a name; `names` has the number of each one so far
+            yield names.setdefault(node, str(len(names)))

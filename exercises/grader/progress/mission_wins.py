@@ -1,0 +1,43 @@
+"""The missions that a learner has won, as `Progress.missions` holds them: the fewest moves, by mission."""
+
+from collections.abc import Collection
+from typing import Any
+
+from exercises.grader.lines import Line
+
+MOST_WINS = 500
+MOST_MOVES = 1_000
+LONGEST_NAME = 100
+
+
+def read_wins(saved: Any) -> tuple[dict[str, int], list[str]]:
+    """Return the valid mission wins (moves by mission) in untrusted JSON, and a list of the invalid ones.
+
+    >>> read_wins({"zombie": 3, "undead": -1})
+    ({'zombie': 3}, ['mission undead'])
+    """
+    if not isinstance(saved, dict) or len(saved) > MOST_WINS:
+        return {}, ["missions"]
+    valid = {
+        name: moves
+        for name, moves in saved.items()
+        if type(moves) is int and 1 <= moves <= MOST_MOVES and len(name) <= LONGEST_NAME
+    }
+    return valid, [f"mission {name[:LONGEST_NAME]}" for name in saved if name not in valid]
+
+
+def note_win(wins: dict[str, int], name: str, moves: int) -> bool:
+    """Remember a win if it's the first or the shortest so far; return whether it is."""
+    is_best = moves < wins.get(name, MOST_MOVES + 1)
+    if is_best:
+        wins[name] = moves
+    return is_best
+
+
+def wins_line(wins: Collection[str]) -> Line:
+    """Return the report line that says how many missions the learner has won."""
+    from jobqueue.simulation.missions import MISSIONS  # noqa: PLC0415 - a check would wait for all the stories
+
+    won = len([name for name in MISSIONS if name in wins])
+    begin = "" if won else "  Begin with: jobkit mission zombie"
+    return Line(f"Missions won: {won} of {len(MISSIONS)}.{begin}", "strong")

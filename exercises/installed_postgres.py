@@ -1,0 +1,179 @@
+"""Finds the PostgreSQL programs that are installed on this machine, and runs a server with them.
+
+postgres_server.py prefers these to the bundled ones of the extra `postgres`. Such a server has no TCP port, and
+is reached by a Unix socket.
+"""
+
+import os
+import re
+import shlex
+import shutil
+import stat
+import subprocess
+import sys
+import tempfile
+from contextlib import suppress
+from pathlib import Path
+from typing import Any, NamedTuple
+from urllib.parse import quote
+
+SHORT_FOLDER = "/tmp"  # noqa: S108  the path of a socket has about 100 characters at most
+LONGEST_SOCKET_FOLDER = 90
+OLDEST_VERSION = 15  # of PostgreSQL, that the kit is tested with
+SERVICE = "postgres"  # the user that Debian's package makes; root starts the server as this one
+UNQUOTABLE = set(',$`"\\')  # characters that the option `unix_socket_directories` can't take
+CONNECT_SECONDS = 10
+
+
+class Installation(NamedTuple):
+    """A PostgreSQL on this machine: its major version, and the folder that has `initdb` and `pg_ctl`."""
+
+    version: int
+    programs: Path
+
+
+def installed_versions() -> list[Installation]:
+    """Return each supported PostgreSQL on this machine, the newest first."""
+    if sys.platform == "win32":  # there a server has no socket
+        return []
+    on_path = shutil.which("pg_ctl")
+    folders = [Path(on_path).parent] if on_path else []
+    folders += Path("/usr/lib/postgresql").glob("*/bin")  # Debian's, which has no server on the PATH
+
+    installations = []
+    for programs in filter(_has_server, folders):
+        with suppress(OSError, subprocess.SubprocessError):
+            command: list[str | Path] = [programs / "pg_ctl", "--version"]
+            output = subprocess.run(command, capture_output=True, text=True, check=True).stdout  # noqa: S603
+            version = re.search(r"\d+", output)  # 15 in "pg_ctl (PostgreSQL) 15.8"
+            if version and int(version[0]) >= OLDEST_VERSION:
+                installations.append(Installation(int(version[0]), programs))
+    return sorted(installations, reverse=True)
+
+
+def _has_server(programs: Path) -> bool:
+    """Return whether a folder's `pg_ctl` has `postgres` beside it. Homebrew's libpq has only the clients."""
+    pg_ctl = programs / "pg_ctl"
+    return pg_ctl.with_name("postgres").exists() or pg_ctl.resolve().with_name("postgres").exists()
+
+
+def can_serve(folder: Path) -> bool:
+    """Return whether an installed server can access a folder. Started by root, it runs as user `postgres`."""
+    if not _is_root():
+        return True
+    import pwd  # noqa: PLC0415  Windows has none, nor this user
+
+    try:
+        pwd.getpwnam(SERVICE)
+    except KeyError:
+        return False
+    # That user has to be able to enter each folder on the way.
+    return all(parent.stat().st_mode & stat.S_IXOTH for parent in folder.parents)
+
+
+class InstalledServer:
+    """A PostgreSQL server that is run by this machine's `pg_ctl`, and reached by a Unix socket.
+
+    Args:
+        programs: the folder that has `initdb` and `pg_ctl`.
+        folder: the data folder.
+    """
+
+    def __init__(self, programs: Path, folder: Path) -> None:
+        self._programs = programs
+        self._folder = folder
+        self._sockets = folder  # `start` can choose another folder
+        self._start_failed = False  # `stop` then leaves the folder's server alone
+
+    def start(self) -> None:
+        """Start the server unless it is running, and initialize its data folder first if needed."""
+        if running_in(self._folder):
+            return
+        is_new = not (self._folder / "PG_VERSION").exists()
+        if is_new and any(self._folder.iterdir()):
+            self._start_failed = True
+            raise OSError("it is not empty, and has no data of PostgreSQL; name an empty folder, or a new one")
+        _give_to_server_user(self._folder)
+        if is_new:
+            self._run("initdb", "--auth=trust", "--encoding=UTF8", "--username=postgres")
+
+        is_long = len(os.fsencode(self._folder)) > LONGEST_SOCKET_FOLDER
+        if is_long or UNQUOTABLE.intersection(str(self._folder)):
+            self._sockets = Path(tempfile.mkdtemp(prefix="jk-pg-", dir=SHORT_FOLDER))
+            _give_to_server_user(self._sockets)
+        options = shlex.join(["-c", "listen_addresses=", "-c", f'unix_socket_directories="{self._sockets}"'])
+        self._run("pg_ctl", "start", "--wait", "--log", "log", "--options", options)
+
+    def stop(self) -> None:
+        """Stop the server, and keep its data."""
+        # After a failed start, a server in this folder belongs to another program that started it first.
+        if url_in(self._folder) and not self._start_failed:
+            with suppress(OSError):  # the server may have been killed already
+                self._run("pg_ctl", "stop", "--wait", "--mode=fast")
+        if self._sockets != self._folder:
+            shutil.rmtree(self._sockets, ignore_errors=True)
+
+    def get_uri(self) -> str:
+        """Return the URL for `open_queue`."""
+        return url_in(self._folder)
+
+    def _run(self, program: str, *arguments: str) -> None:
+        """Run one of PostgreSQL's programs on the data folder. Raise `OSError` with its output if it fails."""
+        # PostgreSQL refuses to run as root.
+        as_user: dict[str, Any] = {"user": SERVICE, "group": SERVICE, "extra_groups": []} if _is_root() else {}
+        # A file, not a pipe: the server inherits it, and a pipe would stay open for as long as that runs.
+        with tempfile.TemporaryFile() as output:
+            process = subprocess.Popen(  # noqa: S603
+                [self._programs / program, *arguments],
+                cwd=self._folder,
+                # `pg_ctl` would pass a folder given as an argument to a shell, unescaped. PGDATA avoids that.
+                env={**os.environ, "PGDATA": str(self._folder)},
+                stdin=subprocess.DEVNULL,
+                stdout=output,
+                stderr=subprocess.STDOUT,
+                **as_user,
+            )
+            try:
+                process.wait()
+            except BaseException:  # after Ctrl-C, `initdb` removes the half of the data that it has made
+                process.terminate()
+                process.wait()
+                raise
+            if process.returncode:
+                self._start_failed = True
+                output.seek(0)
+                raise OSError(f"{program}: {output.read().decode(errors='replace').strip()}")
+
+
+def url_in(folder: Path) -> str:
+    """Return the URL of the server that runs in a folder, or was killed there; empty if there is none."""
+    with suppress(OSError, ValueError):
+        # The file's lines: pid, data folder, start time, port, socket folder, listening address.
+        _, _, _, port, sockets, host, *_ = (folder / "postmaster.pid").read_text().splitlines()
+        if sockets:
+            return f"postgresql://postgres@/postgres?host={quote(sockets)}&port={port}"
+        return f"postgresql://postgres@{host}:{port}/postgres"
+    return ""
+
+
+def running_in(folder: Path) -> str:
+    """Return the URL of the server that runs in a folder; empty if none does."""
+    import psycopg  # noqa: PLC0415  an extra
+
+    url = url_in(folder)
+    if not url:
+        return ""
+    try:
+        psycopg.connect(url, connect_timeout=CONNECT_SECONDS).close()
+    except psycopg.Error:
+        return ""
+    return url
+
+
+def _give_to_server_user(folder: Path) -> None:
+    if _is_root():
+        shutil.chown(folder, SERVICE, SERVICE)
+
+
+def _is_root() -> bool:
+    return hasattr(os, "geteuid") and os.geteuid() == 0
