@@ -22,6 +22,7 @@ _PLACEHOLDER_POLICY = RetryPolicy(max_attempts=1000, base_backoff_millis=0, max_
 
 def story_of_recording(recording: Recording) -> Animation:
     """Return the animation of a recorded run of a learner's queue."""
+    # The board draws a scenario's title and workers. Nothing is simulated, so the rest stays empty.
     scenario = Scenario(
         name=recording.exercise,
         title=recording.title,
@@ -32,6 +33,19 @@ def story_of_recording(recording: Recording) -> Animation:
         workers=tuple(Habits(name) for name in _workers(recording)),
         tasks=(),
     )
+    return Animation(
+        scenario,
+        names=("Your queue",),
+        steps=tuple((beat,) for beat in _beats(recording)),  # a step has a beat for each queue shown
+        parts=None,
+        questions={},
+        ending=recording.ending or "The story is over.",
+        log=EventLog(),
+    )
+
+
+def _beats(recording: Recording) -> list[Beat]:
+    """Show the frames to a `BeatWriter` one by one, and return the beats that it writes."""
     source = _Frames(recording, Frame(at=0, words="", entries=0, violations=0, statuses={}))
     writer = BeatWriter(source)
     for frame in recording.frames:
@@ -39,18 +53,11 @@ def story_of_recording(recording: Recording) -> Animation:
         beats_before = len(writer.beats)
         source.frame = frame
         writer.update()
-        if frame.words and not has_new_entries and len(writer.beats) == beats_before:
+        has_new_beats = len(writer.beats) != beats_before
+        if frame.words and not has_new_entries and not has_new_beats:
             # Nothing moves in this frame, so its caption needs a beat of its own.
             writer.beats.append(Beat(at=frame.at, applied=0, moves=(), text=frame.words))
-    return Animation(
-        scenario,
-        names=("Your queue",),
-        steps=tuple((beat,) for beat in writer.beats),  # a step has a beat for each queue shown
-        parts=None,
-        questions={},
-        ending=recording.ending or "The story is over.",
-        log=EventLog(),
-    )
+    return writer.beats
 
 
 def _workers(recording: Recording) -> tuple[str, ...]:
@@ -83,7 +90,7 @@ class _Frames:
 
     def sentence(self, entry: Entry) -> Sentence:
         """Return the sentence for a log entry, without "of N" attempts: the queue's maximum is unknown."""
-        sentence = narrate(entry, 0)
+        sentence = narrate(entry, 0)  # with a maximum of 0, "attempt 2 of 0" becomes "attempt 2" below
         return replace(sentence, text=sentence.text.replace(" of 0", ""))
 
     def work_millis(self, worker: str, job_id: str, generation: int) -> int | None:

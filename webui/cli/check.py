@@ -18,13 +18,7 @@ from exercises.grader.progress.outlook import outlook
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import interview, report
 from webui.cli.checking import Checked, check_answer
-from webui.cli.common import (
-    NO_SANDBOX,
-    named_or_last,
-    one_line_errors,
-    say_clock,
-    warn,
-)
+from webui.cli.common import NO_SANDBOX, named_or_last, one_line_errors, say_clock, warn
 from webui.cli.own_exercises import own_exercises
 from webui.cli.pytest_setup import write_conftest
 from webui.cli.terminal import examples, say, say_lines, show
@@ -120,14 +114,14 @@ def show_report(checked: Checked, *, every: bool = False, commands: bool = True,
         say(checked.breakpoint_note)
     say_clock(checked.progress, checked.exercise)
     if checked.result.passed:
-        answer = checked.answer
-        wait = _wait_for_enter if pauses else lambda: None
-        with suppress(click.Abort):  # Ctrl-C or Ctrl-D skips the rest, and the pass stands
-            show(
-                interview.lines(
-                    checked.exercise, checked.text, answer.path, answer.helpers(checked.text), wait=wait
-                )
-            )
+        _show_interview(checked, pauses=pauses)
+
+
+def _show_interview(checked: Checked, *, pauses: bool) -> None:
+    wait = _wait_for_enter if pauses else lambda: None
+    with suppress(click.Abort):  # Ctrl-C or Ctrl-D skips the rest, and the pass stands
+        helpers = checked.answer.helpers(checked.text)
+        show(interview.lines(checked.exercise, checked.text, checked.answer.path, helpers, wait=wait))
 
 
 def _wait_for_enter() -> None:

@@ -1,7 +1,8 @@
 """The command `jobkit compare`: five failure experiments on real queues."""
 
 import textwrap
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
+from itertools import chain
 
 import click
 
@@ -53,6 +54,7 @@ def compare(story: str | None, system: str | None, changes: tuple[str, ...], *, 
 
 
 def _settings(changes: tuple[str, ...]) -> Settings:
+    """Parse the values of --set, such as "acks_late=true" and "visibility_timeout=60"."""
     settings: dict[str, bool | int] = {}
     for change in changes:
         name, _, text = (part.strip() for part in change.partition("="))
@@ -78,9 +80,10 @@ def _show(run: Run) -> None:
 
 
 def _show_table(story: str | None, system: str | None) -> None:
+    """Print the recorded runs, with a column for each experiment. `story` and `system` narrow it down."""
     stories = {story: find("experiment", story, STORIES)} if story else STORIES
     systems = {system: find("system", system, SYSTEMS)} if system else SYSTEMS
-    rows = {
+    rows = {  # each row of `table()` has one system's runs, with its default or its safer settings
         title: [run for run in runs if run.story in stories]
         for title, runs in table().items()
         if runs[0].system in systems
@@ -90,24 +93,33 @@ def _show_table(story: str | None, system: str | None) -> None:
         _row(title, [run.brief for run in runs])
     say()
 
-    seen: set[str] = set()
-    for runs in rows.values():
-        seen.update(run.outcome for run in runs)
+    shown_runs = list(chain.from_iterable(rows.values()))
+    _show_legend(stories, shown_runs)
+    for name in systems:
+        say()
+        _describe_system(name, shown_runs)
+    say()
+    say(f"To run one yourself: jobkit compare {story or 'crash'} --on {system or 'celery'}")
+
+
+def _show_legend(stories: Mapping[str, str], runs: Iterable[Run]) -> None:
+    """Explain the table's columns, and those outcomes that appear in it."""
+    outcomes = {run.outcome for run in runs}
     legend = dict(stories)
-    legend |= {word: text for word, text in OUTCOMES.items() if word in seen}
+    legend |= {word: text for word, text in OUTCOMES.items() if word in outcomes}
     legend["*"] = "the zombie's result replaces the new holder's"
     for word, text in legend.items():
         say(f"{word:14}{text}")
 
-    for name, shown in systems.items():
-        versions = next(runs[0].versions for runs in rows.values() if runs[0].system == name)
-        safer = ", ".join(f"{setting}={value}" for setting, value in shown.safer.items())
-        say()
-        _paragraph(
-            f"{shown.title}: recorded with {versions}. Safer: it {shown.safer_words} ({safer}). {shown.caveat}"
-        )
-    say()
-    say(f"To run one yourself: jobkit compare {story or 'crash'} --on {system or 'celery'}")
+
+def _describe_system(name: str, runs: Iterable[Run]) -> None:
+    """Say with which versions a system's runs were recorded, and what its safer settings are."""
+    system = SYSTEMS[name]
+    versions = next(run.versions for run in runs if run.system == name)
+    safer = ", ".join(f"{setting}={value}" for setting, value in system.safer.items())
+    _paragraph(
+        f"{system.title}: recorded with {versions}. Safer: it {system.safer_words} ({safer}). {system.caveat}"
+    )
 
 
 def _row(title: str, cells: Iterable[str]) -> None:
