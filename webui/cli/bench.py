@@ -1,4 +1,8 @@
-"""`jobkit bench`: benchmarks jobkit against other queues, and prints tables or writes JSON."""
+"""`jobkit bench`: benchmarks jobkit against other queues, and prints tables or writes JSON.
+
+The benchmarks are in `webui/bench/`. Each part prints its table as soon as it has run, and adds its figures to
+`report`, which is what --json writes.
+"""
 
 import json
 import tempfile
@@ -8,6 +12,11 @@ from typing import Any, TextIO
 import click
 
 from jobqueue.installation import install_command
+from webui.bench import races, tables
+from webui.bench.growth import chart, growth
+from webui.bench.latency import all_latencies
+from webui.bench.race import Race, run
+from webui.bench.simulation import speeds
 from webui.cli.terminal import examples, say, say_lines
 
 PARTS = ("memory", "sqlite", "worker", "postgres", "latency", "growth", "simulation")
@@ -39,30 +48,17 @@ def bench(parts: tuple[str, ...], jobs: int, rounds: int, server: str | None, fi
     "jobkit's speed" next to a queue is the median of all rounds: 2.00 x means that jobkit is twice as fast. A
     queue that loses a job, does one twice or breaks the order gets no figures.
     """
-    from webui.bench import races, tables  # noqa: PLC0415 - the other commands don't need it
-    from webui.bench.growth import chart, growth  # noqa: PLC0415 - likewise
-    from webui.bench.latency import all_latencies  # noqa: PLC0415 - likewise
-    from webui.bench.race import run  # noqa: PLC0415 - likewise
-    from webui.bench.simulation import speeds  # noqa: PLC0415 - likewise
-
     parts = parts or PARTS
     report: dict[str, Any] = {**races.machine(), "jobs": jobs, "rounds": rounds}
     say(", ".join(f"{name} {value}" for name, value in report.items()))
     report |= {"races": [], "growth": {}}
-    needs_server = not _PARTS_ON_POSTGRES.isdisjoint(parts)
-    if needs_server and server is None:
-        server = races.new_server()
-        if server is None:
-            install = install_command("postgres")
-            say(f"PostgreSQL is left out: no server. Name one with --postgres, or: {install}")
+    if server is None and any(part in _PARTS_ON_POSTGRES for part in parts):
+        server = _start_server()
 
     try:
         with tempfile.TemporaryDirectory(prefix="jobkit-bench-") as folder, races.databases(server) as new_db:
             for race in races.races(parts, jobs, Path(folder), new_db):
-                results = run(race, rounds)
-                rows = [tables.figures(result, results[0], race.jobs) for result in results]
-                report["races"].append({"title": race.title, "jobs": race.jobs, "queues": rows})
-                say_lines("\n" + tables.table(race.title, rows))
+                report["races"].append(_run_race(race, rounds))
             if "latency" in parts:
                 report["latency"] = all_latencies(races.places(Path(folder), new_db), min(jobs, _ENOUGH_WAITS))
                 say_lines("\n" + tables.latency_table(report["latency"]))
@@ -77,3 +73,19 @@ def bench(parts: tuple[str, ...], jobs: int, rounds: int, server: str | None, fi
         raise click.ClickException(str(error)) from error
     if file is not None:
         file.write(json.dumps(report, indent=1) + "\n")
+
+
+def _start_server() -> str | None:
+    """Start PostgreSQL and return its URL. If it isn't installed, say so and return None."""
+    url = races.new_server()
+    if url is None:
+        say(f"PostgreSQL is left out: no server. Name one with --postgres, or: {install_command('postgres')}")
+    return url
+
+
+def _run_race(race: Race, rounds: int) -> dict[str, Any]:
+    """Run one benchmark on several queues, print its table, and return its part of the report."""
+    results = run(race, rounds)
+    rows = [tables.figures(result, first=results[0], jobs=race.jobs) for result in results]
+    say_lines("\n" + tables.table(race.title, rows))
+    return {"title": race.title, "jobs": race.jobs, "queues": rows}
