@@ -186,7 +186,7 @@ class EventWriter:
         detail: dict[str, Any] = {
             "operation": operation,
             "token": token,
-            # Where there's no token, `narration.found` can quote the part after the first colon.
+            # Where there's no token, the narration can quote the part after the first colon.
             "message": message if token is not None else f"refused: {message}",
             "status": "RUNNING" if job.is_open else "not RUNNING",
             "reason": "wrong_state",

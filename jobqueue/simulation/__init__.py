@@ -13,11 +13,12 @@ A story goes this way: scenario -> world -> events -> animation, narration or dr
 
     animation/      the steps that the board plays
     narration.py    a sentence for each event; trace.py prints them, units.py formats times
-    timeline.py     who held which job when, as bars
+    citations.py    the rule that each sentence cites
+    timeline.py     who held which job when, as bars; timeline_text.py prints them
     drawing/        SVG pictures, for notebooks and downloads
 
     saved_runs/     a run that somebody changed: as a recipe, a link or a file; the free lab
-    saved_test.py   a recipe as a pytest file
+    saved_test.py   a recipe as a pytest file; python_source.py writes its values
     missions/       the learner makes a flawed queue break a promise
     load/           the load lab
     glossary.py     the terms that the manual and the missions explain

@@ -1,4 +1,7 @@
-"""The record of a simulation: queue events and outside events in time order, and why polls got nothing."""
+"""The record of a simulation: queue events and outside events in time order, and why polls got nothing.
+
+A `World` or a mission's `Play` writes it. The narration, the timeline and the animation are all made from it.
+"""
 
 from bisect import insort_right
 from collections.abc import Callable, Iterable
@@ -54,32 +57,32 @@ class Chronicle:
     """
 
     def __init__(self) -> None:
-        self._entries: list[Entry] = []
-        self._arrived: list[Entry] = []
+        self._by_instant: list[Entry] = []
+        self._by_arrival: list[Entry] = []
         self.empty_polls: list[EmptyPolls] = []
-        self._latest_series: dict[str, EmptyPolls] = {}
+        self._latest_series: dict[str, EmptyPolls] = {}  # by worker
 
     def __len__(self) -> int:
-        return len(self._entries)
+        return len(self._by_instant)
 
     @property
     def entries(self) -> tuple[Entry, ...]:
         """All entries so far."""
-        return tuple(self._entries)
+        return tuple(self._by_instant)
 
     @property
     def events(self) -> tuple[Event, ...]:
         """The entries that came from the queue."""
-        return tuple(entry for entry in self._entries if isinstance(entry, Event))
+        return tuple(entry for entry in self._by_instant if isinstance(entry, Event))
 
     def since(self, number: int) -> list[Entry]:
         """Return the entries after the first `number`, in the order in which they were added."""
-        return self._arrived[number:]
+        return self._by_arrival[number:]
 
     def add(self, entry: Entry) -> None:
         """Add an event or a note, keeping the entries sorted by instant."""
-        self._arrived.append(entry)
-        insort_right(self._entries, entry, key=lambda filed: filed.at)
+        self._by_arrival.append(entry)
+        insort_right(self._by_instant, entry, key=lambda filed: filed.at)
 
     def add_empty_poll(
         self, worker: str, at: int, every: int, why: Callable[[], str], *, is_held: bool = False
@@ -94,10 +97,10 @@ class Chronicle:
             is_held: whether a ready job was held back.
         """
         series = self._latest_series.get(worker)
-        if series is not None and series.until + every == at and series.is_held is is_held:
-            series.until = at
+        if series is not None and series.until + every == at and series.is_held == is_held:
+            series.until = at  # it's the very next poll of that series
             return
-        series = EmptyPolls(worker, at, at, every, after=len(self._arrived), why=why(), is_held=is_held)
+        series = EmptyPolls(worker, at, at, every, after=len(self._by_arrival), why=why(), is_held=is_held)
         self._latest_series[worker] = series
         self.empty_polls.append(series)
 

@@ -15,7 +15,10 @@ Action = Callable[[], object]
 
 @dataclass(order=True, slots=True)
 class Planned:
-    """An action at an instant; those of one instant happen in the order in which they were planned."""
+    """An action at an instant; those of one instant happen in the order in which they were planned.
+
+    `over` says that it has run or was cancelled. A cancelled one stays in the heap, and is skipped there.
+    """
 
     at: int
     order: int

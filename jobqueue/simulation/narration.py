@@ -1,16 +1,17 @@
-"""Narrates a simulation: one sentence per event, each with the rule behind it.
+"""Narrates a simulation: one sentence for each event of the queue, and for each `Note` of what it can't see.
 
-Where an arrow of the state diagram applies, the rule is quoted from the table in `transitions`.
+A LEASED event becomes "A" and "polls and gets J1: attempt 1 of 3, token J1:1, lease until 30.0 s". The sentence
+also has the rule behind it, from `citations.py`. The board, the lessons and `trace.py` show these sentences.
+For a new kind of event, add a function to `_TEXTS` at the end, and see whether `_speaker` needs it.
 """
 
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass, replace
-from typing import Any
+from dataclasses import dataclass
 
-from jobqueue import lifecycle, transitions
+from jobqueue import lifecycle
 from jobqueue.events import Event, EventKind
-from jobqueue.lifecycle import Lifecycle
 from jobqueue.simulation.chronicle import Entry, Note
+from jobqueue.simulation.citations import SUBMIT_OPERATIONS, Rule, rule_behind
 from jobqueue.simulation.guarantees.checker import Violation
 from jobqueue.simulation.scenario import Flaw
 from jobqueue.simulation.units import in_seconds, seconds
@@ -18,14 +19,6 @@ from jobqueue.simulation.units import in_seconds, seconds
 PRODUCER = "producer"
 QUEUE = "queue"
 OPERATOR = "operator"
-
-
-@dataclass(frozen=True, slots=True)
-class Rule:
-    """A promise of the queue, and the function that keeps it."""
-
-    text: str
-    source: Callable[..., Any]
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,46 +60,6 @@ def breaks(entry: Entry, violations: Iterable[Violation]) -> str:
     return ""
 
 
-def _transition_rule(verb: str, source: Callable[..., Any]) -> Rule:
-    return Rule(transitions.TRANSITIONS[verb].rule, source)
-
-
-_ONLY_THE_CURRENT_TOKEN = _transition_rule("complete", Lifecycle.check_token)
-_RULES = {
-    EventKind.LEASED: _transition_rule("poll", Lifecycle.leased),
-    EventKind.RENEWED: _transition_rule("renew", Lifecycle.renewed),
-    EventKind.COMPLETED: _ONLY_THE_CURRENT_TOKEN,
-    EventKind.FAILED: _ONLY_THE_CURRENT_TOKEN,
-    EventKind.LEASE_EXPIRED: Rule(
-        "a lease expires exactly at its end, even if nobody polls until much later",
-        Lifecycle.expired,
-    ),
-    EventKind.RETRY_SCHEDULED: _transition_rule("retry", Lifecycle.to_retry),
-    EventKind.DEAD_LETTERED: _transition_rule("bury", Lifecycle.to_bury),
-    EventKind.REDRIVEN: _transition_rule("retry_dead", Lifecycle.redriven),
-    EventKind.RELEASED: _transition_rule("release", Lifecycle.released),
-    EventKind.CANCELLED: _transition_rule("cancel", Lifecycle.cancelled),
-}
-_MISSED = _transition_rule("miss", Lifecycle.missed)
-_EXHAUSTED = _transition_rule("bury", Lifecycle.exhausted)
-_STATE_FORBIDS = Rule("the queue refuses what the job's state doesn't allow", Lifecycle.cancelled)
-_OUTSIDE = Rule(
-    "no token can undo work done outside the queue, so receivers must tolerate duplicates",
-    Lifecycle.completed,
-)
-
-_DENIED = {
-    "leased": {"check_token"},  # a token that was used before proves nothing
-    "due_at": {"expired", "check_token"},
-    "_expire_due": {"expired"},
-    "_hand_out": {"leased"},
-    "since": {"leased"},
-}
-"""For each method that a flaw can override, the other rules that the narration must then not cite.
-
-A rule is named by its `source`, a method of `Lifecycle`. The overridden method's own rule is never cited.
-"""
-
 # For each operation that can be refused, the words after "tries to".
 _TRIES = {
     "complete": "complete",
@@ -117,7 +70,13 @@ _TRIES = {
     "redrive": "redrive",
     "release": "release",
 }
-_SUBMITS = frozenset({"submit", "submit_once"})
+_DONE_BY_THE_QUEUE = {
+    EventKind.LEASE_EXPIRED,
+    EventKind.RETRY_SCHEDULED,
+    EventKind.DEAD_LETTERED,
+    EventKind.DROPPED,
+}
+_DONE_BY_AN_OPERATOR = {EventKind.PAUSED, EventKind.RESUMED, EventKind.REDRIVEN, EventKind.CANCELLED}
 
 
 def narrate(entry: Entry, max_attempts: int, flaw: Flaw | None = None) -> Sentence:
@@ -128,31 +87,26 @@ def narrate(entry: Entry, max_attempts: int, flaw: Flaw | None = None) -> Senten
         max_attempts: how many attempts the policy allows, for "attempt 2 of 3".
         flaw: what is wrong with the queue: it cites no rule that it doesn't keep.
     """
-    sentence = _narrate(entry, max_attempts)
-    if flaw is None or sentence.rule is None:
-        return sentence
-    wrong = flaw.wrong.__name__
-    is_denied = sentence.rule.source.__name__ in {wrong, *_DENIED.get(wrong, ())}
-    return replace(sentence, rule=None) if is_denied else sentence
-
-
-def _narrate(entry: Entry, max_attempts: int) -> Sentence:
     if isinstance(entry, Note):
-        rule = _OUTSIDE if entry.kind == "effect" else None
-        return Sentence(entry.at, entry.worker, _note_text(entry), entry.kind, entry.job_id, rule)
-    who, text = _NARRATORS[entry.kind](entry, max_attempts)
-    return Sentence(entry.at, who, text, entry.kind, entry.job_id, _rule_behind(entry))
+        who = entry.worker
+        text = _note_text(entry)
+    else:
+        who = _speaker(entry)
+        text = _TEXTS[entry.kind](entry, max_attempts)
+    return Sentence(entry.at, who, text, entry.kind, entry.job_id, rule_behind(entry, flaw))
 
 
-def _rule_behind(event: Event) -> Rule | None:
-    if event.kind is EventKind.REFUSED:
-        if event.detail["operation"] in _SUBMITS:
-            return None  # neither a token nor a job's state was in the way
-        return _STATE_FORBIDS if event.detail["token"] is None else _ONLY_THE_CURRENT_TOKEN
-    # No worker: the job died while it was waiting, and not at the end of an attempt.
-    if event.kind is EventKind.DEAD_LETTERED and event.worker_id is None:
-        return _MISSED if event.detail["reason"] == lifecycle.DEADLINE else _EXHAUSTED
-    return _RULES.get(event.kind)
+def _speaker(event: Event) -> str:
+    """Return who acts in an event: the producer, the queue, the operator, or a worker's name."""
+    if event.kind is EventKind.SUBMITTED:
+        return PRODUCER
+    if event.kind in _DONE_BY_THE_QUEUE:
+        return QUEUE
+    if event.kind in _DONE_BY_AN_OPERATOR:
+        return OPERATOR
+    if event.kind is EventKind.REFUSED and not event.worker_id:
+        return PRODUCER if event.detail["operation"] in SUBMIT_OPERATIONS else OPERATOR
+    return str(event.worker_id)
 
 
 def _note_text(note: Note) -> str:
@@ -197,57 +151,64 @@ def due(job_ids: Sequence[str]) -> str:
     return f"{listed(job_ids)} {verb} due: ready for the next worker that polls."
 
 
-# One function for each kind of event. It takes the event and the policy's attempts, and returns (who, text).
+# One function for each kind of event. It takes the event and the policy's attempts, and returns the text.
 
 
-def _submitted(event: Event, _: int) -> tuple[str, str]:
+def _submitted(event: Event, _: int) -> str:
     detail = event.detail
-    run_at = detail["run_at_millis"]
-    priority = f", priority {detail['priority']}" if detail["priority"] else ""
-    due = "" if run_at is None or run_at <= event.at else f", due at {seconds(run_at)}"
-    deadline = detail["deadline_millis"]
-    given_up = "" if deadline is None else f", deadline {seconds(deadline)}"
-    tenant = "" if detail["tenant"] == "default" else f" for {detail['tenant']}"
-    cost = "" if detail["cost"] == 1 else f", cost {detail['cost']}"
-    return PRODUCER, f"submits {event.job_id} ({detail['type']}{priority}{cost}){tenant}{due}{given_up}"
+    traits = [detail["type"]]
+    if detail["priority"]:
+        traits.append(f"priority {detail['priority']}")
+    if detail["cost"] != 1:
+        traits.append(f"cost {detail['cost']}")
+
+    text = f"submits {event.job_id} ({', '.join(traits)})"
+    if detail["tenant"] != "default":
+        text += f" for {detail['tenant']}"
+    if detail["run_at_millis"] is not None and detail["run_at_millis"] > event.at:
+        text += f", due at {seconds(detail['run_at_millis'])}"
+    if detail["deadline_millis"] is not None:
+        text += f", deadline {seconds(detail['deadline_millis'])}"
+    return text
 
 
-def _leased(event: Event, max_attempts: int) -> tuple[str, str]:
+def _leased(event: Event, max_attempts: int) -> str:
     until = seconds(event.detail["lease_until"])
-    return str(event.worker_id), (
+    return (
         f"polls and gets {event.job_id}: attempt {event.attempt} of {max_attempts}, "
         f"token {event.detail['token']}, lease until {until}"
     )
 
 
-def _renewed(event: Event, _: int) -> tuple[str, str]:
+def _renewed(event: Event, _: int) -> str:
     until = seconds(event.detail["lease_until"])
-    return str(event.worker_id), f"renews its lease on {event.job_id} until {until}"
+    return f"renews its lease on {event.job_id} until {until}"
 
 
-def _completed(event: Event, _: int) -> tuple[str, str]:
-    return str(event.worker_id), f"completes {event.job_id} with token {event.detail['token']}"
+def _completed(event: Event, _: int) -> str:
+    return f"completes {event.job_id} with token {event.detail['token']}"
 
 
-def _failed(event: Event, max_attempts: int) -> tuple[str, str]:
+def _failed(event: Event, max_attempts: int) -> str:
     attempt = f"attempt {event.attempt} of {max_attempts}"
-    return str(event.worker_id), f'reports that {event.job_id} failed, {attempt}: "{event.detail["error"]}"'
+    return f'reports that {event.job_id} failed, {attempt}: "{event.detail["error"]}"'
 
 
-def _lease_expired(event: Event, max_attempts: int) -> tuple[str, str]:
+def _lease_expired(event: Event, max_attempts: int) -> str:
     attempt = f"attempt {event.attempt} of {max_attempts}"
-    return QUEUE, f"{event.worker_id}'s lease on {event.job_id} expires: {attempt} failed"
+    # `animation/beat_texts.py` looks for " expires:" in this text.
+    return f"{event.worker_id}'s lease on {event.job_id} expires: {attempt} failed"
 
 
-def _retry_scheduled(event: Event, _: int) -> tuple[str, str]:
+def _retry_scheduled(event: Event, _: int) -> str:
     run_at = event.detail["run_at"]
     if run_at <= event.at:
-        return QUEUE, f"{event.job_id} can be retried at once"
+        return f"{event.job_id} can be retried at once"
     backoff = seconds(run_at - event.at)
-    return QUEUE, f"{event.job_id} backs off for {backoff}; it can be retried from {seconds(run_at)}"
+    return f"{event.job_id} backs off for {backoff}; it can be retried from {seconds(run_at)}"
 
 
-def _dead_lettered(event: Event, max_attempts: int) -> tuple[str, str]:
+def _dead_lettered(event: Event, max_attempts: int) -> str:
     why = {
         lifecycle.PERMANENT: ": its failure is permanent",
         lifecycle.ATTEMPTS_EXHAUSTED: f" after attempt {event.attempt} of {max_attempts}",
@@ -255,54 +216,53 @@ def _dead_lettered(event: Event, max_attempts: int) -> tuple[str, str]:
     }[event.detail["reason"]]
     if event.worker_id is None and event.detail["reason"] == lifecycle.DEADLINE:
         why = ": no worker started it before its deadline"
-    return QUEUE, f"{event.job_id} becomes a dead letter{why}"
+    return f"{event.job_id} becomes a dead letter{why}"
 
 
-def _released(event: Event, _: int) -> tuple[str, str]:
-    return str(event.worker_id), f"releases {event.job_id} unstarted: the job keeps its place and its attempt"
+def _released(event: Event, _: int) -> str:
+    return f"releases {event.job_id} unstarted: the job keeps its place and its attempt"
 
 
-def _paused(event: Event, _: int) -> tuple[str, str]:
-    return OPERATOR, f"pauses {event.detail['type']}: no job of this type is handed out"
+def _paused(event: Event, _: int) -> str:
+    return f"pauses {event.detail['type']}: no job of this type is handed out"
 
 
-def _resumed(event: Event, _: int) -> tuple[str, str]:
-    return OPERATOR, f"resumes {event.detail['type']}"
+def _resumed(event: Event, _: int) -> str:
+    return f"resumes {event.detail['type']}"
 
 
-def _redriven(event: Event, max_attempts: int) -> tuple[str, str]:
+def _redriven(event: Event, max_attempts: int) -> str:
     run_at = event.detail["run_at"]
     ready = "ready now" if run_at <= event.at else f"ready at {seconds(run_at)}"
     if event.attempt:  # only a flawed queue keeps the count
         attempts = f"but {event.attempt} of {max_attempts} attempts are used already"
     else:
         attempts = "with a new set of attempts"
-    return OPERATOR, f"redrives {event.job_id}: {ready}, {attempts}"
+    return f"redrives {event.job_id}: {ready}, {attempts}"
 
 
-def _cancelled(event: Event, _: int) -> tuple[str, str]:
-    return OPERATOR, f"cancels {event.job_id}"
+def _cancelled(event: Event, _: int) -> str:
+    return f"cancels {event.job_id}"
 
 
-def _dropped(event: Event, _: int) -> tuple[str, str]:
-    return QUEUE, f"{event.job_id} is deleted: only the newest finished jobs are kept"
+def _dropped(event: Event, _: int) -> str:
+    return f"{event.job_id} is deleted: only the newest finished jobs are kept"
 
 
-def _refused(event: Event, _: int) -> tuple[str, str]:
-    caller = PRODUCER if event.detail["operation"] in _SUBMITS else OPERATOR
-    return event.worker_id or caller, f"{asked(event)}. Refused: {found(event)}"
+def _refused(event: Event, _: int) -> str:
+    return f"{_refused_call(event)}. Refused: {_refusal_reason(event)}"
 
 
-def asked(event: Event) -> str:
+def _refused_call(event: Event) -> str:
     """Return the phrase for what a refused call attempted, such as "tries to complete J1"."""
     detail = event.detail
-    if detail["operation"] in _SUBMITS:
+    if detail["operation"] in SUBMIT_OPERATIONS:
         return "tries to submit another job"
     token = f" with token {detail['token']}" if detail["token"] is not None else ""
     return f"tries to {_TRIES[detail['operation']]} {event.job_id}{token}"
 
 
-def found(event: Event) -> str:
+def _refusal_reason(event: Event) -> str:
     """Return the phrase for why the queue refused the call in a REFUSED event."""
     detail = event.detail
     if detail["reason"] == "admission":
@@ -320,7 +280,7 @@ def found(event: Event) -> str:
     return f"the job is {detail['status']}"
 
 
-_NARRATORS: dict[EventKind, Callable[[Event, int], tuple[str, str]]] = {
+_TEXTS: dict[EventKind, Callable[[Event, int], str]] = {
     EventKind.SUBMITTED: _submitted,
     EventKind.LEASED: _leased,
     EventKind.RENEWED: _renewed,

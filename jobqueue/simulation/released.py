@@ -1,7 +1,13 @@
 """Names that a release offered and that have changed since. Saved tests use them; nothing in the kit does.
 
-Importing this module adds the old names to `scenario`, `Scenario` and `World`. The package's `__init__` does
-that.
+    Rules                          is now  ScenarioOptions
+    Scenario(rules=...), .rules    is now  Scenario(options=...), .options
+    World.settle()                 is now  World.catch_up()
+    World.work_millis_of(lease)    is now  World.work_millis_of(type)
+    flawed.races                   is now  flawed.tokens
+
+Importing this module patches the old forms in, which keeps them out of the code that learners read. The
+package's `__init__` imports it, and `tests/released` checks that none is missing.
 """
 
 import sys
@@ -16,6 +22,7 @@ from jobqueue.simulation.world import World
 
 Rules = ScenarioOptions
 
+# The current methods, which the wrappers below replace and call.
 _scenario_init: Any = Scenario.__init__
 _work_millis_of = World.work_millis_of
 
@@ -23,7 +30,9 @@ _work_millis_of = World.work_millis_of
 @wraps(_scenario_init)
 def _init_with_rules(self: Scenario, *args: Any, rules: ScenarioOptions | None = None, **fields: Any) -> None:
     # `replace(scenario, rules=...)` passes the old options as well, so the rules must win.
-    _scenario_init(self, *args, **(fields if rules is None else fields | {"options": rules}))
+    if rules is not None:
+        fields["options"] = rules
+    _scenario_init(self, *args, **fields)
 
 
 @wraps(_work_millis_of)
@@ -33,13 +42,16 @@ def _work_millis_of_lease(self: World, type: str | Lease = "", *, lease: Lease |
     return _work_millis_of(self, given if isinstance(given, str) else given.type)
 
 
-for _owner, _name, _value in (
-    (scenario, "Rules", Rules),
-    (Scenario, "__init__", _init_with_rules),
-    (Scenario, "rules", property(lambda self: self.options)),
-    (World, "settle", World.catch_up),
-    (World, "work_millis_of", _work_millis_of_lease),
-):
-    setattr(_owner, _name, _value)
+def _add(owner: object, name: str, value: object) -> None:
+    """Set an attribute out of the type checker's sight, so that the kit's own code can't come to use it."""
+    setattr(owner, name, value)
+
+
+_add(scenario, "Rules", Rules)
+_add(Scenario, "__init__", _init_with_rules)
+_add(Scenario, "rules", property(lambda self: self.options))
+_add(World, "settle", World.catch_up)
+_add(World, "work_millis_of", _work_millis_of_lease)
+
 # The old name of the module `tokens`.
 sys.modules["jobqueue.simulation.flawed.races"] = tokens

@@ -1,31 +1,36 @@
 """Exports a recipe as a pytest file that replays the story and checks how every job ended.
 
-The board offers the file as a download. It's built as text: `_DO` and `_FATE` are helpers that the file carries
-with it, and `_setup`, `_steps` and `_expectations` yield the lines of the test's body.
+The board offers the file as a download. Its test looks like this:
+
+    world = World(SCENARIOS["zombie"])                                 # from `_setup`
+    world.advance_to(1000)                                             # from `_steps`
+    do(world.crash, worker="A")
+    assert {job.id: fate(world, job.id) for job in world.jobs()} == {  # from `_expectations`
+        "J1": ("RUNNING", [("A", 0, None, None)]),
+    }
+
+Users keep these files, so they may use only names that `tests/released` protects.
 """
 
 import re
 from collections.abc import Iterable, Iterator
-from dataclasses import MISSING, fields, is_dataclass
-from enum import Enum
 from textwrap import fill
-from typing import Any
 
 import jobqueue
 from jobqueue import Attempt, simulation
+from jobqueue.simulation.python_source import LINE_WIDTH, code_of, literal
 from jobqueue.simulation.saved_runs.playback import Playback
 from jobqueue.simulation.saved_runs.recipe import Intervention, Recipe
 from jobqueue.simulation.world import World
 
-_WIDTH = 100
-_ROOM_FOR_A_KEYWORD = 12  # a value can follow "workers=" on its line
-_DO = '''
+# Two functions that the saved file carries with it.
+_DO_HELPER = '''
 def do(operation, **arguments) -> None:
     """Do what was done on the board; what was refused there is refused here."""
     with suppress(JobQueueError, LookupError, ValueError):
         operation(**arguments)
 '''
-_FATE = '''
+_FATE_HELPER = '''
 def fate(world: World, job_id: str) -> tuple:
     """Return how a job stands: its state, and who had it from when to when with which outcome."""
     attempts = world.queue.history(job_id)
@@ -37,8 +42,7 @@ def fate(world: World, job_id: str) -> tuple:
 def as_test(recipe: Recipe) -> str:
     """Return the source of a test that replays the recipe and asserts each job's status and attempts."""
     playback = Playback(recipe)
-    _, applied = playback.position
-    interventions = recipe.interventions[:applied]
+    interventions = recipe.interventions[: playback.position.applied]
     body = [*_setup(recipe), *_steps(interventions, playback.world.now()), *_expectations(playback.world)]
     test = "\n".join(
         [
@@ -48,12 +52,12 @@ def as_test(recipe: Recipe) -> str:
             *(f"    {line}" for line in body),
         ]
     )
-    functions = [_DO, _FATE, test] if interventions else [_FATE, test]
+    functions = [_DO_HELPER, _FATE_HELPER, test] if interventions else [_FATE_HELPER, test]
     code = "\n".join(functions)
     return "\n".join([*_docstring(recipe), *_imports(code), code]) + "\n"
 
 
-def _story(recipe: Recipe) -> str:
+def _scenario_code(recipe: Recipe) -> str:
     """Return a Python expression for the recipe's scenario: built-in, with changed rules, or a free lab."""
     if recipe.free is not None:
         return code_of(recipe.scenario(), depth=2)
@@ -69,9 +73,9 @@ def _story(recipe: Recipe) -> str:
 
 
 def _setup(recipe: Recipe) -> Iterator[str]:
-    story = _story(recipe)
+    story = _scenario_code(recipe)
     seed = "" if recipe.seed is None else f", seed={recipe.seed}"
-    if "\n" in story:
+    if "\n" in story:  # too long to be an argument
         yield f"story = {story}"
         story = "story"
     yield f"world = World({story}{seed})"
@@ -80,7 +84,7 @@ def _setup(recipe: Recipe) -> Iterator[str]:
 
 def _steps(interventions: Iterable[Intervention], until: int) -> Iterator[str]:
     for intervention in interventions:
-        arguments = "".join(f", {name}={_quoted(value)}" for name, value in intervention.arguments)
+        arguments = "".join(f", {name}={literal(value)}" for name, value in intervention.arguments)
         yield f"world.advance_to({intervention.at})"
         yield f"do(world.{intervention.verb}{arguments})"
         yield "world.catch_up()"
@@ -97,22 +101,22 @@ def _expectations(world: World) -> Iterator[str]:
             yield f'    "{job.id}": ("{job.status.value}", []),'
     yield "}"
     if broken := sorted({violation.invariant.name for violation in world.watch.violations}):
-        names = ", ".join(map(_quoted, broken))
+        names = ", ".join(map(literal, broken))
         yield f"assert {{broken.invariant.name for broken in world.watch.violations}} == {{{names}}}"
     effects = ", ".join(f'"{job_id}": {times}' for job_id, times in sorted(world.effects.items()))
     yield f"assert world.effects == {{{effects}}}  # how many times each job's work was done"
 
 
 def _attempt(attempt: Attempt) -> str:
-    outcome = attempt.outcome and attempt.outcome.value
-    return f"({_quoted(attempt.worker_id)}, {attempt.started_at}, {attempt.ended_at}, {_quoted(outcome)})"
+    outcome = None if attempt.outcome is None else attempt.outcome.value
+    return f"({literal(attempt.worker_id)}, {attempt.started_at}, {attempt.ended_at}, {literal(outcome)})"
 
 
 def _docstring(recipe: Recipe) -> Iterator[str]:
     scenario = recipe.scenario()
     # Neither a quote nor a backslash may end the text early.
     words = f"{scenario.title}: {scenario.question}".replace("\\", "/").replace('"', "'")
-    yield fill(f'"""{words}', _WIDTH)
+    yield fill(f'"""{words}', LINE_WIDTH)
     yield ""
     yield "Saved from a board. It needs nothing but jobkit: run it with pytest. Instants are milliseconds."
     yield '"""'
@@ -139,54 +143,3 @@ def _imports(source: str) -> Iterator[str]:
         if used:
             yield f"from {module} import {', '.join(used)}"
     yield ""
-
-
-def _quoted(value: object) -> str:
-    """Return a value as a Python literal; a string gets double quotes and escapes for unusual characters."""
-    if not isinstance(value, str):
-        return repr(value)
-    return '"' + "".join(map(_escaped, value)) + '"'
-
-
-def _escaped(character: str) -> str:
-    if character == '"':
-        return '\\"'
-    return character.encode("unicode_escape").decode()  # printable ASCII stays as it is, but for the backslash
-
-
-def code_of(value: Any, depth: int = 0) -> str:
-    """Return Python source for a value; a dataclass becomes a constructor call with its non-default fields.
-
-    >>> from jobqueue.simulation.scenario import Task
-    >>> code_of(Task(0, "mail", times=3))
-    'Task(at=0, type="mail", times=3)'
-    """
-    if isinstance(value, Enum):
-        return f"{type(value).__name__}.{value.name}"
-    if isinstance(value, tuple):
-        items = [code_of(item, depth + 1) for item in value]
-        # A tuple is written like a call without a name.
-        return _call("", items, depth, trailing="," if len(items) == 1 else "")
-    if hasattr(value, "items"):
-        return "{" + ", ".join(f"{_quoted(name)}: {code_of(item)}" for name, item in value.items()) + "}"
-    if not is_dataclass(value):
-        return _quoted(value)
-    arguments = []
-    for field in fields(value):
-        actual = getattr(value, field.name)
-        default = field.default if field.default_factory is MISSING else field.default_factory()
-        if actual != default:
-            arguments.append(f"{field.name}={code_of(actual, depth + 1)}")
-    return _call(type(value).__name__, arguments, depth)
-
-
-def _call(name: str, arguments: list[str], depth: int, trailing: str = "") -> str:
-    """Return a call on one line if it fits, else one argument a line, indented `depth` levels."""
-    indent = "    " * depth
-    line = f"{name}({', '.join(arguments)}{trailing})"
-    fits = len(indent + line) <= _WIDTH - _ROOM_FOR_A_KEYWORD and "\n" not in line
-    if fits or not arguments:
-        return line
-    rows = "".join(f"{indent}{argument},\n" for argument in arguments)
-    closing_indent = "    " * (depth - 1)
-    return f"{name}(\n{rows}{closing_indent})"

@@ -1,6 +1,7 @@
 """What a scenario is made of: its queue and its promises, who works how, what is submitted, what goes wrong.
 
-All instants and durations are integer milliseconds.
+These records only describe. `scenarios/` has the built-in ones, and `world.py` plays them. All instants and
+durations are integer milliseconds. Saved tests construct these classes, so their fields can't be renamed.
 """
 
 import inspect
@@ -157,7 +158,8 @@ class Flaw:
         queue: the flawed queue.
         changed: the class that overrides the method, such as the rules of the queue.
         breaks: what the mistake breaks, in one sentence.
-        lamp: the invariant that it breaks, by name; empty where it breaks none and only differs.
+        lamp: the guarantee that it breaks, by its name in `guarantees/invariants.py`; empty where it breaks
+            none and only differs.
         method: the overridden method's name; by default the first method that `changed` defines.
     """
 
@@ -170,8 +172,9 @@ class Flaw:
     @property
     def wrong(self) -> Callable[..., Any]:
         """The method that is wrong."""
-        own = {name: value for name, value in vars(self.changed).items() if inspect.isfunction(value)}
-        method: Callable[..., Any] = own[self.method or next(iter(own))]
+        defined = {name: value for name, value in vars(self.changed).items() if inspect.isfunction(value)}
+        first_name = next(iter(defined))
+        method: Callable[..., Any] = defined[self.method or first_name]
         return method
 
     @property

@@ -1,21 +1,20 @@
-"""Turns a chronicle into a timeline of which worker held which job when, and prints that as text.
+"""Turns a simulation's events into a timeline: which worker held which job when, and what each job waited for.
 
-`drawing/` draws the same `Timeline` as a picture. Each worker has a lane, with a `Bar` for each attempt, a
-`Mark` for each incident, and a `Rest` while it's frozen or crashed.
-Each job has a `Life`, which lists the `Gap`s before and between its attempts.
+    worker A   [ Bar: J1, attempt 1 ]  Mark: crashed ··· Rest: dead ···
+    worker B                                  [ Bar: J1, attempt 2 ]
+    Life of J1                       Gap: backoff
+
+`timeline` builds it, `drawing/` draws it, and `timeline_text.py` prints it. The events can come from a flawed
+queue, so nothing here assumes that they follow the rules.
 """
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
+from typing import NamedTuple
 
 from jobqueue.events import Event, EventKind
-from jobqueue.ids import token_of
 from jobqueue.model import band_of
 from jobqueue.simulation.chronicle import Entry, Note
-from jobqueue.simulation.units import seconds
-
-Bars = dict[tuple[str, str], "Bar"]
-"""A timeline's bars, one per attempt and in hand-out order, keyed by the hand-out and its worker."""
 
 # The events that end an attempt, each with its `Bar.outcome`.
 _OUTCOMES = {
@@ -40,6 +39,8 @@ _FATES = {
     "report_lost": "lost",
     "crashed": "crashed",
 }
+# The notes that begin a rest, each with its `Rest.kind`.
+_REST_KINDS = {"crashed": "dead", "froze": "frozen"}
 _ENDS_A_WAIT = {EventKind.LEASED, EventKind.CANCELLED, EventKind.DEAD_LETTERED}
 
 
@@ -162,28 +163,19 @@ def timeline(
         zombies: the tokens of expired leases whose workers are still working on the job.
     """
     entries = list(entries)
-    bars: Bars = {}
-    marks: list[Mark] = []
-    rests: list[Rest] = []
-    resting: dict[str, tuple[str, int]] = {}  # the workers that are frozen or dead: which, and since when
-    for entry in entries:
-        if isinstance(entry, Note):
-            _read_note(entry, marks, rests, resting)
-        else:
-            _read_event(entry, bars, marks)
-    rests += [Rest(worker, start, now, kind) for worker, (kind, start) in resting.items()]
+    bars, marks = _bars_and_marks(entries)
 
     zombie_tokens = set(zombies)
-    for key, bar in bars.items():
+    for index, bar in enumerate(bars):
         if bar.token in zombie_tokens and bar.outcome == "expired":
-            bars[key] = replace(bar, ghost_until=now)
+            bars[index] = replace(bar, ghost_until=now)
 
-    last_lease_end = max((bar.lease_until for bar in bars.values() if bar.end is None), default=now)
+    last_lease_end = max((bar.lease_until for bar in bars if bar.end is None), default=now)
     return Timeline(
         workers=tuple(workers),
-        bars=tuple(bars.values()),
+        bars=tuple(bars),
         marks=tuple(marks),
-        rests=tuple(rests),
+        rests=_rests(entries, now),
         now=now,
         begin=0,
         end=max(now, last_lease_end),
@@ -192,7 +184,97 @@ def timeline(
     )
 
 
+class _AttemptKey(NamedTuple):
+    """Identifies the attempt that an event is about. It has no token, since a flawed queue's can be wrong."""
+
+    job_id: str | None
+    generation: int
+    worker: str
+    reused_at: int | None = None  # when a flawed queue gave this worker the same generation again
+
+
+def _bars_and_marks(entries: Sequence[Entry]) -> tuple[list[Bar], list[Mark]]:
+    """Return the attempts in the order of their hand-outs, and the marks in the order of their events.
+
+    An attempt whose key is used again is out of order: it comes right before the one that reuses the key.
+    """
+    bars: dict[_AttemptKey, Bar] = {}
+    marks: list[Mark] = []
+    for entry in entries:
+        if isinstance(entry, Note):
+            if entry.kind in {"crashed", "restarted"}:
+                marks.append(Mark(entry.worker, entry.at, entry.kind, entry.job_id))
+            continue
+        if entry.worker_id is None:
+            continue
+
+        key = _AttemptKey(entry.job_id, entry.generation, entry.worker_id)
+        if entry.kind is EventKind.LEASED:
+            if key in bars:  # keep the earlier bar, under a key that no later event has
+                bars[key._replace(reused_at=entry.at)] = bars.pop(key)
+            bars[key] = _new_bar(entry)
+        elif key in bars:
+            if mark := _mark_for(entry, bars[key]):
+                marks.append(mark)
+            bars[key] = _bar_after(entry, bars[key])
+    return list(bars.values()), marks
+
+
+def _new_bar(hand_out: Event) -> Bar:
+    return Bar(
+        worker=str(hand_out.worker_id),
+        job_id=str(hand_out.job_id),
+        attempt=hand_out.attempt,
+        token=str(hand_out.detail["token"]),
+        start=hand_out.at,
+        lease_until=hand_out.detail["lease_until"],
+    )
+
+
+def _mark_for(event: Event, bar: Bar) -> Mark | None:
+    """Return a mark if an event is a refused report, or an accepted one about an attempt that had ended."""
+    if event.kind is EventKind.REFUSED:
+        return Mark(bar.worker, event.at, "refused", event.job_id)
+    if event.kind in _OUTCOMES and bar.end is not None:
+        return Mark(bar.worker, event.at, "believed", event.job_id)
+    return None
+
+
+def _bar_after(event: Event, bar: Bar) -> Bar:
+    """Return the bar of an attempt after one more event about it."""
+    if event.kind is EventKind.RENEWED:
+        until = event.detail["lease_until"]
+        # This reopens the bar if a flawed queue renews a lease that had expired.
+        return replace(bar, lease_until=until, end=None, outcome="running", renewed=(*bar.renewed, event.at))
+    if event.kind in _OUTCOMES:
+        if bar.end is None:
+            return replace(bar, end=event.at, outcome=_OUTCOMES[event.kind])
+        return replace(bar, ghost_until=event.at)  # a flawed queue accepts a zombie's report
+    if event.kind is EventKind.REFUSED:
+        if bar.outcome == "expired":
+            return replace(bar, ghost_until=event.at)
+        if bar.end is None:  # a flawed queue refuses the one that holds the lease
+            return replace(bar, end=event.at, outcome="refused")
+    return bar
+
+
+def _rests(entries: Sequence[Entry], now: int) -> tuple[Rest, ...]:
+    """Return the periods in which workers were frozen or dead. One that hasn't ended lasts until `now`."""
+    ended = []
+    ongoing: dict[str, Rest] = {}  # by worker
+    for entry in entries:
+        if not isinstance(entry, Note) or entry.kind not in {"crashed", "restarted", "froze", "thawed"}:
+            continue
+        # Each of these ends the rest before it: a frozen worker may still be killed.
+        if rest := ongoing.pop(entry.worker, None):
+            ended.append(replace(rest, end=entry.at))
+        if entry.kind in _REST_KINDS:
+            ongoing[entry.worker] = Rest(entry.worker, start=entry.at, end=now, kind=_REST_KINDS[entry.kind])
+    return (*ended, *ongoing.values())
+
+
 def _lives(entries: Sequence[Entry], now: int) -> tuple[Life, ...]:
+    """Return the `Life` of each job whose submit is among the entries."""
     by_job: dict[str | None, list[Event]] = {}
     for entry in entries:
         if isinstance(entry, Event) and (entry.kind is EventKind.SUBMITTED or entry.job_id in by_job):
@@ -209,31 +291,41 @@ def _life(events: Sequence[Event], now: int) -> Life:
     for event in events:
         if event.kind is EventKind.REDRIVEN:
             gaps.append(Gap("dead", ended_at, event.at))
-        # The wait is over: split it into the time until the job was due, and the time that it was ready.
-        # Empty and negative parts are dropped below. Only a flawed queue renews a pending job.
+        # Only a flawed queue renews a pending job.
         if delay and event.kind in {EventKind.LEASED, EventKind.RENEWED, *_ENDINGS}:
-            gaps += [replace(delay, end=min(delay.end, event.at)), Gap("ready", delay.end, event.at)]
+            cut_short = replace(delay, end=min(delay.end, event.at))
+            gaps += _not_empty(cut_short, Gap("ready", delay.end, event.at))
             delay = None
+
         if event.kind in _DELAYS:
-            # A submit calls it "run_at_millis", and has None there for "now".
-            due = event.detail.get("run_at", event.detail.get("run_at_millis")) or event.at
-            delay = Gap(_DELAYS[event.kind], event.at, max(due, event.at))
+            delay = Gap(_DELAYS[event.kind], event.at, _due_at(event))
             ending = ""
         elif event.kind in _ENDINGS:
             ending = _ENDINGS[event.kind]
             ended_at = event.at
     if delay:
-        gaps += [delay, Gap("ready", delay.end, now)]
+        gaps += _not_empty(delay, Gap("ready", delay.end, now))
 
     submit = events[0]
     return Life(
         job_id=str(submit.job_id),
         type=submit.detail.get("type", "job"),
         deadline=submit.detail.get("deadline_millis"),
-        gaps=tuple(gap for gap in gaps if gap.end > gap.start or gap.kind == "dead"),
+        gaps=tuple(gaps),
         ending=ending,
         ended_at=ended_at,
     )
+
+
+def _due_at(event: Event) -> int:
+    """Return when the job that an event makes pending can be handed out; never earlier than the event."""
+    # A submit calls it "run_at_millis", and has None there for "now".
+    run_at: int | None = event.detail.get("run_at", event.detail.get("run_at_millis"))
+    return max(run_at or event.at, event.at)
+
+
+def _not_empty(*gaps: Gap) -> list[Gap]:
+    return [gap for gap in gaps if gap.end > gap.start]
 
 
 def _effects(entries: Sequence[Entry]) -> Iterator[Effect]:
@@ -281,87 +373,3 @@ def waits_of(events: Iterable[Event], follow: Collection[str]) -> tuple[Wait, ..
         elif event.kind in _ENDS_A_WAIT and job_id in waits and waits[job_id].end is None:
             waits[job_id] = replace(waits[job_id], end=event.at)
     return tuple(waits.values())
-
-
-def _read_event(event: Event, bars: Bars, marks: list[Mark]) -> None:
-    """Start or update the bar of the attempt that an event is about."""
-    if event.worker_id is None:
-        return
-    # The token that a correct queue would give. The event's own can be a flawed queue's.
-    hand_out = token_of(str(event.job_id), event.generation)
-    key = hand_out, event.worker_id
-    if event.kind is EventKind.LEASED:
-        if key in bars:  # a flawed queue has used this token before: keep the earlier bar under another key
-            bars[hand_out, f"{event.worker_id} before {event.at}"] = bars.pop(key)
-        token = str(event.detail["token"])
-        until = event.detail["lease_until"]
-        bars[key] = Bar(event.worker_id, str(event.job_id), event.attempt, token, event.at, lease_until=until)
-    elif key in bars:
-        bars[key] = _bar_after(event, bars[key], marks)
-
-
-def _bar_after(event: Event, bar: Bar, marks: list[Mark]) -> Bar:
-    """Return the bar of an attempt after one more event about it."""
-    if event.kind is EventKind.RENEWED:
-        until = event.detail["lease_until"]
-        # This reopens the bar if a flawed queue renews a lease that had expired.
-        return replace(bar, lease_until=until, end=None, outcome="running", renewed=(*bar.renewed, event.at))
-    if event.kind in _OUTCOMES and bar.end is None:
-        return replace(bar, end=event.at, outcome=_OUTCOMES[event.kind])
-    if event.kind in _OUTCOMES:
-        # A flawed queue believes a zombie: its lease ended long ago, and it has worked on since.
-        marks.append(Mark(bar.worker, event.at, "believed", event.job_id))
-        return replace(bar, ghost_until=event.at)
-    if event.kind is EventKind.REFUSED:
-        marks.append(Mark(bar.worker, event.at, "refused", event.job_id))
-        if bar.outcome == "expired":
-            return replace(bar, ghost_until=event.at)
-        if bar.end is None:  # a flawed queue refuses the one that holds the lease
-            return replace(bar, end=event.at, outcome="refused")
-    return bar
-
-
-def _read_note(note: Note, marks: list[Mark], rests: list[Rest], resting: dict[str, tuple[str, int]]) -> None:
-    """Add a note's mark, and start or end its worker's rest. `resting` has the rests still open."""
-    if note.kind in {"crashed", "restarted"}:
-        marks.append(Mark(note.worker, note.at, note.kind, note.job_id))
-    # Whatever begins or ends a rest ends the one before: a frozen worker may still be killed.
-    if note.kind in {"crashed", "restarted", "froze", "thawed"} and note.worker in resting:
-        kind, start = resting.pop(note.worker)
-        rests.append(Rest(note.worker, start, note.at, kind))
-    if note.kind in {"crashed", "froze"}:
-        resting[note.worker] = ("dead" if note.kind == "crashed" else "frozen", note.at)
-
-
-_MARKS = {"refused": "is refused", "believed": "is accepted", "crashed": "crashes", "restarted": "restarts"}
-
-
-def timeline_text(timeline: Timeline) -> str:
-    """Return one paragraph for each worker, one line for each thing on its lane, oldest first."""
-    lines = [
-        f"Timeline from {seconds(timeline.begin)} to {seconds(timeline.end)}, seen at {seconds(timeline.now)}"
-    ]
-    for worker in timeline.workers:
-        lines += ["", worker]
-        rows = [(bar.start, _bar_words(bar)) for bar in timeline.bars if bar.worker == worker]
-        rows += [(mark.at, _mark_words(mark)) for mark in timeline.marks if mark.worker == worker]
-        rows += [
-            (rest.start, f"is {rest.kind} until {seconds(rest.end)}")
-            for rest in timeline.rests
-            if rest.worker == worker
-        ]
-        lines += [f"{seconds(at):>11}  {words}" for at, words in sorted(rows)] or ["             nothing yet"]
-    return "\n".join(lines) + "\n"
-
-
-def _mark_words(mark: Mark) -> str:
-    words = _MARKS[mark.kind]
-    return words if mark.job_id is None else f"{words} with {mark.job_id}"
-
-
-def _bar_words(bar: Bar) -> str:
-    held = f"holds {bar.job_id}, attempt {bar.attempt}, token {bar.token}"
-    if bar.end is None:
-        return f"{held}, lease until {seconds(bar.lease_until)}"
-    ghost = "" if bar.ghost_until is None else f"; keeps working as a zombie until {seconds(bar.ghost_until)}"
-    return f"{held}, {bar.outcome} at {seconds(bar.end)}{ghost}"

@@ -1,4 +1,6 @@
-"""Prints a played scenario as text: for each event its time, its actor, what happened, and which rule.
+"""Prints a played scenario as text, for the command line: each event's time, actor, sentence and rule.
+
+        0.0 s  A  polls and gets J1: attempt 1 of 3, token J1:1, lease until 30.0 s  [1]
 
 For a flawed queue it also says when that first diverges from the correct queue, and which jobs end up
 differently. Only the queues' own events are compared, since the rest of the story is the same.
@@ -8,77 +10,91 @@ from dataclasses import dataclass
 from itertools import zip_longest
 from textwrap import fill
 
+from jobqueue.events import Event
 from jobqueue.ids import job_number
 from jobqueue.model import JobStatus, JobView
-from jobqueue.simulation.chronicle import Entry, Note
-from jobqueue.simulation.narration import Rule, breaks, narrate
+from jobqueue.simulation.citations import Rule
+from jobqueue.simulation.narration import breaks, narrate
 from jobqueue.simulation.units import seconds
 from jobqueue.simulation.world import World
 
+_WIDTH = 110
 _ABSENT = "not submitted"
 
 
 def trace(world: World) -> str:
     """Return the chronicle of a world as lines, the rules numbered and written out below."""
-    max_attempts = world.scenario.policy.max_attempts
-    sentences = [narrate(entry, max_attempts, world.scenario.flaw) for entry in world.chronicle.entries]
-    who_width = max((len(sentence.who) for sentence in sentences), default=0)
-    numbers: dict[Rule, int] = {}
-    lines = [
-        f"{world.scenario.title} (seed {world.seed})",
-        fill(world.scenario.story, 110),
-        world.scenario.question,
-        "",
-    ]
-    for entry, sentence in zip(world.chronicle.entries, sentences, strict=True):
-        if broken := breaks(entry, world.watch.violations):
-            cited = f"  [breaks: {broken}]"
-        elif sentence.rule:
-            number = numbers.setdefault(sentence.rule, len(numbers) + 1)
-            cited = f"  [{number}]"
-        else:
-            cited = ""
-        lines.append(f"{seconds(sentence.at):>9}  {sentence.who:<{who_width}}  {sentence.text}{cited}")
-    if numbers:
-        lines += ["", "Rules"]
-    for rule, number in numbers.items():
-        where = f"{rule.source.__module__.replace('.', '/')}.py, {rule.source.__name__}"
-        lines.append(fill(f"[{number}] {rule.text} ({where})", 110, subsequent_indent="    "))
-    if world.scenario.flaw is not None:
-        lines += ["", *_flaw_lines(world)]
+    scenario = world.scenario
+    lines = [f"{scenario.title} (seed {world.seed})", fill(scenario.story, _WIDTH), scenario.question, ""]
+
+    event_lines, cited = _event_lines(world)
+    lines += event_lines
+    if cited:
+        lines += ["", "Rules", *(_rule_line(number, rule) for number, rule in enumerate(cited, 1))]
+    if scenario.flaw is not None:
+        lines += ["", *_violation_lines(world)]
+    if world.twin is not None:
+        lines += _divergence_lines(world, world.twin)
     return "\n".join(lines) + "\n"
 
 
-def _flaw_lines(world: World) -> list[str]:
-    """Return what a flawed queue broke, and where it diverges from the correct one."""
-    lines = ["Broken"] if world.watch.violations else ["All guarantees hold."]
-    lines += [
+def _event_lines(world: World) -> tuple[list[str], list[Rule]]:
+    """Return a line for each event and note, and the rules that they cite, in the order of their numbers."""
+    entries = world.chronicle.entries
+    sentences = [narrate(entry, world.scenario.policy.max_attempts, world.scenario.flaw) for entry in entries]
+    who_width = max((len(sentence.who) for sentence in sentences), default=0)
+
+    lines = []
+    cited: list[Rule] = []
+    for entry, sentence in zip(entries, sentences, strict=True):
+        line = f"{seconds(sentence.at):>9}  {sentence.who:<{who_width}}  {sentence.text}"
+        if broken := breaks(entry, world.watch.violations):
+            line += f"  [breaks: {broken}]"
+        elif sentence.rule:
+            if sentence.rule not in cited:
+                cited.append(sentence.rule)
+            line += f"  [{cited.index(sentence.rule) + 1}]"
+        lines.append(line)
+    return lines, cited
+
+
+def _rule_line(number: int, rule: Rule) -> str:
+    path = rule.source.__module__.replace(".", "/")
+    return fill(f"[{number}] {rule.text} ({path}.py, {rule.source.__name__})", _WIDTH, subsequent_indent="    ")
+
+
+def _violation_lines(world: World) -> list[str]:
+    if not world.watch.violations:
+        return ["All guarantees hold."]
+    lines = [
         f"{seconds(found.at):>9}  {found.invariant.title}: {found.sentence}" for found in world.watch.violations
     ]
-    if world.twin is None:
-        return lines
-    first_difference = parting(world, world.twin)
+    return ["Broken", *lines]
+
+
+def _divergence_lines(flawed: World, right: World) -> list[str]:
+    first_difference = parting(flawed, right)
     if first_difference is None:
-        return lines
-    lines += [
+        return []
+    return [
         "",
         "Where it diverges from the correct queue",
         f"  here   {first_difference.here}",
         f"  there  {first_difference.there}",
+        *(f"  {sentence}" for sentence in differences(flawed, right)),
     ]
-    return lines + [f"  {sentence}" for sentence in differences(world, world.twin)]
 
 
 def differences(here: World, there: World) -> list[str]:
     """Return a sentence for each job whose state differs between two worlds, in submission order."""
-    fates_here = {job.id: _fate(job, here.now()) for job in here.jobs()}
-    fates_there = {job.id: _fate(job, there.now()) for job in there.jobs()}
+    states_here = {job.id: _state_text(job, here.now()) for job in here.jobs()}
+    states_there = {job.id: _state_text(job, there.now()) for job in there.jobs()}
     sentences = []
-    for job_id in sorted({*fates_here, *fates_there}, key=job_number):
-        fate_here = fates_here.get(job_id, _ABSENT)
-        fate_there = fates_there.get(job_id, _ABSENT)
-        if fate_here != fate_there:
-            sentences.append(f"{job_id}: here {fate_here}; there {fate_there}")
+    for job_id in sorted({*states_here, *states_there}, key=job_number):
+        state_here = states_here.get(job_id, _ABSENT)
+        state_there = states_there.get(job_id, _ABSENT)
+        if state_here != state_there:
+            sentences.append(f"{job_id}: here {state_here}; there {state_there}")
     return sentences
 
 
@@ -106,22 +122,20 @@ def parting(here: World, there: World) -> Parting | None:
     return None
 
 
-def _content(entry: Entry) -> tuple[object, ...]:
-    """Return an entry's content for comparing logs, without its sequence number, which can be shifted."""
-    if isinstance(entry, Note):
-        return entry.at, entry.kind, entry.worker, entry.job_id, entry.times
-    detail = {name: value for name, value in entry.detail.items() if name != "message"}
-    of_attempt = (entry.worker_id, entry.attempt, entry.generation) if entry.worker_id else ()
-    return entry.at, entry.kind, entry.job_id, of_attempt, detail
+def _content(event: Event) -> tuple[object, ...]:
+    """Return an event's content for comparing logs, without its sequence number, which can be shifted."""
+    detail = {name: value for name, value in event.detail.items() if name != "message"}
+    attempt = (event.worker_id, event.attempt, event.generation) if event.worker_id else None
+    return event.at, event.kind, event.job_id, attempt, detail
 
 
-def _sentence(entry: Entry | None, max_attempts: int) -> str:
-    if entry is None:
+def _sentence(event: Event | None, max_attempts: int) -> str:
+    if event is None:  # that log has ended
         return "nothing happens"
-    return f"{seconds(entry.at)}: {narrate(entry, max_attempts).spoken.removesuffix('.')}"
+    return f"{seconds(event.at)}: {narrate(event, max_attempts).spoken.removesuffix('.')}"
 
 
-def _fate(job: JobView, now: int) -> str:
+def _state_text(job: JobView, now: int) -> str:
     """Return a job's state as a short phrase, with its attempt and instants, for comparing two worlds."""
     attempt = f", attempt {job.attempts}" if job.attempts else ""
     match job.status:

@@ -2,12 +2,15 @@
 
 It talks to the queue through the same operations as any real worker, and knows only what a real one would:
 a frozen worker does not notice that its lease ran out.
+
+It has no thread and no loop. Each action plans the next in the world's `Engine`: `_poll` plans `_finish` (and
+perhaps `_renew` and `_break_down`), and `_finish` plans `_poll` again.
 """
 
 import random
 from collections.abc import Callable
 from enum import StrEnum
-from typing import Protocol
+from typing import NamedTuple, Protocol
 
 from jobqueue.errors import StaleTokenError
 from jobqueue.model import Lease
@@ -53,11 +56,22 @@ class Surroundings(Protocol):
         ...
 
 
+class _Postponed(NamedTuple):
+    """An action of a frozen worker, and how long after its wake-up it will run."""
+
+    planned: Planned
+    remaining_millis: int
+
+
 class SimulatedWorker:
     """A simulated worker that behaves as its `Habits` say.
 
     Its future actions are scheduled in the engine. A crash cancels them all; a freeze postpones them until the
     worker wakes up.
+
+    Attributes:
+        lease: the job that it's working on, as far as it knows; None if it has none.
+        refusal: why the queue refused its last report; None again once it gets a job or restarts.
     """
 
     def __init__(self, habits: Habits, world: Surroundings) -> None:
@@ -69,7 +83,7 @@ class SimulatedWorker:
         self._jobs_taken = 0
         self._batch: list[Lease] = []  # the leases of its last poll that it hasn't started yet
         self._plans: list[Planned] = []
-        self._postponed: list[tuple[int, Planned]] = []  # while frozen: each plan with its remaining time
+        self._postponed: list[_Postponed] = []  # its plans, while it's frozen
         self._recovery: Planned | None = None  # the restart or wake-up that ends a mishap
         self._plan(habits.first_poll_at - world.now(), self._poll, background=True)
 
@@ -86,7 +100,7 @@ class SimulatedWorker:
         job = self._world.queue.view(self.lease.job_id)
         return job.worker_id != self.name or job.generation != self.lease.generation
 
-    # Each of these returns whether it changed anything.
+    # -- what happens to it; each returns whether it changed anything ------------------------------------
 
     def crash(self) -> bool:
         """Crash the worker: it forgets its jobs, and the queue isn't informed. False if it already had."""
@@ -118,7 +132,7 @@ class SimulatedWorker:
             return False
         self._cancel_recovery()
         now = self._world.now()
-        self._postponed = [(planned.at - now, planned) for planned in self._plans if not planned.over]
+        self._postponed = [_Postponed(planned, planned.at - now) for planned in self._plans if not planned.over]
         self._cancel_plans()
         self._note("froze")
         self.state = WorkerState.FROZEN
@@ -131,8 +145,8 @@ class SimulatedWorker:
         self._cancel_recovery()
         self._note("thawed")
         self.state = WorkerState.WORKING if self.lease else WorkerState.IDLE
-        for remaining, planned in self._postponed:
-            self._plan(remaining, planned.action, background=planned.background)
+        for planned, remaining_millis in self._postponed:
+            self._plan(remaining_millis, planned.action, background=planned.background)
         self._postponed.clear()
         return True
 

@@ -1,8 +1,14 @@
-"""A world in which a scenario plays: a queue, its clock, workers and producers, and people who interfere.
+"""A world in which a scenario plays: a queue, its clock, workers and producers, and users who interfere.
 
-Nothing in it is random but what the seed decides, and time moves only when somebody moves it.
+>>> from jobqueue.simulation import find_scenario
+>>> world = World(find_scenario("zombie"))
+>>> world.advance_to(1000)
+>>> world.crash("A")
+True
 
-The board, the lessons and the tests all play stories through `World`. It's also its workers' `Surroundings`.
+Producers and workers plan their actions in an `Engine`, which runs them when a caller moves time. Nothing is
+random but what the seed decides. The board, the lessons and the tests all play stories through `World`. It's
+also its workers' `Surroundings`.
 """
 
 from collections import Counter
@@ -10,7 +16,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial, wraps
-from typing import Concatenate, ParamSpec, TypeVar
+from typing import Concatenate, Generic, ParamSpec, TypeVar
 
 from jobqueue.arguments import check_name
 from jobqueue.clock import ManualClock
@@ -40,13 +46,25 @@ def _intervention(act: Callable[Concatenate["World", P], R]) -> Callable[Concate
     """
 
     @wraps(act)
-    def in_both(world: "World", /, *args: P.args, **options: P.kwargs) -> R:
-        if world.twin is not None and not world.is_telling:
+    def in_both_worlds(world: "World", /, *args: P.args, **options: P.kwargs) -> R:
+        if world.twin is not None and not world.is_running_script:
             with suppress(JobQueueError, LookupError):  # the right queue may refuse what a flawed one takes
                 act(world.twin, *args, **options)
         return act(world, *args, **options)
 
-    return in_both
+    return in_both_worlds
+
+
+class _Cache(Generic[R]):
+    """Keeps the result of the latest computation, for as long as its key stays the same."""
+
+    def __init__(self) -> None:
+        self._results: dict[tuple[int, ...], R] = {}
+
+    def get(self, key: tuple[int, ...], compute: Callable[[], R]) -> R:
+        if key not in self._results:
+            self._results = {key: compute()}
+        return self._results[key]
 
 
 class World:
@@ -58,6 +76,12 @@ class World:
     Args:
         scenario: what happens.
         seed: where working times are drawn from; the scenario's own by default.
+
+    Attributes:
+        log: the queue's own events.
+        chronicle: those events, and what the queue can't see, such as crashes.
+        effects: by job id, how often its work was done.
+        watch: checks the queue's guarantees.
     """
 
     def __init__(self, scenario: Scenario, seed: int | None = None) -> None:
@@ -67,20 +91,20 @@ class World:
         self.engine = Engine(self.clock)
         self.log = EventLog()
         self.queue = self._open_queue()
-        self.effects = Counter[str]()  # by job id: how often its work was done
-        self._switched: dict[str, bool] = {}  # by job type: whether it's down; overrides the scenario's outages
-        self.chronicle = Chronicle()
-        self.queue.subscribe(self.chronicle.add)
-        self.watch = GuaranteeChecker(Promises.of(scenario))
-        self.queue.subscribe(self.watch.see)
         self.twin = World(replace(scenario, flaw=None), self.seed) if scenario.flaw else None
-        self.is_telling = False  # whether the scenario's script is acting, and not a user
+
+        self.chronicle = Chronicle()
+        self.effects = Counter[str]()
+        self.watch = GuaranteeChecker(Promises.of(scenario))
+        self.queue.subscribe(self.chronicle.add)
+        self.queue.subscribe(self.watch.see)
+
+        self.is_running_script = False  # whether the scenario itself is acting; see `_intervention`
+        self._is_down_by_user: dict[str, bool] = {}  # by job type; overrides the scenario's outages
         self._submitted = 0
-        # Two caches, each with the `state()` for which it holds.
-        self._next_at: int | None = None
-        self._next_at_state: tuple[int, ...] = ()
-        self._jobs: list[JobView] = []
-        self._jobs_state: tuple[int, ...] = ()
+        # Each step asks for these several times.
+        self._next_at = _Cache[int | None]()
+        self._jobs = _Cache[list[JobView]]()
 
         # Producers are planned before workers: at one instant a job is there before somebody asks for it.
         for task in scenario.tasks:
@@ -96,7 +120,7 @@ class World:
         kind = self.scenario.flaw.queue if self.scenario.flaw else JobQueue
         return kind(self.clock, self.scenario.policy, log=self.log, **self.scenario.options.as_keywords())
 
-    # -- looking -----------------------------------------------------------------------------------------
+    # -- state -------------------------------------------------------------------------------------------
 
     def now(self) -> int:
         """Return the present instant."""
@@ -104,16 +128,15 @@ class World:
 
     def jobs(self) -> list[JobView]:
         """Return all jobs in submission order."""
-        # Each step looks at them several times, so the views are kept until something happens.
-        if self._jobs_state != self.state() or len(self._jobs) != self._submitted:
-            self._jobs = [self.queue.view(id_of(number)) for number in range(1, self._submitted + 1)]
-            self._jobs_state = self.state()
-        return list(self._jobs)
+        return list(self._jobs.get((*self.state(), self._submitted), self._view_jobs))
+
+    def _view_jobs(self) -> list[JobView]:
+        return [self.queue.view(id_of(number)) for number in range(1, self._submitted + 1)]
 
     def outcome_of(self, lease: Lease) -> str | None:
         """Return the error if the work on this job would fail now, as in an outage; otherwise None."""
-        if lease.type in self._switched:
-            return DOWN if self._switched[lease.type] else None
+        if lease.type in self._is_down_by_user:
+            return DOWN if self._is_down_by_user[lease.type] else None
         for outage in self.scenario.outages:
             if outage.type == lease.type and outage.is_on(self.now()):
                 return outage.error
@@ -129,33 +152,27 @@ class World:
         A poll that gets nothing cannot be seen, so an idle worker's polls count only while there is a job for
         it: with every ready job paused, or held back by a limit, the steps would never come to an end.
         """
-        # It is asked often, so the answer is kept until something happens.
-        state = self.state()
-        if self._next_at_state != state:
-            self._next_at = self._look_for_next()
-            self._next_at_state = state
-        return self._next_at
+        return self._next_at.get(self.state(), self._find_next_at)
 
     def state(self) -> tuple[int, ...]:
         """Return a cache key that changes whenever time moves, or anything is recorded or scheduled."""
         own = (self.now(), len(self.chronicle), self.engine.planned)
         return own if self.twin is None else own + self.twin.state()
 
-    def _look_for_next(self) -> int | None:
+    def _find_next_at(self) -> int | None:
         now = self.now()
         instants = [self.engine.next_at(background=False)]
         if self.twin is not None:
             instants.append(self.twin.next_at())
         for job in self.jobs():
             # Only future instants count: a flawed queue can leave a job as it was, for good.
-            due = {JobStatus.RUNNING: [job.lease_until], JobStatus.PENDING: [job.next_run_at, job.deadline]}
-            instants += [at for at in due.get(job.status, []) if at is not None and at > now]
+            instants += [at for at in _timers_of(job) if at is not None and at > now]
         # Idle workers' polls are background actions. They matter only if a poll would change something.
-        if self.queue.next_up(1) or self._is_behind():
+        if self.queue.next_up(1) or self._has_overdue_timer():
             instants.append(self.engine.next_at(background=True))
         return min((instant for instant in instants if instant is not None), default=None)
 
-    def _is_behind(self) -> bool:
+    def _has_overdue_timer(self) -> bool:
         """Return whether an expiry or other timed change is overdue: some queues sweep only in polls."""
         # A learner's queue can be of any kind, and has no timers to be asked for.
         due = self.queue._store.next_due if isinstance(self.queue, JobQueue) else None  # noqa: SLF001
@@ -171,32 +188,32 @@ class World:
     def advance_to(self, instant: int) -> None:
         """Run the simulation up to and including `instant`, with each event at its own time."""
         while (at := self.next_at()) is not None and at < instant:
-            self._arrive(at)
-        self._arrive(instant)
+            self._run_until(at)
+        self._run_until(instant)
 
     def step(self) -> bool:
         """Go on to the next instant at which something happens; False, and no step, if nothing ever will."""
         at = self.next_at()
         if at is None:
             return False
-        self._arrive(at)
+        self._run_until(at)
         return True
 
     def catch_up(self) -> None:
         """Run whatever is due at the current instant, such as a poll that a user's action has triggered."""
-        self._arrive(self.now())
+        self._run_until(self.now())
 
-    def _arrive(self, instant: int) -> None:
+    def _run_until(self, instant: int) -> None:
         """Run everything up to an instant, in the twin too. Then expire what's due, and check all jobs."""
         if self.twin is not None:
             self.twin.advance_to(instant)
-        self.is_telling = True
+        self.is_running_script = True
         self.engine.run_until(instant)
-        self.is_telling = False
+        self.is_running_script = False
         self.queue.sweep()
         self.watch.look(instant, {job.id: job.status for job in self.jobs()})
 
-    # -- interfering -------------------------------------------------------------------------------------
+    # -- what a user can do; `saved_runs/recipe.py` lists these by name ---------------------------------
 
     @_intervention
     def submit(
@@ -273,25 +290,27 @@ class World:
     def is_down(self, type: str) -> bool:
         """Return whether all work of a type fails now."""
         by_story = any(outage.type == type and outage.is_on(self.now()) for outage in self.scenario.outages)
-        return self._switched.get(type, by_story)
+        return self._is_down_by_user.get(type, by_story)
 
     @_intervention
     def take_down(self, type: str) -> bool:
         """Start an outage: all jobs of this type fail until `bring_up`. Return False if one is already on."""
-        return self._switch(type, down=True)
+        return self._set_down(type, down=True)
 
     @_intervention
     def bring_up(self, type: str) -> bool:
         """End a type's outage and override its scripted ones from now on; return False if it wasn't down."""
-        return self._switch(type, down=False)
+        return self._set_down(type, down=False)
 
-    def _switch(self, type: str, *, down: bool) -> bool:
+    def _set_down(self, type: str, *, down: bool) -> bool:
         check_name("type", type)
         if self.is_down(type) is down:
             return False
-        self._switched[type] = down
+        self._is_down_by_user[type] = down
         self.note("went_down" if down else "came_up", type)
         return True
+
+    # -- what the workers and the scenario's script call -------------------------------------------------
 
     def note(self, kind: str, worker: str, job_id: str | None = None) -> None:
         """Record an event that the queue can't see, such as a crash or a job's side effect."""
@@ -308,7 +327,7 @@ class World:
             worker,
             now,
             every,
-            lambda: why_nothing(self.queue, self.jobs(), now),
+            why=lambda: why_nothing(self.queue, self.jobs(), now),
             is_held=any(self.watch.ledger.ready(now)),
         )
 
@@ -333,6 +352,15 @@ class World:
         if name not in self.workers:
             raise LookupError(f"no worker is called {name[:40]!a}; there are {', '.join(self.workers)}")
         return self.workers[name]
+
+
+def _timers_of(job: JobView) -> list[int | None]:
+    """Return the instants at which a job changes by itself: it expires, becomes due or misses its deadline."""
+    if job.status is JobStatus.RUNNING:
+        return [job.lease_until]
+    if job.status is JobStatus.PENDING:
+        return [job.next_run_at, job.deadline]
+    return []
 
 
 def run(scenario: Scenario, seed: int | None = None, most_steps: int = 10_000) -> World:

@@ -12,7 +12,8 @@ from jobqueue.simulation import SCENARIOS, Habits, World, run
 from jobqueue.simulation.drawing.lanes import places_of
 from jobqueue.simulation.drawing.time_axis import Lane, Line, Row, TimeAxis, width_of
 from jobqueue.simulation.drawing.timeline_svg import TimelinePicture
-from jobqueue.simulation.timeline import Bar, Gap, Mark, Rest, Timeline, Wait, timeline_text
+from jobqueue.simulation.timeline import Bar, Gap, Mark, Rest, Timeline, Wait
+from jobqueue.simulation.timeline_text import timeline_text
 from tests.simulation.worlds import mails, played, world
 
 

@@ -19,7 +19,7 @@ from jobqueue.simulation.saved_runs.link import (
     to_file,
 )
 from jobqueue.simulation.saved_test import as_test
-from jobqueue.simulation.timeline import timeline_text
+from jobqueue.simulation.timeline_text import timeline_text
 from webui.board.boards import Board
 from webui.board.charts import charts_of
 from webui.board.story_page import address_of

@@ -18,9 +18,9 @@ from flask import url_for
 from jobqueue.simulation.animation.animation import Animation, animation_of
 from jobqueue.simulation.animation.beats import Beat
 from jobqueue.simulation.animation.placed_captions import PlacedGuide, place_guide
+from jobqueue.simulation.citations import Rule
 from jobqueue.simulation.guarantees.checker import guarantees_after
 from jobqueue.simulation.guarantees.invariants import Invariant
-from jobqueue.simulation.narration import Rule
 from jobqueue.simulation.saved_runs.recipe import Recipe
 from jobqueue.simulation.scenario import Promises
 from webui.board.plan import plan_of

@@ -14,7 +14,7 @@ from markupsafe import Markup
 
 from jobqueue.simulation.drawing.svg import tag
 from jobqueue.simulation.load import LoadRun, Sample, curves, verdict_of
-from jobqueue.simulation.load.run import slowdown
+from jobqueue.simulation.load.bank import slowdown
 from jobqueue.simulation.load.settings import BANK_CAPACITY, SECONDS, TIMEOUT_MILLIS
 from jobqueue.simulation.load.verdict import STUCK, UNFAIR
 from jobqueue.wording import plural

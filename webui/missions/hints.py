@@ -14,9 +14,9 @@ from threading import Lock, Timer
 from flask import current_app
 
 from jobqueue.simulation.missions import MISSIONS, Mission, Move, Play, played
+from jobqueue.simulation.missions.fingerprint import fingerprint
 from jobqueue.simulation.missions.mission import codes_of, moves_of
 from jobqueue.simulation.missions.proofs import proofs
-from jobqueue.simulation.missions.search import fingerprint
 from webui.background import IN_BROWSER, Background, output_of
 
 MOST_CACHED = 5000

@@ -18,8 +18,9 @@ from jobqueue.simulation.animation import beat_texts
 from jobqueue.simulation.animation.moves import Move, empty_move, move_of
 from jobqueue.simulation.animation.source import MOST_IN_LINE, Source
 from jobqueue.simulation.chronicle import EmptyPolls, Entry
+from jobqueue.simulation.citations import Rule
 from jobqueue.simulation.guarantees.checker import Violation
-from jobqueue.simulation.narration import Rule, due
+from jobqueue.simulation.narration import due
 
 Credit = tuple[tuple[str, int], ...]
 """Each tenant with its credit, in alphabetical order."""

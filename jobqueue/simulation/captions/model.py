@@ -35,7 +35,8 @@ def filled(words: str, value: str) -> str:
     >>> filled("{} crash[es]", "1"), filled("{} crash[es]", "3")
     ('1 crash', '3 crashes')
     """
-    return re.sub(r"\[(\w+)\]", "" if value == "1" else r"\1", words).format(value)
+    ending = "" if value == "1" else r"\1"  # \1 is what is between the brackets
+    return re.sub(r"\[(\w+)\]", ending, words).format(value)
 
 
 @dataclass(frozen=True, slots=True)
@@ -135,7 +136,7 @@ class Knob:
         invitation: what to try, with {} for a stop's value: "Make the lease {}".
         suggested: the value of the stop that teaches most.
         question: what trying it finds out.
-        turn: takes a scenario and a value, and returns the scenario with that value.
+        turn: takes a scenario and a value, and returns the scenario with that value (`scenarios/knobs.py`).
         stops: two to four, from top to bottom.
         unit: "s" or "ms" if the values are milliseconds.
         shares_axis: whether the stops' pictures have one axis. If not, even the shortest run fills the width.
@@ -155,13 +156,16 @@ class Knob:
 
     def label(self, value: int | str) -> str:
         """Return a value as people read it."""
-        return f"{int(value) / 1000:g} s" if self.unit == "s" else f"{value} {self.unit}".strip()
+        if self.unit == "s":
+            return f"{int(value) / 1000:g} s"
+        return f"{value} {self.unit}".strip()
 
     def name_at(self, story: str, stop: Stop) -> str:
         """Return the name of the story's variant for one knob value, such as "zombie_lease_40_s"."""
-        return (
-            f"{story}_{self.name}_{self.label(stop.value).replace(' ', '_').lower()}" if stop.answer else story
-        )
+        if stop.answer is None:  # the story's own value
+            return story
+        value = self.label(stop.value).replace(" ", "_").lower()
+        return f"{story}_{self.name}_{value}"
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,4 +1,11 @@
-"""Mistakes about the end of a lease."""
+"""Queues with a deliberate mistake about the end of a lease.
+
+Each flaw is two classes. A private `Lifecycle` overrides the one rule that is wrong, and a public `FlawedQueue`
+uses it. The board shows the overriding method beside the right one, so its source is text for learners. Stories
+and missions refer to these classes in a `Flaw`.
+
+`Lifecycle.due_at` says when the queue next has to look at a job: for a running one, when its lease ends.
+"""
 
 from typing import Any
 

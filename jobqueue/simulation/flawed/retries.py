@@ -1,4 +1,11 @@
-"""Mistakes about backoff, new sets of attempts, and what a queue still knows when it restarts."""
+"""Queues with a deliberate mistake about backoff or redrives, and logs that lose something in a restart.
+
+Each flaw is two classes. A private `Lifecycle` overrides the one rule that is wrong, and a public `FlawedQueue`
+uses it. The board shows the overriding method beside the right one, so its source is text for learners. Stories
+and missions refer to these classes in a `Flaw`.
+
+The two logs at the end are for missions, whose queue rebuilds itself from its log (`missions/play.py`).
+"""
 
 from typing import Any
 

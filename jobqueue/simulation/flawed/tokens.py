@@ -1,4 +1,9 @@
-"""Mistakes about tokens and races: accepting the wrong report, reusing tokens, checking before acting."""
+"""Queues with a deliberate mistake about tokens, and one with a race between two polls.
+
+Each flaw is two classes. A private `Lifecycle` overrides the one rule that is wrong, and a public `FlawedQueue`
+uses it. The board shows the overriding method beside the right one, so its source is text for learners. Stories
+and missions refer to these classes in a `Flaw`.
+"""
 
 from dataclasses import replace
 from typing import Any
@@ -72,17 +77,19 @@ GAP_MILLIS = 10
 """The time between `ChecksThenActs` choosing a job and leasing it. A real race has a shorter gap."""
 
 
+# A simulation has no threads, so this queue imitates the race. Every operation begins with `_expire_due`, which
+# here records the job that is next (`_next` has its number, or is empty). A poll then acts on an old record.
 class ChecksThenActs(JobQueue):
     """A flawed queue with a check-then-act race: it leases the job that was next `GAP_MILLIS` earlier."""
 
     gap_millis = GAP_MILLIS  # the stage draws the look
 
     def __init__(self, *args: Any, **options: Any) -> None:
-        self._looks: dict[int, list[int]] = {}  # by instant, oldest first: what a look at its end would choose
+        self._history: dict[int, list[int]] = {}  # by instant, oldest first: `_next()` at that instant's end
         super().__init__(*args, **options)
 
     def _expire_due(self) -> int:
-        self._looks[self._now] = self._next()  # nothing has changed since the last operation ended
+        self._history[self._now] = self._next()  # nothing has changed since the last operation ended
         return super()._expire_due()
 
     def _next(self) -> list[int]:
@@ -90,10 +97,10 @@ class ChecksThenActs(JobQueue):
 
     def _seen_at(self, instant: int) -> Job | None:
         """Return the job that was next at an earlier instant, in its current state; None if there was none."""
-        until = [at for at in self._looks if at <= instant]
-        for at in until[:-1]:
-            del self._looks[at]
-        chosen = self._looks[until[-1]] if until else []
+        earlier = [at for at in self._history if at <= instant]
+        for at in earlier[:-1]:  # time only moves on, so these are never needed again
+            del self._history[at]
+        chosen = self._history[earlier[-1]] if earlier else []
         return self._store.get(id_of(chosen[0])) if chosen else None
 
     def _hand_out(self, worker_id: str, lease_millis: int, access: Access, now: int) -> Lease | None:

@@ -1,4 +1,12 @@
-"""Mistakes about who is next: slots that are lent, turns that are not taken, credit that piles up."""
+"""Queues with a deliberate mistake about who is next: band slots, tenants' turns, credit and limits.
+
+A scheduler such as `WeightedBands` is only settings. Its `begin` returns the object that keeps the state and
+makes the choices, such as `BandTurns` (see `scheduling/`). So most flaws here are three classes:
+
+    LendingTurns        the state, with the one wrong method; the board shows its source to learners
+    _Lending            settings whose `begin` returns that state
+    LendsToTheHighest   a queue that swaps the settings that it's given for those
+"""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -15,9 +23,10 @@ from jobqueue.scheduling.schedule import LaneSchedule, Scheduler
 from jobqueue.scheduling.tenants import RoundRobinTurns
 
 Open = Mapping[str, Sequence[Group]]
+"""By band, the groups of ready jobs that a poll may take from."""
 
 
-class _OtherBands(JobQueue):
+class _QueueWithFlawedBands(JobQueue):
     """A base for flawed queues that replace their `WeightedBands` scheduler with the subclass `_bands`."""
 
     _bands: type[WeightedBands] = WeightedBands
@@ -45,7 +54,7 @@ class _Lending(WeightedBands):
         return LendingTurns(self)
 
 
-class LendsToTheHighest(_OtherBands):
+class LendsToTheHighest(_QueueWithFlawedBands):
     """A flawed queue that gives an unused slot to the highest band with work, not to the next slot's."""
 
     _bands = _Lending
@@ -67,7 +76,7 @@ class _Restless(WeightedBands):
         return RestlessTurns(self)
 
 
-class MovesWhileIdle(_OtherBands):
+class MovesWhileIdle(_QueueWithFlawedBands):
     """A flawed queue whose band cycle advances on empty polls, so any band may be first after idling."""
 
     _bands = _Restless
@@ -82,7 +91,7 @@ class NoTurns(RoundRobinTurns):
 
 
 @dataclass(frozen=True, slots=True)
-class _Nobody:
+class _WithoutTurns:
     def begin(self) -> RoundRobinTurns:
         """Return a new `NoTurns`."""
         return NoTurns()
@@ -93,7 +102,7 @@ class NoTenants(JobQueue):
 
     def __init__(self, *args: Any, scheduler: Scheduler, **options: Any) -> None:
         if isinstance(scheduler, WeightedBands):
-            scheduler = replace(scheduler, tenants=_Nobody())
+            scheduler = replace(scheduler, tenants=_WithoutTurns())
         super().__init__(*args, scheduler=scheduler, **options)
 
 
@@ -133,7 +142,7 @@ class _OneForAll(WeightedBands):
         return OneTurn(self)
 
 
-class OneTurnForAllBands(_OtherBands):
+class OneTurnForAllBands(_QueueWithFlawedBands):
     """A flawed queue with one tenant rotation for all bands, so a turn in one band costs one in another."""
 
     _bands = _OneForAll

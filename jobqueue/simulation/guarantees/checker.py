@@ -58,8 +58,8 @@ class GuaranteeChecker:
     def see(self, event: Event) -> None:
         """Check an event against the events before it, then add it to the ledger."""
         for invariant in self._watched:
-            if invariant.judge and (wrong := invariant.judge(self.ledger, event, self.promises)):
-                self._record(Violation(invariant, event.seq, event.at, wrong))
+            if invariant.judge and (sentence := invariant.judge(self.ledger, event, self.promises)):
+                self._record(Violation(invariant, event.seq, event.at, sentence))
         self.ledger.note(event)
 
     def look(self, now: int, statuses: Mapping[str, str]) -> None:
@@ -77,11 +77,10 @@ class GuaranteeChecker:
 
     def _check_statuses(self, ledger: Ledger, now: int, statuses: Mapping[str, str]) -> None:
         for invariant in self._watched:
-            if invariant.look is None or (wrong := invariant.look(ledger, now, statuses)) is None:
-                continue
-            if (invariant.name, wrong) not in self._reported:
-                self._reported.add((invariant.name, wrong))
-                self._record(Violation(invariant, self.ledger.last_seq, now, wrong))
+            sentence = invariant.look(ledger, now, statuses) if invariant.look else None
+            if sentence is not None and (invariant.name, sentence) not in self._reported:
+                self._reported.add((invariant.name, sentence))
+                self._record(Violation(invariant, self.ledger.last_seq, now, sentence))
 
     def lamps(self) -> list[Guarantee]:
         """Return the current status of every guarantee, for the board's indicator lamps."""

@@ -1,13 +1,13 @@
 """The guarantees about who is next: band slots, tenant turns and limits, judged by hand-outs alone.
 
 Each check is a `Judge`, as `invariants.py` describes it. `promises.bands` is the scheduler with the band cycle,
-or None if fairness can't be checked. The counts that the checks read are `Ledger.passed` and `Ledger.gained`.
+or None if fairness can't be checked. The `Ledger` counts who was passed over, up to the previous event.
 """
 
 from jobqueue.events import Event, EventKind
 from jobqueue.model import JobStatus
 from jobqueue.scheduling import DeficitRoundRobin, RoundRobin
-from jobqueue.simulation.guarantees.ledger import JobRecord, Ledger
+from jobqueue.simulation.guarantees.ledger import JobRecord, Ledger, Waiter
 from jobqueue.simulation.scenario import Promises
 
 
@@ -37,7 +37,7 @@ def tenants_take_turns(ledger: Ledger, event: Event, promises: Promises) -> str 
             highest_costs[other.tenant] = max(highest_costs.get(other.tenant, 0), other.cost)
 
     for tenant, highest_cost in sorted(highest_costs.items()):
-        jobs, cost = ledger.gained.get((job.band, tenant), {}).get(job.tenant, (0, 0))
+        jobs, cost = ledger.share_during_wait(Waiter(job.band, tenant), job.tenant)
         words = f"while tenant {tenant} waits, {job.tenant} gets"
         if isinstance(order, RoundRobin) and jobs >= 1:
             return f"{words} {jobs + 1} jobs"
@@ -50,7 +50,7 @@ def tenants_take_turns(ledger: Ledger, event: Event, promises: Promises) -> str 
 
 def _job_handed_out(ledger: Ledger, event: Event) -> JobRecord | None:
     """Return the job of a hand-out that counts for fairness; None for any other event."""
-    if event.kind is EventKind.LEASED and ledger.is_open_hand_out(event):
+    if event.kind is EventKind.LEASED and ledger.counts_for_fairness(event):
         return ledger.job_of(event)
     return None
 

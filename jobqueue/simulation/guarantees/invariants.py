@@ -2,6 +2,10 @@
 
 The board's lamps and the tests use the same checkers. They see only what anyone can see, events and job states,
 and know nothing of how a queue is built. Each returns what is wrong as a plain sentence.
+
+To add a guarantee, write a `Judge` or a `Look`, and give it a row in `INVARIANTS` at the end. `checker.py`
+calls them, and `ledger.py` has what they know of earlier events. A *lamp* is a guarantee's indicator on the
+board.
 """
 
 from collections.abc import Callable, Mapping
@@ -21,14 +25,13 @@ from jobqueue.simulation.guarantees.ledger import ENDINGS, JobRecord, Ledger
 from jobqueue.simulation.scenario import Promises
 from jobqueue.simulation.units import seconds
 
-_REPORTS = frozenset({EventKind.COMPLETED, EventKind.FAILED, EventKind.RENEWED, EventKind.RELEASED})
-_VERBS = {
+_REPORT_VERBS = {
     EventKind.COMPLETED: "completes",
     EventKind.FAILED: "reports a failure of",
     EventKind.RENEWED: "renews its lease on",
     EventKind.RELEASED: "releases",
 }
-_ENDS = {
+_ENDING_VERBS = {
     EventKind.COMPLETED: "is completed",
     EventKind.FAILED: "fails",
     EventKind.LEASE_EXPIRED: "expires",
@@ -83,23 +86,21 @@ def current_lease(ledger: Ledger, event: Event, promises: Promises) -> str | Non
     if job is None:
         return None
     token = event.detail.get("token")
-    is_running = job.status is JobStatus.RUNNING
     is_in_time = event.at < job.lease_until or not promises.leases_end
 
     if event.kind is EventKind.REFUSED:
-        is_the_holder = is_running and job.is_open and token == job.token and is_in_time
+        is_the_holder = job.status is JobStatus.RUNNING and job.is_open and token == job.token and is_in_time
         if is_the_holder:
             return f"{job.worker} holds {job.id} until {seconds(job.lease_until)}, but the queue refuses it"
-    if event.kind not in _REPORTS:
-        return None
-
-    accepted = f"{event.worker_id} {_VERBS[event.kind]} {job.id} with token {token} and is accepted"
-    if not is_running:
-        return f"{accepted}, but no worker holds it: it is {job.status}"
-    if token != job.token:
-        return f"{accepted}, but the current lease is {job.token}, held by {job.worker}"
-    expired = f"{accepted} at {seconds(event.at)}, but that lease expired at {seconds(job.lease_until)}"
-    return None if is_in_time else expired
+    elif event.kind in _REPORT_VERBS:
+        accepted = f"{event.worker_id} {_REPORT_VERBS[event.kind]} {job.id} with token {token} and is accepted"
+        if job.status is not JobStatus.RUNNING:
+            return f"{accepted}, but no worker holds it: it is {job.status}"
+        if token != job.token:
+            return f"{accepted}, but the current lease is {job.token}, held by {job.worker}"
+        if not is_in_time:
+            return f"{accepted} at {seconds(event.at)}, but that lease expired at {seconds(job.lease_until)}"
+    return None
 
 
 def new_tokens(ledger: Ledger, event: Event, _: Promises) -> str | None:
@@ -121,7 +122,7 @@ def one_ending(ledger: Ledger, event: Event, _: Promises) -> str | None:
     if job is None:
         return None
     if event.kind in ENDINGS and not job.is_open:
-        return f"{job.id} {_ENDS[event.kind]} at {seconds(event.at)}, but no attempt was running"
+        return f"{job.id} {_ENDING_VERBS[event.kind]} at {seconds(event.at)}, but no attempt was running"
     if event.kind is EventKind.LEASED and job.is_open:
         return f"{job.id} is handed out again, but {job.worker}'s attempt never ended"
     return None
@@ -146,7 +147,8 @@ def none_runs_past_its_end(ledger: Ledger, now: int, statuses: Mapping[str, str]
 
 def lease_length(ledger: Ledger, event: Event, promises: Promises) -> str | None:
     """Return a message if a lease lasts longer than requested, or a renewal shortens it."""
-    job, longest = ledger.job_of(event), promises.longest_lease_millis
+    job = ledger.job_of(event)
+    longest = promises.longest_lease_millis
     if event.kind not in {EventKind.LEASED, EventKind.RENEWED} or job is None:
         return None
     until = event.detail["lease_until"]
@@ -193,14 +195,12 @@ def rests(ledger: Ledger, event: Event, promises: Promises) -> str | None:
         return None
     rule = RetryRule(promises.policy, promises.jitter)
     # At least attempt 1: a flawed queue can schedule a retry for a job with no attempt counted.
-    due = rule.delay_millis(job.id, max(1, job.attempts), job.generation, job.rest_millis)
+    expected = rule.delay_millis(job.id, max(1, job.attempts), job.generation, job.rest_millis)
     # The queue caps `run_at` at the largest integer that it can store.
-    if event.detail["run_at"] == min(event.at + due, LARGEST_INTEGER):
+    if event.detail["run_at"] == min(event.at + expected, LARGEST_INTEGER):
         return None
-    found = event.detail["run_at"] - event.at
-    return (
-        f"{job.id} backs off for {seconds(found)} after attempt {job.attempts}; the policy says {seconds(due)}"
-    )
+    actual = seconds(event.detail["run_at"] - event.at)
+    return f"{job.id} backs off for {actual} after attempt {job.attempts}; the policy says {seconds(expected)}"
 
 
 # -- nothing is lost -------------------------------------------------------------------------------------

@@ -1,11 +1,13 @@
 """A ledger of jobs, kept from events alone: each job as the queue's events describe it so far.
 
-It applies no rule of the queue and believes every event, so it works for flawed queues too.
+It applies no rule of the queue and believes every event, so it works for flawed queues too. `checker.py` keeps
+one up to date, and the checks in `invariants.py` and `fairness.py` compare each new event with it.
 """
 
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from jobqueue.events import Event, EventKind
 from jobqueue.model import BANDS, JobStatus, band_of
@@ -49,6 +51,20 @@ class JobRecord:
         return band_of(self.priority)
 
 
+class Waiter(NamedTuple):
+    """A tenant that has a ready job in a band."""
+
+    band: str
+    tenant: str
+
+
+class Share(NamedTuple):
+    """How many jobs a tenant has got, and their total cost."""
+
+    jobs: int = 0
+    cost: int = 0
+
+
 class Ledger:
     """All jobs according to the events so far, and how often each band and tenant was passed over.
 
@@ -56,7 +72,6 @@ class Ledger:
         jobs: by id, without those that retention has dropped.
         tokens: every token that was ever handed out.
         passed: for each band, the hand-outs to others in a row while it had a ready job.
-        gained: for each (band, waiting tenant), the (jobs, cost) that each other tenant got during that wait.
         paused: the job types that are paused.
         submitted: how many jobs were ever submitted; `dropped` counts those that retention has deleted.
         last_seq: the number of the latest event.
@@ -66,11 +81,11 @@ class Ledger:
         self.jobs: dict[str, JobRecord] = {}
         self.tokens: set[str] = set()
         self.passed = Counter[str]()
-        self.gained: dict[tuple[str, str], dict[str, tuple[int, int]]] = {}
         self.paused: set[str] = set()
         self.submitted = 0
         self.dropped = 0
         self.last_seq = 0
+        self._shares: dict[Waiter, dict[str, Share]] = {}  # what each other tenant has got during that wait
 
     def job_of(self, event: Event) -> JobRecord | None:
         """Return the job that an event is about, as it was before this event."""
@@ -80,7 +95,11 @@ class Ledger:
         """Yield the jobs that wait and are due at an instant."""
         return (job for job in self.jobs.values() if job.status is JobStatus.PENDING and job.run_at <= at)
 
-    def is_open_hand_out(self, event: Event) -> bool:
+    def share_during_wait(self, waiter: Waiter, tenant: str) -> Share:
+        """Return what a tenant has got in the waiter's band, for as long as the waiter has been waiting."""
+        return self._shares.get(waiter, {}).get(tenant, Share())
+
+    def counts_for_fairness(self, event: Event) -> bool:
         """Return whether a hand-out counts for fairness checks: no type filter, and no type is paused."""
         return event.detail.get("types") is None and not self.paused
 
@@ -146,7 +165,7 @@ class Ledger:
     def _note_hand_out(self, job: JobRecord, event: Event) -> None:
         # A hand-out that doesn't count for fairness passes over nobody, which resets every counter.
         waiting = []
-        if self.is_open_hand_out(event):
+        if self.counts_for_fairness(event):
             waiting = [other for other in self.ready(event.at) if other is not job]
         self._count_for_bands(job, waiting)
         self._count_for_tenants(job, waiting)
@@ -168,13 +187,12 @@ class Ledger:
 
     def _count_for_tenants(self, served: JobRecord, waiting: list[JobRecord]) -> None:
         """Count a hand-out against each tenant of its band that waits. Forget those that wait no more."""
-        still_waiting = {(job.band, job.tenant) for job in waiting} - {(served.band, served.tenant)}
-        self.gained = {place: gains for place, gains in self.gained.items() if place in still_waiting}
-        for band, tenant in still_waiting:
-            if band == served.band:
-                gains = self.gained.setdefault((band, tenant), {})
-                jobs, cost = gains.get(served.tenant, (0, 0))
-                gains[served.tenant] = (jobs + 1, cost + served.cost)
+        waiters = {Waiter(job.band, job.tenant) for job in waiting} - {Waiter(served.band, served.tenant)}
+        self._shares = {waiter: self._shares.get(waiter, {}) for waiter in waiters}
+        for waiter in waiters:
+            if waiter.band == served.band:
+                before = self.share_during_wait(waiter, served.tenant)
+                self._shares[waiter][served.tenant] = Share(before.jobs + 1, before.cost + served.cost)
 
 
 def _wait_again(job: JobRecord, event: Event) -> None:

@@ -7,7 +7,7 @@ from jobqueue.simulation.load.run import LoadRun
 from jobqueue.simulation.load.settings import SECONDS
 
 Curves = dict[str, Sequence[float]]
-"""A number for each second, by the curve's look, from back to front."""
+"""A number for each second, by the curve's look (a class of `drawing/plot_style.py`), from back to front."""
 
 _SMOOTHING_SECONDS = 2
 
@@ -46,11 +46,13 @@ def draw(run: LoadRun, curves: Curves, summary: str, *, unit: str = "", full: in
         full: the scale reaches at least this high, so that runs can be compared.
         front: SVG to draw over the curves.
     """
-    top = plot.round_top(max(full, *(max(numbers) for numbers in curves.values())))
+    highest = max(max(numbers) for numbers in curves.values())
+    top = plot.round_top(max(full, highest))
     marks = [plot.curve(numbers, top, look) for look, numbers in curves.items()]
     if outage := run.settings.outage:
-        # Positions are fractions of the run's length. The shade goes first, to be behind the curves.
-        marks.insert(0, plot.shade(outage.start / 1000 / SECONDS, outage.stop / 1000 / SECONDS))
+        marks.insert(
+            0, plot.shade(_share_of_run(outage.start), _share_of_run(outage.stop))
+        )  # behind the curves
     return plot.plot([*marks, front], top, lambda number: f"{number:,}{unit}", summary)
 
 
@@ -58,6 +60,11 @@ def time_axis(run: LoadRun) -> str:
     """Return the strip of seconds that stands below the curves. A second line names the outage."""
     html = plot.axis(plot.label(f"{second} s", second / SECONDS) for second in range(0, SECONDS + 1, 30))
     if outage := run.settings.outage:
-        # In the middle of the outage; its ends are in milliseconds.
-        html += plot.axis([plot.label("bank down", (outage.start + outage.stop) / 2000 / SECONDS)])
+        middle = (outage.start + outage.stop) / 2
+        html += plot.axis([plot.label("bank down", _share_of_run(middle))])
     return html
+
+
+def _share_of_run(millis: float) -> float:
+    """Return where an instant is in the run, from 0 to 1."""
+    return millis / 1000 / SECONDS

@@ -5,12 +5,15 @@ from dataclasses import dataclass
 from jobqueue.arguments import check_integer
 
 SECONDS = 120
+"""How long a run lasts."""
 TROUBLE_SECOND = 20
 """When the outage begins, and when the burst arrives."""
 BANK_CAPACITY = 20
 """How many calls the bank serves at full speed. More calls share that capacity."""
 TIMEOUT_MILLIS = 1000
+"""How long a worker waits for the bank before it reports a failure."""
 DEADLINE_MILLIS = 5000
+"""How long after its submit a job is given up, if deadlines are on."""
 
 BOUNDS = {
     "arrivals": range(5, 81),
@@ -21,6 +24,7 @@ BOUNDS = {
     "backoff_millis": range(0, 10_001, 500),
     "burst": range(2001),
 }
+"""The range of each number in `LoadSettings`. Only its ends are enforced; the step is for the page's slider."""
 
 
 @dataclass(frozen=True, slots=True)

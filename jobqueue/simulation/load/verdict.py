@@ -1,4 +1,9 @@
-"""Says in one sentence how a run went, from its samples alone."""
+"""Says in one sentence how a load run went, from its samples alone.
+
+    Recovers. The backlog is gone 12 s after the outage, and no job dies: spare capacity works off a peak of ...
+
+The *backlog* is the jobs that wait, and the *trouble* is the outage or the burst.
+"""
 
 from typing import NamedTuple
 
@@ -32,32 +37,55 @@ def verdict_of(run: LoadRun) -> Verdict:
     The verdict also counts the dead letters, since a cure can cause some.
     """
     settings = run.settings
-    gone = gone_at(run)  # 0 if there never was a backlog, None if it stays
-    trend = run.rate("backlog", SECONDS, _LAST_SECONDS)
-    noticeable = _NOTICEABLE * settings.arrivals
-    keeps_dying = run.rate("dead", SECONDS, _LAST_SECONDS) > noticeable
-    backlog_stays = gone is None and trend > -noticeable
-    if keeps_dying or backlog_stays:
+    if _is_stuck(run):
         return _stuck(run)
 
     last = run.samples[-1]
     deaths = _deaths(last.dead)
     slowest_millis = max(sample.slowest_wait_millis for sample in run.samples)
     longest = f"{slowest_millis / 1000:.1f} s"
-    if gone == 0 and last.dead:
-        reason = "they're given up before they pile up"
-        return Verdict(RECOVERS, f"The backlog stays small, but {deaths}", reason)
-    if gone == 0:
+
+    if not _seconds_with_backlog(run):
+        if last.dead:
+            return Verdict(
+                RECOVERS, f"The backlog stays small, but {deaths}", "they're given up before they pile up"
+            )
         return Verdict(KEEPS_UP, f"The backlog stays small, and {deaths}", f"the slowest jobs wait {longest}")
+
     if settings.neighbour:
         order = "tenants take turns" if settings.turns else "jobs run in order of arrival"
         word = UNFAIR if slowest_millis > _FAIR_WAIT_MILLIS and not settings.turns else RECOVERS
         return Verdict(word, f"bo waits up to {longest} beside acme's burst, and {deaths}", order)
+
+    gone = _backlog_gone_at(run)
     if gone is None:
+        shrinking = -run.rate("backlog", SECONDS, _LAST_SECONDS)
         left = f"{last.backlog:,} jobs still wait at {SECONDS} s"
-        return Verdict(RECOVERS, f"The backlog shrinks by {-trend:.0f} a second, and {deaths}", left)
+        return Verdict(RECOVERS, f"The backlog shrinks by {shrinking:.0f} a second, and {deaths}", left)
+
     claim = f"The backlog is gone {_recovery_time(settings, gone)}, and {deaths}"
     return Verdict(RECOVERS, claim, _why_it_recovers(run, longest))
+
+
+def _is_stuck(run: LoadRun) -> bool:
+    """Return whether, at the run's end, jobs keep dying or there is a backlog that doesn't shrink."""
+    noticeable = _NOTICEABLE * run.settings.arrivals
+    keeps_dying = run.rate("dead", SECONDS, _LAST_SECONDS) > noticeable
+    has_backlog = bool(_seconds_with_backlog(run)) and _backlog_gone_at(run) is None
+    is_shrinking = run.rate("backlog", SECONDS, _LAST_SECONDS) <= -noticeable
+    return keeps_dying or (has_backlog and not is_shrinking)
+
+
+def _seconds_with_backlog(run: LoadRun) -> list[int]:
+    """Return the seconds at which more jobs wait than arrive in one. Fewer wait by chance."""
+    return [second for second, sample in enumerate(run.samples) if sample.backlog > run.settings.arrivals]
+
+
+def _backlog_gone_at(run: LoadRun) -> int | None:
+    """Return the first second after the last backlog at which no job waits; None if there is no such second."""
+    last_backlog = max(_seconds_with_backlog(run), default=0)
+    later = range(last_backlog, len(run.samples))
+    return next((second for second in later if run.samples[second].backlog == 0), None)
 
 
 def _deaths(dead: int) -> str:
@@ -86,19 +114,8 @@ def _why_it_recovers(run: LoadRun, longest_wait: str) -> str:
     return f"spare capacity works off a peak of {peak:,} jobs"
 
 
-def gone_at(run: LoadRun) -> int | None:
-    """Return the second at which the backlog is gone: 0 if there never was one, and None if it stays.
-
-    A backlog is more than a second's arrivals; fewer jobs wait by chance. It's gone when nothing is left.
-    """
-    backlogs = [sample.backlog for sample in run.samples]
-    large = [second for second, backlog in enumerate(backlogs) if backlog > run.settings.arrivals]
-    if not large:
-        return 0
-    return next((second for second in range(large[-1], len(backlogs)) if backlogs[second] == 0), None)
-
-
 def _stuck(run: LoadRun) -> Verdict:
+    """Return the verdict on a run that is stuck."""
     settings = run.settings
     last = run.samples[-1]
     was_healthy = not run.samples[TROUBLE_SECOND].wasted

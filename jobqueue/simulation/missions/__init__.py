@@ -7,7 +7,7 @@ play.py      `Play`: makes moves on the real queue, and sees when the promise br
 words.py     the texts about a play: jobs, workers, and what each move did
 staged.py    a play as an animation for the board
 rules.py     the flawed rule as the listing beside a play, from rules.toml
-search.py    finds the fewest moves that win
+search.py    finds the fewest moves that win; fingerprint.py tells its states apart
 hint.py      that search in a process of its own
 proofs.py    what the search has proven about each mission, from proofs.toml
 """

@@ -1,4 +1,8 @@
-"""Missions, chapter three: fairness, limits and stores."""
+"""Missions, chapter three: fairness, limits and stores.
+
+`mission.py` explains the fields. A new mission also needs a place in `CHAPTERS` in `__init__.py`, a listing in
+`rules.toml`, and a proof, which `jobkit verify missions --write` writes.
+"""
 
 from jobqueue.queue import JobQueue
 from jobqueue.scheduling import Limits, WeightedBands
@@ -20,7 +24,7 @@ NOISY_NEIGHBOUR = Mission(
     name="noisy_neighbour",
     title="Two in a row",
     goal="Let acme have two jobs in a row while bo is waiting.",
-    story=("Two customers share this queue, acme and bo. They take turns, or so they've been promised."),
+    story="Two customers share this queue, acme and bo. They take turns, or so they've been promised.",
     nudge="acme has to have two jobs in line before bo has one.",
     flaw=Flaw(
         queue=flawed.NoTenants,
@@ -87,7 +91,7 @@ BATCH = Mission(
     flaw=Flaw(
         queue=flawed.LimitOncePerBatch,
         changed=flawed.LimitOncePerBatch,
-        breaks=("The limit isn't checked within a batch. The larger the batch, the more jobs run."),
+        breaks="The limit isn't checked within a batch. The larger the batch, the more jobs run.",
         lamp="limits_hold",
     ),
     moves=(
@@ -113,7 +117,7 @@ LOST_ORDER = Mission(
     name="lost_order",
     title="The lost order",
     goal="Lose a job that the queue has accepted.",
-    story=("The queue writes down everything that happens. After a crash it reads its log and goes on."),
+    story="The queue writes down everything that happens. After a crash it reads its log and goes on.",
     nudge="The queue has to crash before it has written down an order.",
     flaw=Flaw(
         queue=JobQueue,
@@ -186,7 +190,7 @@ TWO_MAILS = Mission(
         _TEN_SECONDS,
     ),
     jobs=(Task(0, "mail"),),
-    missing=("Receivers must tolerate duplicates: they remember the ids of jobs that took effect."),
+    missing="Receivers must tolerate duplicates: they remember the ids of jobs that took effect.",
     elsewhere=(
         "No queue delivers exactly once. Payment services ask for an idempotency key for this reason: the "
         "second request with the same key changes nothing. A plain mail server takes no key, so this cure "

@@ -4,7 +4,7 @@ The arguments are the mission's name, the codes of the moves made so far, how ma
 time limit in seconds. It prints a JSON object. `way` has the codes of a shortest win, or null if none was
 found. `is_complete` is false if the search gave up early.
 
-The program that starts it can go on meanwhile, and can end it.
+`webui/missions/hints.py` starts it, can go on meanwhile, and can end it.
 """
 
 import json
@@ -20,19 +20,22 @@ from jobqueue.simulation.missions.search import search
 MOST_BYTES = 1_000_000_000
 
 
-def main(name: str, made: str, bound: str, seconds: str) -> None:
+def main(name: str, move_codes: str, bound: str, seconds: str) -> None:
     """Search for a win at low process priority, so that pages stay fast; print the result as JSON."""
     if hasattr(os, "nice"):  # Windows has none
         os.nice(10)
     mission = find_mission(name)
+    made = moves_of(mission, move_codes)
+
     clock = SystemClock()
     ends_at = clock.now() + int(seconds) * 1000
-    found = search(mission, int(bound), made=moves_of(mission, made), is_over=lambda: clock.now() > ends_at)
+    found = search(mission, int(bound), made=made, is_over=lambda: clock.now() > ends_at)
+
     way = None if found.way is None else [move.code for move in found.way]
     sys.stdout.write(json.dumps({"way": way, "is_complete": found.is_complete}))
 
 
-def _bound_memory() -> None:
+def _limit_memory() -> None:
     """Let a search that needs too much memory fail, where the system can do that (not on Windows and macOS)."""
     with suppress(ImportError, ValueError, OSError):
         import resource  # noqa: PLC0415
@@ -41,5 +44,5 @@ def _bound_memory() -> None:
 
 
 if __name__ == "__main__":
-    _bound_memory()
+    _limit_memory()
     main(*sys.argv[1:])

@@ -1,4 +1,8 @@
-"""Missions, chapter one: leases and zombies."""
+"""Missions, chapter one: leases and zombies.
+
+`mission.py` explains the fields. A new mission also needs a place in `CHAPTERS` in `__init__.py`, a listing in
+`rules.toml`, and a proof, which `jobkit verify missions --write` writes.
+"""
 
 from jobqueue.simulation import flawed
 from jobqueue.simulation.missions.mission import Mission, Move
@@ -11,7 +15,7 @@ ZOMBIE = Mission(
     name="zombie",
     title="The late report",
     goal="Get the queue to accept a report from a worker that has lost its job.",
-    story=("One mail has to be sent. Worker A can take it, on a lease of 10 s. You decide what happens next."),
+    story="One mail has to be sent. Worker A can take it, on a lease of 10 s. You decide what happens next.",
     nudge="A's lease has to expire while A still holds J1.",
     flaw=Flaw(
         queue=flawed.BelievesAnybody,
@@ -44,7 +48,7 @@ AT_ONCE = Mission(
     flaw=Flaw(
         queue=flawed.ChecksThenActs,
         changed=flawed.ChecksThenActs,
-        breaks=("Between looking and taking, the other worker takes the same job. Both send the mail."),
+        breaks="Between looking and taking, the other worker takes the same job. Both send the mail.",
         lamp="one_worker",
         method="_hand_out",
     ),

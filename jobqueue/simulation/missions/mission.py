@@ -1,4 +1,9 @@
-"""The parts of a mission: its flawed rule, the guarantee to break, its moves, and the mail receiver."""
+"""What a mission is made of. In a mission, the learner picks moves until a flawed queue breaks a guarantee.
+
+`leases.py`, `retries.py` and `fairness.py` have the built-in missions, and `play.py` carries out the moves. A
+*lamp* is a guarantee, named after its indicator on the board. The *receiver* is where a job's work takes
+effect, such as a customer's inbox.
+"""
 
 import json
 import re
@@ -72,7 +77,7 @@ class Move:
     """One action that the learner can take in a mission, such as "A polls" or "10 s pass".
 
     Args:
-        verb: which method of `Play` makes it happen.
+        verb: what happens: a key of `_TEXTS`, or "passes" (time), or "submits" (a job).
         who: the worker, the tenant, or the job that it is about.
         millis: how much time passes.
         task: what is submitted.
@@ -221,7 +226,10 @@ def test_{function}(right: bool) -> None:
 
 
 def short_name(mission: Mission) -> str:
-    """Return a mission's name as a Python identifier, without the encoded settings of a learner's own."""
+    """Return a mission's name as a Python identifier.
+
+    Of a learner's own, "own.by_id.one_worker.5.1-..." (see `own.py`), it keeps "own_by_id_one_worker".
+    """
     return "_".join(mission.name.split(".")[:3])
 
 

@@ -1,16 +1,16 @@
 """Missions that learners make in the free lab: its jobs and rules, one of them wrong, and a promise to break.
 
-Such a mission is its name, such as `own.by_id.one_worker.5.1-...`, so a link can share it.
+All of such a mission is in its name, such as `own.by_id.one_worker.5.1-...`, so a link can share it.
 The parts are "own", the flaw, the promise, the search's bound, and the free lab as `link.encode` writes it.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from dataclasses import replace
 
 from jobqueue.scheduling import StrictPriority
 from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.guarantees.invariants import INVARIANTS
-from jobqueue.simulation.missions.mission import LAMPS, Mission, Move
+from jobqueue.simulation.missions.mission import LAMPS, LEASE_MILLIS, Mission, Move
 from jobqueue.simulation.saved_runs.free_lab import FREE, FreeLab
 from jobqueue.simulation.saved_runs.link import decode, encode
 from jobqueue.simulation.saved_runs.parameters import Parameter, Unit
@@ -21,7 +21,7 @@ from jobqueue.simulation.scenario import Promises, Scenario, Task
 OWN = "own"
 MOST_JOBS = 12
 _MOST_WORKERS = 3
-_TURNS = frozenset({"bands_get_slots", "tenants_take_turns"})  # the guarantees about fairness
+_FAIRNESS_PROMISES = frozenset({"bands_get_slots", "tenants_take_turns"})
 
 FLAWS = {
     name.removeprefix("flawed_"): scenario
@@ -65,21 +65,21 @@ PARTS = (
 def example_of(flaw: str) -> str:
     """Return the encoded name of an example custom mission for this flaw: a small one that can be won."""
     wrong = FLAWS[flaw].flaw
-    lamp = "" if wrong is None else wrong.lamp
+    promise = "" if wrong is None else wrong.lamp
     tasks = [Task(0, "mail")]
     rules = RuleSettings(max_attempts=2, base_backoff_millis=0, max_backoff_millis=0)
-    # A lamp is a guarantee's name; "rests" is the one about backoff. Some need more than one plain job.
-    if lamp == "rests":
+    # Some promises can't be broken with one plain job.
+    if promise == "rests":  # the one about backoff
         rules = RuleSettings(max_attempts=3, base_backoff_millis=3000, max_backoff_millis=4000)
-    elif lamp == "limits_hold":
+    elif promise == "limits_hold":
         rules = replace(rules, max_running_per_tenant=2)
         tasks = [Task(0, "mail", times=4)]
-    elif lamp in _TURNS:
+    elif promise in _FAIRNESS_PROMISES:
         rules = replace(rules, cycle="HN")
         tasks = [Task(0, "payment", priority=1, tenant=tenant, times=2) for tenant in ("acme", "bo")]
         tasks += [Task(0, "mail", tenant=tenant) for tenant in ("acme", "bo")]
     recipe = Recipe(FREE, seed=1, rules=rules, free=FreeLab(tuple(tasks)))
-    return own_name(recipe, flaw, promise=lamp, bound="6")
+    return own_name(recipe, flaw, promise, bound="6")
 
 
 def own_name(recipe: Recipe, flaw: str, promise: str, bound: str) -> str:
@@ -92,7 +92,7 @@ def own_name(recipe: Recipe, flaw: str, promise: str, bound: str) -> str:
     for part in PARTS:
         part.check(chosen[part.name])
     scenario = recipe.scenario()
-    needed = FLAWS[flaw].options
+    needed = FLAWS[flaw].options  # what the flaw's own story needs, for the flaw to matter
     jobs = sum(task.times for task in scenario.tasks)
     if jobs > MOST_JOBS:
         raise ValueError(f"bound: {jobs} jobs are too many for a search; it takes at most {MOST_JOBS}")
@@ -110,23 +110,24 @@ def parts_of(name: str) -> tuple[Recipe, dict[str, str]]:
     """Decode the name of a learner's own mission into its recipe, and its flaw, promise and bound.
 
     Raises:
-        LookupError: it has a part that there isn't.
+        LookupError: a part is missing or invalid.
     """
-    # A missing part becomes "", so that the checks below refuse it with their own message.
-    _, flaw, promise, bound, code, *_ = [*name.split("."), "", "", "", ""]
+    # A missing part stays "", so that the checks below refuse it with their own message.
+    given = dict(zip(("own", "flaw", "promise", "bound", "code"), name.split("."), strict=False))
+    parts = {part.name: given.get(part.name, "") for part in PARTS}
     try:
-        recipe = decode(code)[0]
-        own_name(recipe, flaw, promise, bound)  # only for its checks
+        recipe = decode(given.get("code", ""))[0]
+        own_name(recipe, **parts)  # only for its checks
     except ValueError as wrong:
         raise LookupError(f"{name[:60]!a} isn't a mission: {wrong}") from wrong
-    return recipe, {"flaw": flaw, "promise": promise, "bound": bound}
+    return recipe, parts
 
 
 def own_mission(name: str) -> Mission:
     """Build a learner's own mission from the settings encoded in its name.
 
     Raises:
-        LookupError: the name has a part that there isn't.
+        LookupError: a part of the name is missing or invalid.
     """
     recipe, parts = parts_of(name)
     scenario = recipe.scenario()
@@ -162,27 +163,28 @@ def _single_tasks(tasks: Iterable[Task]) -> Iterable[Task]:
             yield replace(task, at=task.at + number * task.every_millis, times=1)
 
 
-def _moves(scenario: Scenario, promise: str, flaw: str) -> Iterable[Move]:
-    """Yield only the moves that can matter for a guarantee, since each extra move slows the search."""
-    workers: Sequence[str] = [habits.name for habits in scenario.workers[:_MOST_WORKERS]] or ["A"]
+def _moves(scenario: Scenario, promise: str, flaw: str) -> list[Move]:
+    """Return only the moves that can matter for a guarantee, since each extra move slows the search."""
+    workers = [habits.name for habits in scenario.workers[:_MOST_WORKERS]] or ["A"]
     first = workers[0]
-    if promise in _TURNS:
-        yield Move("works", first)
-        for task in scenario.tasks:
-            who = "The producer" if task.tenant == "default" else task.tenant
-            yield Move("submits", who, task=replace(task, at=0, times=1, every_millis=0))
-        return
-    for name in workers:
-        yield Move("polls", name)
+
+    if promise in _FAIRNESS_PROMISES:
+        return [Move("works", first), *(_submit_move(task) for task in scenario.tasks)]
+
+    polls = [Move("polls", name) for name in workers]
     if promise == "limits_hold":
-        yield Move("polls_for_two", workers[-1])
-        yield Move("succeeds", first)
-        return
-    yield Move("succeeds", first)
-    yield Move("fails", first)
-    yield Move("renews", first)
-    yield Move("passes", millis=10_000)
+        return [*polls, Move("polls_for_two", workers[-1]), Move("succeeds", first)]
+
+    reports = [Move(verb, first) for verb in ("succeeds", "fails", "renews")]
+    moves = [*polls, *reports, Move("passes", millis=LEASE_MILLIS)]
     if flaw == "check_then_act":
-        yield Move("passes", millis=20)  # it hands out what it saw a moment ago
+        moves.append(Move("passes", millis=20))  # longer than its race's gap, `flawed.tokens.GAP_MILLIS`
     if "redrive" in flaw or promise == "attempts_count":
-        yield Move("redrives", "J1")
+        moves.append(Move("redrives", "J1"))
+    return moves
+
+
+def _submit_move(task: Task) -> Move:
+    """Return the move that submits one more job like a task's."""
+    who = "The producer" if task.tenant == "default" else task.tenant
+    return Move("submits", who, task=replace(task, at=0, times=1, every_millis=0))

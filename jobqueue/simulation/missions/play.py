@@ -2,6 +2,9 @@
 
 A play is its list of moves and nothing else: the same moves lead to the same state, so going back, sharing and
 searching are all a matter of playing a list again.
+
+`make` carries out one move. A new verb needs a method here with a row in `_carry_out`, a case in
+`_is_possible`, and a text in `mission.py`.
 """
 
 from collections.abc import Callable, Iterable, Sequence
@@ -53,6 +56,9 @@ class Play:
     Attributes:
         hands: what each worker believes that it holds, oldest first.
         steps: the moves so far.
+        watch: checks the queue's guarantees.
+        receiver: where the jobs' work takes effect.
+        queue: the queue. A restart replaces it, and with it `clock` and `log`.
     """
 
     def __init__(self, mission: Mission, *, right: bool = False) -> None:
@@ -66,8 +72,7 @@ class Play:
         self.receiver = self._flawed_or_right(Receiver)()
         self._survived: tuple[Event, ...] = ()  # what the queue had written down before its last crash
         self._last_hand_out: dict[str, Lease] = {}  # each job's latest lease
-        self._found: Violation | None = None  # a violation that the events don't show, so `watch` misses it
-        self._remark = ""  # of the move that is being made; see `Step`
+        self._own_violation: Violation | None = None  # one that the events don't show, so `watch` misses it
         self._listen_to(self._new_queue(self.clock))
         for task in mission.jobs:
             self.clock.advance_to(task.at)
@@ -75,7 +80,7 @@ class Play:
                 self._submit(task)
             self._check_guarantees()
 
-    # -- looking -----------------------------------------------------------------------------------------
+    # -- state -------------------------------------------------------------------------------------------
 
     def now(self) -> int:
         """Return the present instant."""
@@ -88,8 +93,8 @@ class Play:
     @property
     def violation(self) -> Violation | None:
         """The violation of the mission's guarantee; None while the guarantee holds."""
-        if self._found is not None:
-            return self._found
+        if self._own_violation is not None:
+            return self._own_violation
         for violation in self.watch.violations:
             if violation.invariant.name == self.mission.flaw.lamp:
                 return violation
@@ -102,7 +107,7 @@ class Play:
 
     def moves(self) -> list[Move]:
         """Return the moves that are possible now; an empty list after a win."""
-        return [] if self.is_won else [move for move in self.mission.moves if self._makes_sense(move)]
+        return [] if self.is_won else [move for move in self.mission.moves if self._is_possible(move)]
 
     def timeline(self) -> Timeline:
         """Return the play's `Timeline`: which worker held which job, and when."""
@@ -120,15 +125,17 @@ class Play:
         if move not in self.moves():
             raise ValueError(f"{move.text!a} is not possible now")
         entries_before = len(self.chronicle)
-        self._remark = ""
         waiting = {job.id: job.run_at for job in self.watch.ledger.jobs.values() if job.run_at > self.now()}
-        getattr(self, f"_{move.verb}")(move)  # each verb has a method below, such as `_polls`
-        self._check_guarantees()
-        due = tuple(job_id for job_id, run_at in waiting.items() if run_at <= self.now())
-        self.steps.append(Step(move, due, tuple(self.chronicle.since(entries_before)), self._remark))
-        return self.steps[-1]
 
-    def _makes_sense(self, move: Move) -> bool:
+        remark = self._carry_out(move)
+        self._check_guarantees()
+
+        due = tuple(job_id for job_id, run_at in waiting.items() if run_at <= self.now())
+        step = Step(move, due, tuple(self.chronicle.since(entries_before)), remark or "")
+        self.steps.append(step)
+        return step
+
+    def _is_possible(self, move: Move) -> bool:
         match move.verb:
             case "polls" | "polls_for_two" | "works":
                 return not self.hands[move.who]
@@ -138,11 +145,29 @@ class Play:
                 return self.queue.view(move.who).status is DEAD
         return True
 
-    def _passes(self, move: Move) -> None:
+    def _carry_out(self, move: Move) -> str | None:
+        """Call the method for a move's verb. Some return a remark for the `Step`."""
+        methods: dict[str, Callable[[Move], str | None]] = {
+            "passes": self._pass_time,
+            "submits": self._submit_task,
+            "redrives": self._redrive,
+            "restarts": self._restart_queue,
+            "polls": self._poll,
+            "polls_for_two": self._poll_for_two,
+            "works": self._poll_and_succeed,
+            "succeeds": self._succeed,
+            "fails": self._fail,
+            "renews": self._renew,
+            "loses": self._lose_report,
+            "crashes": self._crash,
+        }
+        return methods[move.verb](move)
+
+    def _pass_time(self, move: Move) -> None:
         self.clock.advance(move.millis)
         self.queue.sweep()
 
-    def _submits(self, move: Move) -> None:
+    def _submit_task(self, move: Move) -> None:
         if move.task is not None:
             self._submit(move.task)
 
@@ -150,10 +175,10 @@ class Play:
         run_at = self.now() + task.delay_millis if task.delay_millis else None
         self.queue.submit(task.type, task.payload, task.priority, run_at, tenant=task.tenant, cost=task.cost)
 
-    def _redrives(self, move: Move) -> None:
+    def _redrive(self, move: Move) -> None:
         self.queue.redrive(move.who, actor="operator", note="try it again")
 
-    def _restarts(self, _: Move) -> None:
+    def _restart_queue(self, _: Move) -> str:
         """Let the queue forget everything but its log, and rebuild itself from that."""
         self._survived = (*self._survived, *self.log.since(0))
         before = self._statuses()
@@ -166,24 +191,69 @@ class Play:
                 changes.append(f"{job_id} is ready again.")
         if before and not changes:
             changes.append("Every job is as it was.")
-        self._remark = " ".join(["The queue crashes, reads its log, and carries on.", *changes])
+        return " ".join(["The queue crashes, reads its log, and carries on.", *changes])
 
-    # -- workers -----------------------------------------------------------------------------------------
+    # -- the workers' moves ------------------------------------------------------------------------------
 
-    def _polls(self, move: Move) -> None:
+    def _poll(self, move: Move) -> str | None:
         lease = self.queue.poll(move.who, LEASE_MILLIS)
-        self._take(move.who, [lease] if lease else [], asked_for=1)
+        return self._take(move.who, [lease] if lease else [], asked_for=1)
 
-    def _polls_for_two(self, move: Move) -> None:
-        self._take(move.who, self.queue.poll_many(move.who, LEASE_MILLIS, 2), asked_for=2)
+    def _poll_for_two(self, move: Move) -> str | None:
+        return self._take(move.who, self.queue.poll_many(move.who, LEASE_MILLIS, 2), asked_for=2)
 
-    def _take(self, worker: str, leases: Sequence[Lease], asked_for: int) -> None:
-        """Give a worker the leases from its poll, and explain why if it got fewer than it asked for."""
+    def _poll_and_succeed(self, move: Move) -> str | None:
+        remark = self._poll(move)
+        if not self.hands[move.who]:
+            return remark
+        self.clock.advance(WORK_MILLIS)
+        return self._succeed(move)
+
+    def _succeed(self, move: Move) -> str | None:
+        lease = self._drop_oldest(move.who)
+        remark = self._deliver(move.who, lease.job_id)
+        try:
+            self.queue.complete(lease.job_id, lease.token)
+        except JobQueueError:  # here and below: the refusal is in the chronicle, as an event
+            return remark
+        return self._check_accepted(lease) or remark
+
+    def _fail(self, move: Move) -> str | None:
+        lease = self._drop_oldest(move.who)
+        try:
+            self.queue.fail(lease.job_id, lease.token, "it did not work")
+        except JobQueueError:
+            return None
+        return self._check_accepted(lease)
+
+    def _renew(self, move: Move) -> str | None:
+        lease = self.hands[move.who][0]
+        try:
+            self.queue.renew(lease.job_id, lease.token, LEASE_MILLIS)
+        except JobQueueError:
+            self._drop_oldest(move.who)
+            return None
+        return self._check_accepted(lease)
+
+    def _lose_report(self, move: Move) -> str | None:
+        lease = self._drop_oldest(move.who)
+        remark = self._deliver(move.who, lease.job_id)
+        self._note("report_lost", move.who, lease.job_id)
+        return remark
+
+    def _crash(self, move: Move) -> None:
+        self._note("crashed", move.who, self.hands[move.who][0].job_id)
+        self._note("restarted", move.who)
+        self.hands[move.who] = ()
+
+    def _take(self, worker: str, leases: Sequence[Lease], asked_for: int) -> str | None:
+        """Give a worker the leases from its poll. Return a remark if it got fewer than it asked for."""
         self.hands[worker] = tuple(leases)
         self._last_hand_out |= {lease.job_id: lease for lease in leases}
-        if len(leases) < asked_for:
-            got = "only one job" if leases else "nothing"
-            self._remark = f"{worker} gets {got}: {why_nothing(self.queue, self.jobs(), self.now())}."
+        if len(leases) == asked_for:
+            return None
+        got = "only one job" if leases else "nothing"
+        return f"{worker} gets {got}: {why_nothing(self.queue, self.jobs(), self.now())}."
 
     def _drop_oldest(self, worker: str) -> Lease:
         """Take a worker's oldest lease out of its hands, and return it."""
@@ -191,74 +261,39 @@ class Play:
         self.hands[worker] = tuple(rest)
         return oldest
 
-    def _works(self, move: Move) -> None:
-        self._polls(move)
-        if self.hands[move.who]:
-            self.clock.advance(WORK_MILLIS)
-            self._succeeds(move)
+    def _deliver(self, worker: str, job_id: str) -> str | None:
+        """Let a job's work reach the receiver. Return a remark if the receiver ignores it."""
+        if not self.receiver.accept(job_id):
+            return f"The receiver knows {job_id} already and ignores the second delivery."
+        times = self.receiver.accepted.count(job_id)
+        self._note("effect", worker, job_id, times)
+        if times > 1:
+            self._record_violation(ONE_EFFECT.name, f"{job_id} has taken effect {times} times")
+        return None
 
-    def _succeeds(self, move: Move) -> None:
-        lease = self._work(move.who)
-        self._report(lease, lambda: self.queue.complete(lease.job_id, lease.token))
+    def _check_accepted(self, lease: Lease) -> str | None:
+        """Record a violation if the queue has accepted a call with a lease that isn't its job's latest.
 
-    def _fails(self, move: Move) -> None:
-        lease = self._drop_oldest(move.who)
-        self._report(lease, lambda: self.queue.fail(lease.job_id, lease.token, "it did not work"))
-
-    def _renews(self, move: Move) -> None:
-        lease = self.hands[move.who][0]
-        if not self._report(lease, lambda: self.queue.renew(lease.job_id, lease.token, LEASE_MILLIS)):
-            self._drop_oldest(move.who)
-
-    def _loses(self, move: Move) -> None:
-        lease = self._work(move.who)
-        self._note("report_lost", move.who, lease.job_id)
-
-    def _crashes(self, move: Move) -> None:
-        self._note("crashed", move.who, self.hands[move.who][0].job_id)
-        self._note("restarted", move.who)
-        self.hands[move.who] = ()
-
-    def _work(self, worker: str) -> Lease:
-        """Let a worker do the work of its oldest job, whose effect arrives before any report."""
-        lease = self._drop_oldest(worker)
-        if self.receiver.accept(lease.job_id):
-            times = self.receiver.accepted.count(lease.job_id)
-            self._note("effect", worker, lease.job_id, times)
-            if times > 1:
-                self._record_violation(ONE_EFFECT.name, f"{lease.job_id} has taken effect {times} times")
-        else:
-            self._remark = f"The receiver knows {lease.job_id} already and ignores the second delivery."
-        return lease
-
-    def _report(self, lease: Lease, call: Callable[[], object]) -> bool:
-        """Call the queue with a worker's report, and return whether the queue accepted it.
-
-        It also records a violation if the lease wasn't the latest: events alone can't show that when tokens
-        repeat.
+        Events alone can't show that when tokens repeat. In that case, return a remark that says so.
         """
-        try:
-            call()
-        except JobQueueError:
-            return False
-        holder = self._last_hand_out[lease.job_id]
-        if holder is not lease:
-            if holder.token == lease.token:
-                self._remark = f"That was {lease.worker_id}, but with {holder.worker_id}'s token."
-            self._record_violation(
-                "current_lease",
-                f"{lease.worker_id}'s token {lease.token} is accepted, "
-                f"but {holder.worker_id} holds {lease.job_id}",
-            )
-        return True
+        latest = self._last_hand_out[lease.job_id]
+        if latest is lease:
+            return None
+        self._record_violation(
+            "current_lease",
+            f"{lease.worker_id}'s token {lease.token} is accepted, but {latest.worker_id} holds {lease.job_id}",
+        )
+        if latest.token == lease.token:
+            return f"That was {lease.worker_id}, but with {latest.worker_id}'s token."
+        return None
 
-    # -- keeping -----------------------------------------------------------------------------------------
+    # -- records and set-up ------------------------------------------------------------------------------
 
-    def _record_violation(self, lamp: str, sentence: str) -> None:
-        """Keep the first violation that the play finds itself, if `lamp` names the mission's guarantee."""
-        if lamp == self.mission.flaw.lamp and self._found is None:
+    def _record_violation(self, guarantee: str, sentence: str) -> None:
+        """Keep the first violation that the play finds itself, if it's of the mission's guarantee."""
+        if guarantee == self.mission.flaw.lamp and self._own_violation is None:
             seq = max((event.seq for event in self.chronicle.events), default=0)
-            self._found = Violation(LAMPS[lamp], seq, self.now(), sentence)
+            self._own_violation = Violation(LAMPS[guarantee], seq, self.now(), sentence)
 
     def _note(self, kind: str, worker: str, job_id: str | None = None, times: int = 1) -> None:
         self.chronicle.add(Note(self.now(), kind, worker, job_id, times))

@@ -1,4 +1,8 @@
-"""Reads what the search has proven about each mission from `proofs.toml`."""
+"""Proves that each mission can be won, and only against its flawed queue, and keeps the results.
+
+The search takes too long for a page, so `jobkit verify missions --write` stores what `prove` finds in
+`proofs.toml`. Pages read it with `proofs`, for example to say how few moves are enough.
+"""
 
 import json
 import tomllib

@@ -1,4 +1,8 @@
-"""Missions, chapter two: retries and dead letters."""
+"""Missions, chapter two: retries and dead letters.
+
+`mission.py` explains the fields. A new mission also needs a place in `CHAPTERS` in `__init__.py`, a listing in
+`rules.toml`, and a proof, which `jobkit verify missions --write` writes.
+"""
 
 from jobqueue.retry import RetryPolicy
 from jobqueue.simulation import flawed
@@ -77,7 +81,7 @@ FOREVER = Mission(
     name="forever",
     title="Running forever",
     goal="Leave J1 running forever, after its lease has expired.",
-    story=("A mail can be tried twice. An expired lease sends it back in line. That works, most of the time."),
+    story="A mail can be tried twice. An expired lease sends it back in line. That works, most of the time.",
     nudge="The last attempt has to end without a report.",
     flaw=Flaw(
         queue=flawed.LeavesTheLastRunning,

@@ -1,9 +1,19 @@
-"""Simplified listings of each mission's flawed rule, shown during play; the real code is in `flawed`."""
+"""Shows a mission's flawed rule beside the play, as a simplified listing; the real code is in `flawed/`.
+
+`rules.toml` has each listing as a diff between the flawed rule and the right one:
+
+    +   if token != job.token:    | succeeds
+    +     return REFUSED          | refuse
+
+"-" marks a line of the flawed rule only, and "+" one of the right rule only. After "|" come the things that run
+the line, so that the page can highlight what the last move did.
+"""
 
 import tomllib
 from dataclasses import dataclass
 from functools import cache
 from importlib.resources import files
+from typing import NamedTuple
 
 from jobqueue.simulation.missions import MISSIONS
 from jobqueue.simulation.missions.mission import Mission
@@ -34,12 +44,28 @@ def rules() -> dict[str, str]:
     return tomllib.loads(files(__package__).joinpath("rules.toml").read_text(encoding="utf-8"))
 
 
-def _listing(mission: Mission) -> list[str]:
+class _ListedLine(NamedTuple):
+    """A line of `rules.toml`. It runs if all things of any one of its `causes` happen."""
+
+    text: str
+    change: str
+    causes: list[set[str]]
+
+
+def _listing(mission: Mission) -> list[_ListedLine]:
     """Return the listed lines of the built-in mission that has the same flaw; [] if there is none."""
     for name, built_in in MISSIONS.items():
         if built_in.flaw.changed is mission.flaw.changed:
-            return rules()[name].splitlines()
+            return [_parse(line) for line in rules()[name].splitlines()]
     return []
+
+
+def _parse(line: str) -> _ListedLine:
+    mark, rest = line[0], line[2:]  # a space is between them
+    text, _, causes = rest.partition(" | ")
+    return _ListedLine(
+        text.rstrip(), _CHANGES.get(mark, ""), [set(cause.split("&")) for cause in causes.split()]
+    )
 
 
 def is_about_tokens(mission: Mission) -> bool:
@@ -47,8 +73,10 @@ def is_about_tokens(mission: Mission) -> bool:
 
     If the mission has no listing, the flawed method's whole source is searched.
     """
-    changed = [line for line in _listing(mission) if line.startswith(("+", "-"))]
-    return "token" in ("".join(changed) or code_of(mission.flaw.wrong).text)
+    changed = [line.text for line in _listing(mission) if line.change]
+    if not changed:
+        return "token" in code_of(mission.flaw.wrong).text
+    return any("token" in text for text in changed)
 
 
 def rule_of(shown: StagedPlay) -> list[Line]:
@@ -66,16 +94,13 @@ def rule_of(shown: StagedPlay) -> list[Line]:
     happened = _in_the_last_move(shown)
     of_the_other_queue = "wrong" if play.right else "missing"
     lines = []
-    for written in listing:
-        # A line is a mark, a space, the code, and after "|" what runs it; see the top of rules.toml.
-        change = _CHANGES.get(written[0], "")
-        text, _, causes = written[2:].partition(" | ")
+    for text, change, causes in listing:
         is_in_this_queue = change != of_the_other_queue
-        has_run = is_in_this_queue and any(happened.issuperset(cause.split("&")) for cause in causes.split())
+        has_run = is_in_this_queue and any(cause <= happened for cause in causes)
         if play.is_won:
-            lines.append(Line(text.rstrip(), change, has_run))
-        elif is_in_this_queue:  # without its mark, which would give the flaw away
-            lines.append(Line(text.rstrip(), "", has_run))
+            lines.append(Line(text, change, has_run))
+        elif is_in_this_queue:  # without its change, which would give the flaw away
+            lines.append(Line(text, has_run=has_run))
     return lines
 
 

@@ -1,4 +1,11 @@
-"""Texts about a mission in play: the states of jobs and workers, each move's effects, and its terms."""
+"""Texts about a mission in play, for the terminal (`webui/cli/mission.py`) and the mission's page.
+
+happened                  what a move did
+job_words, worker_words   the state of a job and of a worker
+code_of                   the source of the wrong and the right method
+refusal                   the move at which the right queue would have acted differently
+words_of                  the glossary's terms that a mission needs
+"""
 
 import ast
 import inspect
@@ -128,11 +135,11 @@ def refusal(mission: Mission, moves: Sequence[Move]) -> Refusal | None:
             return Refusal(number, move, tuple(here), (_why_impossible(move),))
         there = happened(right, right.make(move))
         if here != there:
-            return Refusal(number, move, _only(here, there), _only(there, here))
+            return Refusal(number, move, _sentences_not_in(here, there), _sentences_not_in(there, here))
     return None
 
 
-def _only(these: Sequence[str], others: Sequence[str]) -> tuple[str, ...]:
+def _sentences_not_in(these: Sequence[str], others: Sequence[str]) -> tuple[str, ...]:
     """Return the sentences of `these` that aren't in `others`; all of `these` if that leaves none."""
     return tuple(sentence for sentence in these if sentence not in others) or tuple(these)
 
@@ -146,7 +153,7 @@ def _why_impossible(move: Move) -> str:
 _ALWAYS_EXPLAINED = ("poll", "lease", "token", "attempt")
 """The terms that every mission explains, because its first poll shows them."""
 
-_WORDS = (*_ALWAYS_EXPLAINED, "renew", "zombie", "backoff", "dead letter", "redrive", "tenant", "band")
+_POSSIBLE_TERMS = (*_ALWAYS_EXPLAINED, "renew", "zombie", "backoff", "dead letter", "redrive", "tenant", "band")
 """The glossary's terms that a mission can need."""
 
 
@@ -161,7 +168,7 @@ def words_of(mission: Mission) -> dict[str, str]:
     texts = texts.replace("back off", "backoff")
     verbs = {move.verb for move in mission.moves}
     # Without its last "e", a word also matches its "-ing" form, as in "redriving".
-    found = {word for word in _WORDS if re.search(rf"\b{word.removesuffix('e')}", texts)}
+    found = {word for word in _POSSIBLE_TERMS if re.search(rf"\b{word.removesuffix('e')}", texts)}
     found.update(_ALWAYS_EXPLAINED)
     if {"passes", "succeeds"} <= verbs:
         found.add("zombie")  # with these moves a lease can expire, and the stage then shows a zombie
@@ -169,4 +176,4 @@ def words_of(mission: Mission) -> dict[str, str]:
         found |= {"band", "tenant"}
     if mission.options.limits is not None:
         found.add("tenant")
-    return {word: TERMS[word].meaning for word in _WORDS if word in found}
+    return {word: TERMS[word].meaning for word in _POSSIBLE_TERMS if word in found}

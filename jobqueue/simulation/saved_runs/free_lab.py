@@ -1,4 +1,8 @@
-"""The free lab: a simulation that you set up yourself, with your own jobs, workers and outages."""
+"""The free lab: a simulation that you set up yourself, with your own jobs, workers and outages.
+
+Each table below describes one kind of row in the lab's form (`webui/board/free_form.py`), and validates that
+row when it comes from a link. `FreeLab` holds the values, and turns them into a `Scenario`.
+"""
 
 # ruff: noqa: E501 - a table reads best with one row a line
 
@@ -44,10 +48,10 @@ WORKERS = (
     Parameter("first_poll_at", "Starts at", "When it polls for the first time.", Unit.SECONDS, 0),
 )  # fmt: skip
 
-_MISHAPS = (("", "nothing"), *((kind.value, kind.value) for kind in MishapKind))
+_MISHAP_CHOICES = (("", "nothing"), *((kind.value, kind.value) for kind in MishapKind))
 
 MISHAPS = (
-    Parameter("kind", "Planned failure", "What goes wrong on its first jobs.", Unit.CHOICE, "", choices=_MISHAPS),
+    Parameter("kind", "Planned failure", "What goes wrong on its first jobs.", Unit.CHOICE, "", choices=_MISHAP_CHOICES),
     Parameter("after_millis", "after", "How far into the job it crashes or freezes.", Unit.SECONDS, 1000),
     Parameter("lasts_millis", "for", "How long until it restarts or wakes up. Empty: never.", Unit.SECONDS, None, 1),
     Parameter("mishaps", "number of jobs", "How many jobs this happens on.", Unit.NUMBER, 1, 1, 1000),
@@ -84,7 +88,7 @@ class FreeLab:
 
     def __post_init__(self) -> None:
         """Refuse contradictory settings, and those that exceed a simulation's size limits."""
-        if max(map(len, (self.tasks, self.workers, self.outages, self.durations))) > MOST_ROWS:
+        if any(len(rows) > MOST_ROWS for rows in (self.tasks, self.workers, self.outages, self.durations)):
             raise ValueError(f"rows: at most {MOST_ROWS} of each kind")
         jobs = sum(task.times for task in self.tasks)
         if jobs > MOST_JOBS:
@@ -131,14 +135,15 @@ class FreeLab:
         Raises:
             ValueError: `packed` can't have made them.
         """
-        if not isinstance(values, dict) or not values.keys() <= {"tasks", "workers", "outages", "durations"}:
+        tables = ("tasks", "workers", "outages", "durations")
+        if not isinstance(values, dict) or not values.keys() <= set(tables):
             raise ValueError("a free lab has tasks, workers, outages and durations")
-        rows = {name: _rows(values.get(name, [])) for name in ("tasks", "workers", "outages", "durations")}
+        rows = {name: _rows(values.get(name, [])) for name in tables}
         return cls(
-            tuple(Task(**unpacked(row, TASKS)) for row in rows["tasks"]),
-            tuple(unpacked_worker(row) for row in rows["workers"]),
-            tuple(Outage(**unpacked(row, OUTAGES)) for row in rows["outages"]),
-            tuple(_duration(row) for row in rows["durations"]),
+            tasks=tuple(Task(**unpacked(row, TASKS)) for row in rows["tasks"]),
+            workers=tuple(unpacked_worker(row) for row in rows["workers"]),
+            outages=tuple(Outage(**unpacked(row, OUTAGES)) for row in rows["outages"]),
+            durations=tuple(_duration(row) for row in rows["durations"]),
         )
 
 
@@ -161,13 +166,21 @@ def _duration(row: object) -> tuple[str, int]:
 
 
 def _packed_worker(habits: Habits) -> dict[str, Any]:
+    """Return a worker and its planned failure as one flat row, without the default values."""
     row = packed(habits, WORKERS)
     mishap = habits.mishap
     if mishap is None:
         return row
-    planned = (mishap.kind.value, mishap.after_millis, mishap.lasts_millis, mishap.times)  # as in `MISHAPS`
-    values = zip(MISHAPS, planned, strict=True)
-    return row | {parameter.name: value for parameter, value in values if value != parameter.default}
+    values = {
+        "kind": mishap.kind.value,
+        "after_millis": mishap.after_millis,
+        "lasts_millis": mishap.lasts_millis,
+        "mishaps": mishap.times,
+    }
+    for parameter in MISHAPS:
+        if values[parameter.name] != parameter.default:
+            row[parameter.name] = values[parameter.name]
+    return row
 
 
 def unpacked_worker(row: object) -> Habits:
@@ -177,5 +190,13 @@ def unpacked_worker(row: object) -> Habits:
         ValueError: a value isn't allowed.
     """
     values = unpacked(row, (*WORKERS, *MISHAPS))
-    kind, after, lasts, times = (values.pop(parameter.name) for parameter in MISHAPS)
-    return Habits(**values, mishap=Mishap(MishapKind(kind), after, lasts, times) if kind else None)
+    mishap = None
+    if values["kind"]:
+        mishap = Mishap(
+            kind=MishapKind(values["kind"]),
+            after_millis=values["after_millis"],
+            lasts_millis=values["lasts_millis"],
+            times=values["mishaps"],
+        )
+    habits = {parameter.name: values[parameter.name] for parameter in WORKERS}
+    return Habits(**habits, mishap=mishap)

@@ -1,7 +1,9 @@
 """Encodes a simulation's state, its recipes, as a short code for a URL or as a file, and decodes it.
 
 A code is a version, a checksum, and the recipes as compressed JSON in URL-safe base64. Input is untrusted: its
-size, depth and counts are checked before anything is played.
+size, depth and counts are checked before anything is played. The JSON has one object for each fork:
+
+    [{"name": "zombie", "did": [[1000, "crash", "A"]], "at": 5000}]
 """
 
 import json
@@ -81,6 +83,10 @@ def decode(code: str) -> tuple[Recipe, ...]:
     _check_version(int(version))
     if _checksum(body) != checksum:
         raise BadLinkError("Its checksum is wrong: perhaps a letter was lost or changed when it was copied.")
+    return _unpacked_recipes(_parse_json(_decompressed(body)))
+
+
+def _decompressed(body: str) -> bytes:
     unpacker = zlib.decompressobj(_RAW_DEFLATE)
     padding = "=" * (-len(body) % 4)  # `encode` has stripped it
     try:
@@ -89,7 +95,7 @@ def decode(code: str) -> tuple[Recipe, ...]:
         raise BadLinkError("It cannot be unpacked.") from wrong
     if not unpacker.eof:  # it stopped at `LARGEST_FILE` bytes, which guards against a zip bomb
         raise BadLinkError("It is too large to be a simulation.")
-    return _recipes(_parse_json(text))
+    return text
 
 
 def to_file(recipes: Sequence[Recipe]) -> str:
@@ -116,7 +122,7 @@ def from_file(content: bytes) -> tuple[Recipe, ...]:
     if isinstance(version, bool) or not isinstance(version, int):
         raise BadLinkError("It does not say which version it is of.")
     _check_version(version)
-    return _recipes(values.get("recipes"))
+    return _unpacked_recipes(values.get("recipes"))
 
 
 def _check_version(version: int) -> None:
@@ -156,7 +162,7 @@ def _packed_recipe(recipe: Recipe) -> dict[str, Any]:
         "free": None if recipe.free is None else recipe.free.packed(),
         "did": [_packed_intervention(made) for made in recipe.interventions] or None,
         "at": recipe.at or None,
-        # Left out if all interventions up to `at` are applied, which `_recipe` assumes.
+        # Left out if all interventions up to `at` are applied, which `_unpacked_recipe` assumes.
         "applied": None if recipe.applied == recipe.made_by(recipe.at) else recipe.applied,
     }
     return {name: value for name, value in values.items() if value is not None}
@@ -171,11 +177,11 @@ def _packed_intervention(made: Intervention) -> list[Any]:
     return [made.at, made.verb, given]
 
 
-def _recipes(rows: object) -> tuple[Recipe, ...]:
+def _unpacked_recipes(rows: object) -> tuple[Recipe, ...]:
     if not isinstance(rows, list) or not 1 <= len(rows) <= MOST_RECIPES:
         raise BadLinkError(f"It does not hold a simulation with 1 to {MOST_RECIPES} forks.")
     try:
-        recipes = tuple(_recipe(row) for row in rows)
+        recipes = tuple(_unpacked_recipe(row) for row in rows)
     except (ValueError, TypeError, LookupError) as wrong:
         raise BadLinkError(f"It describes an impossible simulation: {wrong}.") from wrong
     if len({recipe.at for recipe in recipes}) > 1:
@@ -183,23 +189,26 @@ def _recipes(rows: object) -> tuple[Recipe, ...]:
     return recipes
 
 
-def _recipe(row: object) -> Recipe:
+def _unpacked_recipe(row: object) -> Recipe:
     if not isinstance(row, dict) or not row.keys() <= _FIELDS:
         raise ValueError("a simulation has only " + ", ".join(sorted(_FIELDS)))
     name = row.get("name")
     if not isinstance(name, str) or name not in {FREE, *SCENARIOS, *VARIANTS}:
         raise LookupError(f"no scenario is called {str(name)[:40]!a}")
-    interventions = tuple(_intervention(made) for made in _bounded(row.get("did", []), MOST_INTERVENTIONS))
+
+    did = _list_of_at_most(MOST_INTERVENTIONS, row.get("did", []))
+    interventions = tuple(_unpacked_intervention(made) for made in did)
     at = _whole_number(row.get("at", 0))
     free = None if row.get("free") is None else FreeLab.unpacked(row["free"])
     rules = None if row.get("rules") is None else RuleSettings(**unpacked(row["rules"], OPTION_FIELDS))
     seed = None if row.get("seed") is None else _whole_number(row["seed"])
     applied = None if row.get("applied") is None else _whole_number(row["applied"])
+
     recipe = Recipe(name, seed, rules, free, interventions).at_instant(at)
     return recipe if applied is None else replace(recipe, applied=applied)
 
 
-def _intervention(row: object) -> Intervention:
+def _unpacked_intervention(row: object) -> Intervention:
     if not isinstance(row, list) or len(row) != len(("at", "verb", "arguments")):
         raise ValueError("an intervention has an instant, a verb and what it is done to")
     at, verb, given = row
@@ -211,7 +220,7 @@ def _intervention(row: object) -> Intervention:
     return Intervention.of(_whole_number(at), verb, unpacked(given, known))
 
 
-def _bounded(rows: object, most: int) -> list[Any]:
+def _list_of_at_most(most: int, rows: object) -> list[Any]:
     if not isinstance(rows, list) or len(rows) > most:
         raise ValueError(f"expected a list of at most {most}")
     return rows

@@ -1,6 +1,7 @@
-"""Every value that a learner can set: what it means, and its range.
+"""Describes a value that a learner can set: what it means, and its range.
 
-Forms, links and the free lab all read these tables, so they all accept the same values.
+`free_lab.py`, `rule_settings.py` and `recipe.py` have tables of these. Forms and links both read those tables,
+so they accept the same values. `packed` and `unpacked` convert a record to and from what a link stores.
 """
 
 from collections.abc import Iterable, Mapping
@@ -61,14 +62,24 @@ class Parameter:
             text = check_text(self.name, value)
         except TypeError as wrong:
             raise ValueError(str(wrong)) from wrong
-        if self.unit is Unit.CHOICE and text not in dict(self.choices):
-            known = ", ".join(repr(name) for name, _ in self.choices)
-            raise ValueError(f"{self.name}: expected one of {known}, found {text[:40]!a}")
-        length = len(text.strip()) if self.low else len(text)  # spaces alone don't fill a required text
-        if self.unit is Unit.TEXT and not self.low <= length <= self.high:
-            least = f"{self.low} to " if self.low else "at most "
-            raise ValueError(f"{self.name}: has {len(text)} characters, expected {least}{self.high}")
+        if self.unit is Unit.CHOICE:
+            self._check_choice(text)
+        else:
+            self._check_length(text)
         return text
+
+    def _check_choice(self, text: str) -> None:
+        values = [value for value, _ in self.choices]
+        if text not in values:
+            known = ", ".join(repr(value) for value in values)
+            raise ValueError(f"{self.name}: expected one of {known}, found {text[:40]!a}")
+
+    def _check_length(self, text: str) -> None:
+        is_required = self.low > 0
+        length = len(text.strip()) if is_required else len(text)  # spaces alone don't fill a required text
+        if not self.low <= length <= self.high:
+            expected = f"{self.low} to {self.high}" if is_required else f"at most {self.high}"
+            raise ValueError(f"{self.name}: has {len(text)} characters, expected {expected}")
 
 
 def packed(record: Any, parameters: Iterable[Parameter]) -> dict[str, Any]:

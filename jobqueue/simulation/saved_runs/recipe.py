@@ -1,6 +1,9 @@
-"""A recipe: which story, what somebody did in it and when, and how far it was played. It is the whole state.
+"""A recipe is the whole state of a simulation: which story, what the user did in it, and how far it's played.
 
-The world is always what replaying the recipe gives; nothing else needs to be kept, sent or compared.
+    Recipe("zombie", interventions=(Intervention(1000, "crash", (("worker", "A"),)),)).at_instant(5000)
+
+Replaying a recipe always gives the same world, so nothing else needs to be kept, sent or compared. `link.py`
+stores recipes, and `playback.py` moves through one.
 """
 
 from collections.abc import Mapping
@@ -138,7 +141,7 @@ class Recipe:
         Raises:
             LookupError: there is no scenario of that name.
         """
-        return _story(self.name, self.rules, self.free)
+        return _scenario_of(self.name, self.rules, self.free)
 
     def at_instant(self, instant: int) -> "Recipe":
         """Return a copy positioned at an instant, with the user's actions up to then applied."""
@@ -159,7 +162,7 @@ class Recipe:
         for intervention in self.interventions[: self.applied]:
             advance(world, intervention.at)
             if world.now() < intervention.at:
-                return world  # so much has happened that there is no room for more
+                return world  # it reached `MOST_ENTRIES` on the way
             intervention.apply(world)
         advance(world, self.at)
         return world
@@ -183,7 +186,7 @@ def has_room(world: World) -> bool:
 
 
 @lru_cache(maxsize=256)
-def _story(name: str, rules: RuleSettings | None, free: FreeLab | None) -> Scenario:
+def _scenario_of(name: str, rules: RuleSettings | None, free: FreeLab | None) -> Scenario:
     if free is not None:
         return free.scenario(rules or RuleSettings())
     scenario = find_scenario(name)

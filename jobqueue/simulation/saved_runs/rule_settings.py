@@ -1,9 +1,12 @@
-"""The queue's rules in a story, as plain numbers: for forms, links, and branches with another policy."""
+"""The queue's rules in a story, as plain numbers: for forms, links, and forks with another policy.
+
+A scenario has its rules as nested objects, such as a `RetryBudget`. `RuleSettings.of` flattens them, and
+`policy` and `options` build them again. So a new rule needs a `Parameter`, a field, and a line in each direction.
+"""
 
 # ruff: noqa: E501 - a table reads best with one row a line
 
 from dataclasses import dataclass
-from typing import Any
 
 from jobqueue.retry import Jitter, JitterKind, RetryBudget, RetryPolicy
 from jobqueue.scheduling import (
@@ -57,8 +60,6 @@ TURNS = (
 OPTION_FIELDS = (*RETRIES, *TURNS)
 """All rules that can be set, in the order of the form."""
 
-_BANDS = {"H": "max_running_high", "N": "max_running_normal", "L": "max_running_low"}
-
 
 @dataclass(frozen=True, slots=True)
 class RuleSettings:
@@ -85,7 +86,7 @@ class RuleSettings:
     max_queued_per_tenant: int | None = None
 
     def __post_init__(self) -> None:
-        """Refuse settings that no queue accepts."""
+        """Refuse settings that no queue accepts: building the real objects validates them."""
         self.policy()
         self.options()
 
@@ -97,12 +98,12 @@ class RuleSettings:
         limits = options.limits or Limits()
         budget = options.retry_budget
         dispatch = options.dispatch_limit
-        bands = limits.max_running_per_band or {}
-        band_limits: dict[str, Any] = {field: bands.get(band) for band, field in _BANDS.items()}
+        by_band = limits.max_running_per_band or {}
+        bands = options.scheduler if isinstance(options.scheduler, WeightedBands) else None
         return cls(
-            policy.max_attempts,
-            policy.base_backoff_millis,
-            policy.max_backoff_millis,
+            max_attempts=policy.max_attempts,
+            base_backoff_millis=policy.base_backoff_millis,
+            max_backoff_millis=policy.max_backoff_millis,
             jitter=options.jitter.kind.value if options.jitter else "",
             jitter_seed=options.jitter.seed if options.jitter else 0,
             retry_budget_percent=budget.percent if budget else None,
@@ -110,11 +111,15 @@ class RuleSettings:
             dispatch_ceiling=dispatch.ceiling if dispatch else None,
             dispatch_floor=dispatch.floor if dispatch else 1,
             max_run_millis=options.max_run_millis,
+            cycle=bands.cycle if bands else "",
+            quantum=bands.tenants.quantum if bands and isinstance(bands.tenants, DeficitRoundRobin) else None,
+            aging_millis=bands.aging_millis if bands else None,
             max_running_per_tenant=limits.max_running_per_tenant,
+            max_running_high=by_band.get("H"),
+            max_running_normal=by_band.get("N"),
+            max_running_low=by_band.get("L"),
             max_queued=limits.max_queued,
             max_queued_per_tenant=limits.max_queued_per_tenant,
-            **band_limits,
-            **_turns_of(options.scheduler),
         )
 
     def policy(self) -> RetryPolicy:
@@ -141,15 +146,12 @@ class RuleSettings:
         return WeightedBands(self.cycle, tenants, self.aging_millis)
 
     def _limits(self) -> Limits | None:
-        bands = {band: getattr(self, field) for band, field in _BANDS.items()}
-        bands = {band: most for band, most in bands.items() if most is not None}
-        limits = Limits(self.max_queued, self.max_queued_per_tenant, self.max_running_per_tenant, bands or None)
+        by_band = {"H": self.max_running_high, "N": self.max_running_normal, "L": self.max_running_low}
+        limited_bands = {band: most for band, most in by_band.items() if most is not None}
+        limits = Limits(
+            max_queued=self.max_queued,
+            max_queued_per_tenant=self.max_queued_per_tenant,
+            max_running_per_tenant=self.max_running_per_tenant,
+            max_running_per_band=limited_bands or None,
+        )
         return None if limits == Limits() else limits
-
-
-def _turns_of(scheduler: StrictPriority | WeightedBands) -> dict[str, Any]:
-    if isinstance(scheduler, StrictPriority):
-        return {}
-    tenants = scheduler.tenants
-    quantum = tenants.quantum if isinstance(tenants, DeficitRoundRobin) else None
-    return {"cycle": scheduler.cycle, "quantum": quantum, "aging_millis": scheduler.aging_millis}

@@ -1,9 +1,14 @@
-"""Functions that change one setting of a scenario, for a story's knob, and the variants that they make."""
+"""A story's *knob* is the one setting that a reader can vary, and a *stop* is one of its values.
+
+The `of_...` functions are for a `Knob`'s `turn`: `of_workers("lease_millis")(story, 40_000)` is the story with
+leases of 40 s. `stops_of` makes the scenario for each stop, such as "zombie_lease_40_s".
+"""
 
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any
 
+from jobqueue.simulation.captions.model import Answer, Guide, Knob, Stop
 from jobqueue.simulation.scenario import Scenario
 
 Turn = Callable[[Scenario, Any], Scenario]
@@ -16,7 +21,7 @@ def of_workers(field: str, only: str = "") -> Turn:
     def turn(scenario: Scenario, value: Any) -> Scenario:
         workers = list(scenario.workers)
         for index, habits in enumerate(workers):
-            if only in {"", habits.name}:
+            if not only or habits.name == only:
                 workers[index] = replace(habits, **{field: value})
         return replace(scenario, workers=tuple(workers))
 
@@ -60,30 +65,34 @@ def stops_of(story: Scenario, known: Mapping[str, Scenario]) -> Iterator[Scenari
         if stop.answer is None:  # the story's own value
             continue
         turned = knob.turn(story, stop.value)
-        beside = knob.name_at(guide.beside, stop) if guide.beside else ""
-        setup = knob.setting.format(knob.label(stop.value))
-        told = replace(
-            guide,
-            # The stop follows the same tenant, whose jobs can have other ids now.
-            follow=_jobs_of(turned, guide.follow_as) or guide.follow,
-            setup=f"{setup}.",
+        stop_guide = _guide_at(stop, stop.answer, knob, guide, turned)
+        yield replace(
+            turned,
+            name=knob.name_at(story.name, stop),
             question=knob.question,
-            numbers=(),
-            options=(),
-            captions=stop.captions,
-            answer=replace(
-                stop.answer,
-                mark=stop.answer.mark or guide.answer.mark,
-                line=stop.answer.line or guide.answer.line,
-            ),
-            beside=beside,
-            teaser="",
-            under=story.name,
+            story=stop_guide.setup,
+            watch=(),
+            guide=replace(stop_guide, under=story.name),
         )
-        name = knob.name_at(story.name, stop)
-        yield replace(turned, name=name, question=knob.question, story=told.setup, watch=(), guide=told)
-        if beside:
-            yield replace(knob.turn(known[guide.beside], stop.value), name=beside, guide=None)
+        if guide.beside:
+            yield replace(knob.turn(known[guide.beside], stop.value), name=stop_guide.beside, guide=None)
+
+
+def _guide_at(stop: Stop, answer: Answer, knob: Knob, guide: Guide, turned: Scenario) -> Guide:
+    """Return the story's guide with a stop's captions and answer. It asks for no guess, and has no card."""
+    return replace(
+        guide,
+        # The stop follows the same tenant, whose jobs can have other ids now.
+        follow=_jobs_of(turned, guide.follow_as) or guide.follow,
+        setup=f"{knob.setting.format(knob.label(stop.value))}.",
+        question=knob.question,
+        numbers=(),
+        options=(),
+        captions=stop.captions,
+        answer=replace(answer, mark=answer.mark or guide.answer.mark, line=answer.line or guide.answer.line),
+        beside=knob.name_at(guide.beside, stop) if guide.beside else "",
+        teaser="",
+    )
 
 
 def _jobs_of(scenario: Scenario, tenant: str) -> tuple[str, ...]:

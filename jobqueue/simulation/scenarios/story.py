@@ -9,8 +9,10 @@ from jobqueue.simulation.scenario import Flaw, Scenario
 
 THREE_TRIES = RetryPolicy(max_attempts=3, base_backoff_millis=1000, max_backoff_millis=60_000)
 
-_EMPTY = Scenario("", "", "", "", (), THREE_TRIES, (), ())
-_BOTH = "beside it, the correct queue plays the same story: same jobs, same workers, same instants"
+_DEFAULTS = Scenario(
+    name="", title="", question="", story="", watch=(), policy=THREE_TRIES, workers=(), tasks=()
+)
+_WATCH_THE_TWIN = "beside it, the correct queue plays the same story: same jobs, same workers, same instants"
 
 
 def story(
@@ -19,7 +21,7 @@ def story(
     *,
     guide: Guide,
     watch: tuple[str, ...] = (),
-    like: Scenario = _EMPTY,
+    like: Scenario = _DEFAULTS,
     flaw: Flaw | None = None,
     **fields: Any,
 ) -> Scenario:
@@ -34,6 +36,16 @@ def story(
         flaw: what is wrong with its queue. The correct queue then plays beside it.
         fields: the other fields of `Scenario`, such as `workers`. The default policy is `THREE_TRIES`.
     """
-    texts: dict[str, Any] = {"name": name, "title": title, "question": guide.question, "story": guide.setup}
-    watch = (flaw.breaks, *watch, _BOTH) if flaw else watch
-    return replace(like, **texts, guide=guide, watch=watch, flaw=flaw, **fields)
+    if flaw:
+        watch = (flaw.breaks, *watch, _WATCH_THE_TWIN)
+    return replace(
+        like,
+        name=name,
+        title=title,
+        question=guide.question,
+        story=guide.setup,
+        guide=guide,
+        watch=watch,
+        flaw=flaw,
+        **fields,
+    )

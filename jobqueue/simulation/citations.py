@@ -1,0 +1,89 @@
+"""Finds the rule that the narration cites for an event: its text, and the `Lifecycle` method that keeps it.
+
+Where an arrow of the state diagram applies, the text is quoted from the table in `transitions.py`. A flawed
+queue cites no rule that its flaw breaks. `narration.py` is the caller.
+"""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any
+
+from jobqueue import lifecycle, transitions
+from jobqueue.events import EventKind
+from jobqueue.lifecycle import Lifecycle
+from jobqueue.simulation.chronicle import Entry, Note
+from jobqueue.simulation.scenario import Flaw
+
+SUBMIT_OPERATIONS = frozenset({"submit", "submit_once"})
+
+
+@dataclass(frozen=True, slots=True)
+class Rule:
+    """A promise of the queue, and the function that keeps it."""
+
+    text: str
+    source: Callable[..., Any]
+
+
+def _transition_rule(verb: str, source: Callable[..., Any]) -> Rule:
+    return Rule(transitions.TRANSITIONS[verb].rule, source)
+
+
+_ONLY_THE_CURRENT_TOKEN = _transition_rule("complete", Lifecycle.check_token)
+_RULES = {
+    EventKind.LEASED: _transition_rule("poll", Lifecycle.leased),
+    EventKind.RENEWED: _transition_rule("renew", Lifecycle.renewed),
+    EventKind.COMPLETED: _ONLY_THE_CURRENT_TOKEN,
+    EventKind.FAILED: _ONLY_THE_CURRENT_TOKEN,
+    EventKind.LEASE_EXPIRED: Rule(
+        "a lease expires exactly at its end, even if nobody polls until much later",
+        Lifecycle.expired,
+    ),
+    EventKind.RETRY_SCHEDULED: _transition_rule("retry", Lifecycle.to_retry),
+    EventKind.DEAD_LETTERED: _transition_rule("bury", Lifecycle.to_bury),
+    EventKind.REDRIVEN: _transition_rule("retry_dead", Lifecycle.redriven),
+    EventKind.RELEASED: _transition_rule("release", Lifecycle.released),
+    EventKind.CANCELLED: _transition_rule("cancel", Lifecycle.cancelled),
+}
+_MISSED = _transition_rule("miss", Lifecycle.missed)
+_EXHAUSTED = _transition_rule("bury", Lifecycle.exhausted)
+_STATE_FORBIDS = Rule("the queue refuses what the job's state doesn't allow", Lifecycle.cancelled)
+_OUTSIDE = Rule(
+    "no token can undo work done outside the queue, so receivers must tolerate duplicates",
+    Lifecycle.completed,
+)
+
+_ALSO_BROKEN_BY = {
+    "leased": {"check_token"},  # a token that was used before proves nothing
+    "due_at": {"expired", "check_token"},
+    "_expire_due": {"expired"},
+    "_hand_out": {"leased"},
+    "since": {"leased"},
+}
+"""For each method that a flaw can override, the other rules that the narration must then not cite.
+
+A rule is named by its `source`, a method of `Lifecycle`. The overridden method's own rule is never cited.
+"""
+
+
+def rule_behind(entry: Entry, flaw: Flaw | None) -> Rule | None:
+    """Return the rule to cite for an event or a note; None if there is none, or if the flaw breaks it."""
+    rule = _rule_of_a_right_queue(entry)
+    if rule is None or flaw is None:
+        return rule
+    overridden = flaw.wrong.__name__
+    broken = {overridden, *_ALSO_BROKEN_BY.get(overridden, ())}
+    return None if rule.source.__name__ in broken else rule
+
+
+def _rule_of_a_right_queue(entry: Entry) -> Rule | None:
+    if isinstance(entry, Note):
+        return _OUTSIDE if entry.kind == "effect" else None
+    if entry.kind is EventKind.REFUSED:
+        if entry.detail["operation"] in SUBMIT_OPERATIONS:
+            return None  # neither a token nor a job's state was in the way
+        return _STATE_FORBIDS if entry.detail["token"] is None else _ONLY_THE_CURRENT_TOKEN
+    # No worker: the job died while it was waiting, and not at the end of an attempt.
+    if entry.kind is EventKind.DEAD_LETTERED and entry.worker_id is None:
+        return _MISSED if entry.detail["reason"] == lifecycle.DEADLINE else _EXHAUSTED
+    return _RULES.get(entry.kind)

@@ -1,0 +1,71 @@
+"""Reduces a mission's play to a key for its state, so that `search.py` looks at each state only once.
+
+"A polls, B polls" and "B polls, A polls" are different lists of moves, but if both polls get nothing, they lead
+to the same state. The key's parts are only ever compared with each other, so they are plain tuples.
+"""
+
+from collections.abc import Hashable, Sequence
+from dataclasses import replace
+
+from jobqueue.model import JobStatus, JobView, Lease
+from jobqueue.simulation.guarantees.ledger import ENDINGS, JobRecord
+from jobqueue.simulation.missions.play import Play
+from jobqueue.simulation.scenario import ScenarioOptions
+
+
+def fingerprint(play: Play) -> Hashable:
+    """Return a key that is equal for two plays that will behave alike, so the search can skip one.
+
+    Details that no longer matter are left out, such as absolute instants. Too fine a key only costs time. Too
+    coarse a key would make the search wrong, so a test compares it with a plain search.
+    """
+    ledger = play.watch.ledger
+    now = play.now()
+    jobs = play.jobs()
+    in_due_order = sorted(jobs, key=lambda job: job.next_run_at)
+    return (
+        tuple(_tokens(leases) for leases in play.hands.values()),
+        tuple(_state_in_ledger(job, now) for job in ledger.jobs.values()),
+        tuple(_state_in_queue(job, now) for job in jobs),
+        tuple(job.id for job in in_due_order),
+        frozenset(ledger.tokens),
+        tuple(sorted(play.receiver.accepted)),
+        _relevant_history(play),
+    )
+
+
+def _tokens(leases: Sequence[Lease]) -> Hashable:
+    return tuple(lease.token for lease in leases)
+
+
+def _state_in_ledger(job: JobRecord, now: int) -> Hashable:
+    """Return a job's state according to the event ledger; times are relative to `now`."""
+    until = job.lease_until - now if job.is_open else None
+    return job.status, job.attempts, job.generation, job.worker, job.is_open, until, job.rest_millis
+
+
+def _state_in_queue(job: JobView, now: int) -> Hashable:
+    """Return a job's state according to the queue's view; times are relative to `now`."""
+    until = None if job.lease_until is None else job.lease_until - now
+    due = max(0, job.next_run_at - now) if job.status is JobStatus.PENDING else None
+    return job.status, job.attempts, job.generation, job.worker_id, until, due
+
+
+def _relevant_history(play: Play) -> Hashable:
+    """Return the part of a play's event history that can still affect its future.
+
+    With fair scheduling or restarts, that's all events. Otherwise it's how each job's last attempt ended, and
+    the events of the current instant, which a check-then-act queue hasn't seen yet.
+    """
+    events = play.chronicle.events
+    has_options_beside_limits = replace(play.mission.options, limits=None) != ScenarioOptions()
+    can_restart = any(move.verb == "restarts" for move in play.mission.moves)
+    if has_options_beside_limits or can_restart:
+        return tuple(
+            (event.kind, event.job_id, event.worker_id, event.detail.get("type"), event.detail.get("tenant"))
+            for event in events
+        )
+
+    last_endings = {event.job_id: event.kind for event in events if event.kind in ENDINGS}
+    just_now = tuple((event.kind, event.job_id) for event in events if event.at == play.now())
+    return tuple(last_endings.items()), just_now

@@ -1,0 +1,60 @@
+"""Prints a timeline as plain text, for the board's download. It has a paragraph for each worker.
+
+A
+      0.0 s  holds J1, attempt 1, token J1:1, expired at 10.0 s
+      2.0 s  crashes with J1
+"""
+
+from jobqueue.simulation.timeline import Bar, Mark, Timeline
+from jobqueue.simulation.units import seconds
+
+_TIME_WIDTH = 11
+_MARK_VERBS = {
+    "refused": "is refused",
+    "believed": "is accepted",
+    "crashed": "crashes",
+    "restarted": "restarts",
+}
+
+
+def timeline_text(timeline: Timeline) -> str:
+    """Return a heading, and one paragraph for each worker."""
+    lines = [
+        f"Timeline from {seconds(timeline.begin)} to {seconds(timeline.end)}, seen at {seconds(timeline.now)}"
+    ]
+    for worker in timeline.workers:
+        lines += ["", worker, *_worker_lines(timeline, worker)]
+    return "\n".join(lines) + "\n"
+
+
+def _worker_lines(timeline: Timeline, worker: str) -> list[str]:
+    """Return a line for each attempt, incident and time of rest of a worker, oldest first."""
+    rows = [(bar.start, _bar_text(bar)) for bar in timeline.bars if bar.worker == worker]
+    rows += [(mark.at, _mark_text(mark)) for mark in timeline.marks if mark.worker == worker]
+    for rest in timeline.rests:
+        if rest.worker == worker:
+            rows.append((rest.start, f"is {rest.kind} until {seconds(rest.end)}"))
+
+    if not rows:
+        return [_line("", "nothing yet")]
+    return [_line(seconds(at), text) for at, text in sorted(rows)]
+
+
+def _line(time: str, text: str) -> str:
+    return f"{time:>{_TIME_WIDTH}}  {text}"
+
+
+def _mark_text(mark: Mark) -> str:
+    verb = _MARK_VERBS[mark.kind]
+    return verb if mark.job_id is None else f"{verb} with {mark.job_id}"
+
+
+def _bar_text(bar: Bar) -> str:
+    held = f"holds {bar.job_id}, attempt {bar.attempt}, token {bar.token}"
+    if bar.end is None:
+        return f"{held}, lease until {seconds(bar.lease_until)}"
+
+    text = f"{held}, {bar.outcome} at {seconds(bar.end)}"
+    if bar.ghost_until is not None:
+        text += f"; keeps working as a zombie until {seconds(bar.ghost_until)}"
+    return text
