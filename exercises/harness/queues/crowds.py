@@ -260,7 +260,7 @@ class _Director:
                 break
             yield from self._wait()
 
-        # By now every outdated entry is due as well, and none may bring a job back.
+        # By now every outdated entry is due as well, and none may make a job pending again.
         self._now += HOUR // 2
         yield self._poll(HOUR)
         if self._with_status(DEAD) and not self._can_sweep:
