@@ -9,8 +9,9 @@ from exercises.grader.races.play import AFTER, BEFORE
 from exercises.grader.races.race_test import Call, Seen, Wrong
 from exercises.harness.driver import seconds
 from exercises.harness.queues.coding_round import CodingRound
+from exercises.harness.queues.two_threads import COMPLETE, FAIL, RUNNING_CLOCK, SUBMIT, VIEW, Race, require
 from exercises.harness.queues.whole_queue_families import FAMILIES
-from exercises.harness.queues.whole_queue_races import COMPLETE, FAIL, RACES, RUNS, SUBMIT, VIEW, follow
+from exercises.harness.queues.whole_queue_races import RACES
 from exercises.harness.scripts import checks
 
 ATTEMPTS = 1_100  # 2.0 ** 1_024 overflows
@@ -65,5 +66,5 @@ def report_after_waiting(case: Case) -> None:
     for report, lease_millis in ((COMPLETE, 1_500), (FAIL, 60_000)):
         before = (SUBMIT, Call(f"W polls, lease {seconds(lease_millis)} s", "poll", ("W", lease_millis)))
         after = (VIEW, Call("view J2", "view", ("J2",)))
-        threads = ((report,), (SUBMIT, VIEW))
-        follow(case, CodingRound.declared, judge, *threads, before=before, after=after, make=(RUNS, 3, 0, 0))
+        race = Race(before=before, a=(report,), b=(SUBMIT, VIEW), after=after, clock=RUNNING_CLOCK)
+        require(case, CodingRound.declared, race, judge)

@@ -166,7 +166,7 @@ def test_the_drawn_stories_come_to_what_is_delicate() -> None:
     assert all(sum(step.act == "poll" for step in story) >= 5 for story in stories)
     assert max(sum(step.act == "submit" for step in story) for story in stories) >= 12
     for act in ("complete", "fail"):
-        shown = [step.shown for story in stories for step in story if step.act == act]
+        shown = [step.token_from for story in stories for step in story if step.act == act]
         assert None in shown
         assert any(token is not None for token in shown)
     for story in stories:

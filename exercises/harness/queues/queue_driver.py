@@ -1,12 +1,19 @@
 """Drives an answer's in-memory queue with named workers and a manual clock, and writes the trace.
 
-A script says `poll A 10_000 -> J1`; the trace then reads "0.0 s  A polls, lease 10 s -> J1, token J1:1". This
-module knows all methods that the exercises' queues have, but no particular exercise.
+Each method of `QueueDriver` is one step of a script: it calls the answer, and fails the check unless the result
+is the expected one. That is passed as `gives`, which is what follows the arrow in an exercise.toml:
+
+    poll A 10_000 -> J1              is   poll("A", 10_000, gives="J1")
+    complete A -> refused RUNNING    is   complete("A", gives=("refused", "RUNNING"))
+
+The first adds "0.0 s  A polls, lease 10 s -> J1, token J1:1" to the trace.
+
+This module knows all methods that the exercises' queues have, but no particular exercise.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
-from typing import Any
+from typing import Any, NamedTuple
 
 from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.records import How
@@ -46,12 +53,26 @@ NOTE = "The disk has space again "  # a redrive's default note
 ACCEPTED: dict[str, Any] = {"expected": "accepted", "tell": lambda _: "accepted"}
 ATTEMPT = ("attempt", "generation", "outcome", "error")  # the fields of one entry in a job's history
 
+Ids = str | Sequence[str]  # one job's id, or several
+Outcome = str | tuple[str | int, ...]
+"""What is expected of a call that changes a job: "accepted", or a tuple with the fields of a `Refusal`."""
+
+
+class Refusal(NamedTuple):
+    """An expected refusal, such as ("refused", "RUNNING"), with what the refused call must leave unchanged."""
+
+    word: str  # always "refused"
+    status: str
+    attempts: int | None = None  # only for a redrive
+
+
+def expected_refusal(gives: Any) -> Refusal | None:
+    """Return the refusal that an `Outcome` expects, or None if the call must be accepted."""
+    return None if isinstance(gives, str) else Refusal(*gives)
+
 
 class QueueDriver(Driver):
     """Calls the methods of an answer's queue, and requires the result that each step names in `gives`.
-
-    For a call that must be refused, `gives` is a tuple such as `("refused", "RUNNING")`, so `gives[1]` is the
-    status that the job must keep. For a redrive, the attempts that it must keep come third.
 
     A lease is stored under its worker's name, unless the poll passes another name as `called`. The argument
     `held` is that name, or the lease itself.
@@ -73,46 +94,45 @@ class QueueDriver(Driver):
 
     # -- the life of a job ---------------------------------------------------------------------------------
 
-    def submit(self, type: str = "mail", payload: str = "", *, gives: Any, **more: Any) -> None:
-        """Submit one job for each id in `gives`, and require the queue to return those ids."""
-        until = more.get("deadline")
+    def submit(self, type: str = "mail", payload: str = "", *, gives: Ids, **more: Any) -> None:
+        """Submit one job for each id in `gives`, and require those ids. `more` can hold a `deadline`."""
         words = f"submit {type}"
-        if until is not None:
-            words += f", deadline {seconds(until)} s"
-        for name in several(gives):
-            wanted = f"the job is called {name}"
-            # Without a payload, pass the type alone. That tests the answer's default.
-            args = (type, payload, *more.values()) if payload or more else (type,)
-            got = self.call(words, "submit", *args, expected=wanted)
-            self.case.same("job id", name, got)
-            self.jobs[name] = {"type": type, "payload": payload}
+        if (deadline := more.get("deadline")) is not None:
+            words += f", deadline {seconds(deadline)} s"
+        # Without a payload, pass the type alone. That tests the answer's default.
+        args = (type, payload, *more.values()) if payload or more else (type,)
+        for job_id in several(gives):
+            got = self.call(words, "submit", *args, expected=f"the job is called {job_id}")
+            self.case.same("job id", job_id, got)
+            self.jobs[job_id] = {"type": type, "payload": payload}
 
     def poll(
-        self, worker_id: str, lease: int = 0, /, *, gives: Any, called: str = "", **fields: Any
+        self, worker_id: str, lease: int = 0, /, *, gives: Ids | None, called: str = "", **fields: Any
     ) -> HeldLease:
         """Poll once for each job id in `gives`, and require that job, or nothing for None.
 
         Each lease must have the given `fields`, and is 10 s long unless `lease` is set. Return the last lease.
         """
-        for name in several(gives):
-            held = self._poll(worker_id, lease or self.lease_millis, name)
-            if name is not None:
+        for job_id in several(gives):
+            held = self._poll(worker_id, lease or self.lease_millis, job_id)
+            if job_id is not None:
                 self.leases[called or worker_id] = held
-                self.has(held.record, {**fields, **self.jobs.get(name, {}), "worker_id": worker_id})
+                self.has(held.record, {**fields, **self.jobs.get(job_id, {}), "worker_id": worker_id})
         return held
 
-    def _poll(self, worker_id: str, lease_millis: int | None, gives: str | None) -> HeldLease:
+    def _poll(self, worker_id: str, lease_millis: int | None, wanted_id: str | None) -> HeldLease:
+        """Poll once, and require this job. For None, require nothing, and return a lease with an empty id."""
         poll = partial(self.poll_whatever, worker_id, lease_millis)
-        got = handed_out(self.case, worker_id, gives, poll, lease_words)
-        if gives is None:
+        got = handed_out(self.case, worker_id, wanted_id, poll, lease_words)
+        if wanted_id is None:
             return HeldLease("", "", worker_id)
         job_id = self.case.field(got, "job_id")
-        with broken_as(self.wrong_choice(gives, job_id)):
-            self.case.same("job id", gives, job_id)
+        with broken_as(self.wrong_choice(wanted_id, job_id)):
+            self.case.same("job id", wanted_id, job_id)
         token = self.case.field(got, "token")
         if not isinstance(token, str) or not token:
             self.case.broken("a token that is text", f"token {token!r}", f"{How.WRONG} token")
-        return HeldLease(gives, token, worker_id, got)
+        return HeldLease(wanted_id, token, worker_id, got)
 
     def poll_whatever(self, worker_id: str, lease_millis: int | None, expected: str = "an answer") -> Any:
         """Poll as this worker, and return the result unchecked."""
@@ -134,27 +154,31 @@ class QueueDriver(Driver):
                 how = TOKEN_AGAIN_FOR_ONE_WORKER if one_worker else TOKEN_AGAIN
                 self.case.broken("a token that was never given before", f"token {held.token!r} again", how)
 
-    def complete(self, held: str | HeldLease, job: str = "", by: str = "", *, gives: Any = "accepted") -> None:
+    def complete(
+        self, held: str | HeldLease, job: str = "", by: str = "", *, gives: Outcome = "accepted"
+    ) -> None:
         """Complete the lease's job, or `job`, with the lease's token. Require `gives`: accepted or refused."""
         held, job_id, words = self._report("completes", held, job, by)
-        if gives == "accepted":
-            self.call(words, "complete", job_id, held.token, **ACCEPTED)
-        else:
-            effect = self._effect(job_id, gives[1], "SUCCEEDED")
+        if refusal := expected_refusal(gives):
+            effect = partial(self._effect_on, job_id, stays=refusal.status, becomes="SUCCEEDED")
             self.refuses(words, "complete", job_id, held.token, error=self.declared.error, effect=effect)
+        else:
+            self.call(words, "complete", job_id, held.token, **ACCEPTED)
 
-    def forged(self, held: str | HeldLease, method: str = "complete", *, gives: Any) -> None:
+    def forged(self, held: str | HeldLease, method: str = "complete", *, gives: Outcome) -> None:
         """Report on a job with near misses of its lease's token, and require each to be refused.
 
         A running job is also tried with None as the token.
         """
-        held, report = self.find(held), getattr(self, method)
-        more = (60_000,) if method == "renew" else ()
+        held = self.find(held)
+        report = getattr(self, method)
+        lease_length = (60_000,) if method == "renew" else ()
         for token in like(held.token or ""):
-            report(HeldLease(held.job_id, token, held.worker_id), *more, gives=gives)
-        if "RUNNING" in gives:
+            report(HeldLease(held.job_id, token, held.worker_id), *lease_length, gives=gives)
+        refusal = expected_refusal(gives)
+        if refusal and refusal.status == "RUNNING":
             with broken_as("without a token"):
-                report(HeldLease(held.job_id, None, held.worker_id), *more, gives=gives)
+                report(HeldLease(held.job_id, None, held.worker_id), *lease_length, gives=gives)
 
     def refuses(self, words: str, method: str, *args: Any, error: str | tuple[str, ...], effect: Any) -> None:
         """Call a method that must raise the named error. If an argument is None, any exception will do."""
@@ -169,56 +193,45 @@ class QueueDriver(Driver):
         error: str = TOO_LATE,
         *,
         job: str = "",
-        gives: Any = "accepted",
+        gives: Outcome = "accepted",
         **more: bool,
     ) -> None:
         """Fail the lease's job, or `job`, with the lease's token. Require `gives`: accepted or refused."""
         held, job_id, words = self._report("fails", held, job)
-        if gives == "accepted":
-            words += f", error {error!r}"
-            if more.get("permanent"):
-                words += ", permanent"
-            self.call(words, "fail", job_id, held.token, error, **ACCEPTED, **more)
+        if refusal := expected_refusal(gives):
+            effect = partial(self._effect_of_late_fail, job_id, stays=refusal.status)
+            self.refuses(words, "fail", job_id, held.token, TOO_LATE, error=self.declared.error, effect=effect)
             return
-        look = self._effect(job_id, gives[1], "PENDING")
-
-        def effect() -> How:  # the status can be PENDING either way, but an accepted fail leaves its error
-            heard = self.glance("view", job_id).get("last_error") == TOO_LATE
-            return How.ACCEPTED if heard else look()
-
-        self.refuses(words, "fail", job_id, held.token, TOO_LATE, error=self.declared.error, effect=effect)
+        words += f", error {error!r}"
+        if more.get("permanent"):
+            words += ", permanent"
+        self.call(words, "fail", job_id, held.token, error, **ACCEPTED, **more)
 
     def renew(
-        self, held: str | HeldLease, lease_millis: int, *, job: str = "", gives: Any = "whatever"
+        self, held: str | HeldLease, lease_millis: int, *, job: str = "", gives: int | Outcome = "whatever"
     ) -> None:
         """Renew a lease. `gives` is the required new expiry time, "whatever" for any, or a refusal."""
         held, job_id, words = self._report("renews", held, job)
         words += f" for {lease_millis / 1_000:g} s"
-        args = ("renew", job_id, held.token, lease_millis)
+        renew = partial(self.call, words, "renew", job_id, held.token, lease_millis, tell=until_in_words)
         if isinstance(gives, int):
-            got = self.call(words, *args, expected=f"leased until {seconds(gives)} s", tell=until_in_words)
-            old = self._ends.get(held.token, self.case.field(held.record, "lease_until"))
+            got = renew(expected=f"leased until {seconds(gives)} s")
+            old_end = self._ends.get(held.token, self.case.field(held.record, "lease_until"))
             self._ends[held.token] = gives
-            with broken_as(_wrong_end(got, wanted=gives, old=old)):
+            with broken_as(_wrong_end(got, wanted=gives, old=old_end)):
                 self.case.same("new end", gives, got, value_words)
-        elif gives == "whatever":
-            self.call(words, *args, expected="accepted", tell=until_in_words)
+        elif refusal := expected_refusal(gives):
+            self._refuse_renewal(words, job_id, held.token, lease_millis, stays=refusal.status)
         else:
-            self._refuse_renewal(words, args, gives[1])
+            renew(expected="accepted")
 
-    def _refuse_renewal(self, words: str, args: tuple[Any, ...], stays: str) -> None:
-        """Require a renewal to be refused. `args` is (method name, job id, token, lease length)."""
-
-        def effect() -> How:
-            status = self.glance("view", args[1]).get("status")
-            if status == stays:
-                return How.NO_ERROR  # a lease that was made longer does not show in the view
-            return How.ACCEPTED if status == "RUNNING" else How.CHANGED
-
+    def _refuse_renewal(self, words: str, job_id: str, token: str, lease_millis: int, *, stays: str) -> None:
+        """Require a renewal to be refused. If it returns something instead, label that as a new end."""
+        effect = partial(self._effect_of_late_renewal, job_id, stays=stays)
         try:
-            self.refuses(words, *args, error=self.declared.error, effect=effect)
+            self.refuses(words, "renew", job_id, token, lease_millis, error=self.declared.error, effect=effect)
         except Broken as broken:
-            if broken.how == How.NO_ERROR and "(it returned" in broken.got:
+            if broken.how == How.NO_ERROR and "(it returned" in broken.got:  # the words of `Case.refuses`
                 broken.how = A_NEW_END
             raise
 
@@ -253,7 +266,7 @@ class QueueDriver(Driver):
                 which = "the last attempt" if number == len(attempts) else "an old attempt"
                 self.case.same(f"{name} of {which}", value, self.case.field(attempt, name))
 
-    def dead(self, *, gives: Any) -> None:
+    def dead(self, *, gives: Ids) -> None:
         """Require the queue's dead letters to be the ids in `gives`, in that order."""
         wanted = list(several(gives))
         expected = f"dead letters {in_words(wanted)}"
@@ -262,7 +275,7 @@ class QueueDriver(Driver):
 
     # -- what operators do -----------------------------------------------------------------------------------
 
-    def retry_dead(self, job_id: str, *, gives: Any = "accepted") -> None:
+    def retry_dead(self, job_id: str, *, gives: Outcome = "accepted") -> None:
         """Redrive a job with `retry_dead`, and require `gives`: accepted or refused."""
         self._redrive(f"retry_dead {job_id}", "retry_dead", job_id, gives=gives)
 
@@ -270,22 +283,17 @@ class QueueDriver(Driver):
         """Go through the dead letters and redrive each."""
         self.loop("for each job in dead_letters(): retry_dead", "each", "dead_letters", "retry_dead")
 
-    def redrive(self, job_id: str, note: str, *, gives: Any = "accepted") -> None:
+    def redrive(self, job_id: str, note: str, *, gives: Outcome = "accepted") -> None:
         """Redrive a dead job with a note."""
         noted = f", note {note!r}" if gives == "accepted" else ""
         self._redrive(f"redrive {job_id}{noted}", "redrive", job_id, note, gives=gives)
 
-    def _redrive(self, words: str, method: str, job_id: str, *args: str, gives: Any) -> None:
-        if gives == "accepted":
+    def _redrive(self, words: str, method: str, job_id: str, *args: str, gives: Outcome) -> None:
+        if refusal := expected_refusal(gives):
+            effect = partial(self._effect_of_redrive, job_id, refusal)
+            self.refuses(words, method, job_id, *args, error="NotDeadError", effect=effect)
+        else:
             self.call(words, method, job_id, *args, **ACCEPTED)
-            return
-
-        def effect() -> How:
-            fields = self.glance("view", job_id)
-            same = (fields.get("status"), fields.get("attempts")) == gives[1:]
-            return How.SILENT if same else How.ACCEPTED
-
-        self.refuses(words, method, job_id, *args, error="NotDeadError", effect=effect)
 
     def redrive_many(self, *job_ids: str, spread: int = 0, note: str = NOTE, gives: Any) -> None:
         """Redrive several jobs, and require the result rows in `gives`, each written as "id:outcome"."""
@@ -297,13 +305,13 @@ class QueueDriver(Driver):
         got = self.call(words, "redrive_many", *args, expected=f"rows {in_words(wanted)}", tell=in_words)
         self._same_in_order("rows", wanted, got)
 
-    def notes(self, job_id: str, *, gives: Any) -> None:
+    def notes(self, job_id: str, *, gives: str | Sequence[str]) -> None:
         """Require a job's redrive notes to be those in `gives`."""
         wanted = list(several(gives))
         got = self.call(f"notes {job_id}", "notes", job_id, expected=f"notes {quoted(wanted)}", tell=quoted)
         self.same_list("notes", wanted, got, quoted)
 
-    # -- how the parts work -----------------------------------------------------------------------------------
+    # -- shared steps -----------------------------------------------------------------------------------------
 
     def find(self, held: str | HeldLease) -> HeldLease:
         """Return the held lease of this name."""
@@ -314,25 +322,6 @@ class QueueDriver(Driver):
         held = self.find(held)
         job_id = job or held.job_id
         return held, job_id, f"{by or held.worker_id} {verb} {job_id} with token {in_sight(held.token)}"
-
-    def _effect(self, job_id: str, stays: str, becomes: str) -> Callable[[], How]:
-        """Return a function that finds out what a wrongly accepted call did to the job.
-
-        `stays` is the status that the job must keep, and `becomes` the one that an accepted call gives it.
-        The job is viewed only after the call, because a view before it could expire a lease.
-        """
-
-        def look() -> How:
-            status = self.glance("view", job_id).get("status")
-            if status is None:
-                return How.NO_ERROR
-            if status == becomes != stays:
-                return How.ACCEPTED
-            # A lease that is over may still look RUNNING in a queue that notices late: that is no change.
-            untouched = {stays, "RUNNING"} if stays == "PENDING" else {stays}
-            return How.SILENT if status in untouched else How.CHANGED
-
-        return look
 
     def _same_in_order(self, what: str, wanted: list[Any], got: Any) -> None:
         """Require two lists to be equal, with a failure label for a wrong order or for extra items."""
@@ -351,6 +340,39 @@ class QueueDriver(Driver):
             found = str(got) if isinstance(got, Record) else f"{what} {tell(got)}"
             how = How.MISSING if got is None else How.WRONG
             self.case.broken(f"{what} {tell(wanted)}", found, f"{how} {what}")
+
+    # -- what a call did that should have been refused, but raised nothing ------------------------------------
+    # The job is viewed only after such a call, because a view before it could expire a lease. `stays` is the
+    # status that the job must keep.
+
+    def _effect_on(self, job_id: str, *, stays: str, becomes: str) -> How:
+        """Judge by the job's status. `becomes` is the one that an accepted call gives it."""
+        status = self.glance("view", job_id).get("status")
+        if status is None:
+            return How.NO_ERROR
+        if status == stays:
+            return How.SILENT
+        if status == becomes:
+            return How.ACCEPTED
+        # A lease that is over may still look RUNNING in a queue that notices late: that is no change.
+        return How.SILENT if (stays, status) == ("PENDING", "RUNNING") else How.CHANGED
+
+    def _effect_of_late_fail(self, job_id: str, *, stays: str) -> How:
+        # The status can be PENDING either way, but an accepted fail leaves its error.
+        if self.glance("view", job_id).get("last_error") == TOO_LATE:
+            return How.ACCEPTED
+        return self._effect_on(job_id, stays=stays, becomes="PENDING")
+
+    def _effect_of_late_renewal(self, job_id: str, *, stays: str) -> How:
+        status = self.glance("view", job_id).get("status")
+        if status == stays:
+            return How.NO_ERROR  # a lease that was made longer does not show in the view
+        return How.ACCEPTED if status == "RUNNING" else How.CHANGED
+
+    def _effect_of_redrive(self, job_id: str, refusal: Refusal) -> How:
+        view = self.glance("view", job_id)
+        is_unchanged = view.get("status") == refusal.status and view.get("attempts") == refusal.attempts
+        return How.SILENT if is_unchanged else How.ACCEPTED
 
 
 def _wrong_end(got: Any, wanted: int, old: Any) -> str:

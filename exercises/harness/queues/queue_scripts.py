@@ -3,8 +3,8 @@
 Each script runs on both the answer and the oracle, which supplies the expected results. So a script can find a
 mistake that no author has thought of.
 
-`_Drawing` generates a script on an oracle alone, and `_Telling` then runs it on the answer. Jobs have numbers
-from 1, and steps have numbers from 0. random_scripts.py shrinks a script that fails.
+`_ScriptWriter` generates a script on an oracle alone, and `_ScriptPlayer` then runs it on the answer. Jobs
+have numbers from 1, and steps have numbers from 0. random_scripts.py shrinks a script that fails.
 """
 
 import random
@@ -19,16 +19,9 @@ from exercises.harness.random_scripts import Timed, around, drawn, tell_drawn
 
 LEASES = (1, 1_000, 1_000, 4_000, 10_000)  # lengths that differ let the lease that began last end first
 WORKERS = ("A", "B", "C")
-HEARD_SHARE = 0.3  # how often the holder completes its job after a report that left its lease in place
-PAYLOADS = (
-    "payload {}",
-    "00{}",
-    "{} ",
-    "it's {}",
-    "None",
-    "",
-    '"{}"',
-)  # what looks like something else is text, too
+THEN_COMPLETED_SHARE = 0.3  # how often the holder completes its job after a report that left its lease in place
+# Texts that look like something else, such as a number or None. {} stands for a job's or a step's number.
+PAYLOADS = ("payload {}", "00{}", "{} ", "it's {}", "None", "", '"{}"')
 ERRORS = ("error {}", "00{}", "it's {}", "None", "")
 HARD_TEXT = 'it\'s "50%" {x} ü; -- \\ ?'  # what SQL, a format string or a shell would take for its own
 REAL_INSTANT = 1_798_761_600_123  # as a real clock shows it: too large for 32 bits, and no whole second
@@ -43,7 +36,7 @@ class Step:
     """One step of a random script. It refers to other steps by number, so it survives when steps are dropped.
 
     `job` is the number of the step that submitted the job, because job ids change when steps are dropped.
-    `shown` is the number of the poll whose token is used, or None for a made-up token. `text` replaces the
+    `token_from` is the number of the poll whose token is used, or None for a made-up token. `text` replaces the
     default type, payload or error. A step that refers to a dropped step is skipped.
     """
 
@@ -53,7 +46,7 @@ class Step:
     job: int | None = None
     worker: str = ""
     lease_millis: int = 0
-    shown: int | None = None
+    token_from: int | None = None
     text: str = ""
 
 
@@ -112,7 +105,7 @@ def walk(
         calls: How many calls each script makes, not counting the views between them.
     """
     for seed, width in widths.items():
-        tell_drawn(case, [seed], partial(draw, kind, width, calls), partial(_tell, follow), TIMED)
+        tell_drawn(case, [seed], partial(draw, kind, width, calls), partial(_play, follow), TIMED)
 
 
 def hard_walk(case: Case, kind: Kind, follow: Callable[[Case], Follows]) -> None:
@@ -121,132 +114,132 @@ def hard_walk(case: Case, kind: Kind, follow: Callable[[Case], Follows]) -> None
     It uses real epoch times, leases under a second, text with quotes and special characters, and two-digit job
     ids and attempts.
     """
-    tell_drawn(case, [0], partial(_draw_hard, kind), partial(_tell, follow), TIMED)
+    tell_drawn(case, [0], partial(_hard_script, kind), partial(_play, follow), TIMED)
 
 
-def _tell(follow: Callable[[Case], Follows], case: Case, story: Sequence[Step]) -> None:
-    telling = _Telling(follow(case))
-    for step in story:
-        telling.tell(step)
+def _play(follow: Callable[[Case], Follows], case: Case, script: Sequence[Step]) -> None:
+    player = _ScriptPlayer(follow(case))
+    for step in script:
+        player.play(step)
 
 
-def _draw_hard(kind: Kind, chance: random.Random) -> list[Step]:
+def _hard_script(kind: Kind, chance: random.Random) -> list[Step]:
     """Generate the script of `hard_walk`."""
-    drawing = _Drawing(kind, MANY, chance, kind.new_oracle(), now=REAL_INSTANT)
-    poll = partial(drawing.add, "poll", worker="O'Neil", lease_millis=HARD_LEASE if kind.leases else 0)
-    drawing.add("submit", text=HARD_TEXT)
-    first = drawing.submits[0]
+    writer = _ScriptWriter(kind, MANY, chance, kind.new_oracle(), now=REAL_INSTANT)
+    poll = partial(writer.add, "poll", worker="O'Neil", lease_millis=HARD_LEASE if kind.leases else 0)
+    writer.add("submit", text=HARD_TEXT)
+    first = writer.submits[0]
     # J1 is handed out `MANY` times. Each attempt but the last fails or expires, and its backoff passes.
     for attempt in range(1, MANY):
         poll()
         if "fail" in kind.acts and (attempt % 2 or not kind.leases):
-            drawing.add("fail", job=first, shown=drawing.polls[1][-1], text=HARD_TEXT)
-        while timers := [at for at in drawing.model.timers(drawing.now) if at > drawing.now]:
-            drawing.now = min(timers)
-            drawing.model.expire_due(drawing.now)
-        drawing.add("view", job=first)
+            writer.add("fail", job=first, token_from=writer.polls[1][-1], text=HARD_TEXT)
+        while timers := [at for at in writer.oracle.timers(writer.now) if at > writer.now]:
+            writer.now = min(timers)
+            writer.oracle.expire_due(writer.now)
+        writer.add("view", job=first)
     poll()
     # Then the other jobs are submitted and handed out, so that all `MANY` are running.
     for _ in range(1, MANY):
-        drawing.add("submit", text=HARD_TEXT)
+        writer.add("submit", text=HARD_TEXT)
         poll()
     # J1, J11 and J12 are each completed with J1's first token, with its eleventh, and then with the right one.
     for number in (1, MANY - 1, MANY):
-        job = drawing.submits[number - 1]
-        for shown in (drawing.polls[1][0], drawing.polls[1][-2], drawing.polls[number][-1]):
-            drawing.add("complete", job=job, shown=shown)
-        drawing.add("view", job=job)
-    return drawing.story
+        job = writer.submits[number - 1]
+        for token_from in (writer.polls[1][0], writer.polls[1][-2], writer.polls[number][-1]):
+            writer.add("complete", job=job, token_from=token_from)
+        writer.add("view", job=job)
+    return writer.script
 
 
 def draw(kind: Kind, width: int, calls: int, chance: random.Random) -> list[Step]:
     """Generate a random script of `calls` calls, which ends by viewing every job."""
-    drawing = _Drawing(kind, width, chance, kind.new_oracle())
-    for act, _, job, details in drawn(chance, kind.acts, calls, drawing.details, drawing.advance):
-        drawing.add_call(act, job, details)
-    for number in drawing.model.jobs:
-        drawing.add("view", job=drawing.submits[number - 1])
-    return drawing.story
+    writer = _ScriptWriter(kind, width, chance, kind.new_oracle())
+    for act, _, job, details in drawn(chance, kind.acts, calls, writer.details, writer.advance):
+        writer.add_call(act, job, details)
+    for number in writer.oracle.jobs:
+        writer.add("view", job=writer.submits[number - 1])
+    return writer.script
 
 
 @dataclass(slots=True)
-class _Drawing:
+class _ScriptWriter:
     """A random script under construction. It runs each step on an oracle, to aim the next at edge cases."""
 
     kind: Kind
     width: int
     chance: random.Random
-    model: Oracle
+    oracle: Oracle
     now: int = 0
-    story: list[Step] = field(default_factory=list)
+    script: list[Step] = field(default_factory=list)
     submits: list[int] = field(default_factory=list)  # the step that submitted each job; job 1 is at index 0
     polls: dict[int, list[int]] = field(default_factory=dict)  # the steps that leased each job, by its number
 
     def advance(self, now: int) -> int:
         """Submit jobs until `width` are unfinished, then pick and return the time of the next call."""
-        while sum(job.status in OPEN for job in self.model.jobs.values()) < self.width:
+        while sum(job.status in OPEN for job in self.oracle.jobs.values()) < self.width:
             self.add("submit")
         if self.kind.leases:
-            self.now = around(self.chance, now, self.model.timers(now))
+            self.now = around(self.chance, now, self.oracle.timers(now))
         return self.now
 
     def details(self, act: str) -> tuple[int, dict[str, Any]]:
         """Pick a random job for an action. Return its number, and the step's other random fields."""
-        job = self._job()
+        job = self._pick_job()
         details = dict[str, Any]()
         if act in {"poll", "renew"} and self.kind.leases:
             details["lease_millis"] = self.chance.choice(self.kind.leases)
         if act == "poll":
             details["worker"] = self.chance.choice(WORKERS)
         if act in REPORTS:
-            details |= {"job": self.submits[job - 1], "shown": self._token(job)}
+            details |= {"job": self.submits[job - 1], "token_from": self._pick_token(job)}
         return job, details
 
     def add_call(self, act: str, job: int, details: Mapping[str, Any]) -> None:
         """Append a call to the script, sometimes followed by the holder's `complete` or by a view of a job."""
-        held = self.model.jobs[job].hand_out
+        held = self.oracle.jobs[job].hand_out
         if act != "view":  # views come only from the last branch below
             self.add(act, **details)
-        still_held = held is not None and self.model.jobs[job].hand_out == held
-        if act in REPORTS and still_held and self.chance.random() < HEARD_SHARE:
-            self.add("complete", job=self.submits[job - 1], shown=held)
+        still_held = held is not None and self.oracle.jobs[job].hand_out == held
+        if act in REPORTS and still_held and self.chance.random() < THEN_COMPLETED_SHARE:
+            self.add("complete", job=self.submits[job - 1], token_from=held)
         if self.chance.random() < self.kind.looks:
-            looked_at = self.chance.choice([job, job, *self.model.jobs])
+            looked_at = self.chance.choice([job, job, *self.oracle.jobs])
             self.add("view", job=self.submits[looked_at - 1])
 
     def add(self, act: str, **details: int | str | None) -> None:
         """Append one step to the script, and apply it to the oracle."""
-        step = Step(len(self.story), self.now, act, **details)  # type: ignore[arg-type]
-        self.story.append(step)
+        step = Step(len(self.script), self.now, act, **details)  # type: ignore[arg-type]
+        self.script.append(step)
         match act:
             case "submit":
-                self.model.submit(self.now)
+                self.oracle.submit(self.now)
                 self.submits.append(step.number)
             case "poll":
-                job = self.model.poll(step.at, step.lease_millis, step.number)
+                job = self.oracle.poll(step.at, step.lease_millis, step.number)
                 if job is not None:
                     self.polls.setdefault(job.number, []).append(step.number)
             case "complete":
-                self.model.complete(step.at, self._id(step), step.shown)
+                self.oracle.complete(step.at, self._job_number(step), step.token_from)
             case "fail":
-                self.model.fail(step.at, self._id(step), step.shown, "")
+                self.oracle.fail(step.at, self._job_number(step), step.token_from, "")
             case "renew":
-                self.model.renew(step.at, self._id(step), step.shown, step.lease_millis)
+                self.oracle.renew(step.at, self._job_number(step), step.token_from, step.lease_millis)
 
-    def _id(self, step: Step) -> int:
+    def _job_number(self, step: Step) -> int:
         """Return the number of the job that a step is about."""
         return self.submits.index(step.job or 0) + 1
 
-    def _job(self) -> int:
+    def _pick_job(self) -> int:
         """Pick a random job's number, preferring running jobs, including those whose lease has just run out."""
-        jobs = self.model.jobs
+        jobs = self.oracle.jobs
         held = [number for number, job in jobs.items() if job.status == "RUNNING"]
         due = [number for number in held if self.kind.leases and jobs[number].lease_until <= self.now]
         others = [number for number in held if number not in due]
         chosen = self.chance.choices([others, due, []], [5, 2, 2])[0]  # an empty list stands for any job
         return self.chance.choice(chosen or list(jobs))
 
-    def _token(self, job: int) -> int | None:
+    def _pick_token(self, job: int) -> int | None:
         """Pick the poll whose token a report uses: the job's latest, an older one, another job's, or None."""
         own = self.polls.get(job, [])
         foreign = [poll for number, polls in self.polls.items() if number != job for poll in polls]
@@ -255,33 +248,35 @@ class _Drawing:
         return self.chance.choice(chosen) if chosen else None
 
 
-class _Telling:
+class _ScriptPlayer:
     """Runs a script's steps on one queue, and maps step numbers to the jobs and leases that they produced."""
 
     def __init__(self, queue: Follows) -> None:
         self._queue = queue
         self._leases: dict[int, Any] = {}  # by the number of the poll step
-        self._ids: dict[int, int] = {}  # each job's number in this queue, by the number of its submit step
+        self._numbers: dict[int, int] = {}  # each job's number in this queue, by the number of its submit step
 
-    def tell(self, step: Step) -> None:
+    def play(self, step: Step) -> None:
         """Run one step, or skip it if the submit or poll that it refers to was dropped from the script."""
-        unknown = step.job is not None and step.job not in self._ids
-        if unknown or (step.shown is not None and step.shown not in self._leases):
+        lacks_job = step.job is not None and step.job not in self._numbers
+        lacks_lease = step.token_from is not None and step.token_from not in self._leases
+        if lacks_job or lacks_lease:
             return
         self._queue.at(step.at)
-        number = self._ids.get(step.job or 0, 0)
+        number = self._numbers.get(step.job or 0, 0)
         match step.act:
             case "submit":
-                number = len(self._ids) + 1
+                number = len(self._numbers) + 1
                 payload = step.text or PAYLOADS[number % len(PAYLOADS)].format(number)
-                self._ids[step.number] = self._queue.submit(step.text or f"type-{number}", payload).number
+                self._numbers[step.number] = self._queue.submit(step.text or f"type-{number}", payload).number
             case "poll":
                 held = self._queue.poll(step.worker, step.lease_millis)
-                self._leases |= {} if held is None else {step.number: held}
+                if held is not None:
+                    self._leases[step.number] = held
             case "view":
                 self._queue.view(number)
             case "complete" | "fail" | "renew":
-                held = None if step.shown is None else self._leases[step.shown]
+                held = None if step.token_from is None else self._leases[step.token_from]
                 error = step.text or ERRORS[step.number % len(ERRORS)].format(step.number)
                 more = {"fail": (error,), "renew": (step.lease_millis,)}.get(step.act, ())
                 self._queue.report(step.act, held, *more, number=number)

@@ -47,7 +47,7 @@ def _letters(views: Any) -> str:
     return ", ".join(f"{letter.get('id')} {letter.get('status')}" for letter in fields) or "none"
 
 
-TIMES = 3  # how often each family runs
+RUNS_PER_FAMILY = 3
 ABOUT_TOKENS = {"tokens", "anything"}  # only there a repeated token breaks the promise
 
 
@@ -55,14 +55,14 @@ def run_hidden(
     case: Case,
     kind: type[WholeQueue],
     family: str,
-    story: Callable[[WholeQueue, random.Random], None],
+    script: Callable[[WholeQueue, random.Random], None],
     **limits: int,
 ) -> None:
-    """Run a hidden family's script `TIMES` times, each time on a new queue with new random values."""
+    """Run a hidden family's script several times, each time on a new queue with new random values."""
     chance = case.hide(family)
-    for _ in range(TIMES):
+    for _ in range(RUNS_PER_FAMILY):
         try:
-            story(kind(case, **limits, tokens=family in ABOUT_TOKENS), chance)
+            script(kind(case, **limits, tokens=family in ABOUT_TOKENS), chance)
         except Broken as broken:
             for label in (ALPHABETICAL, SHORTENED):  # a mistake is named only if its label shows it
                 if label in broken.how:
@@ -80,7 +80,7 @@ def run_hidden(
 def order(case: Case, kind: type[WholeQueue]) -> None:
     """Workers poll more than ten jobs with mixed priorities and run_ats, some equal and some in the future."""
 
-    def story(queue: WholeQueue, chance: random.Random) -> None:
+    def script(queue: WholeQueue, chance: random.Random) -> None:
         early = chance.choice((0, chance.randint(10, 900)))
         late = chance.randint(1_100, 5_000)
         queue.at(1_000)
@@ -94,7 +94,7 @@ def order(case: Case, kind: type[WholeQueue]) -> None:
         for _ in range(3):
             queue.poll("B", 60_000)
 
-    run_hidden(case, kind, "order", story)
+    run_hidden(case, kind, "order", script)
 
 
 @FAMILIES.check(
@@ -107,9 +107,9 @@ def order(case: Case, kind: type[WholeQueue]) -> None:
 def ends(case: Case, kind: type[WholeQueue]) -> None:
     """Each method in turn is the first one called at the instant when a lease expires."""
 
-    def story(queue: WholeQueue, chance: random.Random) -> None:
+    def script(queue: WholeQueue, chance: random.Random) -> None:
         lease = chance.randint(100, 900)
-        first: tuple[Callable[..., None], ...] = (
+        first_calls: tuple[Callable[..., None], ...] = (
             queue.report,
             lambda held: queue.report(held, "late"),
             lambda held: queue.renew(held, lease),
@@ -118,19 +118,19 @@ def ends(case: Case, kind: type[WholeQueue]) -> None:
             lambda held: queue.retry_dead(int(held.job_id[1:])),
             lambda _: queue.dead(),
         )
-        for meet in first:  # `meet` is the first call to meet the expired lease
+        for first_call in first_calls:
             number = queue.submit()
             held = queue.poll("A", lease)
             queue.passes(lease - 1)
             queue.view(number)
             queue.passes(1)
-            meet(held)
+            first_call(held)
             queue.view(number)
             queue.passes(10_000)
             if (rest := queue.poll("B", 60_000)).job_id:
                 queue.report(rest)
 
-    run_hidden(case, kind, "ends", story)
+    run_hidden(case, kind, "ends", script)
 
 
 @FAMILIES.check(
@@ -143,7 +143,7 @@ def ends(case: Case, kind: type[WholeQueue]) -> None:
 def backoff(case: Case, kind: type[WholeQueue]) -> None:
     """A job fails or loses its lease many times. Workers poll 1 ms before each retry is due, and when it is."""
 
-    def story(queue: WholeQueue, chance: random.Random) -> None:
+    def script(queue: WholeQueue, chance: random.Random) -> None:
         queue.submit()
         for _ in range(9):
             held = queue.poll("A", 200)
@@ -158,7 +158,7 @@ def backoff(case: Case, kind: type[WholeQueue]) -> None:
             queue.passes(1)
         queue.view(1)
 
-    run_hidden(case, kind, "backoff", story, most=50, base=300, cap=20_000)
+    run_hidden(case, kind, "backoff", script, most=50, base=300, cap=20_000)
 
 
 @FAMILIES.check(
@@ -171,7 +171,7 @@ def backoff(case: Case, kind: type[WholeQueue]) -> None:
 def tokens(case: Case, kind: type[WholeQueue]) -> None:
     """Workers report with expired, made-up and other jobs' tokens, also within 1 ms and after a redrive."""
 
-    def story(queue: WholeQueue, chance: random.Random) -> None:
+    def script(queue: WholeQueue, chance: random.Random) -> None:
         queue.submit()
         queue.submit()
         first = queue.poll("A", 1_000)
@@ -190,7 +190,7 @@ def tokens(case: Case, kind: type[WholeQueue]) -> None:
         queue.report(third)
         queue.report(third)
 
-    run_hidden(case, kind, "tokens", story, most=2, base=0)
+    run_hidden(case, kind, "tokens", script, most=2, base=0)
 
 
 @FAMILIES.check(
@@ -203,7 +203,7 @@ def tokens(case: Case, kind: type[WholeQueue]) -> None:
 def renewals(case: Case, kind: type[WholeQueue]) -> None:
     """A worker renews its lease several times, by short and long periods. The last renewal comes too late."""
 
-    def story(queue: WholeQueue, chance: random.Random) -> None:
+    def script(queue: WholeQueue, chance: random.Random) -> None:
         queue.submit()
         held = queue.poll("A", 5_000)
         for _ in range(4):
@@ -215,7 +215,7 @@ def renewals(case: Case, kind: type[WholeQueue]) -> None:
         queue.renew(held, 1_000)
         queue.view(1)
 
-    run_hidden(case, kind, "renewals", story)
+    run_hidden(case, kind, "renewals", script)
 
 
 @FAMILIES.check(
@@ -228,7 +228,7 @@ def renewals(case: Case, kind: type[WholeQueue]) -> None:
 def dead_letters(case: Case, kind: type[WholeQueue]) -> None:
     """Eleven jobs become dead letters by failure or expiry. Some are redriven, and then fail again."""
 
-    def story(queue: WholeQueue, chance: random.Random) -> None:
+    def script(queue: WholeQueue, chance: random.Random) -> None:
         for _ in range(11):
             queue.submit(priority=chance.randint(-1, 1))
         for _ in range(11):
@@ -249,7 +249,7 @@ def dead_letters(case: Case, kind: type[WholeQueue]) -> None:
         queue.retry_dead(back[0])
         queue.retry_dead(back[0])
 
-    run_hidden(case, kind, "dead letters", story, most=1)
+    run_hidden(case, kind, "dead letters", script, most=1)
 
 
 @FAMILIES.check(
@@ -262,7 +262,7 @@ def dead_letters(case: Case, kind: type[WholeQueue]) -> None:
 def cancelling(case: Case, kind: type[WholeQueue]) -> None:
     """Cancelling works on PENDING jobs, even during a backoff, but not on RUNNING, SUCCEEDED or DEAD ones."""
 
-    def story(queue: WholeQueue, chance: random.Random) -> None:
+    def script(queue: WholeQueue, chance: random.Random) -> None:
         for _ in range(3):
             queue.submit()
         held = queue.poll("A")
@@ -282,7 +282,7 @@ def cancelling(case: Case, kind: type[WholeQueue]) -> None:
             queue.passes(chance.randint(1_000, 5_000))
         queue.cancel(dead)
 
-    run_hidden(case, kind, "cancelling", story, most=2)
+    run_hidden(case, kind, "cancelling", script, most=2)
 
 
 YEAR_MILLIS = 365 * 24 * 3_600_000
@@ -320,7 +320,7 @@ def anything(case: Case, kind: type[WholeQueue]) -> None:
     The full script stays hidden. A report shows only a shrunken version, with other times.
     """
     chance = case.hide("anything")
-    for _ in range(TIMES):
+    for _ in range(RUNS_PER_FAMILY):
         noted = Noted(kind(case, tokens=True))
         try:
             walk(noted, chance, calls=66)

@@ -1,0 +1,200 @@
+"""Runs two threads, A and B, on the whole queue of ex07 or ex17. whole_queue_races.py has the checks.
+
+A check describes a `Race`, which is then run in many interleavings. `require_results` lists the pairs of
+results that a right queue can give. For any other rule, `require` takes a judge of the check's own:
+
+    race = Race(before=(SUBMIT,), a=(poll("A"),), b=(poll("B"),))
+    allowed = either_way("J1, attempt 1", NOTHING)
+    require_results(case, queue, race, allowed, label="one job, two workers")
+"""
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import NamedTuple
+
+from exercises.grader.judging.case import Case
+from exercises.grader.judging.race_checks import holds
+from exercises.grader.judging.records import How
+from exercises.grader.races.play import AFTER, BEFORE
+from exercises.grader.races.race_test import Call, Got, Judge, Library, RaceTest, Seen, Take, Wrong
+from exercises.grader.wire import Record
+from exercises.harness.driver import GETS_NOTHING, AnswerClass
+
+STILL_CLOCK = Library("ManualClock")
+RUNNING_CLOCK = Library("exercises.harness.interleaving.RunningClock")  # each reading adds a second
+LEASE_MILLIS = 10_000
+COMMON_REFUSALS = ("IllegalStateError", "UnknownJobError")  # the errors that both exercises have
+REFUSALS = ("StaleTokenError", *COMMON_REFUSALS)
+NOTHING = "None"  # how `describe` writes the result of an empty poll, or of a call without a result
+
+
+def poll(worker_id: str) -> Call:
+    """Return a call that polls for a job as this worker."""
+    return Call(f"{worker_id} polls", "poll", (worker_id, LEASE_MILLIS))
+
+
+def report(method: str, poll_index: int) -> Call:
+    """Return a complete, a fail or a renew on the lease from the setup's call at this index."""
+    lease = (Take(BEFORE, poll_index, "job_id"), Take(BEFORE, poll_index, "token"))
+    arguments = {"complete": (), "fail": ("disk full",), "renew": (20_000,)}[method]
+    return Call(f"{method}, with the token from above", method, (*lease, *arguments))
+
+
+def on_job(method: str, job_id: str) -> Call:
+    """Return a call of a method that takes only a job's id."""
+    return Call(f"{method} {job_id}", method, (job_id,))
+
+
+SUBMIT = Call("submit mail", "submit", ("mail", "", 0, None))
+VIEW = on_job("view", "J1")
+CANCEL = on_job("cancel", "J1")
+RETRY_DEAD = on_job("retry_dead", "J1")
+DEAD_LETTERS = Call("dead letters", "dead_letters")
+# The three reports below need a setup that begins with J1_RUNNING.
+J1_RUNNING = (SUBMIT, poll("W"))
+COMPLETE = report("complete", poll_index=1)
+FAIL = report("fail", poll_index=1)
+RENEW = report("renew", poll_index=1)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Race:
+    """The calls of the threads A and B, and the queue that they share.
+
+    The calls in `before` and `after` run alone. The backoff is constant, in milliseconds.
+    """
+
+    before: tuple[Call, ...] = ()
+    a: tuple[Call, ...]
+    b: tuple[Call, ...]
+    after: tuple[Call, ...] = ()
+    clock: Library = STILL_CLOCK
+    max_attempts: int = 3
+    backoff: int = 0
+
+
+class Results(NamedTuple):
+    """The results of A's last call and of B's, as `describe` writes them."""
+
+    a: str
+    b: str
+
+    def __str__(self) -> str:
+        """Return both results as a report shows them."""
+        return f"A: {self.a}, B: {self.b}"
+
+
+def either_way(first: str, second: str) -> list[Results]:
+    """Allow either thread to get the first result, if the other gets the second."""
+    return [Results(first, second), Results(second, first)]
+
+
+def require_results(
+    case: Case, queue: AnswerClass, race: Race, allowed: Sequence[Results], *, label: str
+) -> None:
+    """Require every interleaving to end with one of the `allowed` results.
+
+    `label` names a failure for the diagnosis; the exercises' verdicts.toml list these labels.
+    """
+    # A last poll shows in the trace which job the race has left ready.
+    with_last_poll = replace(race, after=(*race.after, poll("C")))
+    require(case, queue, with_last_poll, partial(_judge_results, queue, race, allowed, label))
+
+
+def require(case: Case, queue: AnswerClass, race: Race, judge: Judge) -> None:
+    """Require `judge` to find nothing wrong with any interleaving."""
+    arguments = constructor_arguments(queue, race.clock, race.max_attempts, race.backoff)
+    threads = {"A": race.a, "B": race.b}
+    holds(case, RaceTest(queue.name, threads, race.before, race.after, describer(queue), arguments), judge)
+
+
+def constructor_arguments(
+    queue: AnswerClass, clock: Library, max_attempts: int, backoff: int = 0
+) -> tuple[Library | int, ...]:
+    """Return the arguments of the answer's queue. ex17 takes its policy as one object."""
+    policy = (max_attempts, backoff, backoff)  # the base is also the cap
+    if queue.settings_class:
+        return clock, Library(queue.settings_class, policy, answers_first=True)
+    return clock, *policy
+
+
+def _judge_results(
+    queue: AnswerClass, race: Race, allowed: Sequence[Results], label: str, seen: Seen
+) -> Wrong | None:
+    results = Results(a=describer(queue)(seen.of("A")[-1]), b=describer(queue)(seen.of("B")[-1]))
+    if results in allowed:
+        return None
+    wanted = "; or ".join(map(str, allowed))
+    last_of_a = ("A", len(race.a) - 1)
+    last_of_b = ("B", len(race.b) - 1)
+
+    # A poll that misses its job has a label of its own, whatever the race is about.
+    if _misses_its_job(race.a[-1], results.a, [pair.a for pair in allowed]):
+        return Wrong(wanted, str(results), GETS_NOTHING, by="A", calls=(last_of_a,))
+    if _misses_its_job(race.b[-1], results.b, [pair.b for pair in allowed]):
+        return Wrong(wanted, str(results), GETS_NOTHING, by="B", calls=(last_of_b,))
+    if crashed := crash(seen, label):
+        return crashed
+    return Wrong(wanted, str(results), label + _circumstance(seen), calls=(last_of_a, last_of_b))
+
+
+def _misses_its_job(call: Call, result: str, allowed: Sequence[str]) -> bool:
+    return call.method == "poll" and result == NOTHING and NOTHING not in allowed
+
+
+def crash(seen: Seen, label: str) -> Wrong | None:
+    """Return a failure if thread A or B raised an error other than the queue's own refusals, else None.
+
+    After a thread switch, such an error is a symptom of the race and gets the race's `label`. Without a switch,
+    it is labelled as a plain error.
+    """
+    for thread in ("A", "B"):
+        for index, got in enumerate(seen.of(thread)):
+            if got.kind == "raised" and set(REFUSALS).isdisjoint(got.ancestors):
+                found = f"{thread}: {got.error}: {got.message}"
+                how = label if seen.switches else How.RAISED
+                return Wrong(f"{thread}: no error", found, how, calls=((thread, index),))
+    return None
+
+
+def _circumstance(seen: Seen) -> str:
+    """Return a suffix for the failure label that tells apart mistakes with the same result.
+
+    "after a sweep": a lease expired although the clock stood still, so a sweep ran in the middle of a poll. "by
+    a gap": the failure needs several thread switches, so the locking is right except for a small gap.
+    """
+    if any(got.field("last_error") == "lease expired" for got in seen.of(AFTER)):
+        return ", after a sweep"
+    return ", by a gap" if len(seen.switches) > 1 else ""
+
+
+def describer(queue: AnswerClass) -> Callable[[Got], str]:
+    """Return `describe` for one exercise: only the errors that its task names count as refusals."""
+    return partial(describe, refusals=(queue.error, *COMMON_REFUSALS))
+
+
+def describe(got: Got, refusals: Sequence[str] = REFUSALS) -> str:
+    """Format a call's result or exception as the text that traces show and checks compare.
+
+    >>> describe(Got("value", Record("Lease", {"job_id": "J1", "token": "x", "attempt": 2})))
+    'J1, attempt 2'
+    >>> describe(Got("value", Record("JobView", {"status": "PENDING", "attempts": 0})))
+    'PENDING, attempts 0'
+    """
+    if got.kind == "raised":
+        error = next((name for name in got.ancestors if name in refusals), None)  # a subclass will do
+        return f"refused with {error}" if error else f"raised {got.error}"
+    if got.kind != "value":
+        return got.kind
+    if isinstance(got.value, Record) and "token" in got.value.fields:  # a lease
+        return f"{got.field('job_id')}, attempt {got.field('attempt')}"
+    if isinstance(got.value, Record):  # a view
+        error = got.field("last_error")
+        state = f"{got.field('status')}, attempts {got.field('attempts')}"
+        return f"{state}, {error}" if error else state
+    if isinstance(got.value, list):  # the dead letters
+        has_a_live_job = any(getattr(view, "fields", {}).get("status") != "DEAD" for view in got.value)
+        length = f"a list of {len(got.value)}"
+        return f"{length}, not all DEAD" if has_a_live_job else length
+    return str(got.value)
