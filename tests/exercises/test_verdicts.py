@@ -72,7 +72,8 @@ def test_each_report_begins_with_the_promise_and_tells_its_story_in_order(exerci
         first = written.report.splitlines()[0]
         waits = exercise.threads and how.startswith(WITHOUT_END)
         if not any(words in first for words in PLAIN_CAUSES):
-            assert (COMES_BACK if waits else promises[wrong.killed_by]).startswith(first)
+            prefix = "Not true yet: " if exercise.kind == "tests" else ""
+            assert (COMES_BACK if waits else prefix + promises[wrong.killed_by]).startswith(first)
         assert len(first) <= 120
         parts = ["   <-- here"]
         if "a hidden script" not in written.report:
