@@ -46,7 +46,7 @@ def test_a_mistake_in_each_exercise_does_what_is_written(exercise: Exercise) -> 
     assert failed == wrong.forms[0].fails
     assert result.diagnosis is not None
     assert (result.diagnosis.misconception, result.diagnosis.exact) == (wrong.id, True)
-    assert report.head(result, exercise) == wrong.forms[0].written.report
+    assert report.head(result) == wrong.forms[0].written.report
     assert 0 < result.points < exercise.points
 
 
@@ -72,8 +72,7 @@ def test_each_report_begins_with_the_promise_and_tells_its_story_in_order(exerci
         first = written.report.splitlines()[0]
         waits = exercise.threads and how.startswith(WITHOUT_END)
         if not any(words in first for words in PLAIN_CAUSES):
-            prefix = "Not true yet: " if exercise.kind == "tests" else ""
-            assert (COMES_BACK if waits else prefix + promises[wrong.killed_by]).startswith(first)
+            assert (COMES_BACK if waits else promises[wrong.killed_by]).startswith(first)
         assert len(first) <= 120
         parts = ["   <-- here"]
         if "a hidden script" not in written.report:

@@ -5,6 +5,7 @@ begun, it's what to write and how to start. `report.py` says how many lines ther
 """
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from exercises.grader.judging.catalogue import Exercise, Task
 from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Verdict
@@ -31,7 +32,9 @@ def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints
             return [*above, *location, *first_step]
         below = [Line(), *first_step] if hints else []
     else:
-        above = [*headline(check, exercise), *_note_on_earlier_task(result, check)]
+        # Only here, and not in `headline`: teachers have recorded its text in their verdicts.toml.
+        reworded = replace(check, promise=broken_promise(check, exercise))
+        above = [*headline(reworded), *_note_on_earlier_task(result, check)]
         below = [Line(), *_diagnosis(result.diagnosis, check)] if hints and _breaks_its_promise(check) else []
 
     if room is None:
@@ -40,11 +43,11 @@ def problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints
     return [_truncate(line) for line in [*above, *trace, *below][:room]]
 
 
-def headline(check: CheckResult, exercise: Exercise) -> Iterator[Line]:
+def headline(check: CheckResult) -> Iterator[Line]:
     """Yield the first lines about a check that didn't pass: its obvious cause, its promise or its reason."""
     if check.cause:
         return wrapped(check.cause, "bad")
-    return wrapped(broken_promise(check, exercise) if _breaks_its_promise(check) else check.reason, "bad")
+    return wrapped(check.promise if _breaks_its_promise(check) else check.reason, "bad")
 
 
 def broken_promise(check: CheckResult, exercise: Exercise) -> str:

@@ -82,13 +82,13 @@ def replayed(result: Result) -> list[Line]:
     return [Line(why, "bad"), *story(check, result)]
 
 
-def head(result: Result, exercise: Exercise) -> str:
+def head(result: Result) -> str:
     """Return a compact text of a failure's report without the diagnosis, to record in verdicts.toml."""
     check = result.reported_check
     if check is None:
         return ""
     only_steps = replace(check, line=None, expected="")
-    shown = [*headline(check, exercise), *story(only_steps, result, most=FEWEST_STEPS)]
+    shown = [*headline(check), *story(only_steps, result, most=FEWEST_STEPS)]
     texts = [line.text for line in shown if line.text and not line.text.startswith(AGAIN)]
     if check.expected:
         texts.append(f"  expected   {check.expected}; got {check.got}")

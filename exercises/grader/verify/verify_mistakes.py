@@ -97,8 +97,7 @@ def found_verdicts(exercise: Exercise, *, quick: bool = False) -> str:
     for variant in variants:
         head = ""
         if variant.is_first_form:
-            diagnosis = diagnose(variant.result.checks, known)
-            head = report.head(replace(variant.result, diagnosis=diagnosis), exercise)
+            head = report.head(replace(variant.result, diagnosis=diagnose(variant.result.checks, known)))
         verdicts.setdefault(variant.mistake.id, []).append(Written(variant.failures, head))
     return as_text(exercise.short, verdicts)
 
