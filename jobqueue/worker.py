@@ -98,9 +98,8 @@ class Worker:
         tell: Tell | None = None,
     ) -> None:
         handlers = by_type(handlers)
-        self.worker_id = check_name("worker_id", worker_id)
         self._settings = settings = PollSettings(
-            worker_id=self.worker_id,
+            worker_id=check_name("worker_id", worker_id),
             lease_millis=check_integer("lease_millis", lease_millis, low=1),
             types=_checked_types(types, handlers),
             threads=check_integer("threads", threads, low=1),
@@ -143,6 +142,15 @@ class Worker:
         )
         self._in_handlers: set[Run] = set()  # runs whose handlers haven't returned, even after a timeout
         self._outlasted: list[Run] = []  # still running when the grace period was over
+
+    @property
+    def worker_id(self) -> str:
+        """The worker's name. Set it to rename the worker from its next poll on, as after a fork."""
+        return self._settings.worker_id
+
+    @worker_id.setter
+    def worker_id(self, worker_id: str) -> None:
+        self._settings.worker_id = worker_id
 
     def stop(self) -> None:
         """Stop the worker: it releases the jobs that it hasn't started, and lets running jobs finish.

@@ -6,12 +6,14 @@ The checks use `hasattr` and not `isinstance`, which from Python 3.12 on misses 
 
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import AbstractContextManager
-from typing import NamedTuple, Protocol, TypeGuard
+from dataclasses import dataclass
+from typing import Protocol, TypeGuard
 
 from jobqueue.model import Attempt, Lease
 
 
-class PollSettings(NamedTuple):
+@dataclass
+class PollSettings:
     """The arguments of a `Worker` that say what it polls for."""
 
     worker_id: str

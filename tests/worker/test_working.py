@@ -23,6 +23,14 @@ def test_a_job_is_done_and_its_result_kept(queue: Any, make_worker: Any, reporte
     assert reported == [("leased", "J1"), ("done", "J1")]
 
 
+def test_a_worker_can_be_renamed(queue, make_worker):
+    queue.submit("mail")
+    worker = make_worker(lambda context: context.lease.worker_id)
+    worker.worker_id = "child"
+    worker.run_once()
+    assert queue.view("J1").result == "child"
+
+
 def test_a_lease_is_renewed_at_each_third(
     queue: JobQueue, make_worker: Any, clock: ManualClock, reported: Any
 ) -> None:
