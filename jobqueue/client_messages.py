@@ -3,6 +3,8 @@
 The API has a generation in place of a token, limits the size of a request, and reports an error as a JSON
 object ("problem"). So these functions build paths, cut long error texts, and turn a problem back into the
 exception that the server's queue raised. The server's side of each is in `webui/api/`.
+
+A *generation* counts a job's leases, and a token is the job's id with that count: "J1:4" has the generation 4.
 """
 
 import json
@@ -51,9 +53,10 @@ def failure_fields(report: Report, reports: int) -> dict[str, Any]:
         fields["retryAfterMillis"] = report.retry_after_millis
     # The traceback gets the room that the error leaves, and keeps its end, which says most. One character can
     # take two escapes, if it's outside the Basic Multilingual Plane.
-    room = (_LARGEST_ERROR // reports - len(json.dumps(error))) // (2 * _LONGEST_ESCAPE)
-    if report.traceback is not None and room > 0:
-        fields["traceback"] = report.traceback[-room:]
+    bytes_left = _LARGEST_ERROR // reports - len(json.dumps(error))
+    characters_left = bytes_left // (2 * _LONGEST_ESCAPE)
+    if report.traceback is not None and characters_left > 0:
+        fields["traceback"] = report.traceback[-characters_left:]
     return fields
 
 
@@ -72,14 +75,18 @@ def _cut_to_fit(error: str, parts: int) -> str:
 def generation_of(job_id: str, token: str) -> int:
     """Return the generation in a token; if it isn't this job's token, a number too large to match any.
 
-    >>> generation_of("J1", "J1:4"), generation_of("J1", "J1:04") == generation_of("J1", "J2:4") > 10**15
-    (4, True)
+    >>> generation_of("J1", "J1:4")
+    4
+    >>> generation_of("J1", "J2:4") == _NO_GENERATION  # another job's token
+    True
+    >>> generation_of("J1", "J1:04") == _NO_GENERATION  # no queue writes a token like this
+    True
     """
     return min(generation_in(token, job_id) or _NO_GENERATION, _NO_GENERATION)
 
 
 def path_of(job_id: str, place: str, *verb: str) -> str:
-    """Return the URL path of a job.
+    """Return the URL path of a job. `place` is the part before its id, and `verb` has any parts after it.
 
     Raises:
         UnknownJobError: no URL can hold the id, because proxies and servers decode and normalise paths.
@@ -96,7 +103,11 @@ def path_of(job_id: str, place: str, *verb: str) -> str:
 
 
 def about_token(refusal: errors.StaleTokenError, job_id: str, token: str) -> None:
-    """Put the caller's token into a `StaleTokenError`; the server saw only a generation."""
+    """Change a `StaleTokenError` in place, so that it names the caller's token.
+
+    The server saw only a generation. If that was `_NO_GENERATION`, its message names a token that the caller
+    never had, so the first 40 characters of the real one replace it.
+    """
     refusal.token = token
     refusal.args = (str(refusal).replace(token_of(job_id, _NO_GENERATION), ascii(token[:40])),)
 

@@ -6,6 +6,12 @@ either first attempts or retries.
 
 In a database, other processes run jobs too. So there `LanePicker` replaces the counts with `reload` before each
 pick, and passes `closed` to its queries. The settings are in `limits.py` and `jobqueue/retry.py`.
+
+    number          a job's integer key, 7 for "J7"
+    order           a hand-out's place among all hand-outs of this queue object, from 1
+    retry budget    how many retries of a type can run, given its running first attempts
+    dispatch limit  how many jobs of a type can run. It starts at its ceiling, and a failure halves it, down to
+                    its floor. It rises by one after as many successes in a row as the limit itself.
 """
 
 from collections import Counter
@@ -130,8 +136,9 @@ class ActiveLimits:
             if job.order > state.halved_at:
                 state.limit = max(self.dispatch.floor, state.limit // 2)
                 state.halved_at = self._order
-        runs = self.by_type[type_, False] + self.by_type[type_, True]
-        if state.limit == self.dispatch.ceiling and not runs:
+        first_attempts = self.by_type[type_, False]
+        retries = self.by_type[type_, True]
+        if state.limit == self.dispatch.ceiling and first_attempts + retries == 0:
             del self._dispatched[type_]  # forget what was learnt; types come and go
 
     # -- what is held back -------------------------------------------------------------------------------
@@ -178,7 +185,7 @@ class ActiveLimits:
     def blocked_by_budget(self, type_: str) -> bool:
         """Return whether the retries of a type wait for its budget."""
         return self.budget is not None and not self.budget.allows(
-            self.by_type[type_, False], self.by_type[type_, True]
+            running_first=self.by_type[type_, False], running_retries=self.by_type[type_, True]
         )
 
     def tenant_reason(self, tenant: str) -> str | None:
@@ -226,7 +233,7 @@ class ActiveLimits:
             self._count(job.group, job.tenant, 1)
 
     def save(self) -> DispatchSnapshot:
-        """Return a snapshot for `load`; running jobs aren't included."""
+        """Return a copy of the dispatch limits for `load`; running jobs aren't included."""
         return DispatchSnapshot(
             self._order, {type_: replace(state) for type_, state in self._dispatched.items()}
         )

@@ -7,6 +7,15 @@ can be next. So each pick takes four steps:
 2. Read the heads of the lanes that no pause or limit holds back; `lane_queries.py` has the SQL.
 3. Load those into the `LaneSchedule`, and let it pick one.
 4. Lock that job. If another transaction has it, undo the turn, and pick again without it.
+
+    band      the class of a job's priority: "H" (high), "N" (normal) or "L" (low)
+    ticket    what the schedule needs to know of a ready job: its number, group, tenant, cost and rank
+    turn      a pick moves the schedule on to the next band and tenant; `save` and `load` undo that
+    open      held back by no pause or limit; `schedule.active` knows the limits and the running jobs
+    stand-in  the job that replaces a lane's head, if another transaction has locked that head
+
+`types` and `tenants` say what a poll asks for, and None means all. A query's keyword arguments are its SQL
+parameters, so `most=5` fills in `:most`.
 """
 
 import json
@@ -48,6 +57,8 @@ class LanePicker:
 
         The holder of a locked job can be frozen, so the poll never waits for it, or tries the same job again.
         The first free job of its lane takes its place, and the schedule picks again.
+
+        A job that has had `most_attempts` is returned too, but doesn't use up its tenant's turn.
         """
         if self._schedule.active.counts_running:
             self._count_running()
@@ -57,14 +68,14 @@ class LanePicker:
 
         heads = self._heads(types, tenants)
         has_all_lanes = False
-        locked: dict[int, Job] = {}  # the stand-ins that this transaction has locked, by number
+        stand_ins: dict[int, Job] = {}  # by number; this transaction has locked them
         while True:
             self._schedule.reload(heads.values())
             turns = self._schedule.save()
             number = self._schedule.pick(types, tenants)
             if number is None:
                 return None
-            job = locked.get(number) or self._lock_first_free(heads[number])
+            job = stand_ins.get(number) or self._lock_first_free(heads[number])
             if job is not None and job.number == number:
                 if most_attempts is not None and job.attempts >= most_attempts:
                     self._schedule.load(turns)  # it won't be handed out, so it uses up no turn
@@ -74,7 +85,7 @@ class LanePicker:
             self._schedule.load(turns)
             missed = heads.pop(number)
             if job is not None:
-                locked[job.number] = job
+                stand_ins[job.number] = job
                 rank = rank_of(self._session, job)
                 heads[job.number] = Ticket(job.number, missed.group, job.tenant, job.cost, rank)
             elif not has_all_lanes:  # the turn can go to a tenant whose lanes haven't been read
@@ -99,7 +110,8 @@ class LanePicker:
         self._schedule.reload(map(ticket_from, rows))
         picked = self._schedule.take_turns(most)
         if most > 1:
-            # A pick after a lane's last row could belong to a job that wasn't read. None follows the last pick.
+            # Once the last job that was read of a lane is picked, the next pick could belong to a job of that
+            # lane that wasn't read. That does no harm for the final pick, because no other follows it.
             last_read = {number for number, *_, is_last_read in rows if is_last_read}
             if any(ticket.number in last_read for ticket in picked[: most - 1]):
                 return None
@@ -113,7 +125,8 @@ class LanePicker:
         depth = most  # how many jobs of each lane to read; more, if some of them are passed over
         while True:
             self._count_running()
-            # A retry that its budget holds may be next once a first attempt has been handed out.
+            # The empty `held_types` also reads the retries that their budget holds back. They can be next once
+            # a first attempt has been handed out.
             tickets = self._read_open(lane_queries.FIRST_TICKETS, most=depth, held_types="[]")
             self._schedule.reload(tickets)
             found = self._schedule.next_up(most, is_exhausted)
@@ -129,9 +142,10 @@ class LanePicker:
             return None
         self._count_running()
         place = ready_position(job, now, self._schedule.aging_millis)
-        text = lane_queries.ALL_BEFORE if self._schedule.is_strict else lane_queries.OWN_BEFORE
+        # Under strict priority a job of any lane can be ahead. Otherwise only its own band and tenant count.
+        query = lane_queries.ALL_BEFORE if self._schedule.is_strict else lane_queries.OWN_BEFORE
         before = self._read_open(
-            text, **place.rank(job.number), band=place.band, tenant=job.tenant, most=MOST_COUNTED + 1
+            query, **place.rank(job.number), band=place.band, tenant=job.tenant, most=MOST_COUNTED + 1
         )
         tickets = self._heads(None, None) | {ticket.number: ticket for ticket in before}
         self._schedule.reload(tickets.values())
@@ -168,7 +182,10 @@ class LanePicker:
             self._schedule.ended(job, outcome, permanent=permanent)
 
     def left(self, tenant: str, place: Position) -> None:
-        """Reset a tenant's credit once it has no ready job in a band: idle tenants don't keep credit."""
+        """Note that a job has left its lane, and reset its tenant's credit if it has no other in that band.
+
+        Credit is what a tenant pays its jobs' costs with under `DeficitRoundRobin`. An idle tenant keeps none.
+        """
         if not self._schedule.keeps_credit:
             return
         has_ready_jobs = self._session.read(lane_queries.HAS_READY, band=place.band, tenant=tenant)
@@ -207,7 +224,10 @@ class LanePicker:
         return {head.number: head for head in heads}
 
     def _last_served(self) -> dict[str, object]:
-        """Return the parameters that name the tenant each band served last; empty without round robin."""
+        """Return the parameters that name the tenant each band served last; empty without round robin.
+
+        For example, {"after_h": "acme", "after_n": "", "after_l": ""} if only band H has served a tenant.
+        """
         last_served = self._schedule.last_served() or {}
         return {f"after_{band.lower()}": tenant or "" for band, tenant in last_served.items()}
 

@@ -9,8 +9,19 @@ clock (read after the job's lock was obtained), an extra value, and then a job's
     polls               the next jobs in line           whether a type is paused, so that others can be next
     submits             those with its request keys     a number reserved for a new job
 
-`Session.prefetch` runs the statement that `statement_for` chooses, and `found_in` parses its rows. A job is due
-when time alone changes it, as when its lease expires. `AT_JOB` means "the prefetch that looks at one job".
+`Session.prefetch` runs the statement that `statement_for` chooses, and `found_in` parses its rows. A statement
+is named after what it looks at, so `AT_JOB` reads one job. An `Access` declares what a transaction will touch.
+A job is *due* when time alone changes it, as when its lease expires, and the *sweep* makes those changes.
+
+A name in braces is SQL that the engine's `Dialect` fills in. An f-string writes it with double braces.
+
+    {clock}                    the database's time in milliseconds; NULL if its clients share no clock
+    {lock}, {skip}             lock the rows; {skip} leaves out those that another transaction has locked
+    {materialized}             makes `wanted` run first, as a whole
+    {wanted_or_null}           the rows of `wanted`; an engine can give one row of NULLs if there are none
+    {is_listed}                whether a job is in the JSON array `:numbers`
+    {last_number}              the job number that was given last
+    {due_floor}, {line_floor}  conditions that only tell the engine where in an index to start
 """
 
 import json
@@ -87,12 +98,12 @@ def statement_for(access: Access, dialect: Dialect, *, locks: bool, draws: bool)
     """
     if access.job_id is not None:  # a malformed id is looked up as 0, which no job has
         return AT_JOB if locks else AT_JOB_TO_READ, {"number": number_of(access.job_id) or 0}
-    if access.job_ids:
+    if access.job_ids:  # a batch
         asked = {"numbers": json.dumps(sorted(numbers_of(access.job_ids))), "most": len(access.job_ids)}
         return TO_REDRIVE if access.redrives else AT_JOBS, asked
-    if access.requests:
+    if access.requests:  # submits, of which some have a request key or a deadline
         return dialect.prefetch_of_requests, {"requests": _once_each(access.requests), "draws": int(draws)}
-    if access.adds and draws:
+    if access.adds and draws:  # `adds` counts submits that have neither
         return dialect.prefetch_to_add, {"jobs": access.adds}
     if access.polls and access.tenants is None:
         asked = {"most": access.most, "types": json.dumps([*(access.types or ())])}
@@ -142,6 +153,7 @@ def found_in(rows: list[Row], used: tuple[str, ...], access: Access) -> Found:
 
     found = Found(next_due=earliest, jobs=jobs)
     if access.polls:
+        # A job's rank is its place in line, smallest first, and it ends with the job's number.
         ranks = sorted(tuple(stored.position.rank(stored.job.number).values()) for stored in jobs)
         found.candidates = [number for *_, number in reversed(ranks)]
         found.may_be_more = len(jobs) == access.most
@@ -151,9 +163,9 @@ def found_in(rows: list[Row], used: tuple[str, ...], access: Access) -> Found:
             (number for _due, _clock, number, *_ in rows if number is not None), reverse=True
         )
         found.keys = {(stored.job.tenant, stored.job.request_key): stored.job.id for stored in jobs}
-    elif not access.redrives:
+    elif not access.redrives:  # the transaction is about ids, or about no job
         found.last_number = extra
-    elif job_columns:  # else it's `AFTER_NO_JOB`
+    elif job_columns:  # without them the row is from `AFTER_NO_JOB`, whose extra value is no batch's number
         found.last_batch = extra
     return found
 
@@ -161,8 +173,9 @@ def found_in(rows: list[Row], used: tuple[str, ...], access: Access) -> Found:
 def _once_each(requests: Iterable[JobRequest]) -> str:
     """Return a JSON array with the tenant, request key and deadline of each job to be added.
 
-    A server draws a job number for an entry only if its `until` is still ahead, so that a refused submit uses
-    up none. Requests with the same key add one job at most, so they share an entry with their latest deadline.
+    A server draws a job number for an entry only if its deadline (`until`) is still ahead, so that a refused
+    submit uses up none. Requests with the same key add one job at most, so they share an entry with their
+    latest deadline. For example: [{"until": 9000, "tenant": "acme", "key": "order-17"}].
     """
     jobs: dict[object, dict[str, Any]] = {}
     for place, request in enumerate(requests):

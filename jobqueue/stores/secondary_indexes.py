@@ -4,6 +4,9 @@ An index answers one question quickly, and makes every write slower: with all of
 file writes 11 pages instead of 3. Most queues only submit, poll and report. So a new store has just the
 indexes for that. The others are made by the first transaction that says it needs them, such as that for a page
 of the board. For a million jobs this takes some seconds, in which nobody writes.
+
+The columns `rank0` to `rank2` give a ready job's place in line, and `finish_order` numbers the finished jobs.
+A *lane* is the ready jobs with the same band, tenant, type and `is_retry`.
 """
 
 import logging
@@ -72,7 +75,7 @@ NEEDS: Mapping[Need, IndexGroup] = {
             """,
         ],
     ),
-    # The dialect's `start_counting` follows.
+    # The queue's statistics. `_make` also runs the dialect's `start_counting`, which creates `jobs_by_age`.
     "figures": IndexGroup("jobs_by_age", [_BY_STATUS]),
 }
 
@@ -132,12 +135,12 @@ class SecondaryIndexes:
             database.begin_reading()  # usually it's there, and a reader must not wait for a writer to see that
             if not self._exists(group.last_index):
                 database.commit()
-                database.begin_briefly()
+                database.begin_briefly()  # a write transaction that waits only briefly for other writers
                 database.lock("schema")
             # Check again: another process can have created them while this one waited for the lock.
             if not self._exists(group.last_index):
                 counting = dialect.start_counting if need == "figures" else ()
-                with database.patiently():
+                with database.patiently():  # without the usual time limit for a statement
                     for text in (*dialect.lock_all, *group.statements, *counting):
                         database.write(dialect.sql(text), {})
             database.commit()

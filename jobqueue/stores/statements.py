@@ -8,6 +8,18 @@ writes it `{{lock}}`. For example:
     on a server     ORDER BY number FOR UPDATE
     in a file       ORDER BY number
 
+The other gaps are:
+
+    {skip}         locks rows too, but leaves out those that another transaction has locked
+    {light_lock}   locks rows against {lock}, but lets others update them
+    {is_listed}    whether a job is in the JSON array `:numbers`
+    {due_floor}    a condition that only tells the engine where in the index of `due_at` to start
+    {greatest}     the function that returns the greatest of its arguments
+    {last_number}  the job number that was given last
+
+A job's `due_at` is when time alone will change it, as when its lease expires. The *sweep* makes those changes.
+`finish_order` numbers the finished jobs from the oldest on, and the table `totals` has a single row.
+
 Other statements are in `prefetch.py`, `lane_queries.py`, `search.py` and `job_counts.py`.
 """
 
@@ -72,8 +84,9 @@ DUE_LATER = "SELECT (SELECT due_at FROM jobs WHERE due_at > :now ORDER BY due_at
 
 DEAD = f"SELECT {columns()} FROM jobs WHERE status = 'DEAD' ORDER BY number"
 
-# Finished jobs older than the newest `keep`, unless their request key is still valid. Two index scans: a single
-# one would reread all jobs with valid keys each time. {skip}: leave a job that another transaction is deleting.
+# `SURPLUS` finds the jobs to delete: finished ones that are older than the newest `:keep`, unless their request
+# key is still valid. It scans one index for jobs without a key and one for those with a key, because a single
+# scan would reread all jobs with valid keys each time. {skip} leaves a job that somebody else is deleting.
 # `:newer` is `:keep` - 1. If no job is to be kept, the bound is the largest bigint.
 _OLDER = """finish_order < CASE WHEN CAST(:keep AS bigint) = 0 THEN 9223372036854775807 ELSE (
     SELECT finish_order FROM jobs WHERE finish_order IS NOT NULL
@@ -180,7 +193,8 @@ NEWEST = """
         coalesce(failed_at, submitted_at)))
     FROM jobs
 """
-# When delayed jobs become ready. The other entries of the same index are leases and deadlines.
+# When delayed jobs become ready. The same index also has leases and deadlines, so the inner LIMIT bounds how
+# many of those are read in vain.
 WAITING = """
     SELECT due_at FROM (
         SELECT due_at, status, is_ready FROM jobs WHERE due_at > :now

@@ -11,6 +11,14 @@ An error rolls back instead. That also drops the events, and restores the schedu
 
 A long call, such as a sweep of many due jobs, takes several transactions: `renew` commits one and begins the
 next. So the state here has three lifetimes: the connection's, the call's, and the transaction's.
+
+    access    an `Access`, which declares what a call will touch: its jobs, and whether it reads, polls or adds
+    sweep     makes the changes that are *due*, which time alone causes, such as a lease's expiry
+    refusal   an error in `REFUSALS`: the call was valid, but isn't possible now. It's recorded as an event.
+    schedule  decides which job is next. Under fair scheduling, each pick uses up a band's and a tenant's turn.
+    number    a job's integer key, 7 for "J7". PostgreSQL reserves ("draws") it before the job is inserted.
+
+The *general path* reads jobs and lets Python decide. The shortcuts for common calls are in `fast_path.py`.
 """
 
 import threading
@@ -103,7 +111,7 @@ class Session:
         self.swept_until = -LARGEST_INTEGER  # what was due by then is settled, unless others had locked it
         self.is_paused = False  # some type was, at the last poll for any type
 
-        # The present call: `enter` replaces it.
+        # The present call: `enter` replaces it. Until then it is a read of no particular job.
         self.call = Call(READING, locks_jobs=False)
 
         # The present transaction: `_begin` sets these.
@@ -167,7 +175,12 @@ class Session:
             self.dispatcher.deliver()
 
     def renew(self, *, pauses: bool = True, reads_clock: bool = True) -> None:
-        """End a transaction, let other threads and processes in, and begin another one with the same access."""
+        """End a transaction, let other threads and processes in, and begin another one with the same access.
+
+        Args:
+            pauses: give other processes the time to begin a write in between.
+            reads_clock: False keeps the call's instant, so that a long sweep finds no further jobs due.
+        """
         call = self.call  # other threads replace it while the lock is free
         self._commit()
         self.lock.release()
@@ -206,7 +219,8 @@ class Session:
             self.database.begin_reading()
         self.is_open = True
         try:
-            if writes and self.database.dialect.lock:  # else BEGIN has locked everything
+            # A dialect has no SQL for locking rows if its BEGIN locks everything, as SQLite's does.
+            if writes and self.database.dialect.lock:
                 for name in locks_of(
                     self.call.access, limits_submits=self.limits_submits, counts_running=self._counts_running
                 ):
@@ -307,8 +321,10 @@ class Session:
 
     def _columns(self) -> Columns:
         """Return the job columns to read for the present operation; all of them if it has no name."""
+        # Other rules, and the events for a listener, use more of a job's fields.
         is_narrow = self._has_default_rules and not self.dispatcher.listening
-        return (COLUMNS_OF if is_narrow else WIDE_COLUMNS_OF).get(self.call.access.operation, COLUMNS)
+        columns_by_operation = COLUMNS_OF if is_narrow else WIDE_COLUMNS_OF
+        return columns_by_operation.get(self.call.access.operation, COLUMNS)
 
     # -- the prefetch ---------------------------------------------------------------------------------------
 
@@ -330,7 +346,7 @@ class Session:
         if not rows:
             rows = self.read(prefetch.AFTER_NO_NEXT if access.polls else prefetch.AFTER_NO_JOB)
 
-        if call.reads_clock and self.clock.is_servers:
+        if call.reads_clock and self.clock.is_servers:  # the queue goes by the database server's clock
             _next_due, reading, *_ = rows[-1]  # the last row was read when all jobs were locked
             self.clock.advance_to(reading)
         elif call.reads_clock and self._took_named_lock:
@@ -341,6 +357,8 @@ class Session:
         for stored in self.found.jobs:
             self.keep(stored)
         call.numbers = call.numbers or self.found.numbers
+        # In a poll for any type, the prefetch sets `must_search` if a type is paused. The search for a job of
+        # another type needs the index of types.
         if access.polls and access.types is None:
             self.is_paused = self.found.must_search
             if self.is_paused:
@@ -364,7 +382,7 @@ class Session:
     def next_number(self) -> int:
         """Return the number for the next job; 0 if it gets one as it's written."""
         call = self.call
-        draw_numbers = self.database.dialect.draw_numbers
+        draw_numbers = self.database.dialect.draw_numbers  # a statement; "" if the engine reserves no numbers
         should_have_numbers = draw_numbers and call.access.adds and not self.limits_submits
         if should_have_numbers and not call.numbers:  # the prefetch drew none, because something was due
             rows = self.read(draw_numbers, jobs=call.access.adds)

@@ -1,7 +1,14 @@
 """Starts a search: runs the test without a fault, and checks that it can be crash-tested.
 
 That run is called `plain`. It must pass, make at least one step, and go the same way when it's repeated.
-Its points are the places at which exploration.py then injects faults.
+exploration.py then injects faults at its steps.
+
+    search    all runs of one crash test
+    step      a job's call that the crash test watches, such as a request or a fake's method
+    story     the record of one run: its steps, and its `failure` if it failed
+    auto      `crash_test(auto=True)`: libraries' calls are steps too, and a `Judge` compares the runs' effects
+    probing   inspecting every function call of the job, to find I/O that isn't watched
+    findings  the settings of the search, and what its runs have noticed so far
 """
 
 from collections import Counter
@@ -45,11 +52,12 @@ def _play_without_fault(player: Player, *, probes: bool = False) -> Run:
         raise _no_verdict_error(player, why) from failure.__cause__
 
     findings = player.findings
-    if findings.failing:  # the test's assertion fails only because a task does
+    # `failing` has the error of each Celery or RQ task that fails without a fault. That is the real cause.
+    if findings.failing:
         task_error = next(iter(findings.failing.values()))
         raise _no_verdict_error(player, str(task_error)) from task_error.__cause__
 
-    if cause := chance.cause(findings):
+    if cause := chance.cause(findings):  # a sentence about random data, if the run has drawn any
         failure.add_note(cause)
     for warning in findings.warnings.values():
         failure.add_note(warning)
@@ -67,9 +75,10 @@ def _no_steps_error(player: Player) -> CrashTestError:
         cure = f"Not watched: {'; '.join(unwatched)}. Use @crash_test(auto=True), or trial.patch."
 
     problem = f"made no step, so no fault can strike and the test can't fail. {cure}"
-    if findings.pool_at:
-        return UnwatchedError(f"{player.name}: the job uses a thread pool at {findings.pool_at}, but {problem}")
-    return _no_verdict_error(player, " ".join([f"the job {problem}", *findings.unfit.values()]))
+    if pool_line := findings.pool_at:
+        return UnwatchedError(f"{player.name}: the job uses a thread pool at {pool_line}, but {problem}")
+    unsupported_version_messages = findings.unfit.values()
+    return _no_verdict_error(player, " ".join([f"the job {problem}", *unsupported_version_messages]))
 
 
 def _no_verdict_error(player: Player, why: str) -> CrashTestError:

@@ -2,6 +2,14 @@
 
 The runs must have the same effects, apart from ids, times and tokens. Two of them have just been played by
 baseline.py. The third has its clock set ahead, which shows the values that are times.
+
+    auto     `crash_test(auto=True)`, in which a run with faults must have the effects of a run without
+    effect   something that a job leaves behind, such as a row or a mail; an `Outcome` has all of one run
+    subject  the table or service that an effect belongs to
+    step     a job's watched call. It's a `Line` of the run's `Story`: `name` is what it calls, `where` is its
+             source line, and `changed` says whether it had an effect.
+
+Creating a `Judge` raises `CrashTestError` if the runs that it's given differ.
 """
 
 from collections import Counter
@@ -32,7 +40,7 @@ def build_judge(runner: Runner, first: Run, second: Run) -> Judge:
     shifted = _play_without_fault(runner, RunOptions(), SHIFT_SECONDS)
     try:
         judge = _judge_of(runner, first, second, shifted)
-        if not judge.subjects and not runner.asserts:
+        if not judge.subjects and not runner.asserts:  # there is neither an effect nor an assertion
             raise _nothing_to_compare(findings)
     except CrashTestError as error:
         sentences = [f"{runner.name}: {error}"]
@@ -45,7 +53,7 @@ def build_judge(runner: Runner, first: Run, second: Run) -> Judge:
 
 
 def _play_without_fault(runner: Runner, options: RunOptions, shift_seconds: int) -> Outcome:
-    return runner.run(runner.new_world((), options), shift_seconds)
+    return runner.run(runner.new_world(plan=(), options=options), shift_seconds)
 
 
 def _judge_of(runner: Runner, first: Run, second: Run, shifted: Outcome) -> Judge:
@@ -58,10 +66,11 @@ def _judge_of(runner: Runner, first: Run, second: Run, shifted: Outcome) -> Judg
         return Judge([second.outcome, first.outcome, shifted], play, runner.findings)
     except CrashTestError as error:
         extra_steps = _steps_only_in(first.story, second.story)
-        if not extra_steps or _steps_only_in(second.story, first.story) or not second.outcome.effects:
+        first_only_did_more = extra_steps and not _steps_only_in(second.story, first.story)
+        if not first_only_did_more or not second.outcome.effects:
             raise
         try:
-            judge = Judge([second.outcome, play(RunOptions(), 0), shifted], play, runner.findings)
+            judge = Judge([second.outcome, play(RunOptions(), shift_seconds=0), shifted], play, runner.findings)
         except CrashTestError:
             raise error from None
 

@@ -1,8 +1,15 @@
 """Plays one plan of faults, and decides whether that run passed.
 
-runner.py calls the test. A run fails if the test raised, if a hook marked it as unsafe, or with `auto` if its
-effects differ from those of a run without faults. A run that passed can still add warnings to the findings.
-exploration.py calls `play` for each plan, and `confirm` before it believes a result.
+exploration.py calls `play` for each plan, and `confirm` before it trusts a result. runner.py calls the test.
+A run fails if the test raised, if a hook marked it as unsafe, or with `auto` if its effects differ from those
+of a run without faults. A run that passed can still add warnings to the findings.
+
+    step      a job's watched call; a *point* is the place before a step or before the worker's report
+    plan      which fault to inject at which point, such as `((2, "crash"),)`; `()` is a run without faults
+    story     the record of one run; a hook that finds the run unsafe puts the reason into `story.harm`
+    world     the story, the queue and the workers of one run, to which the hooks in the libraries report
+    findings  the settings and the warnings that all runs of one crash test (a *search*) share
+    auto      `crash_test(auto=True)`: libraries' calls are steps too, and their effects are compared
 """
 
 from contextlib import nullcontext
@@ -71,8 +78,9 @@ class Player:
         options = RunOptions(steps_unwatched=self.steps_unwatched)
         world = self.runner.new_world(plan, options, explains=explains or findings.auto)
         # Only the probe can tell whether the job uses a library that lacks a hook.
-        if probes or (findings.unfit and findings.auto):
-            world.delivery.profile = probe
+        has_library_without_hook = bool(findings.unfit)
+        if probes or (has_library_without_hook and findings.auto):
+            world.delivery.profile = probe  # each worker's thread passes it to `sys.setprofile`
         with chance.noticed(findings) if probes else nullcontext():
             outcome = self.runner.run(world)
 
@@ -84,7 +92,7 @@ class Player:
         story = world.story
         jobs_finished = world.has_outcome and not isinstance(story.failure, NeverCompletesError)
         if self.judge is not None and jobs_finished:
-            self.judge.judge(story, outcome, world.producers)
+            self.judge.judge(story, outcome, world.producers)  # it sets `story.failure` if effects differ
         # In a search of unwatched calls, only the test's own assertion counts.
         if world.has_faults and story.harm and story.failure is None and not self.steps_unwatched:
             story.failure = AssertionError(story.harm)

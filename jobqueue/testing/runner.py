@@ -6,6 +6,10 @@ search.py creates one `Runner` for a search. A run takes two calls:
     outcome = runner.run(world)      # `world.story` then has the steps, and the test's error if it failed
 
 player.py does that for the runs that are judged, and midnight.py for those on another date.
+
+A *search* is all runs of one crash test, and its `Findings` has the settings and the warnings that they share.
+A `World` holds the state of one run, and undoes that run's writes. A *step* is a job's watched call. `auto` is
+`crash_test(auto=True)`, in which a run's *effects*, such as its rows and mails, are collected in an `Outcome`.
 """
 
 import time
@@ -109,7 +113,8 @@ class Runner:
 
         if not self.findings.auto:
             return Outcome()
-        ended = time.time() + shift_seconds + world.delivery.now() / 1000
+        simulated_seconds = world.delivery.now() / 1000  # how far the queue's clock has moved in this run
+        ended = time.time() + shift_seconds + simulated_seconds
         effects = world.outcome.effects + effects_on_fakes(world, asserts=self.asserts)
         return replace(
             world.outcome, effects=without_ignored(effects, self.findings.ignore), started=started, ended=ended
@@ -123,7 +128,9 @@ class Runner:
             try:
                 self._body(trial)
             finally:
-                if world.refusal is not None:  # a library can have caught it, or raised its own error
+                # `World.abort_search` has raised this error already. But a library can have caught it, or
+                # raised its own error instead.
+                if world.refusal is not None:
                     raise world.refusal
 
 

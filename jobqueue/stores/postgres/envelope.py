@@ -2,6 +2,10 @@
 
 Before them come the settings and the named locks. After them, with the COMMIT, come the notice that wakes idle
 workers, and now and then the upkeep of `counts.py` and `floors.py`. `PostgresDatabase` sends them.
+
+The *upkeep* adds up the counts of jobs, and moves the *floor*, which tells a poll where in an index to start.
+A *pooler*, such as PgBouncer, can give each transaction another server session, so a session's settings don't
+last behind it. A *joined* submit runs in the caller's own transaction, on the caller's connection.
 """
 
 from collections.abc import Iterable
@@ -15,12 +19,12 @@ from jobqueue.stores.postgres.messages import literal
 BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED"
 
 SETTINGS = (
-    # Every statement is written for its index, and walks from few rows to few. What the planner knows of a
-    # table is some minutes old, and a queue may have grown from empty to full since: plans for a small table
-    # read it all, or read any index of the ready jobs and sort them.
+    # The planner's statistics are some minutes old, and a queue can grow from empty to full in that time.
+    # A plan for a small table reads all of it, or sorts all ready jobs. Each statement is written for an index,
+    # and reads few rows, so those kinds of plan are switched off.
     *((f"enable_{name}", "off") for name in ("seqscan", "bitmapscan", "hashjoin", "mergejoin", "sort")),
     ("jit", "off"),
-    # So a plan depends on no parameter, and need be made only once.
+    # The best plan is then the same for all parameters, so it's made only once.
     ("plan_cache_mode", "force_generic_plan"),
 )
 """Planner settings: set once on a direct connection, and in each transaction behind a pooler."""
@@ -54,6 +58,8 @@ class Envelope:
         settings: applies all settings, until the transaction ends.
         listen: makes a connection a listener.
         notice: wakes the listeners, if there are any.
+        sure_notice: does the same without asking whether there are any.
+        add_up: the part of the upkeep that adds up the counts.
     """
 
     def __init__(self, schema: str, busy_timeout_millis: int, silence_millis: int) -> None:

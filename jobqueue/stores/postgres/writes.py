@@ -6,6 +6,9 @@ kind: it puts their parameters into the JSON array `:rows`, which the statement 
 An update must fail if its job has changed since it was read. But it usually shares its message with the COMMIT,
 so Python would see the row count too late. Instead the statement divides by zero, which aborts the transaction.
 `store_error` in `failures.py` turns that error into a message.
+
+The *general path* reads jobs, lets Python change them, and writes them back. `WAS` names the parameters with a
+job's number, generation and status as they were read. A job's `finish_order` is its place among the finished.
 """
 
 from collections.abc import Iterable
@@ -36,9 +39,13 @@ def update(changed: Columns, ending: str, *, keeps_past: bool) -> Write:
 
 
 def _update_one(changed: Columns, ending: str, *, keeps_past: bool) -> str:
-    """Return the statement that changes one job."""
+    """Return the statement that changes one job, such as this one for the column `status`.
+
+    WITH changed AS (UPDATE jobs SET status = :status WHERE jobs.number = :was_number AND ... RETURNING 1)
+    SELECT 1 / count(*) FROM changed
+    """
     past = f"past AS ({INSERT_ATTEMPT}), " if keeps_past else ""
-    change = update_job(changed, ":", ending)
+    change = update_job(changed, value=":", ending=ending)
     return f"WITH {past} changed AS ({change} RETURNING 1) SELECT 1 / count(*) FROM changed"
 
 
@@ -52,8 +59,8 @@ def _update_many(changed: Columns, ending: str, *, keeps_past: bool) -> str:
         into = f"INSERT INTO past_attempts ({', '.join(ATTEMPT_COLUMNS)})"
         past = f"past AS ({into} SELECT {', '.join(past_names)} FROM given),"
     given = _given(names, f"{ending} AS ending") if ending else _given(names)
-    change = update_job(changed, "given.", "given.ending" if ending else "", "FROM given")
-    # The join alone lets a planner that takes the table for small read all of it.
+    change = update_job(changed, value="given.", ending="given.ending" if ending else "", source="FROM given")
+    # This repeats the join's condition. Without it, a planner that believes `jobs` is small reads all of it.
     change += " AND jobs.number = ANY (ARRAY(SELECT was_number FROM given))"
     return f"""{given}, {past}
             changed AS ({change} RETURNING 1)
@@ -68,6 +75,6 @@ def _given(names: Iterable[str], *more: str) -> str:
     """
     kinds = {name: COLUMN_TYPES[name.removeprefix("was_").removeprefix("past_")] for name in names}
     columns = ", ".join(f"{name} {kind}" for name, kind in kinds.items())
-    # MATERIALIZED: in their order, and each once.
+    # MATERIALIZED computes the rows in their order, and each only once, however often `given` is read.
     return f"""WITH given AS MATERIALIZED (
         SELECT {", ".join(["*", *more])} FROM json_to_recordset(CAST(:rows AS json)) AS row({columns}))"""

@@ -22,7 +22,13 @@ def retry_while_locked(
 ) -> Any:
     """Call `run`. Whenever it finds a lock taken, call `on_lock`, let the other worker run, and try again.
 
-    In a deadlock the job gets the database's error.
+    If the other worker can't run either, that is a deadlock, and the job gets the database's error.
+
+    Args:
+        delivery: gives the crash test's workers their turns.
+        attempt: the attempt at a job whose statement this is.
+        run: executes the statement.
+        on_lock: is called before each wait.
     """
     while True:
         try:

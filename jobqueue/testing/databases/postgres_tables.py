@@ -3,6 +3,9 @@
 tables.py finds the changed rows and opens the transactions; this file has the SQL. A ctid is a row's physical
 address, which changes with each update. `ONLY` leaves out the rows of child tables, which are read
 separately.
+
+A `Change` is a table with two dicts of rows by their keys: `old` has the rows to restore, and `now` has the
+present ones. `table.sql` is the table's quoted name, and `table.key` lists the columns of its primary key.
 """
 
 # ruff: noqa: S608 - the names come from the database's own catalogue, and are quoted
@@ -101,9 +104,8 @@ class PostgresTables(Tables):
         self.connection.execute(f"WITH {named_parts} SELECT {counts}")
 
         for table in with_triggers:
-            self.connection.execute(
-                "SET CONSTRAINTS ALL IMMEDIATE"
-            )  # a table with deferred checks can't be altered
+            # A table with deferred checks can't be altered, so run those checks now.
+            self.connection.execute("SET CONSTRAINTS ALL IMMEDIATE")
             self.connection.execute(f"ALTER TABLE ONLY {table.sql} ENABLE TRIGGER USER")
 
 

@@ -1,4 +1,4 @@
-"""With `auto`: makes a job's transactions on SQLite race as they would on PostgreSQL.
+"""With `crash_test(auto=True)`: makes a job's transactions on SQLite race as they would on PostgreSQL.
 
 SQLite lets only one transaction write, and ignores `FOR UPDATE`. So a transaction really starts only with its
 first write or locking read, which lets its earlier reads go stale:
@@ -9,7 +9,10 @@ first write or locking read, which lets its earlier reads go stale:
     SAVEPOINT s1      nothing: `postpone` keeps it
     UPDATE ...        BEGIN IMMEDIATE and SAVEPOINT s1, from `start_writing`, and then the UPDATE
 
-statements.py calls both functions, for a connection whose `emulates_postgres` is true.
+So there are two views of a transaction. `connection.in_transaction()` says whether the ORM believes that one is
+open, and `connection.driver.in_transaction` whether SQLite really has one.
+
+statements.py calls `postpone` and `start_writing`, for a connection whose `emulates_postgres` is true.
 """
 
 import re
@@ -26,7 +29,10 @@ _NUMBER = re.compile(r"(?<![^\W_])\d+(?![^\W_])")
 
 
 def postpone(connection: OrmConnection, verb: str, sql: str) -> bool:
-    """Keep a BEGIN or a savepoint's statement until the first write. Return whether it was kept."""
+    """Keep a BEGIN or a savepoint's statement until the first write. Return whether it was kept.
+
+    `verb` is the kind of the statement `sql`, such as "SELECT" or "SAVEPOINT".
+    """
     if connection.driver.in_transaction:  # the first write has happened
         return False
     transaction = connection.transaction
@@ -42,7 +48,10 @@ def postpone(connection: OrmConnection, verb: str, sql: str) -> bool:
 
 
 def start_writing(connection: OrmConnection, table: str, *, locks: bool) -> None:
-    """Before a write or a locking read, take SQLite's write lock, and run the postponed savepoints."""
+    """Before a write or a locking read, take SQLite's write lock, and run the postponed savepoints.
+
+    `locks` is True for a locking read, such as SELECT FOR UPDATE.
+    """
     if locks:
         connection.world.findings.note(_ASSUMES_LOCKS)
     if connection.driver.in_transaction:
@@ -57,9 +66,8 @@ def start_writing(connection: OrmConnection, table: str, *, locks: bool) -> None
 def warn_of_uncommitted_id(world: World, key: str, where: str) -> None:
     """Warn of an idempotency key that holds the id of a row that the running attempt hasn't committed."""
     numbers = set(_NUMBER.findall(key))
-    if any(
-        connection.transaction.new_ids & numbers for connection in connections_of(world, running_attempt.get())
-    ):
+    connections = connections_of(world, running_attempt.get())
+    if any(connection.transaction.new_ids & numbers for connection in connections):
         world.findings.warn(
             f"The idempotency key at {where} seems to hold the id of a row that isn't committed. After a "
             "rollback, SQLite gives the retry's row the same id, but PostgreSQL gives it a new one. Derive the "

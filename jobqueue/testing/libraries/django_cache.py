@@ -1,6 +1,11 @@
 """Django's in-memory cache: each call is a step, as it would be with the cache server in production.
 
 It reads two private dicts of `LocMemCache`: the pickled values, and the times at which they expire.
+
+A *step* is a call at which the crash test can inject a fault. `world` holds the state of one run of the test.
+`world.step` wraps the real call and yields its `line` in the run's record, whose `tags` later choose the
+advice. `world.auto` is true with `crash_test(auto=True)`: then the changed keys are compared between runs, and
+the cache is restored after each run.
 """
 
 import pickle
@@ -39,14 +44,15 @@ def _call(method: str, world: World, real: Callable[..., Any], cache: Any, *args
     name = f"{CACHE}.{method}"
     words = call_words(name, args[:1], {"key": kwargs["key"]} if "key" in kwargs else {})
     reads = method in _READS
-    faults = (CRASH, ERROR, ZOMBIE) if reads else FAULTS  # a read's lost reply is the same as an error
+    # A read gets every fault but the lost reply, because for a read that is the same as an error.
+    faults = (CRASH, ERROR, ZOMBIE) if reads else FAULTS
     tags = [Tag.READ] if reads else []
     with world.step(name, words, FaultErrors(), subject=CACHE, tags=tags, faults=faults) as line:
         keys = list(values) if method == "clear" else _keys_written(cache, method, args, kwargs)
         with world.tracking_changes(line, [_entry(values, timeouts, key) for key in keys]):
             result = real(cache, *args, **kwargs)
         line.outcome = returned(result)
-        if method == "add":
+        if method == "add":  # it sets a key only if that is missing, so jobs use it as a lock
             line.tags |= {Tag.TAKES_LOCK if result else Tag.FINDS_LOCK}
     return result
 
@@ -68,7 +74,7 @@ def _entry(values: dict[str, bytes], timeouts: dict[str, float | None], key: str
     def save() -> Callable[[], None]:
         return lambda: None  # `_save` restores the whole cache
 
-    label = key.split(":", 2)[-1]  # without the prefix and the version
+    label = key.split(":", 2)[-1]  # "hits" for "prefix:1:hits", where 1 is the version
     return Entry(
         CACHE, label, store=id(values), read=read, save=save, expires=lambda: timeouts.get(key) is not None
     )

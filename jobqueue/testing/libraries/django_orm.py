@@ -4,6 +4,13 @@ A `wrapper` is Django's `DatabaseWrapper`, known as `django.db.connection`. Its 
 
 Each connection gets an `OrmConnection`, with which databases/statements.py makes the steps. Each hook's
 function gets the run's `World`, Django's real function, and then the call's own arguments.
+
+    step                  a call at which the crash test can inject a fault
+    world.auto            whether the test uses `crash_test(auto=True)`, which watches libraries by itself
+    world.abort_search    raises its error and ends the whole crash test, so it never returns
+    world.per_run         caches a value by key for one run of the test; `per_search` does so for all its runs
+    hooks_off()           a block in which calls go straight to Django, and are no steps
+    Killed                the `BaseException` that ends a crashed worker's thread
 """
 
 import inspect
@@ -42,7 +49,8 @@ _TRANSACTION_PROBLEM = (
 
 def install(hooks: Hooks) -> None:
     """Hook Django's connections and cursors."""
-    inspect.signature(connections.all).bind(initialized_only=True)  # raises before Django 4.1, which is unfit
+    # Before Django 4.1 this raises, and the crash test then counts that version as unsupported.
+    inspect.signature(connections.all).bind(initialized_only=True)
     hooks.wrap(BaseDatabaseWrapper, "connect", _connect)
     hooks.wrap(BaseDatabaseWrapper, "commit", _commit)
     hooks.wrap(BaseDatabaseWrapper, "rollback", _rollback)
@@ -64,12 +72,13 @@ def _execute(world: World, real: Callable[..., Any], cursor: Any, sql: Any, *arg
         world.abort_search(CrashTestError(_TRANSACTION_PROBLEM))
     text = sql if isinstance(sql, str) else sql.as_string(wrapper.connection)
     parameters = next(iter([*args, *kwargs.values()]), None)  # `params` or `param_list`, however it's passed
-    locks = vars(wrapper).pop("crash_test_locks", False)  # from `_run_query`
+    is_locking_read = vars(wrapper).pop("crash_test_locks", False)  # from `_run_query`
 
-    # Without `auto`, such a job can still read, with a warning. A write would be committed for real.
+    # Without `auto`, a job can still read while the test has a transaction open, and only gets a warning.
+    # It must not write, because its write would be committed for real.
     if not world.auto and _is_job_in_tests_transaction(world, wrapper):
         verb, _, writes = parsed(text)
-        if locks or (writes and verb not in statements.CONTROL):
+        if is_locking_read or (writes and verb not in statements.CONTROL):
             world.abort_search(CrashTestError(_TRANSACTION_PROBLEM))
         where = users_line(inspect.currentframe())
         world.findings.warn(
@@ -80,10 +89,10 @@ def _execute(world: World, real: Callable[..., Any], cursor: Any, sql: Any, *arg
     try:
         with wrapper.wrap_database_errors:
             return statements.run_statement(
-                _tracked(world, wrapper), text, parameters, run, cursor, locks=locks
+                _tracked(world, wrapper), text, parameters, run, cursor, locks=is_locking_read
             )
     except Killed:
-        with suppress(Exception):  # Django closes it only after an `Exception`
+        with suppress(Exception):  # Django closes the cursor after an `Exception`, which `Killed` isn't
             cursor.close()
         raise
 
@@ -207,7 +216,7 @@ def _tracked(world: World, wrapper: Any) -> OrmConnection:
             world,
             library=Tag.DJANGO,
             database=_database(wrapper),
-            dbapi=wrapper.connection,
+            dbapi=wrapper.connection,  # it differs from `driver` only for an async driver
             driver=wrapper.connection,
             in_transaction=lambda: not wrapper.autocommit,
             errors=FaultErrors.both(OperationalError),

@@ -21,7 +21,8 @@ class Request:
         endpoint: the same with its path, such as "POST bank.test/charges".
         query: the parameters in its URL.
         fields: the values in its body.
-        key: its idempotency key, if it has one. A name in `ignore` can say that a value isn't one.
+        key: its idempotency key, whose text is `key.value`; None if it has none. It's guessed from the names of
+            the headers and fields. The user can rule a name out with `crash_test(ignore=[...])`.
         reads: whether its method is meant to change nothing.
         replaces: whether its method is meant to give the same result when it's repeated.
     """
@@ -65,7 +66,7 @@ class Request:
 
 def _body(headers: Mapping[str, str], body: object) -> dict[str, object]:
     """Return the fields of a body that is JSON or a form. Any other body is one field, "body"."""
-    if not isinstance(body, str | bytes):  # a stream can be read only once, and that is the request's turn
+    if not isinstance(body, str | bytes):  # a stream can be read only once, so leave it to the real request
         return {"body": "a stream" if body else body}
 
     content_type = str(headers.get("Content-Type", ""))

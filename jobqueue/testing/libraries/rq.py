@@ -3,6 +3,13 @@
 `trial.run` converts its arguments with `_jobs_of`. No RQ worker runs: each attempt calls RQ's `Job.perform`
 on a `_CurrentJob`. Here `RqJob` is RQ's class, and `Job` is the crash test's. A wrapper gets the run's
 `World`, the library's real function, and then the call's own arguments.
+
+    auto                      `crash_test(auto=True)`, which watches libraries by itself
+    step                      a call at which the crash test can inject a fault
+    in_job()                  whether a job is calling, and not the test's own code
+    world.abort_search        raises its error and ends the whole crash test, so it never returns
+    world.report_unsupported  does the same with `auto`. It appends " at FILE:LINE" to its first argument, which
+                              is why those texts end with a comma.
 """
 
 import copy
@@ -33,7 +40,8 @@ _NOT_FOLLOWED = ("_dependency_ids", "_success_callback_name", "_failure_callback
 
 def install(hooks: Hooks) -> None:
     """Hook RQ's queues."""
-    RqJob._execute  # noqa: B018, SLF001 - raises in a version without it, which is unfit
+    # In a version of RQ without this method the lookup raises, and that version then counts as unsupported.
+    RqJob._execute  # noqa: B018, SLF001
     hooks.adapters.append(_jobs_of)
     if hooks.auto:
         hooks.wrap(rq.Queue, "enqueue_job", _enqueue)
@@ -152,7 +160,7 @@ class _QueuedJob:
         try:
             result = _perform(self._world, job, self._saved, self._call_function)
         except Exception as error:
-            if not job.retries_left:
+            if not job.retries_left:  # `give_up` always raises, and decides what this means for the verdict
                 task_failures.give_up(self._world, "RQ", self.name, error, retries=self._retries_after_errors)
             seconds = job.get_retry_interval()
             job.retries_left -= 1
@@ -173,7 +181,9 @@ class _QueuedJob:
             seconds = retry.intervals[min(self._retries_returned, len(retry.intervals) - 1)]
             self._retries_returned += 1
             raise task_failures.Retry(seconds, reason=None)
-        if self._world.has_faults and self._world.delivery.live.has_lease(running_attempt.get()):
+        # The result of a worker that has lost its lease counts for nothing, so it can't make the run unsafe.
+        attempts = self._world.delivery.live
+        if self._world.has_faults and attempts.has_lease(running_attempt.get()):
             self._world.mark_unsafe(
                 f"{self.name} returns Retry again and again, until its retries are used up."
             )
@@ -196,7 +206,8 @@ def _schedule(
     if not in_job():
         return real(queue, job, datetime, *args, **options)
     seconds = datetime.timestamp() - time.time()
-    if called_through(inspect.currentframe(), ("rq.queue.enqueue_in",)):  # it has read the real clock
+    # `enqueue_in` has added its delay to the real clock, but `time.time()` is ahead by the simulated time.
+    if called_through(inspect.currentframe(), ("rq.queue.enqueue_in",)):
         seconds += world.delivery.now() / 1000
     return _submit(world, job, round(seconds) * 1000, *args, **options)
 
@@ -205,8 +216,8 @@ def _submit(world: World, job: Any, delay_millis: int, pipeline: Any = None, *_:
     """Give an RQ job that a running job enqueues to the run's queue, as a step."""
     if pipeline is not None or options.get("unique"):
         world.report_unsupported("the job enqueues with a pipeline or unique=True, which isn't followed,")
-    ours = _from_rq_job(world, job, delay_millis)
-    sub_tasks.submit(world, ours, sub_tasks.words_of(ours.name, job.args, job.kwargs), _ERRORS)
+    converted = _from_rq_job(world, job, delay_millis)
+    sub_tasks.submit(world, converted, sub_tasks.words_of(converted.name, job.args, job.kwargs), _ERRORS)
     return job
 
 

@@ -1,4 +1,11 @@
-"""boto3's `upload_file` and `download_file` run in the job's own thread, as with `use_threads=False`."""
+"""boto3's `upload_file` and `download_file` run in the job's own thread, as with `use_threads=False`.
+
+boto3 does these transfers through s3transfer's `TransferManager`, which starts threads. But the crash test can
+inject faults only into the calls of the job's own thread.
+
+`hooks.wrap` replaces a method. The replacement gets the state of the run (`World`), the original method
+(`real`), and then the call's own arguments, beginning with `self`.
+"""
 
 from collections.abc import Callable
 from typing import Any
@@ -12,15 +19,17 @@ from jobqueue.testing.workers.attempt import running_attempt
 
 
 def install(hooks: Hooks) -> None:
-    """With `auto`, make s3transfer run its transfers in the calling thread."""
+    """With `crash_test(auto=True)`, make s3transfer run its transfers in the calling thread."""
     if hooks.auto:
         hooks.wrap(TransferManager, "__init__", _create)
         hooks.wrap(TransferManager, "__exit__", _exit)
 
 
 def _exit(_world: World, real: Callable[..., Any], *args: Any) -> Any:
-    if (attempt := running_attempt.get()) is not None and attempt.is_dead:
-        attempt.die()  # or it waits for the transfer that the crash has ended
+    """Stand in for `TransferManager.__exit__`, which would wait for a transfer that a crash has ended."""
+    attempt = running_attempt.get()  # None in the test's own code
+    if attempt is not None and attempt.is_dead:
+        attempt.die()  # raises `Killed`, which goes on to end the crashed worker's thread
     return real(*args)
 
 
@@ -34,5 +43,5 @@ def _create(
     *_: Any,
     **__: Any,
 ) -> None:
-    """Stand in for `TransferManager.__init__`, with an executor that starts no threads."""
+    """Stand in for `TransferManager.__init__`, and replace its last argument, the class of its executor."""
     real(manager, client, config, osutil, NonThreadedExecutor)

@@ -1,7 +1,8 @@
-"""With `auto`: runs the work of a job's `multiprocessing.pool.ThreadPool` in the job's own thread.
+"""With `crash_test(auto=True)`: runs the work of a job's `multiprocessing.pool.ThreadPool` in the job's thread.
 
-Only there can its calls be steps. Each of the pool's methods comes down to `apply_async`, which does the work
-at once through outside/pools.py. That file also checks that the job waits for the result.
+The crash test can inject faults only into the calls of that thread. Each of the pool's methods comes down to
+`apply_async`, which does the work at once through outside/pools.py. That file returns a finished future
+(`pools.Work`), and checks that the job waits for it. `world` is the state of the present run of the test.
 """
 
 from collections.abc import Callable, Iterable, Iterator
@@ -26,8 +27,13 @@ def install(hooks: Hooks) -> None:
 
 
 def _create(world: World, real: Function, pool: Any, *args: Any, **kwargs: Any) -> None:
-    """Stand in for `ThreadPool.__init__`: turn a pool that a job creates into a `_Pool`."""
-    if stepping_attempt.get() is None or type(pool) is not ThreadPool:
+    """Stand in for `ThreadPool.__init__`: turn a pool that a job creates into a `_Pool`.
+
+    `real` is the original method. It stays in use for the test's own pools, for those that are created inside a
+    watched call, and for subclasses.
+    """
+    is_created_by_job = stepping_attempt.get() is not None
+    if not is_created_by_job or type(pool) is not ThreadPool:
         real(pool, *args, **kwargs)
     else:
         # The object exists already, so change its class. The real `__init__` would start threads.

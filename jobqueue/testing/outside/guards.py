@@ -4,7 +4,11 @@ Python announces most I/O with an audit event (see `sys.addaudithook`). `_audit`
 each on: a file operation to files.py, a socket to sockets.py, and any I/O that can't be a step to
 unwatched_io.py. The events miss C code and what is already open; probe.py looks for that.
 
-runner.py installs these guards for each search.
+A *step* is a job's call at which the crash test can inject a fault. `notice` reports I/O that a job does
+outside any step. With `crash_test(auto=True)` it raises and ends the crash test, and otherwise the report lists
+that I/O. The hooks are off during a library's step, and while the crash test does its own work.
+
+runner.py installs these guards once for each crash test. `World.active` is the run in progress, if any.
 """
 
 import os
@@ -59,18 +63,22 @@ def _audit(event: str, args: tuple[Any, ...]) -> None:
     if event not in _AUDITED or (world := World.active) is None:
         return
     if event in _EVENTS and hooks_are_on():
-        notice(world, _EVENTS[event], USE_CONNECT if event == "sqlite3.connect" else WATCH_IT)
+        advice = USE_CONNECT if event == "sqlite3.connect" else WATCH_IT
+        notice(world, _EVENTS[event], advice)
     if event in sockets.EVENTS:
         sockets.keep_local(world, event, args)
     elif event in files.EVENTS and hooks_are_on():
-        if event == "open" and not files.open_flags(args) & os.O_WRONLY:
-            process_id.notice_read(world, args[0])
+        opens_for_reading = event == "open" and not files.open_flags(args) & os.O_WRONLY
+        if opens_for_reading:  # it can be a lock file that holds a process id
+            path = args[0]
+            process_id.notice_read(world, path)
         files.audit(world, event, args)
 
 
 def _call_mock(world: World, real: Callable[..., Any], fake: Any, /, *args: Any, **kwargs: Any) -> Any:
     """Stand in for a `Mock`'s call: refuse a job's call of a mock that the test doesn't watch."""
-    if stepping_attempt.get() is not None:
+    is_job_outside_a_step = stepping_attempt.get() is not None
+    if is_job_outside_a_step:
         name = fake._extract_mock_name()  # noqa: SLF001 - a mock has no public name
         is_harmless = name.rpartition(".")[2] in guesses.HARMLESS_MOCKS
         if not is_harmless and not matches_ignore(world.findings.ignore, name):

@@ -2,6 +2,10 @@
 
 files.py calls `save` just before each change. When the jobs have ended, each path that differs from before
 them gives effects, such as `Effect("file", "/tmp/out.csv", {"line": "17,paid"})` for each line of a text.
+
+A *run* is one call of the test, and `world` holds its state. A *site* is the source line of a call, such as
+"tasks.py:12". The sites that create temporary files are recorded, so that the comparison can excuse such a file
+if a crashed worker leaves it behind.
 """
 
 import stat
@@ -38,11 +42,12 @@ def save(world: World, paths: Iterable[Path], site: str) -> None:
 
     def start_saving() -> _SavedFiles:
         saved = _SavedFiles()
-        world.readers.append(saved.add_effects)
-        world.undo_later(saved.restore)
+        world.readers.append(saved.add_effects)  # called whenever `trial.run` has finished its jobs
+        world.undo_later(saved.restore)  # called at the end of the run
         return saved
 
-    world.per_run(FILE, start_saving).add(paths, site)
+    saved_files = world.per_run(FILE, start_saving)  # only a run's first call creates it
+    saved_files.add(paths, site)
 
 
 class _SavedFiles:

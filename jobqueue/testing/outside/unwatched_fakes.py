@@ -2,6 +2,10 @@
 
 probe.py calls `entered` and `left` around each call that the job's code makes in the probed run. Whether a
 function is a fake is guessed from its name and its file's name, so the result is only a warning.
+
+A *fake* stands in for a real service in a test. For example, after `monkeypatch.setattr(mailer, "send", fake)`
+the job's `mailer.send(...)` gets a warning, because no fault can be injected there. `world.story.lines` is the
+record of the run, and it grows with each call that is watched.
 """
 
 import linecache
@@ -57,7 +61,11 @@ def left(world: World, frame: FrameType) -> None:
 
 
 def calls_builtin(world: World, caller: FrameType, function: object) -> None:
-    """Warn if a job calls a list's `append` that stands in for one of its module's functions."""
+    """Warn if a job calls a list's `append` that stands in for one of its module's functions.
+
+    That happens after `monkeypatch.setattr(tasks, "send", sent.append)`. A built-in function has no frame, so
+    probe.py calls this in place of `entered` and `left`.
+    """
     if getattr(function, "__name__", "") == "append":
         for name in caller.f_code.co_names:
             if caller.f_globals.get(name) is function:

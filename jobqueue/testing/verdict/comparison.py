@@ -1,4 +1,4 @@
-"""The default assertion of `auto`: a run with faults has the same effects as a run without faults.
+"""The assertion of `crash_test(auto=True)`: a run with faults has the same effects as a run without faults.
 
 judge.py builds a `Reference` from the runs without a fault, and asks for each later run's `differences`:
 
@@ -7,7 +7,11 @@ judge.py builds a `Reference` from the runs without a fault, and asks for each l
 3. This file excuses what no job can avoid: one repeated mail for each fault, and a dead worker's leftovers.
 4. differences.py puts the rest into words.
 
-An effect's subject is its table or service, and its site is the line that created it (outside/effects.py).
+    effect   something that a job leaves behind, such as a row or a mail, with its values in `fields`
+    subject  an effect's table or service; a *field* is one value of its effects, such as "orders.total"
+    site     the source line that created an effect, if that could be temporary; otherwise ""
+    outcome  all effects of one run; `outcome.ids` counts, for each new row's id, the tables that have it
+    token    a random value, such as a code in a mail, that differs from run to run
 """
 
 import re
@@ -22,7 +26,7 @@ from jobqueue.testing.verdict.matching import Expected, Unmatched, match
 from jobqueue.testing.verdict.patterns import Patterns
 from jobqueue.testing.verdict.shared_tokens import SharedTokens, unrelated
 
-_SLACK_BYTES = 8  # another time compresses to another length
+_SLACK_BYTES = 8  # compressed data that holds a timestamp varies a little in size
 
 
 class UnsteadyError(CrashTestError):
@@ -47,7 +51,8 @@ class Reference:
         self._first = runs[0]
         self._patterns = Patterns(runs)
         self._expected = _learn(runs, self._patterns)
-        self._shared = SharedTokens(runs, set(self._patterns.steady_words))
+        # `_learn` has given `steady_words` a key for each field whose values vary between the runs.
+        self._shared = SharedTokens(runs, varying=set(self._patterns.steady_words))
         self.noise = self._patterns.noise
 
         # The lines that only make things which are gone when the job ends.
@@ -124,12 +129,14 @@ class Reference:
         rows that should have different ids but have the same one. Fields that hold times are skipped.
         """
         found = values_by_field(outcome.effects)
-        for field in self._patterns.steady_words:
+        varying_fields = self._patterns.steady_words.keys()
+        usual_runs = self._patterns.values  # for each run without a fault, its values by field
+        for field in varying_fields:
             values = found[field]
             # A timestamp, or a time of day such as 9:30.
             if any(self._patterns.instant(value) or re.search(r"\d:\d\d", str(value)) for value in values):
                 continue
-            usual = min(len(run[field]) for run in self._patterns.values)
+            usual = min(len(run[field]) for run in usual_runs)
             # Two tables can hand out the same id, and then one value stands for two rows.
             distinct = sum(max(1, outcome.ids[value]) for value in values)
             if distinct < usual:

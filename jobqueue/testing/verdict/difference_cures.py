@@ -1,8 +1,15 @@
-"""With `auto`: suggests a fix for each effect that differs from a run without faults, if its cause is known.
+"""With `crash_test(auto=True)`: suggests a fix for each effect that differs from a run without faults.
 
 A difference (differences.py) says what is wrong, such as an extra row in "orders". The steps on that table or
 service say why: one took effect twice, or overwrote another job's change. The rules read the steps' tags
 (tags.py). Each returns a list with its advice, or an empty one if it doesn't apply. cures.py calls them.
+
+    story       the record of one run; its `plan` has the faults that were injected
+    step        a job's watched call, as a `Line`. `words` is its text in a report, `subject` its table or
+                service, and `changed` says whether it had an effect. A write's SQL verb is one of its tags.
+    difference  its `how` is "extra", "missing", "different" or `DISAGREES`. Its `values` has a pair for each
+                field that differs: the value in this run, and the usual one.
+    idioms      how the ORM that made a step writes each cure, such as "get_or_create" for Django
 """
 
 import re
@@ -19,14 +26,15 @@ from jobqueue.testing.verdict.shared_tokens import DISAGREES
 
 def cures_for_differences(story: Story, plain: Story) -> list[str]:
     """Return the advice for each difference that has a known cause; `plain` is the run without faults."""
-    first_of = repeats(story, plain)
+    first_of = repeats(story, plain)  # for each step that took effect again, the step that it repeats
     found = []
     for difference in story.differences:
         steps = [step for step in story.steps if step.subject == difference.subject]
+        repeated = [step for step in steps if step in first_of]
         found += (
             _half_done(difference)
             or _lost_update(story, difference, steps)
-            or _duplicate(story, difference, [step for step in steps if step in first_of], first_of)
+            or _duplicate(story, difference, repeated, first_of)
         )
     return found
 
@@ -64,7 +72,11 @@ def _lost_update(story: Story, difference: Difference, steps: list[Line]) -> lis
 
 
 def _stale_write(steps: list[Line]) -> Line | None:
-    """Return the first UPDATE before which another job wrote, since its attempt's last read without a lock."""
+    """Return the first UPDATE that is based on an outdated read; None if there is none.
+
+    For example, job 1 reads a row without a lock, job 2 changes the table, and then job 1 updates the row.
+    An UPDATE such as `SET stock = stock - 1` (`Tag.RELATIVE`) doesn't depend on the read, so it's skipped.
+    """
     for index, write in enumerate(steps):
         if "UPDATE" not in write.tags or not write.changed or Tag.RELATIVE in write.tags:
             continue

@@ -1,6 +1,16 @@
 """Looks at a run that passed for signs of harm that no comparison can show, and warns of each.
 
 player.py calls `check` after each such run. Each check is independent of the others, and none fails a run.
+
+`world` holds the state of the run. `world.auto` is true with `crash_test(auto=True)`, which watches libraries.
+Each watched call of a job is a *step*, and is recorded as a `Line` with these fields:
+
+    name, words, outcome  what it calls, the whole call as text, and its result as text
+    where                 its source line; `warn` keeps only the first warning `about` the same line
+    job, attempt          the numbers of the job and of the attempt that made the call
+    key                   its idempotency key; "" if it has none
+    fake                  the name of the test's fake that it calls; "" for a library's call
+    changed               whether it changed anything
 """
 
 import re
@@ -60,7 +70,7 @@ def _check_shared_keys(world: World) -> None:
                 "so only the first call takes effect. If each should count, give each its own key.",
                 about=line.where,
             )
-        elif jobs[first.job].call != jobs[line.job].call:
+        elif jobs[first.job].call != jobs[line.job].call:  # they have another function or other arguments
             world.findings.warn(
                 f"Two different jobs send {line.name} ({line.where}) with the same idempotency key, so only "
                 "the first takes effect. If each should count, derive the key from the job's arguments.",

@@ -2,6 +2,15 @@
 
 A token is a word that differs between the runs without a fault. If a retry draws a new code, it can mail one
 and leave the other stored. Each effect then fits its own pattern, so comparison.py asks here about the pairs.
+
+A `Field` is one column of a table, or one value of a service's calls. Its `subject` is that table or service.
+`Values` maps each field to the set of its values in one run. With
+
+    users.code  {"k3x9qa"}
+    mail.body   {"Your code is k3x9qa"}
+
+the two fields share one token. A run in which the mail has "p7w2mz" instead shares none, which is a difference.
+`outcome.ids` has the ids of the rows that a run has inserted.
 """
 
 import hashlib
@@ -62,6 +71,7 @@ class SharedTokens:
                 return
 
     def _tokens(self, run: Values, field: Field) -> set[str]:
+        """Return a field's words in this run, without those that every run without a fault has too."""
         return _words(run[field]) - self._fixed_words[field]
 
     def _count_shared(self, run: Values, source: Field, target: Field) -> int:
