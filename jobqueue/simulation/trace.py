@@ -4,6 +4,10 @@
 
 For a flawed queue it also says when that first diverges from the correct queue, and which jobs end up
 differently. Only the queues' own events are compared, since the rest of the story is the same.
+
+A `World` is a scenario that is being played. Its `chronicle` has the queue's events, and notes about what the
+queue can't see. Its `watch` collects the violations of guarantees. If its queue has a flaw, its `twin` plays
+the same scenario on the correct queue. In a comparison, *here* is the first world and *there* is the second.
 """
 
 from dataclasses import dataclass
@@ -48,8 +52,8 @@ def _event_lines(world: World) -> tuple[list[str], list[Rule]]:
     cited: list[Rule] = []
     for entry, sentence in zip(entries, sentences, strict=True):
         line = f"{seconds(sentence.at):>9}  {sentence.who:<{who_width}}  {sentence.text}"
-        if broken := breaks(entry, world.watch.violations):
-            line += f"  [breaks: {broken}]"
+        if broken_guarantee := breaks(entry, world.watch.violations):
+            line += f"  [breaks: {broken_guarantee}]"
         elif sentence.rule:
             if sentence.rule not in cited:
                 cited.append(sentence.rule)

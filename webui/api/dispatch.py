@@ -2,6 +2,9 @@
 
 Nothing here touches the queue. Any exception, from these checks or from the handler, becomes a response in
 `problems.py`.
+
+A `Route` declares a handler's roles and fields. A `Grant` is what the caller's API token allows: its role and
+its tenants. A `ProblemError` has the status and the message to answer with, and can name the field at fault.
 """
 
 from collections.abc import Callable
@@ -64,7 +67,8 @@ def _read_query(route: Route) -> dict[str, Any]:
     given = {}
     for name, texts in request.args.lists():
         if len(texts) > 1:
-            raise ProblemError(400, f"{name[:40]}: is there {len(texts)} times, expected once", name[:40])
+            shown = name[:40]  # the caller chose the name, so it can have any length
+            raise ProblemError(400, f"{shown}: is there {len(texts)} times, expected once", shown)
         # An unknown name stays in, so that `read_fields` refuses it.
         given[name] = from_query(texts[0], kinds[name]) if name in kinds else texts[0]
     try:

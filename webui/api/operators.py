@@ -1,6 +1,10 @@
 """The routes for operators: dead letters, redrives, pauses, statistics and health.
 
 `table.py` declares each handler's path, roles and fields, which are checked before it is called.
+
+A handler gets a `Call`, with the checked `fields` and the `grant`, which is what the caller's API token allows.
+`grant.tenants` is None if the token covers all tenants; otherwise `need_all_tenants` raises a 403. To *redrive*
+a dead letter is to make it pending again.
 """
 
 from flask import Response

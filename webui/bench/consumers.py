@@ -3,6 +3,9 @@
 Each runs in its own process, with one thread, on SQLite with synchronous = FULL. Both import this module for
 their job. A job with an empty payload is a gate: it reports the payloads done since the last gate, and blocks
 the worker until the next round has been submitted. So neither startup nor idle time is measured.
+
+race.py opens each `Contestant` at a `place`, which is a URL such as "sqlite:///bench.db". It gets a `Subject`,
+here a `Consumer`, and in each round calls its `submit` and then its `work`.
 """
 
 import os

@@ -1,8 +1,15 @@
 """What a user can do to a simulation: intervene in it, and fork, switch, compare or delete its branches.
 
 `actions.py` calls these functions. Each takes a `Board` and returns a new one, or raises `RefusedError`. The
-played branch always has index 0, so a new fork goes to the front and the others move back by one. `boards.py`
-explains the terms.
+played branch always has index 0, so a new fork goes to the front and the others move back by one.
+
+    recipe         one branch: a scenario and the user's interventions in it; the page calls a branch a fork
+    applied        how many of a recipe's interventions have been made; `without_ahead` drops the later ones
+    recipe_so_far  the played branch's recipe, stopped at the displayed step; `at_the_start` rewinds a recipe
+    beside         the index of the branch that is shown beside the played one; 0 for none
+    story          the animation of those one or two branches
+    step           one frame of the story: a *beat* for each branch, or None where a branch does nothing
+    position, at   how many steps are shown, and the instant that is shown, in milliseconds
 """
 
 from collections.abc import Mapping
@@ -36,7 +43,8 @@ def intervene(board: Board, verb: str, arguments: Mapping[str, object]) -> Board
 
     has_later_interventions = len(so_far.interventions) > so_far.applied
     if has_later_interventions:
-        return _with_branches(board, (changed, *board.recipes), beside=board.beside + 1 if board.beside else 0)
+        beside = board.beside + 1 if board.beside else 0  # the same branch, which has moved back by one
+        return _with_branches(board, (changed, *board.recipes), beside=beside)
     return _with_branches(board, (changed, *board.recipes[1:]), beside=board.beside)
 
 
@@ -51,8 +59,8 @@ def _with_intervention(so_far: Recipe, verb: str, arguments: Mapping[str, object
         if not has_reached_queue:
             raise RefusedError(f"Refused: {in_seconds(str(refusal))}.") from refusal
     else:
-        if result is False:  # only False says that nothing changed; None doesn't
-            target = str(next(iter(arguments.values())))
+        if result is False:  # a method of `World` returns False if it changed nothing, but None is a success
+            target = str(next(iter(arguments.values())))  # the first argument is what the action applies to
             raise RefusedError(_why_unchanged(playback.world, verb, target))
     return playback.recipe.at_the_start()
 
@@ -63,6 +71,7 @@ def _why_unchanged(world: World, verb: str, target: str) -> str:
         return f"{target} is {world.workers[target].state}, so nothing changes."
     if verb == "fail":
         return f"No worker is working on {target}, so nobody can report a failure."
+    # Any other target is the job type of an outage that was to begin or to end.
     state = "is on already" if world.is_down(target) else "isn't on"
     return f"An outage of {target} {state}, at {seconds(world.now())}."
 

@@ -1,6 +1,9 @@
 """The bar charts of a simulation: each band's share of the hand-outs, and the age of the oldest ready job.
 
 The panel "Shares and ages" shows them (`drawers.py`), and `files.py` offers each as a file.
+
+A *band* is a class of priorities. Under fair scheduling each has a promised share of the hand-outs, and without
+it `stats.promised_share` is empty.
 """
 
 from collections.abc import Iterable, Mapping
@@ -45,8 +48,8 @@ def _share_chart(stats: Stats, *, standalone: bool) -> Chart:
     rows = []
     for band, target in stats.promised_share.items():
         actual = stats.actual_share.get(band, 0)
-        rows.append(Row(band, actual, f"{actual:.0%}, target {target:.0%}", target))
-    svg = BarChart("Share of hand-outs", rows, 1, standalone=standalone).svg()
+        rows.append(Row(band, value=actual, words=f"{actual:.0%}, target {target:.0%}", promised=target))
+    svg = BarChart("Share of hand-outs", rows, most=1, standalone=standalone).svg()
     return Chart("Share of hand-outs vs. target", svg)
 
 

@@ -3,6 +3,10 @@
 `form` maps each field's name to its text, and `errors` maps a field's name to its error message. A field in a
 table is named after its table, row and parameter, such as "task2_type". The parameters themselves are in
 `jobqueue/simulation/saved_runs/`, and `templates/free.html` renders the sections.
+
+The *free lab* is the page on which a user builds a simulation, and a `Recipe` holds such a simulation. A `Task`
+is a group of jobs to submit, and `Habits` describe one worker. `PARTS` are the fields of the search for moves
+that break a guarantee, which has its own place on the page.
 """
 
 from collections.abc import Iterable, Mapping, Sequence

@@ -1,6 +1,10 @@
 """The free lab's routes: its form, its live preview, and its search for moves that break a guarantee.
 
 `free_form.py` lays the form out, `free_parser.py` reads it, and `free_stage.py` makes the preview.
+
+The *free lab* is the page on which a user builds a simulation. The form becomes a `Recipe`, and a link holds
+that as a code. For a search, the form becomes a *mission*: a queue with one flaw, and a guarantee to break. The
+search is the same as for a mission's hint, so its result is a `Hint`, with the shortest winning moves.
 """
 
 from collections.abc import Mapping
@@ -33,7 +37,7 @@ def page() -> Response | str:
         return _search_page(search)
 
     code = request.args.get("s", "")
-    form = form_of_recipe(decode(code)[0] if code else OPENING)
+    form = form_of_recipe(decode(code)[0] if code else OPENING)  # of a code's forks, the first is played
     try:
         return _render(form, errors={}, run=preview_of(parse_recipe(form)))
     except BadFormError as invalid:
@@ -93,7 +97,10 @@ def _submitted_form() -> dict[str, str]:
 
 
 def _first_lease(story: Animation) -> int:
-    """Return the position of a story's first lease; 0 if it has none."""
+    """Return the position of a story's first lease, which is the number of steps up to it; 0 if it has none.
+
+    Each step has a *beat* for each queue that is shown, and a beat's `kinds` say what happens in it.
+    """
     for position, (beat, *_) in enumerate(story.steps, 1):
         if beat and "lease" in beat.kinds:
             return position

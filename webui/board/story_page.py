@@ -5,6 +5,14 @@ as plain lists, with links to other moments. A moment is a pair: how many steps 
 the instant in milliseconds. Pairs compare in the order in which they are played.
 
 A *guide* is a story's question, captions and answer. Only an unchanged story from the catalogue has one.
+
+    story   the animation of one queue, or of two side by side
+    step    one frame of it: a `Beat` for each queue, or None where a queue does nothing
+    scene   the jobs and workers as they are drawn after some steps
+    pin     one of the guide's captions, with its moment
+    cards   the guide's question and answer; `guess` in the query is the option that the reader has picked
+    drawer  a side panel, such as the log
+    bare    a flag in the query for a page that a lesson shows in a frame
 """
 
 from dataclasses import dataclass
@@ -35,7 +43,7 @@ class View:
     position: int
     at: int
     scene: Scene
-    beside: int = 0  # as in `Board`
+    beside: int = 0  # the index of the fork that is shown beside the played one; 0 for none
 
 
 class Mark(NamedTuple):
@@ -109,9 +117,10 @@ def _stage_variables(view: View, *, is_whole: bool) -> dict[str, object]:
     guide = place_guide(story)
     cards = guide and cards_of(story.scenario, guide, guess=query_number(request.args.get("guess", "")))
     pins = guide.pins if guide else ()
+    steps_to_send = len(story.steps) if guide or is_whole else view.position
     return {
         "story": story,
-        "payload": payload_of(story, len(story.steps) if guide or is_whole else view.position),
+        "payload": payload_of(story, steps_to_send),
         "base": view.base,
         "position": view.position,
         "at": at,

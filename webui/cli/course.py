@@ -1,4 +1,8 @@
-"""`jobkit progress`: shows where the learner is in the course, and exports or imports that."""
+"""`jobkit progress`: shows where the learner is in the course, and exports or imports that.
+
+A *path* is a selection of the course's lessons, which it calls `ideas`, and it ends with one exercise.
+`Standing` is the learner's progress in the lessons, and `Outlook` is what comes next.
+"""
 
 from collections.abc import Iterator
 from pathlib import Path
@@ -59,6 +63,7 @@ def progress(target: Path | None, source: Path | None, path: str | None = None) 
         portable.export(saved, target)
         say(f"Written: {target}")
 
+    # The exercises that the learner is doing right now against the clock, with --no-hints.
     rehearsed = [exercise.id for exercise in catalogue() if is_rehearsed(saved, exercise)]
     show(progress_table(catalogue(), saved, rehearsed))
     show(_lessons(saved.course))

@@ -2,6 +2,13 @@
 
 The driver gives each process its name, the experiment, the settings and the broker's URL in the environment.
 They're read on import, and are empty outside a run. The files are in the current folder, which is the run's.
+
+The *driver* is the process that starts the workers, and kills or freezes them. The *journal* is a file to which
+all processes add what they do. `STORY` names the experiment, and three of them change the job:
+
+    "poison"  the job kills its own process
+    "slow"    it takes longer than the system's timeout
+    "zombie"  its first worker is frozen just before the effect, and wakes up later
 """
 
 import json
@@ -46,7 +53,10 @@ def note(kind: str, detail: object = None) -> None:
 
 
 def work(should_stop: Callable[[], bool] = lambda: False) -> str:
-    """Run the test job: sleep, then record an effect in the journal. Return the worker's name."""
+    """Run the test job: sleep, then record an effect in the journal. Return the worker's name.
+
+    `should_stop` returns whether the worker has lost its lease, for a system that can tell.
+    """
     note("start")
     try:
         if STORY == "poison":

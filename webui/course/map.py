@@ -44,7 +44,10 @@ class Row:
 
     @property
     def picture(self) -> str:
-        """The name of the story whose thumbnail this row shows; empty if the row has no story."""
+        """The name of the story whose thumbnail this row shows; empty if the row has no story.
+
+        If the row's first story is listed `under` another one in the catalogue, it's that other one.
+        """
         return next((GUIDES[name].under or name for name in self.idea.stories), "")
 
     @property

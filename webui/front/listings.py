@@ -1,4 +1,7 @@
-"""The source listings for "Show the code", read from the functions that the front page really runs."""
+"""The source listings for "Show the code", read from the functions that the front page really runs.
+
+A *cure* is a remedy that the visitor can switch on there, such as heartbeats or an idempotency key.
+"""
 
 import inspect
 import re

@@ -4,7 +4,10 @@ The whole picture is one form, and each button's value is a move. htmx posts the
 picture into the one that comes back. It also posts a tick five times a second. Without JavaScript the browser
 posts the same form, and is redirected to the page.
 
-A cookie names the visitor's last world, and keeps their cards in case the board forgets that world.
+A *world* is one visitor's simulation, and its name is 16 hexadecimal digits. The server keeps a limited number
+of them in memory. The visitor unlocks a *card* for each trouble that they cause. A cookie names their last
+world, and keeps their cards in case the server forgets that world: "0123456789abcdef:twice.zombie-cured".
+The *bare* page is the one that a lesson shows in a frame, and it neither reads nor sets that cookie.
 """
 
 import re
@@ -97,7 +100,7 @@ def play(world: World, move: str) -> None:
         except UnknownMoveError:
             abort(422, "The front page has no such button. Load the page again.")
     elif not world.is_stopped:
-        if "reading" in request.form:  # the keyboard's focus is in the caption
+        if "reading" in request.form:  # the keyboard's focus is in the caption, so its text must stay longer
             world.caption.extend()
         world.catch_up(visitors().real_time.now())
 

@@ -26,7 +26,7 @@ def stream() -> Response:
     Each stream takes a thread, so their number is limited; pages without a stream poll now and then instead.
     """
     shared = service()
-    if not shared.streams.enter():
+    if not shared.streams.enter():  # it takes one of the places, or returns False if none is free
         response = problem(503, "Too many listen", "There is no room for one more; ask now and then instead.")
         response.headers["Retry-After"] = "5"
         return response
@@ -42,7 +42,7 @@ def _events(shared: Service) -> Iterator[str]:
     yield ": welcome\n\n"
     previous: Snapshot | None = None
     quiet_ticks = 0
-    while not shared.health.wait(shared.tick_seconds):
+    while not shared.health.wait(shared.tick_seconds):  # it sleeps, and returns True once the server stops
         snapshot = _snapshot_or(shared, fallback=previous)
         quiet_ticks += 1
         # The first snapshot counts as a change: something can have happened since the page was made.

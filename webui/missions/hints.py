@@ -3,6 +3,11 @@
 At most two searches run at once, each bounded in time and states. Only one of them can be for a learner's own
 mission, whose search can take long. Results are cached for each position along the winning moves, so most
 learners don't wait.
+
+In a *mission* the learner makes moves against a flawed queue, and wins by breaking one of its guarantees.
+A `Play` is a mission after some moves, and `play.right` says that it uses the correct queue, where nobody can
+win. A *position* is the state that the moves have led to, and its `fingerprint` identifies it. A *way* is a
+list of moves that wins, and `mission.bound` is how many moves a search looks ahead.
 """
 
 import json
@@ -115,7 +120,7 @@ def hint_of(play: Play, *, search: bool = True) -> Hint | None:
 
     Args:
         play: the position.
-        search: begin a search if nobody has arguments for this position.
+        search: begin a search if this position's hint isn't cached.
     """
     if play.is_won or play.right:
         return None
@@ -131,6 +136,6 @@ def searched(mission: Mission, made: tuple[Move, ...]) -> Hint:
         printed = output_of(module, *arguments, seconds=SEARCH_SECONDS + _START_SECONDS)
     except (subprocess.SubprocessError, OSError):
         return GAVE_UP
-    answer = json.loads(printed)
+    answer = json.loads(printed)  # its "way" is a list of the moves' codes, or null
     way = None if answer["way"] is None else moves_of(mission, ".".join(answer["way"]))
     return Hint(way, answer["is_complete"])

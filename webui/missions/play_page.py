@@ -3,6 +3,10 @@
 A `Play` is a mission after some moves, on the flawed queue or, if `play.right`, on the correct one. The
 *hint level* is how much help the learner has asked for: 0 for none, 1 for a nudge and the number of moves that
 are needed, 2 for the next move.
+
+In a mission, the learner wins by breaking a guarantee of the flawed queue. A `StagedPlay` is a play with its
+animation (`story`), in which the last move `begins` after that many steps. The *rule* is the listing of the
+queue's code that the page shows beside it. The *outlook* says whether the mission can still be won.
 """
 
 import re
@@ -93,7 +97,9 @@ def _stage_variables(staged_play: StagedPlay, rule: Sequence[Line]) -> dict[str,
     play = staged_play.play
     story = staged_play.story
     summary = {job.id: job_words(play, job) for job in play.jobs()}
-    summary |= {f"Worker {worker}": worker_words(play, worker) for worker in play.hands}
+    workers = play.hands.keys()  # `hands` has the leases that each worker believes it holds
+    summary |= {f"Worker {worker}": worker_words(play, worker) for worker in workers}
+    # `play.steps` has the moves. `story.steps` has the animation's frames, each with a beat for each queue.
     last_beat = story.steps[-1][0] if play.steps else None
     return {
         "story": story,

@@ -3,6 +3,16 @@
 Points in the wrong column would overwrite other grades, so a column is chosen only if the teacher named it
 (column_option.py) or if it's certain. column_evidence.py examines each column, and column_checks.py checks the
 chosen ones. docs/reference/grading.md has the rules.
+
+A `Roster` is the gradebook's file, and `roster.export` has its course system and its assignments' columns.
+`exports.WORKSHEET` is Moodle's grading worksheet. An `Evidence` says this about one column:
+
+    column.exercises  the assigned exercises that its title names
+    has_kits_id       the title has an id like "ex03", which is surer than "Exercise 3"
+    names_one         the title names exactly one exercise, assigned or not; "ex01-03" doesn't
+    is_only_a_name    the title has nothing else, apart from the topic or a word like "Homework"
+    is_other_work     the title calls it a quiz, an exam or the like
+    is_empty          no learner has a grade in it
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -183,7 +193,11 @@ def _checked(
 
 
 def _exercises_for(evidence: Evidence, request: Request) -> tuple[str, ...]:
-    """Return the exercises whose points go into a column: those in its title, or all that were assigned."""
+    """Return the exercises whose points go into a column: those in its title, or all that were assigned.
+
+    For example, with `--only` naming ex01 and ex02, `--column "Week 3"` and `--column "Exercise 1"` get the
+    points of both, but `--column ex01` gets only those of ex01.
+    """
     is_whole_assignment = request.column or same_words(evidence.column.title, request.title)
     # A course's own "Exercise 1" can be a sheet with several of the kit's exercises on it.
     may_be_a_sheet = request.is_explicit and not evidence.has_kits_id

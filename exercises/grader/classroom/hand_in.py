@@ -2,6 +2,15 @@
 
 A flag is a sentence for the teacher. The gradebook gets no points for a flagged learner. learner_files.py
 calls these checks after it has chosen each learner's files.
+
+An `Upload` is one file. Its `path` is where it is in the download, its `own_path` is what the learner called
+it, and its `order` sorts it by when it was handed in. A `Finding` says what the file's content is:
+
+    exercises      the ids of the exercises that it answers; if there are none, `why_not` has the reason
+    is_generated   it only comes along with answers, as jobkit's own files and a receipt do
+    is_identified  it's an answer, or it's generated
+    could_be_work  it may hold an answer, although it isn't graded
+    holds_work_on  for a generated file, such as a backup, the exercises that it has the learner's work on
 """
 
 from collections.abc import Collection, Mapping, Sequence
@@ -23,7 +32,8 @@ class HandIn:
         candidates: Those that answer an assigned exercise, by its id.
         used: The paths of those that are graded, as an answer or its helper.
         findings: What each file is.
-        recogniser: Reads the files' names.
+        recogniser: Reads the files' names. `names.file` gives the exercises and the version in a file's name.
+            `named` gives the exercises in that name, or else in the nearest folder's that has any.
         only: The ids of the assigned exercises; empty if the teacher didn't name them.
     """
 
@@ -63,7 +73,9 @@ class HandIn:
 
             file_name = upload.own_path.name
             named = set(self.recogniser.names.file(file_name).exercises)
-            if KITS_ID.search(file_name) and named.isdisjoint(answers) and named - answered:
+            # Only an id like "ex01" is trusted, because any course can have an "Exercise 1" of its own.
+            is_misnamed = KITS_ID.search(file_name) and named.isdisjoint(answers)
+            if is_misnamed and named - answered:
                 return [f"{upload.path} is named for {short_name(min(named))}, but it answers {actual}."]
             if unanswered and set(self.only).isdisjoint(answers):
                 missing = short_name(min(unanswered))
@@ -71,7 +83,10 @@ class HandIn:
         return []
 
     def later_versions(self) -> list[str]:
-        """Flag each later upload that is named like a new version of an answer, but holds no answer to it."""
+        """Flag each later upload that is named like a new version of an answer, but holds no answer to it.
+
+        For example, ex01.py is graded, and ex01_v2.py came later, but isn't recognised as an answer.
+        """
         flags = []
         for upload in self.uploads:
             finding = self.findings[upload.path]

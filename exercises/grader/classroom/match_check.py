@@ -2,6 +2,18 @@
 
 A match rests on one of id, login and name. It's disputed if another of them points to somebody else. For
 example, the download has "Ada Quill, id 4712", and on the roster 4712 is Bo Lark.
+
+A `Learner` is a person in the download of submissions, and an `Entry` is a row of the roster. The `layout` is
+the name of the course system that packed the download, and a `rule` names what matched, such as `keys.ID`.
+
+The functions in name_keys.py turn a name into a set of spellings. Two names fit if their sets overlap:
+
+    as_written("Ada Quill")       {"adaquill", "quillada"}
+    without_accents("Jo Müller")  the same for each ASCII form, such as "jomuller" and "jomueller"
+    shortened("Ada May Quill")    the same without the middle name, and so on; empty for two words
+    single_words("Ada Quill")     {"ada", "quill"}
+
+`letters` reduces one text to its letters and digits, and `look_up` returns the entries with any of some keys.
 """
 
 import re
@@ -63,7 +75,7 @@ class MatchCheck:
 
     def _against_login_in_name(self, learner: Learner, entry: Entry) -> str:
         """Object if the name and the login in a folder like `Lark, Bo(blark)` seem to be different people."""
-        # The name is what is left without the login's last occurrence, digits and brackets.
+        # The name is what is left without the login's last occurrence, digits and brackets: "lark, bo".
         login = max(keys.logins_and_ids(entry) & keys.login_parts(learner.name), key=len)
         without_login = " ".join(learner.name.casefold().rsplit(login, 1))
         name = re.sub(r"[^\w,]|\d", " ", without_login)
@@ -82,8 +94,8 @@ class MatchCheck:
             if keys.as_written(composed).isdisjoint(keys.as_written(entry.name)):
                 return f"the nearest name is {entry.name}, but one system spells a name one way"
 
-        # The rules for logins came first and didn't fit. So if both have a username, or both an address, those
-        # differ.
+        # matching.py tries the rules for logins before those for names, and none has fitted. So if the learner
+        # and the entry both have a username, or both have an address, then those must differ.
         login = learner.id if self._layout == BLACKBOARD else learner.email
         comparable = [other for other in entry.logins if ("@" in other) == ("@" in login)]
         if login and comparable and rule != keys.ID_AND_NAME:

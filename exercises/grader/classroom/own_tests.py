@@ -2,6 +2,10 @@
 
 A `test_*.py` can look like an answer: it may define a model of the class, or take a fixture `make_queue`, as
 the tests of a test-writing exercise do. Only the files beside it, and those of the classmates, show what it is.
+
+For example, a learner hands in ex01.py and test_queue.py, and both define the class of ex01. Then ex01.py is
+the answer, and test_queue.py gets the `Finding` that it's a test file. A finding's `exercises` are the ids of
+those that the file answers, and an upload's `own_path` is its path as the learner named it.
 """
 
 import re
@@ -52,15 +56,16 @@ def own_tests(
         for test in filter(_is_test, answer_like):
             finding = findings[test.path]
             named = recogniser.named(test.own_path)
-            kept = []
+            still_answered = []
             for exercise_id in finding.exercises:
                 other_answers = [answer for answer in answers if exercise_id in findings[answer.path].exercises]
                 exercise = recogniser.exercises[exercise_id]
                 if _test_is_answer(exercise, named, assigned, other_answers, files):
-                    kept.append(exercise_id)
-            corrected[test.path] = (
-                replace(finding, exercises=tuple(kept)) if kept else Finding(why_not=A_TEST_FILE)
-            )
+                    still_answered.append(exercise_id)
+            if still_answered:
+                corrected[test.path] = replace(finding, exercises=tuple(still_answered))
+            else:
+                corrected[test.path] = Finding(why_not=A_TEST_FILE)
     return corrected
 
 
@@ -84,7 +89,8 @@ def _test_is_answer(
     if exercise.kind == "tests":
         if exercise.id in named:
             return True
-        # Where tests are the task, it's natural to leave the starter, and write them into test_queue.py.
+        # Where tests are the task, a learner may write them into test_queue.py, and hand in the untouched
+        # starter too. So another answer counts only if it holds more than the starter.
         other_answers = [
             answer for answer in other_answers if has_work(exercise, answer.own_path, files[answer.path])
         ]

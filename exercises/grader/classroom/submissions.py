@@ -7,7 +7,14 @@
 3. plain_layout.py finds the learners of the remaining files.
 4. learner_files.py picks each learner's files to grade. Files that are left without a learner are strays.
 
-learners.py has the records of the result, and explains the terms.
+    listing     the download's files: `files` has their contents, and `refused` says why others weren't read
+    layout      the course system that packed the download, and the files that it named
+    upload      a file with its learner; `own_path` is what the learner called it, and `home` is their folder
+    finding     the exercises that a file answers, or why it answers none
+    submission  the upload that is graded for an exercise
+    doubt       a question for the teacher that concerns no single learner
+
+learners.py has the records of the result.
 """
 
 import math
@@ -73,9 +80,18 @@ def sort_out(
 
     uploads_by_learner = _group_by_learner(uploads)
     findings |= own_tests(uploads_by_learner, findings, listing.files, recogniser, only)
-    # Only a file that people named themselves is dated by when it was saved.
-    saved_at = _trusted_times(listing, [upload for upload in other_uploads if named_by_people[upload.path]])
-    facts = DownloadFacts(listing, recogniser, findings, saved_at, _ownerless(findings, uploads), due, only)
+    # Only an answer that no course system has named is dated by when its file was saved.
+    other_answers = [upload for upload in other_uploads if named_by_people[upload.path]]
+    saved_at = _trusted_times(listing, other_answers)
+    facts = DownloadFacts(
+        listing=listing,
+        recogniser=recogniser,
+        findings=findings,
+        saved_at=saved_at,
+        ownerless=_ownerless(findings, uploads),
+        due=due,
+        only=only,
+    )
 
     found = SortedDownload(layout.system, title=_title(layout.system, uploads))
     used = _add_learners(found, uploads_by_learner, facts)

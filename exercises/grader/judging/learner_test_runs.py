@@ -5,6 +5,12 @@ Replaying those calls on a flawed queue shows whether a test reaches the flaw, w
 
 A test is *sound*, and counts, only if it passes on every correct queue, each time. `learner_tests.py` turns
 these findings into verdicts.
+
+    case      the running check. It has the learner's source and the time left, and calls the answer's process.
+    subjects  the exercise's queues. `rights` has the correct ones by name, the main one first.
+    flaw      a deliberate bug in a copy of the main queue, which a good test should catch
+    make      a `Maker`: the function that creates one of those queues. A test gets it as `make_queue`.
+    Asked     one recorded call of a test to its queue
 """
 
 from collections.abc import Iterator
@@ -32,8 +38,8 @@ class End(Enum):
 
     PASSED = auto()
     FAILED = auto()
-    STOPPED = auto()
-    HOLE = auto()  # it's still a stub
+    STOPPED = auto()  # it broke a limit, such as on time or memory, or asked Python to exit
+    HOLE = auto()  # it's still a stub, which raises NotImplementedError
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,7 +51,7 @@ class Outcome:
     queue: RemoteObjects  # it has recorded the test's calls
     message: str = ""  # why it didn't pass
     line: SourceLine | None = None
-    how: str = ""  # the label of a failure
+    how: str = ""  # a short label for a failure, such as "fails with AssertionError"
 
 
 @dataclass(slots=True)
@@ -65,7 +71,9 @@ class LearnersTests:
         self._case = case
         self._subjects = subjects
         self._main_queue = next(iter(subjects.rights))  # the correct queue that the flaws are edits to
-        self._findings: _Findings = case.memory.setdefault("tests", _Findings(case.seconds_left() / 2))
+        # `case.memory` lasts for all checks of an answer, so only the first check's findings are stored.
+        new_findings = _Findings(reserved_seconds=case.seconds_left() / 2)
+        self._findings: _Findings = case.memory.setdefault("tests", new_findings)
         self.first_lines = _tests_in(case.source)
 
     def on_correct_queues(self) -> dict[str, dict[str, Outcome]]:
@@ -81,7 +89,7 @@ class LearnersTests:
                 outcomes[queue_name] = self.run(test, make)
                 if outcomes[queue_name].end in {End.STOPPED, End.HOLE}:
                     break
-            known[test] = outcomes  # only now: the check may have been broken off on the way
+            known[test] = outcomes  # stored last, so that an exception in `run` leaves no partial entry
         return known
 
     def sound(self) -> list[str]:
@@ -131,7 +139,7 @@ class LearnersTests:
 
     def run(self, test: str, make: Maker) -> Outcome:
         """Run one test on one queue, in a freshly loaded copy of the learner's module."""
-        self._case.begin_again()
+        self._case.begin_again()  # it executes the learner's file afresh
         queue = RemoteObjects(make, self._subjects.methods)
         try:
             reply = self._case.call_with_objects(test, "make_queue", queue.serve)
@@ -145,9 +153,10 @@ class LearnersTests:
             return Outcome(test, End.STOPPED, queue, problem.reason, line)
         if isinstance(problem, Stub):
             return Outcome(test, End.HOLE, queue, problem.reason, line)
-        if problem is not None:
+        if problem is not None:  # such as an answer that opens the exercise's own files: that ends the check
             raise problem
 
+        # The reply is a dict: of the kind "raised" with an "error" and a "message", or else with a "value".
         if reply["kind"] == "raised":
             message = f"{test} fails with {reply['error']}: {reply['message']}".rstrip(": ")
             return Outcome(test, End.FAILED, queue, message, line, how=f"fails with {reply['error']}")

@@ -20,7 +20,11 @@ def usable_processors() -> int:
 
 
 def spawn(working_folder: Path, mark: str) -> subprocess.Popen[bytes]:
-    """Start Python for an answer, in a process group of its own. `process_tree.py` explains the mark."""
+    """Start Python for an answer, in a process group of its own.
+
+    `mark` goes into its environment, which its children inherit. So `end_process_tree` can find even those
+    that have left the group.
+    """
     command = module_command("exercises.grader.process.child")
     environment = {
         **os.environ,

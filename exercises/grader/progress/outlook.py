@@ -1,4 +1,10 @@
-"""What a learner is offered next: a lesson, their path's closing exercise, or another path."""
+"""What a learner is offered next: a lesson, their path's closing exercise, or another path.
+
+A *path* is a selection of the course's lessons, with one closing exercise (`ends_with`) and a recommended path
+to take afterwards (`then`). An `Idea` is one lesson with its topic. A `Standing` is the learner's progress in
+the lessons: its `path` is the chosen path's name, and `chosen` is that `CoursePath` itself. `after` is always
+the lesson that the learner has just ended, or None.
+"""
 
 from dataclasses import dataclass, replace
 
@@ -36,7 +42,7 @@ def outlook(progress: Progress, after: Idea | None = None) -> Outlook:
     standing = progress.course
     if after is not None:
         standing = replace(standing, finished=[*standing.finished, after.number])
-    # Short names, like "ex14".
+    # A path names its exercise "ex14", where the progress has the whole id, with an underscore and a topic.
     passed = {name.partition("_")[0] for name, state in progress.exercises.items() if state.has_passed}
 
     lesson_on_path = standing.next_idea(after)
@@ -53,15 +59,19 @@ def outlook(progress: Progress, after: Idea | None = None) -> Outlook:
 def _next_path(standing: Standing, passed: set[str], after: Idea | None) -> str:
     """Return the recommended path if anything is left of it, or else any path with lessons left, or ""."""
     recommended = standing.chosen.then
+    other_paths = [name for name in PATHS if name != standing.path]
     if recommended != standing.path and (
         _open_lesson(standing, recommended, after) or _open_exercise(recommended, passed)
     ):
         return recommended
-    return next((name for name in PATHS if name != standing.path and _open_lesson(standing, name, after)), "")
+    return next((name for name in other_paths if _open_lesson(standing, name, after)), "")
 
 
 def _lesson_beyond_path(standing: Standing, next_path: str, after: Idea | None) -> Idea | None:
-    """Return a lesson of the next path. After a lesson that it lacks, follow the whole course instead."""
+    """Return the next path's next lesson, or else the whole course's.
+
+    If the lesson `after` isn't on the next path, the learner is following the whole course, and stays on it.
+    """
     fits_next_path = next_path and (after is None or after in PATHS[next_path].ideas)
     if fits_next_path and (lesson := _open_lesson(standing, next_path, after)):
         return lesson

@@ -2,6 +2,9 @@
 
 A command calls `Progress.read`, changes it with the `note_` methods, and calls `write`. Learners can edit the
 file, so it's untrusted: an invalid part is skipped and reported in `warning`, and the rest is kept.
+
+A *diagnosis* is the known mistake (*misconception*) that best explains an answer's failed checks. It's
+ambiguous if it has `rivals`, which explain them equally well. An exercise's short name is like "ex03".
 """
 
 import hashlib
@@ -49,9 +52,9 @@ class Progress:
         exercises: The progress in each exercise, by id.
         missions: The fewest moves in which each mission was won.
         ignored: The parts that couldn't be read. If there are any, the file is backed up before it is replaced.
+        kept: The path of that backup.
         newer: The file's version, if a later jobkit wrote it. It is then read as far as possible, never
             replaced.
-        kept: The path of that backup.
         course: The progress in lessons, stories and questions.
     """
 
@@ -174,8 +177,9 @@ class Progress:
         self.exercises[exercise] = ExerciseProgress(
             best=old.best,
             possible=old.possible,
-            met=old.met,
+            met=old.met,  # the mistakes and failed checks so far
             has_passed=old.has_passed,
+            # The other fields belong to a challenge against the clock.
             clock=old.clock,
             in_time=old.in_time,
             took=old.took,
@@ -195,7 +199,7 @@ class Progress:
         state.answer = mark(answer)
         state.finding = list(result.finding)
 
-        reported = result.reported_check
+        reported = result.reported_check  # the one check that the report explains, if any
         diagnosis = result.diagnosis
         state.check = reported.name if reported else None
         state.verdict = str(reported.verdict) if reported else ""
@@ -214,7 +218,7 @@ class Progress:
     def next_open_id(self, ids: Sequence[str], after: Exercise) -> str | None:
         """Like `next_open`, but with exercise ids only, which avoids the cost of loading every exercise."""
         position = ids.index(after.id)
-        # A coding round repeats the exercises before it, so it doesn't lead back to them.
+        # An interview's coding round repeats the exercises before it, so it doesn't lead back to them.
         earlier = [] if after.interview else ids[:position]
         open_ids = [name for name in (*ids[position + 1 :], *earlier) if not self._has_passed(name)]
         if not open_ids:
@@ -238,7 +242,7 @@ class Progress:
         The count can go one past the last hint, which means that all have been shown.
         """
         state = self.exercises.get(exercise.id, ExerciseProgress())
-        known = exercise.mistake(state.misconception)
-        if known is not None:
-            state.show_next(len(known.hints) + 1)
+        mistake = exercise.mistake(state.misconception)
+        if mistake is not None:
+            state.show_next(top=len(mistake.hints) + 1)
         return state

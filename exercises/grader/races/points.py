@@ -70,7 +70,9 @@ class Points:
         if key not in self._traced_code:
             return None
         if key not in self._analysed:
-            self._analysed[key] = Instructions(self._find_switch_points(code), self._find_lines(code))
+            self._analysed[key] = Instructions(
+                is_switch_point=self._find_switch_points(code), lines=self._find_lines(code)
+            )
         return self._analysed[key]
 
     def _find_switch_points(self, code: CodeType) -> list[bool]:
@@ -83,7 +85,8 @@ class Points:
             is_point[_index(instruction)] = is_shared
             follows_constant_attribute = instruction.opname == "LOAD_ATTR" and not is_shared
 
-        # The search samples among the switch points, so extra ones would give Python 3.11 other verdicts.
+        # Only Python 3.11 calls a comprehension as a function. The search tries a sample of the switch points,
+        # so counting those calls would give 3.11 other verdicts than later versions.
         for instruction in comprehension_calls(code):
             is_point[_index(instruction)] = False
 

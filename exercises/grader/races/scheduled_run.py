@@ -5,6 +5,15 @@ switch points that each thread reaches, its "steps", and asks the scheduler for 
 With `Step("A", 3)`, thread A takes two steps, and the next thread takes over just before A's third.
 
 It also ends runs that would never end: a thread that loops, or that blocks in something that isn't patched.
+
+    switch point      an instruction that may touch something shared; `Points` finds them
+    turn              only one thread runs at a time, and `scheduler.active` is the one that has the turn
+    critical section  the steps of a thread that holds a lock, up to its next acquire or release
+    muted             a thread is muted while the grader converts a call's result, so that this adds no steps
+    futile            a switch is futile if every other thread blocks at once, so that it changes nothing
+
+`scheduler.interrupt` gives the turn to the next runnable thread. `scheduler.fail` records why the run ends, and
+`Abort` then unwinds a thread's stack.
 """
 
 from collections.abc import Callable, Mapping, Sequence
@@ -180,7 +189,7 @@ class ScheduledRun:
 
     def _switch(self, thread: Thread) -> None:
         """Make a planned thread switch, and record whether the other threads all blocked straight away."""
-        if self.scheduler.next_runnable(thread) is thread:
+        if self.scheduler.next_runnable(thread) is thread:  # no other thread can run
             return
         self.switches_made.append(Step(thread.name, len(thread.step_lines)))
         others = [other for other in self.scheduler.threads if other is not thread and not other.is_done]

@@ -14,7 +14,10 @@ NO_SECTION = 0  # in place of a critical section's number, for a step at which t
 
 
 class Step(NamedTuple):
-    """The nth switch point that a thread reaches in a run, counted from 1. See `points.py`."""
+    """The nth switch point that a thread reaches in a run, counted from 1.
+
+    A switch point is an instruction that may touch something shared. `points.py` finds them.
+    """
 
     thread: str
     number: int
@@ -54,9 +57,13 @@ class Bounds:
 
 @dataclass(slots=True)
 class Tried:
-    """How many schedules were tried with no switch, one switch, two switches and random (`drawn`) switches.
+    """How many schedules were tried of each kind, and how many were skipped.
 
     Attributes:
+        none: Schedules without a switch.
+        one: Schedules with one switch.
+        two: Schedules with two switches.
+        drawn: Schedules with random switches.
         alike: One-switch schedules that were skipped, because another switch in the same critical section
             showed that all other threads block there.
         left: One-switch schedules that were skipped because of the limit in `Bounds`.

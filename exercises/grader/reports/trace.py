@@ -9,6 +9,9 @@
     your line  answers/ex03_tokens.py:41, in complete
 
 A check's trace is plain text, so the patterns below depend on how the harness words its steps.
+
+In a `CheckResult`, `trace` has the rows, and `here` is the index of the failing one, or None for the last. Only
+a race test has a `schedule`, which is the id of its thread switches. A `Line`'s second argument is its tone.
 """
 
 import re
@@ -93,11 +96,10 @@ def _step_lines(check: CheckResult, marker: str, most: int | None) -> Iterator[L
             yield Line(f"  ... {plural(len(run), 'more step')}, see --all", "quiet")
             continue
         for step in run:
-            yield (
-                Line(f"  {step.text}{marker}", "strong")
-                if step.is_failing and marker
-                else Line(f"  {step.text}")
-            )
+            if step.is_failing and marker:
+                yield Line(f"  {step.text}{marker}", "strong")
+            else:
+                yield Line(f"  {step.text}")
 
 
 def _steps_of(check: CheckResult) -> list[Step]:
@@ -129,6 +131,8 @@ def _collapse_repeats(steps: Sequence[Step]) -> Iterator[Step]:
 
 def _choose_steps(count: int, failing: int, most: int, opening: int, required: Sequence[int] = ()) -> set[int]:
     """Return the indexes of the steps to show: the `opening` ones, and those that lead up to the failing one.
+
+    There are `count` steps, and about `most` lines for them. The steps in `required` are always shown.
 
     >>> sorted(_choose_steps(9, failing=8, most=5, opening=2))
     [0, 1, 6, 7, 8]
@@ -162,7 +166,13 @@ def own_line(line: SourceLine | None, path: str) -> Iterator[Line]:
 def folded(check: CheckResult) -> CheckResult:
     """Return a copy of a failed race check with a shorter trace that ends at the failing row.
 
-    Of the learner's lines, it keeps the last before a thread switch, and the first after a switch or a result.
+    Of consecutive source lines, it keeps the last if a thread switch follows them, or else the first if they
+    follow a switch or a result. Those at the trace's end all stay. For example:
+
+        A polls                                    kept
+          11  with self._lock:
+          12  job = self._first_pending()          kept
+        - - A is interrupted before line 13 - -    kept
     """
     steps = _steps_of(check)
     if check.here is not None:

@@ -7,6 +7,9 @@ It has a table for each variant of each known mistake:
     report = '''
     A report with an expired lease is refused. ...'''
 
+Here the mistake `late_by_one` fails the checks `at_the_instant` and `old_token`, and `accepted` is the label
+that says how they fail. A `Written` holds one such table: its `fails` maps each check to its label.
+
 The standard library can't write TOML. `json.dumps` does the quoting, since a JSON string is a TOML string too.
 judging/misconceptions.py reads the file.
 """
@@ -22,22 +25,25 @@ HEADING = "# Written by `jobkit verify {short} --write`. Read the difference bef
 
 
 def as_text(short: str, verdicts: Mapping[str, Sequence[Written]]) -> str:
-    """Return the text of an exercise's verdicts.toml for these verdicts."""
+    """Return the text of an exercise's verdicts.toml for these verdicts.
+
+    `short` is the exercise's short name, such as "ex03". `verdicts` has each mistake's variants, by its id.
+    """
     lines = [HEADING.format(short=short)]
-    for name, forms in verdicts.items():
-        for form in forms:
-            lines += [f"[[{name}]]", *_toml_lines(form)]
+    for mistake, variants in verdicts.items():
+        for variant in variants:
+            lines += [f"[[{mistake}]]", *_toml_lines(variant)]
         lines.append("")
     return "\n".join(lines).rstrip("\n") + "\n"
 
 
-def _toml_lines(form: Written) -> Iterator[str]:
-    """Yield the lines of one form's table, such as `fails.accepted = ["late_report", "old_token"]`."""
-    by_how: dict[str, list[str]] = {}
-    for check, how in form.fails.items():
-        by_how.setdefault(how, []).append(check)
-    for how, checks in by_how.items():
-        key = how if how.isidentifier() and how.isascii() else json.dumps(how)
+def _toml_lines(variant: Written) -> Iterator[str]:
+    """Yield the lines of one variant's table, such as `fails.accepted = ["late_report", "old_token"]`."""
+    checks_by_label: dict[str, list[str]] = {}
+    for check, label in variant.fails.items():
+        checks_by_label.setdefault(label, []).append(check)
+    for label, checks in checks_by_label.items():
+        key = label if label.isidentifier() and label.isascii() else json.dumps(label)
         names = [json.dumps(check) for check in checks]
         line = f"fails.{key} = [{', '.join(names)}]"
         if len(line) <= LONGEST_LINE:
@@ -48,7 +54,7 @@ def _toml_lines(form: Written) -> Iterator[str]:
                 ", ".join(names), LONGEST_LINE, initial_indent="  ", subsequent_indent="  "
             )
             yield "]"
-    if form.report:
-        # A literal text reads as the learner reads it; what cannot be in one is written with escapes.
-        literal = "'''" not in form.report and form.report.replace("\n", "").isprintable()
-        yield f"report = '''\n{form.report}'''" if literal else f"report = {json.dumps(form.report)}"
+    if report := variant.report:
+        # A TOML literal string shows the report as the learner sees it, but can't hold every character.
+        fits_a_literal = "'''" not in report and report.replace("\n", "").isprintable()
+        yield f"report = '''\n{report}'''" if fits_a_literal else f"report = {json.dumps(report)}"

@@ -3,6 +3,11 @@
 A flaw is a deliberate bug in the queue under test. A hidden flaw can have variants, of which each run draws
 one. `Subjects` holds the correct and the flawed queues, and `Trials` runs tests on them. verify.py calls
 `flaws` and `unnoticed`.
+
+    family          a group of hidden flaws, such as "leases". A report names the family, and never the flaw.
+    worked example  a test that is given to the learner, and that even the flawed queues must pass
+    misconception   a known mistake in a learner's tests; each of its `forms` is an edit to solution.py
+    mutant          the correct queue with one small mechanical change; an *equivalent* one breaks no promise
 """
 
 from collections.abc import Callable, Iterator, Sequence
@@ -52,28 +57,28 @@ def flaws(exercise: Exercise) -> Iterator[str]:
     """
     if exercise.kind != "tests":
         return
-    known = subjects(exercise.folder)
-    hidden = known.hidden()
+    queues = subjects(exercise.folder)
+    hidden = queues.hidden()  # a tuple for each hidden flaw, with its variants
     if len(hidden) < FEWEST_HIDDEN:
         yield f"there are {len(hidden)} hidden flaws, not {FEWEST_HIDDEN} or more"
-    if len(known.rights) <= FEWEST_OTHER_QUEUES:  # `rights` also has the main queue
+    if len(queues.rights) <= FEWEST_OTHER_QUEUES:  # `rights` has all correct queues, the main one too
         yield f"there are fewer than {FEWEST_OTHER_QUEUES} right queues that are built otherwise"
-    yield from _text_problems(exercise, known)
-    broken = dict(_edit_problems(known))
+    yield from _text_problems(exercise, queues)
+    broken = dict(_edit_problems(queues))
     yield from broken.values()
-    usable = [flaw for flaw in known.flaws if flaw.id not in broken]
+    usable = [flaw for flaw in queues.flaws if flaw.id not in broken]
 
     def experiment(trials: Trials) -> list[str]:
-        ends = {flaw.id: trials.end(exercise.worked_example, known.flawed(flaw)) for flaw in usable}
+        ends = {flaw.id: trials.end(exercise.worked_example, queues.flawed(flaw)) for flaw in usable}
         return [name for name, end in ends.items() if end is not End.PASSED]
 
     failing, problems = _run_with_tests(exercise, "worked example", exercise.text("solution.py"), experiment)
     yield from problems
     yield from (f"{name} does not even pass the worked example" for name in failing)
-    yield from _catching_problems(exercise, known, usable)
+    yield from _catching_problems(exercise, queues, usable)
 
 
-def _catching_problems(exercise: Exercise, known: Subjects, usable: list[Flaw]) -> Iterator[str]:
+def _catching_problems(exercise: Exercise, queues: Subjects, usable: list[Flaw]) -> Iterator[str]:
     """Yield a message for each flaw that a correct answer misses, or whose variants grade unequally."""
     for path in [exercise.folder / "solution.py", *exercise.alternatives()]:
         caught, problems = _caught(exercise, path.read_text(encoding="utf-8"), usable)
@@ -81,20 +86,20 @@ def _catching_problems(exercise: Exercise, known: Subjects, usable: list[Flaw]) 
         yield from (f"{path.name} does not catch {flaw.id}" for flaw in usable if flaw.id not in caught)
 
     drawn: list[Flaw] = []  # the flaws of which a learner gets one variant or another
-    for variants in known.hidden():
+    for variants in queues.hidden():
         if len(variants) > 1:
             drawn += [flaw for flaw in variants if flaw in usable]
 
     # Tests with a known mistake must catch all variants of a flaw or none. Otherwise luck decides their grade.
     solution = exercise.text("solution.py")
-    for wrong in exercise.misconceptions:
-        for form in wrong.forms:
+    for misconception in exercise.misconceptions:
+        for form in misconception.forms:
             caught, problems = _caught(exercise, form.applied_to(solution), drawn)
             yield from problems
             for flaw in drawn:
                 first = flaw.variant_of or flaw.id
                 if (flaw.id in caught) != (first in caught):
-                    yield f"{wrong.id} shows at only one of {first} and {flaw.id}"
+                    yield f"{misconception.id} shows at only one of {first} and {flaw.id}"
 
 
 def _caught(exercise: Exercise, tests: str, flaws: Sequence[Flaw]) -> _Findings:
@@ -138,28 +143,28 @@ def _is_noticed(trials: Trials, mutant: Mechanical) -> bool:
     return next(trials.catching(make_queue), None) is not None
 
 
-def _text_problems(exercise: Exercise, known: Subjects) -> Iterator[str]:
+def _text_problems(exercise: Exercise, queues: Subjects) -> Iterator[str]:
     """Yield a message for each mismatch between the flaws, their families and the task's text."""
     task = exercise.text("task.md")
-    names = set(chain.from_iterable(known.methods.values()))
-    yield from (f"task.md does not mention {name}" for name in sorted(names) if name not in task)
-    main_variants = {(flaw.id, flaw.family) for flaw in known.flaws if flaw.hidden and not flaw.variant_of}
-    for flaw in known.flaws:
+    methods = set(chain.from_iterable(queues.methods.values()))  # all that a learner's test can call
+    yield from (f"task.md does not mention {name}" for name in sorted(methods) if name not in task)
+    main_variants = {(flaw.id, flaw.family) for flaw in queues.flaws if flaw.hidden and not flaw.variant_of}
+    for flaw in queues.flaws:
         if flaw.variant_of and (flaw.variant_of, flaw.family) not in main_variants:
             yield f"{flaw.id} is a variant of no hidden flaw of its family"
-        if flaw.family not in known.families:
+        if flaw.family not in queues.families:
             yield f"{flaw.id} is of no family that {FLAWS} knows"
         names_a_check = any(check.name == flaw.id for check in exercise.checks)
         if flaw.hidden and (names_a_check or flaw.id in task):
             yield f"{flaw.id} is hidden, and yet its name is shown"
 
 
-def _edit_problems(known: Subjects) -> Iterator[tuple[str, str]]:
+def _edit_problems(queues: Subjects) -> Iterator[tuple[str, str]]:
     """Yield (flaw id, message) for each flaw whose edit doesn't apply, or duplicates another flaw's."""
     flaw_by_source: dict[str, Flaw] = {}
-    for flaw in known.flaws:
+    for flaw in queues.flaws:
         try:
-            source = flaw.applied_to(known.text)
+            source = flaw.applied_to(queues.text)
         except BadExerciseError as problem:
             yield flaw.id, str(problem)
             continue
@@ -176,15 +181,15 @@ def _run_with_tests(
     A result without problems is cached under `cache_key`, which must tell this experiment from all others.
     """
     cache = GradingCache(exercise)
-    known = cache.get(cache_key, tests)
-    if isinstance(known, list):
-        return _Findings(known, [])
+    cached = cache.get(cache_key, tests)
+    if isinstance(cached, list):
+        return _Findings(cached, problems=[])
     found: list[str] = []
 
     def run_experiment(case: Case) -> None:
         trials = Trials(case, subjects(exercise.folder))
         found.extend(experiment(trials))
-        trials.demand_tried()  # a test for which there was no time has not let a flaw pass
+        trials.demand_tried()  # raises if time ran out, since a test that wasn't tried could have caught more
 
     # The experiment is the only check of a copy of the exercise, so the tests load as a learner's do.
     check = Check("tests", "The tests can be run.", task=1, points=1, needs=(), about="", run=run_experiment)

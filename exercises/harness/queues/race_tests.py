@@ -7,6 +7,15 @@ A check builds each thread's calls with `submit`, `poll` and the like, and passe
 That runs them in many interleavings. `judge` gets the results of each (a `Seen`, with a `Got` for each call),
 and returns a `Wrong` or None. One rule covers all tests: the results must be as if the calls had run one at a
 time, which linearizability.py decides. Common failures are looked for first, so that a report can name them.
+
+    Call    a call to make: its words in the trace, its method, and its arguments
+    Take    an argument that comes from an earlier call's result: that call's thread and index, and the field
+    Got     how a call ended. Its `kind` is "value" or "raised", unless it was skipped or didn't finish.
+            `ancestors` has the names of an error's class and base classes.
+    Played  a call with its `Got` and its `Place`, which is its thread and its index there
+    Wrong   a failure: what was expected, what was found, a label, and the calls to blame
+
+`KIND` is the name of the learner's class, and `ERROR` is "StaleTokenError".
 """
 
 from collections.abc import Sequence
@@ -98,7 +107,7 @@ def meet(
         bounds: How many schedules to try.
         **threads: Each thread's calls, by its letter, like `A=(poll("A"),)`.
     """
-    race_test = RaceTest(KIND, threads, before, after, tell)
+    race_test = RaceTest(kind=KIND, threads=threads, before=before, after=after, tell=tell)
     holds(case, race_test, partial(judge, race_test, tokens=tokens), bounds)
 
 
@@ -133,7 +142,8 @@ def _raised(calls: Sequence[Played]) -> Wrong | None:
     for place, call, got in calls:
         is_refusal = call.method in REPORTS and ERROR in got.ancestors
         if got.kind == "raised" and not is_refusal:
-            how = How.CRASHED if SLIPS_WHERE_ALL_IS_WELL & set(got.ancestors) else How.RAISED
+            is_programming_error = SLIPS_WHERE_ALL_IS_WELL & set(got.ancestors)  # such as a NameError
+            how = How.CRASHED if is_programming_error else How.RAISED
             found = f"{got.error}: {got.message}".rstrip(": ")
             return Wrong(f"{call.words}: no error", found, how, calls=(place,))
     return None

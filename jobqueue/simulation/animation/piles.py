@@ -3,6 +3,10 @@
 Forty thumbnails of 10 ms beside a film of 30 s would be one smudge. So a series of such attempts gets a badge
 with its count, and if they are too short even for that, a pile of squares replaces their bars. `whole_run.py`
 calls this last, for pictures whose lanes are workers, bands or tenants.
+
+A `Bar` is one attempt. A *lane* is one horizontal track of the picture, with `spans` (its bars and lines) and
+`pins` (markers at one instant). A *look* names a colour, and a *sliver* is a bar too thin to see well. The
+*answer* is the number that the story's question asks for, and the attempts that it counts are coloured.
 """
 
 from collections.abc import Collection
@@ -37,6 +41,7 @@ def add_piles(story: StoryRow, coloured: Collection[Bar]) -> None:
 
 
 def _show_count(story: StoryRow, series: _Series, bars: list[Bar]) -> None:
+    """Replace a series' bars with a pile, or put a badge on their middle, or leave them as they are."""
     lane = story.lane_by_bar[bars[0]]
     start = bars[0].start
     end = story.end_of(bars[-1])

@@ -2,6 +2,11 @@
 
 `WorldSource` answers for a simulated world. `missions/staged.py` and `webui/answers/recording.py` have the
 other two sources.
+
+A *beat* is one moment that the board shows. An `Entry` is one of the queue's events, or a note about something
+that the queue can't see, such as a crash. The world's `chronicle` lists them. Its `watch` checks the queue's
+guarantees, and keeps its own record of each job in a `ledger`. With *aging*, a ready job moves up one band (a
+class of priorities) each time that `aging_millis` pass.
 """
 
 from collections.abc import Iterable, Sequence
@@ -87,10 +92,11 @@ class WorldSource:
 
     def work_millis(self, worker: str, job_id: str, generation: int) -> int | None:
         """Return how long an attempt takes in this world."""
-        known = self.world.workers.get(worker)
-        if known is None:
+        simulated_worker = self.world.workers.get(worker)
+        if simulated_worker is None:
             return None
-        return known.work_millis(job_id, self.world.queue.view(job_id).type, generation)
+        job_type = self.world.queue.view(job_id).type
+        return simulated_worker.work_millis(job_id, job_type, generation)
 
     def next_up(self) -> list[str]:
         """Return the first ready jobs in the order of hand-out, as the queue says."""

@@ -3,8 +3,15 @@
 The story's guide decides the layout. Either each job that it follows has a lane, or all jobs share lanes:
 one for each band, tenant or worker. Below them is the lane of what the queue can't see, if there is any.
 
-A `Bar` is one attempt, the *crowd* is the jobs that the story doesn't follow, and a `Cap` is a job's band or
-tenant label. `drawing/rows.py` shows what lanes, spans and pins are.
+These fields of the `Guide` matter here:
+
+    follow               the ids of the jobs that the story is about; the other jobs are the *crowd*
+    lanes                the ids of the jobs to show, or `WORKERS` for shared lanes; empty for the default
+    follow_as, crowd_as  a word for each group, such as "new" and "old"; without `crowd_as` no crowd is shown
+
+The `Timeline` has a `Life` for each job, and a `Bar` for each attempt. A `Cap` is a job's band or tenant label.
+A `Lane` is one horizontal track, with `spans` (bars and lines) and `pins` (markers). Its `name` is a tuple of
+wordings from the longest to the shortest, and a last "" lets a narrow picture leave the name out.
 """
 
 from dataclasses import dataclass, replace
@@ -24,6 +31,7 @@ _SHARED_BY = {Subject.TENANTS: "tenant", Subject.BANDS: "band"}
 _CROWD_LANE_HEIGHT = 14
 _CROWD_GAP = 4
 _SLIVERS_IN_A_RUN = 150
+"""An attempt is a sliver if more than this many of its length would fit into the whole run."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,8 +85,8 @@ class _Lanes(NamedTuple):
 def story_row(world: World, guide: Guide, *, is_cramped: bool) -> StoryRow:
     """Return the picture of a world that has played a story. If it `is_cramped`, the crowd gets less room."""
     timeline = world.timeline()
-    is_shared = guide.lanes == WORKERS if guide.lanes else guide.subject in _SHARED_BY
-    if is_shared:
+    is_shared_by_default = not guide.lanes and guide.subject in _SHARED_BY
+    if guide.lanes == WORKERS or is_shared_by_default:
         lanes, by_job, by_bar = _shared_lanes(timeline, _caps(world, guide))
     else:
         lanes, by_job, by_bar = _job_lanes(timeline, guide)
@@ -118,9 +126,10 @@ def _crowd_lanes(timeline: Timeline, guide: Guide, *, is_cramped: bool) -> list[
         lane = lanes[bar.worker]
         end = bar.end or timeline.now
         has_failed = bar.outcome == "failed"
-        lane.spans.append(Span("dead" if has_failed else "run", bar.start, end, title=bar_words(bar)))
+        look = "dead" if has_failed else "run"  # it names the colour
+        lane.spans.append(Span(look, bar.start, end, title=bar_words(bar)))
         if has_failed and not is_cramped:
-            lane.pins.append(Pin((bar.start + end) // 2, "dead", FAILED))
+            lane.pins.append(Pin(at=(bar.start + end) // 2, look="dead", sign=FAILED))
 
     crowd = [job for job in timeline.jobs if job.job_id not in guide.follow]
     lanes[timeline.workers[-1]].name = (_group_name(crowd, guide.crowd_as),)

@@ -2,6 +2,11 @@
 
 Positions are in pixels. The height 0 is a lane's centre line, because the callers wrap each piece in an `<svg>`
 whose origin is there (`Canvas.anchored`). The `tl-` classes are in `time_axis_style.py`.
+
+A *lane* is one horizontal track of the picture, and a *look* names a colour: "dead" gives the class `tl-dead`.
+A `Pin` marks one instant on a lane. From left to right it shows a disc with its `number`, unless that is 0, and
+its `sign`, which is an icon's name or a word. The word is on a badge, or bare if the pin `is_minor`. A pin with
+a `pile` shows that many small squares instead, one for each attempt that is too short to draw.
 """
 
 from dataclasses import replace
@@ -147,6 +152,7 @@ def small_sign_of(pin: Pin) -> str:
 def for_guess(line: Line, shapes: str) -> str:
     """Return a line's shapes, hidden if the line is a possible guess.
 
+    A story asks its reader to guess the answer, and `line.guess` says which option this vertical line shows.
     `webui/static/js/stage/page.js` finds the reader's own guess by `data-guessed`, and shows it.
     """
     if line.guess is None:

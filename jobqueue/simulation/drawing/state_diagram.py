@@ -51,6 +51,7 @@ VERBS = {
 MISS = "miss"
 """The transition of a job that became a dead letter while no worker held it."""
 
+# `sm-gone` is an arrow that the job took, `sm-been` a state that it has visited, and `sm-now` its present one.
 _STYLE = style_sheet("""
 .sm-text{font:13px ui-monospace,"DejaVu Sans Mono",monospace;fill:var(--ink-2)}.sm-small{font-size:12px}
 .sm-arrow{stroke:var(--edge);stroke-width:1.5;fill:none}.sm-head{fill:var(--edge)}
@@ -192,7 +193,7 @@ def _label(lines: list[str], shape: ArrowShape) -> str:
     x, y = shape.label_at.moved(side, _LABEL_GAP)
     extra_height = _LINE_HEIGHT * (len(lines) - 1)
 
-    # `y` becomes the baseline of the first line.
+    # `y` becomes the baseline of the first line. The small numbers are pixels that make room for the letters.
     if abs(side.x) >= _STEEP:  # beside the arrow
         anchor = "start" if side.x > 0 else "end"
         y += 5 - extra_height / 2 + side.y * 6

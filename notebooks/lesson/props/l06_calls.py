@@ -2,6 +2,8 @@
 
 `l06_threads.py` runs the schedules. Each has an `Outcome`, whose `calls` has each thread's replies, and whose
 `end` is None unless the threads couldn't finish. A reply is a dict from `_value_reply` or `_error_reply`.
+
+A reply holds the returned value as text, so a call that returned None has the value "None".
 """
 
 import linecache
@@ -18,6 +20,8 @@ from lesson.kernel import not_in_browser
 class ThreadCalls:
     """Threads that each call one method of the same new object, with their own name as its argument.
 
+    `ThreadCalls(Queue, "poll", "AB")` has two threads, which call `poll("A")` and `poll("B")` on one `Queue()`.
+
     Attributes:
         runner: runs the threads by a schedule.
         test: describes their calls, for a trace.
@@ -25,16 +29,21 @@ class ThreadCalls:
     """
 
     def __init__(self, kind: type, method: str, threads: str) -> None:
-        not_in_browser("threads")
+        not_in_browser("threads")  # raises in a browser's Python, which has none
         method_codes = []  # the code in which the search interrupts a thread
         for base in kind.__mro__:
             method_codes += [part.__code__ for part in vars(base).values() if isinstance(part, FunctionType)]
 
         planned = {name: [{"method": method, "args": [name]}] for name in threads}
         self.runner = RaceRunner(
-            kind, planned, Points(method_codes), _value_reply, lambda _: False, _error_reply
+            make=kind,
+            calls=planned,
+            points=Points(method_codes),
+            value_reply=_value_reply,
+            is_immutable=lambda _: False,
+            error_reply=_error_reply,
         )
-        calls = {name: (Call(f"{method}({name!r})", method, (name,)),) for name in threads}
+        calls = {name: (Call(words=f"{method}({name!r})", method=method, args=(name,)),) for name in threads}
         self.test = RaceTest(kind.__name__, calls)
         self.source_lines = linecache.getlines(method_codes[0].co_filename)
 

@@ -59,7 +59,8 @@ def judge_producer(
 
     Args:
         producer: gets a connection and the queue. It runs once, as a web request does.
-        relay: gets the same, afterwards, and is restarted until it succeeds.
+        relay: submits the jobs that the producer has noted in the table `outbox`. It gets the same arguments,
+            runs afterwards, and is restarted until it succeeds.
         one_database: keep the queue in the shop's database.
     """
     from jobqueue.testing import crash_test  # noqa: PLC0415 - it needs threads, which a browser's Python lacks

@@ -2,6 +2,14 @@
 
 They quote learners' names and code. So the templates escape everything, and each page's content security
 policy forbids loading or running anything.
+
+A `Course` has a `Record` for each learner, and that has a `Grade` for each exercise that they handed in.
+A learner's `label` is their name, made unique. Four things need the teacher's look:
+
+    flag       a question about one learner's work, such as which file counts
+    doubt      a question that belongs to no learner
+    problem    why an answer couldn't be graded
+    undecided  a sentence about the checks that neither passed nor failed
 """
 
 import base64
@@ -48,10 +56,10 @@ class ExerciseSection:
     answer_count: int
     passed_count: int
     missing: list[str]  # the labels of the learners who didn't hand it in
-    mistakes: list[Row]
-    stuck: list[Row]
-    checks: list[Row]
-    similar: list[Row]
+    mistakes: list[Row]  # the mistake's title, how many made it, and who
+    stuck: list[Row]  # the learner, their points, and where they are stuck
+    checks: list[Row]  # the check's promise, how many pass it, and its task
+    similar: list[Row]  # the learners, and what their answers resemble
 
 
 def page(record: Record) -> str:
