@@ -1,6 +1,7 @@
 """The record of a simulation: queue events and outside events in time order, and why polls got nothing.
 
-A `World` or a mission's `Play` writes it. The narration, the timeline and the animation are all made from it.
+A simulation's `World`, or the `Play` of a learner's puzzle, writes it. The narration, the timeline and the
+animation are all made from it. Instants are in milliseconds.
 """
 
 from bisect import insort_right
@@ -100,7 +101,9 @@ class Chronicle:
         if series is not None and series.until + every == at and series.is_held == is_held:
             series.until = at  # it's the very next poll of that series
             return
-        series = EmptyPolls(worker, at, at, every, after=len(self._by_arrival), why=why(), is_held=is_held)
+        series = EmptyPolls(
+            worker, at=at, until=at, every=every, after=len(self._by_arrival), why=why(), is_held=is_held
+        )
         self._latest_series[worker] = series
         self.empty_polls.append(series)
 
@@ -119,6 +122,6 @@ def why_nothing(queue: JobQueue, jobs: Iterable[JobView], now: int) -> str:
     first = min(pending, key=lambda job: job.next_run_at)
     if first.next_run_at > now:
         return f"{first.id} isn't due until {seconds(first.next_run_at)}"
-    # A learner's queue can be of any kind, and gives no reasons.
+    # A learner's queue can stand in for the kit's, and gives no reasons. The kit's are in milliseconds.
     why = in_seconds(queue.why_not(first.id)) if isinstance(queue, JobQueue) else "isn't handed out"
     return f"{first.id} is ready, but {why}"

@@ -15,7 +15,7 @@ _ROOM_FOR_A_KEYWORD = 12  # a value can follow "workers=" on its line
 def code_of(value: Any, depth: int = 0) -> str:
     """Return Python source for a value; a dataclass becomes a constructor call with its non-default fields.
 
-    If it needs several lines, its items are indented `depth` levels.
+    If it needs several lines, its items are indented `depth` levels, and its closing bracket one level less.
 
     >>> from jobqueue.simulation.scenario import Task
     >>> code_of(Task(0, "mail", times=3))

@@ -1,5 +1,9 @@
 """Exports a recipe as a pytest file that replays the story and checks how every job ended.
 
+A `Recipe` is the whole state of a simulation: its story, the user's *interventions*, such as crashing a worker,
+and how far it's played. Its `rules` are set if the user has changed the queue's, and `free` if they have built
+the story themselves, in the free lab.
+
 The board offers the file as a download. Its test looks like this:
 
     world = World(SCENARIOS["zombie"])                                 # from `_setup`
@@ -42,7 +46,7 @@ def fate(world: World, job_id: str) -> tuple:
 def as_test(recipe: Recipe) -> str:
     """Return the source of a test that replays the recipe and asserts each job's status and attempts."""
     playback = Playback(recipe)
-    interventions = recipe.interventions[: playback.position.applied]
+    interventions = recipe.interventions[: playback.position.applied]  # those that have happened so far
     body = [*_setup(recipe), *_steps(interventions, playback.world.now()), *_expectations(playback.world)]
     test = "\n".join(
         [

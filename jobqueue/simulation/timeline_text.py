@@ -3,6 +3,10 @@
 A
       0.0 s  holds J1, attempt 1, token J1:1, expired at 10.0 s
       2.0 s  crashes with J1
+
+In a `Timeline`, a *bar* is one attempt, a *mark* a single event, and a *rest* a time in which a worker is
+frozen or dead. A *zombie* is a worker that goes on after its lease has expired; it does so until the bar's
+`ghost_until`.
 """
 
 from jobqueue.simulation.timeline import Bar, Mark, Timeline
@@ -11,7 +15,7 @@ from jobqueue.simulation.units import seconds
 _TIME_WIDTH = 11
 _MARK_VERBS = {
     "refused": "is refused",
-    "believed": "is accepted",
+    "believed": "is accepted",  # a zombie's report
     "crashed": "crashes",
     "restarted": "restarts",
 }

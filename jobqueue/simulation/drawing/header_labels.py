@@ -1,10 +1,18 @@
 """Draws the texts above a row's lanes, as SVG. They have up to three strips.
 
+A row is one timeline, in which each lane has the bars of a job or a worker. From top to bottom, the strips are:
+
     the bank is down                   the outages
             | your guess: 4 s          the reader's guess
     (ready at 6 s)    | deadline       the band: flags as badges, and the names of vertical lines
 
-Each label has several wordings, longest first. The first that fits is drawn, or none.
+A `Flag` marks an instant. If it starts and ends at different instants, it's drawn as a *bracket*. Each label
+has several wordings (`words`), longest first. The first that fits is drawn, or none.
+
+`canvas.x` converts an instant to pixels from the start of the time axis. Left of that, at negative pixels, is
+the *gutter* with the lanes' names. `canvas.anchored` ties shapes to an instant, so that they follow it when a
+page stretches the axis. A `Room` knows which pixels of a strip are free. `take_nearest` reserves a width and
+returns its middle, or None if it doesn't fit.
 """
 
 from collections.abc import Iterator

@@ -3,6 +3,11 @@
     TimelinePicture(world.timeline()).html()
 
 `lanes.py` and `outside_lane.py` turn the timeline into lanes, and `time_axis.py` draws them.
+
+A `Timeline` has a *bar* for each attempt at a job, and *marks* for single events, such as a refused report. A
+*lane* is one horizontal track of the picture. An *outside* lane shows what the queue can't see, such as the
+mails that really went out. A *cap* is a coloured label on a job's bars, and a *flag* is a label above the
+lanes.
 """
 
 from collections.abc import Mapping, Sequence
@@ -17,7 +22,7 @@ from jobqueue.simulation.timeline import Cap, Timeline, Wait
 from jobqueue.simulation.units import seconds
 
 _REPORT_VERBS = {"refused": "is refused", "believed": "is accepted"}
-"""The kinds of `Mark` that the description mentions, each with its verb."""
+"""The kinds of `Mark` that the description mentions, with their verbs. "believed" is a zombie's report."""
 _MOST_JOB_LANES = 6
 
 
@@ -103,6 +108,7 @@ class TimelinePicture:
         if self._waits:
             longest = max(reversed(self._waits), key=self._length)  # the last, if several are as long
             length = self._length(longest)
+            # The long wording comes first, and the short one is used if that doesn't fit.
             words = (self.wait_words(longest), f"waits {seconds(length)}")
             row.flags.append(Flag(longest.start, longest.start + length, words))
         return TimeAxis([row], timeline.end, timeline.begin), row

@@ -6,6 +6,13 @@ makes the choices, such as `BandTurns` (see `scheduling/`). So most flaws here a
     LendingTurns        the state, with the one wrong method; the board shows its source to learners
     _Lending            settings whose `begin` returns that state
     LendsToTheHighest   a queue that swaps the settings that it's given for those
+
+A *band* is a priority class: H, N or L. The bands share a *cycle* of *slots*: with "HHHNNL", H gets three of
+six hand-outs. `_slot` is the index of the next one, and `_take_slot` returns the band to serve, or None. A slot
+whose band has no work should pass to the next slot.
+
+Within each band, the *tenants* (customers) take turns. Under `DeficitRoundRobin`, each turn adds a `quantum` to
+a tenant's *credit*, which pays for its jobs. A tenant that runs out of jobs should lose it.
 """
 
 from collections.abc import Mapping, Sequence

@@ -1,4 +1,8 @@
-"""A run's backlog, attempts and waits as curves over time, for the load lab's page and for lesson 10."""
+"""A run's backlog, attempts and waits as curves over time, for the load lab's page and for lesson 10.
+
+The load lab simulates a busy queue for `SECONDS` seconds. A `LoadRun` has a sample for each second, from 0 on.
+`run.rate` says how fast one of the samples' counts grows, per second.
+"""
 
 from collections.abc import Sequence
 
@@ -24,6 +28,7 @@ def attempts(run: LoadRun) -> Curves:
         until = max(1, second)  # at 0 s there is no rate yet
         useful.append(run.rate("done", until, _SMOOTHING_SECONDS))
         total.append(useful[-1] + run.rate("wasted", until, _SMOOTHING_SECONDS))
+    # The useful attempts are drawn over the total, so the part of it that still shows is the wasted ones.
     return {"wasted": total, "good": useful}
 
 
@@ -50,9 +55,8 @@ def draw(run: LoadRun, curves: Curves, summary: str, *, unit: str = "", full: in
     top = plot.round_top(max(full, highest))
     marks = [plot.curve(numbers, top, look) for look, numbers in curves.items()]
     if outage := run.settings.outage:
-        marks.insert(
-            0, plot.shade(_share_of_run(outage.start), _share_of_run(outage.stop))
-        )  # behind the curves
+        shade = plot.shade(_share_of_run(outage.start), _share_of_run(outage.stop))
+        marks.insert(0, shade)  # behind the curves
     return plot.plot([*marks, front], top, lambda number: f"{number:,}{unit}", summary)
 
 

@@ -1,4 +1,7 @@
-"""What a learner can set in the load lab, its bounds, and the presets."""
+"""What a learner can set in the load lab, its bounds, and the presets.
+
+The load lab simulates a busy queue whose jobs all call one service, the *bank* (`bank.py`).
+"""
 
 from dataclasses import dataclass
 

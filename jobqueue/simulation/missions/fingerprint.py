@@ -2,6 +2,16 @@
 
 "A polls, B polls" and "B polls, A polls" are different lists of moves, but if both polls get nothing, they lead
 to the same state. The key's parts are only ever compared with each other, so they are plain tuples.
+
+A *mission* is a puzzle: find the moves that make a flawed queue break a guarantee. A `Play` is the state after
+some moves:
+
+    hands     for each worker, the leases that it thinks it holds
+    jobs()    the jobs as the queue shows them
+    ledger    the jobs as the queue's events describe them, which a flaw can make differ
+    receiver  where the jobs' work takes effect; `accepted` has their ids
+
+In the ledger, `is_open` says that an attempt has begun and not ended, and `rest_millis` is the latest backoff.
 """
 
 from collections.abc import Hashable, Sequence
@@ -17,7 +27,7 @@ def fingerprint(play: Play) -> Hashable:
     """Return a key that is equal for two plays that will behave alike, so the search can skip one.
 
     Details that no longer matter are left out, such as absolute instants. Too fine a key only costs time. Too
-    coarse a key would make the search wrong, so a test compares it with a plain search.
+    coarse a key would make the search wrong, so tests/missions/test_search.py compares it with a plain search.
     """
     ledger = play.watch.ledger
     now = play.now()
@@ -55,7 +65,7 @@ def _relevant_history(play: Play) -> Hashable:
     """Return the part of a play's event history that can still affect its future.
 
     With fair scheduling or restarts, that's all events. Otherwise it's how each job's last attempt ended, and
-    the events of the current instant, which a check-then-act queue hasn't seen yet.
+    the events of the current instant: the flawed queue that looks first and acts later hasn't seen those yet.
     """
     events = play.chronicle.events
     has_options_beside_limits = replace(play.mission.options, limits=None) != ScenarioOptions()

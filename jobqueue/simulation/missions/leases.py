@@ -1,14 +1,23 @@
 """Missions, chapter one: leases and zombies.
 
-`mission.py` explains the fields. A new mission also needs a place in `CHAPTERS` in `__init__.py`, a listing in
-`rules.toml`, and a proof, which `jobkit verify missions --write` writes.
+In a mission, the learner picks from `moves` until a flawed queue breaks a guarantee. Each lease lasts 10 s.
+
+    nudge      the first hint
+    flaw       the flawed `queue`, and the class (`changed`) that has its wrong `method`, by default the first
+    lamp       the guarantee that has to break, by its name in `guarantees/invariants.py`
+    jobs       what is submitted before the first move
+    missing    the rule that the queue lacks
+    elsewhere  where real systems have this fault
+
+A new mission also needs a place in `CHAPTERS` in `__init__.py`, a listing in `rules.toml`, and a proof, which
+`jobkit verify missions --write` writes.
 """
 
 from jobqueue.simulation import flawed
 from jobqueue.simulation.missions.mission import Mission, Move
 from jobqueue.simulation.scenario import Flaw, Task
 
-_MAIL = (Task(0, "mail"),)
+_MAIL = (Task(at=0, type="mail"),)
 _TEN_SECONDS = Move("passes", millis=10_000)
 
 ZOMBIE = Mission(
@@ -53,7 +62,7 @@ AT_ONCE = Mission(
         method="_hand_out",
     ),
     moves=(Move("polls", "A"), Move("polls", "B"), Move("succeeds", "A"), Move("passes", millis=20)),
-    jobs=(Task(0, "mail"), Task(1000, "mail")),
+    jobs=(Task(at=0, type="mail"), Task(at=1000, type="mail")),
     missing="Looking up a job and taking it are one step that nobody can interrupt.",
     elsewhere=(
         "A SELECT for the next job and an UPDATE to claim it, without a lock around both, have this race. In "

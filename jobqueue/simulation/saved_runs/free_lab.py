@@ -2,6 +2,10 @@
 
 Each table below describes one kind of row in the lab's form (`webui/board/free_form.py`), and validates that
 row when it comes from a link. `FreeLab` holds the values, and turns them into a `Scenario`.
+
+A `Task` is one or more jobs to submit, `Habits` are one worker's settings, and a `Mishap` is its planned
+failure. The imported `packed` turns one such record into a dict of its non-default values, and `unpacked`
+checks such a dict and fills in the defaults.
 """
 
 # ruff: noqa: E501 - a table reads best with one row a line
@@ -87,7 +91,10 @@ class FreeLab:
     durations: tuple[tuple[str, int], ...] = ()
 
     def __post_init__(self) -> None:
-        """Refuse contradictory settings, and those that exceed a simulation's size limits."""
+        """Refuse contradictory settings, and those that exceed a simulation's size limits.
+
+        Each message starts with a setting's name, by which `webui/board/free_parser.py` finds the form's field.
+        """
         if any(len(rows) > MOST_ROWS for rows in (self.tasks, self.workers, self.outages, self.durations)):
             raise ValueError(f"rows: at most {MOST_ROWS} of each kind")
         jobs = sum(task.times for task in self.tasks)

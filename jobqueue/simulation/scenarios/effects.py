@@ -1,8 +1,24 @@
 """Stories about side effects: work outside the queue that can happen twice.
 
-Jobs get the ids J1, J2, ... in the order in which they're submitted, so changing a `Task` can shift the ids in
-the captions. `captions/model.py` explains a `Guide` and a caption's `about`, and `captions/measures.py` has
-`On`.
+A story is a simulation that the board plays, with a guide: a question, captions and an answer. Times are in
+milliseconds. Jobs get the ids J1, J2, ... in the order in which they're submitted, so changing a `Task` can
+shift the ids in the captions.
+
+    Habits      a simulated worker; its `mishap` is what goes wrong for it
+    Poke        what an operator does at an instant
+    On          selects events, such as "lease" (a hand-out), "effect" (the work is done) or "done" (a success)
+    measure     computes a value from the events: `Count` counts the ones that match
+    Caption     a bold claim and a sentence, shown at an event
+    about       what stays lit meanwhile: "J1 A outside" is job J1, worker A, and the guide's `outside`
+    Option      a guess; it's right if its value is the `Answer`'s `decided_by`, by default its first measure
+    mark, lead  the answer's label in the last picture ("[s]" is a plural), and its first words, shown large
+    Knob        the one setting that a reader can vary afterwards; `turn` puts a value into the story
+    Stop        one value of a knob, with its own texts; the story's own value needs none
+    watch       what to look out for, one line each
+    under       the story below which the catalogue lists this one; any other has a card with a `teaser`
+
+tests/simulation/test_guides.py plays each story, and fails if a number in the guide is neither a setting nor
+the value of a measure beside it (`numbers`). `captions/model.py` and `scenario.py` describe the other fields.
 """
 
 from jobqueue.retry import RetryPolicy
@@ -19,12 +35,12 @@ EFFECT_THEN_CRASH = story(
         Habits("A", work_millis=2000, mishap=Mishap(MishapKind.CRASH_BEFORE_REPORT)),
         Habits("B", work_millis=2000, first_poll_at=5000),
     ),
-    tasks=(Task(0, "mail", "your order 1071"),),
+    tasks=(Task(at=0, type="mail", payload="your order 1071"),),
     teaser_at=6000,
     lesson="08b_is_your_job_safe",
     exercise="ex14",
     watch=(
-        ("there's always a moment between the work and the report, and a crash in it repeats the work"),
+        "there's always a moment between the work and the report, and a crash in it repeats the work",
         "reporting first and working afterwards doesn't help: then a crash loses the work",
         "so a queue delivers at least once, and receivers must tolerate duplicates",
     ),
@@ -38,26 +54,26 @@ EFFECT_THEN_CRASH = story(
             "has nothing to do."
         ),
         question="How many mails does the customer get?",
-        options=(Option("1 mail", 1), Option("2 mails", 2), Option("3 mails", 3)),
+        options=(Option("1 mail", value=1), Option("2 mails", value=2), Option("3 mails", value=3)),
         captions=(
             Caption(
-                On("effect", "J1", 1),
+                On("effect", "J1", attempt=1),
                 "A sends the mail.",
                 "The customer has it, but the queue doesn't know yet.",
             ),
             Caption(
-                On("crash", "J1", 1),
+                On("crash", "J1", attempt=1),
                 "A crashes before it can report.",
                 "To the queue, this looks the same as a crash before the mail.",
             ),
             Caption(
-                On("expire", "J1", 1),
+                On("expire", "J1", attempt=1),
                 "The lease expires.",
                 "No report came, so the queue has to assume that the work isn't done.",
                 about="A J1 outside",
             ),
             Caption(
-                On("lease", "J1", 2),
+                On("lease", "J1", attempt=2),
                 "B gets the job.",
                 "Nothing in it says that the mail has gone out.",
                 about="J1 B outside",
@@ -66,7 +82,7 @@ EFFECT_THEN_CRASH = story(
                 On("done", "J1"),
                 "B sends the mail again, and reports.",
                 "The queue records one success. The customer has two mails.",
-                (Count(On("effect")),),
+                numbers=(Count(On("effect")),),
             ),
         ),
         answer=Answer(
@@ -79,16 +95,16 @@ EFFECT_THEN_CRASH = story(
             mark="{} mail[s]",
         ),
         knob=Knob(
-            "attempts",
-            "With a limit of {}",
-            "Allow only {} attempt",
-            1,
-            "Does that stop the second mail?",
-            of_policy("max_attempts"),
-            (
+            name="attempts",
+            setting="With a limit of {}",
+            invitation="Allow only {} attempt",
+            suggested=1,
+            question="Does that stop the second mail?",
+            turn=of_policy("max_attempts"),
+            stops=(
                 Stop(
                     1,
-                    (
+                    captions=(
                         Caption(
                             On("crash"),
                             "A sends the mail, and crashes before it can report.",
@@ -101,7 +117,7 @@ EFFECT_THEN_CRASH = story(
                             about="J1 A outside",
                         ),
                     ),
-                    Answer(
+                    answer=Answer(
                         Count(On("effect")),
                         "1 mail, but only by luck.",
                         (
@@ -123,7 +139,7 @@ LOST_ACKNOWLEDGEMENT = story(
         Habits("A", work_millis=1500, lease_millis=6000, mishap=Mishap(MishapKind.LOSE_REPORT)),
         Habits("B", work_millis=1500, lease_millis=6000, first_poll_at=3000),
     ),
-    tasks=(Task(0, "charge", "order 1071"), Task(2000, "charge", "order 1072")),
+    tasks=(Task(at=0, type="charge", payload="order 1071"), Task(at=2000, type="charge", payload="order 1072")),
     teaser_at=4000,
     lesson="08_durability_and_idempotency",
     exercise="ex10",
@@ -133,7 +149,7 @@ LOST_ACKNOWLEDGEMENT = story(
             "about what they know"
         ),
         "the lease expires, and the card is charged a second time",
-        ("the receiver that remembers job ids books the charge once; no token could have done that"),
+        "the receiver that remembers job ids books the charge once; no token could have done that",
     ),
     guide=Guide(
         Subject.EFFECTS,
@@ -146,24 +162,26 @@ LOST_ACKNOWLEDGEMENT = story(
         ),
         question="What happens to the first job?",
         options=(
-            Option("It stays running forever", (1, 0)),
-            Option("It runs again", (2, 1)),
-            Option("It counts as done anyway", (1, 1)),
+            Option("It stays running forever", value=(1, 0)),
+            Option("It runs again", value=(2, 1)),
+            Option("It counts as done anyway", value=(1, 1)),
         ),
         captions=(
-            Caption(On("effect", "J1", 1), "A charges the card.", "All that's left is to tell the queue."),
             Caption(
-                On("lost", "J1", 1),
+                On("effect", "J1", attempt=1), "A charges the card.", "All that's left is to tell the queue."
+            ),
+            Caption(
+                On("lost", "J1", attempt=1),
                 "The report gets lost.",
                 "A thinks that the job is done. The queue thinks that it's running.",
             ),
             Caption(
-                On("expire", "J1", 1),
+                On("expire", "J1", attempt=1),
                 "The lease expires.",
                 "The queue can't tell a lost report from a dead worker.",
             ),
             Caption(
-                On("lease", "J1", 2),
+                On("lease", "J1", attempt=2),
                 "B gets the same charge.",
                 "Its token is valid, so nothing will stop it.",
                 about="J1 B outside",
@@ -186,17 +204,17 @@ LOST_ACKNOWLEDGEMENT = story(
             lead="It runs again",
         ),
         knob=Knob(
-            "lease",
-            "With a lease of {}",
-            "Make the lease {}",
-            60_000,
-            "Does a longer lease prevent it?",
-            of_workers("lease_millis"),
-            (
+            name="lease",
+            setting="With a lease of {}",
+            invitation="Make the lease {}",
+            suggested=60_000,
+            question="Does a longer lease prevent it?",
+            turn=of_workers("lease_millis"),
+            stops=(
                 Stop(6000),
                 Stop(
                     60_000,
-                    (
+                    captions=(
                         Caption(On("lost"), "The report gets lost.", "The queue will wait 60 s for it."),
                         Caption(
                             On("expire"),
@@ -205,7 +223,7 @@ LOST_ACKNOWLEDGEMENT = story(
                         ),
                         Caption(On("done", "J1"), "The card is charged again.", "It only took longer."),
                     ),
-                    Answer(
+                    answer=Answer(
                         Count(On("effect", "J1")),
                         "It runs again: 2 charges, a minute apart.",
                         (
@@ -230,15 +248,15 @@ UNCERTAIN_REDRIVE = story(
         Habits("A", work_millis=2000, mishap=Mishap(MishapKind.CRASH_BEFORE_REPORT)),
         Habits("B", work_millis=2000, first_poll_at=15_000),
     ),
-    tasks=(Task(0, "parcel", "order 1071"),),
-    pokes=(Poke(20_000, "redrive", "J1"),),
+    tasks=(Task(at=0, type="parcel", payload="order 1071"),),
+    pokes=(Poke(at=20_000, verb="redrive", target="J1"),),
     teaser_at=11_000,
     lesson="05b_redrive",
     exercise="ex05",
     watch=(
         "'lease expired' means that no report came, not that nothing was done",
         "the redrive ships a second parcel",
-        ("before a redrive, check the receiver; or let it remember job ids, because a redrive keeps the id"),
+        "before a redrive, check the receiver; or let it remember job ids, because a redrive keeps the id",
     ),
     guide=Guide(
         Subject.EFFECTS,
@@ -250,10 +268,10 @@ UNCERTAIN_REDRIVE = story(
             "becomes a dead letter that says 'lease expired'. An operator redrives it."
         ),
         question="What does that dead letter tell the operator about the parcel?",
-        options=(Option("It wasn't shipped", 0), Option("Nothing", 1)),
+        options=(Option("It wasn't shipped", value=0), Option("Nothing", value=1)),
         captions=(
-            Caption(On("effect", "J1", 1), "A ships the parcel.", "It hasn't reported yet."),
-            Caption(On("crash", "J1", 1), "A crashes.", "The only witness is gone."),
+            Caption(On("effect", "J1", attempt=1), "A ships the parcel.", "It hasn't reported yet."),
+            Caption(On("crash", "J1", attempt=1), "A crashes.", "The only witness is gone."),
             Caption(
                 On("dead", "J1"),
                 "The job becomes a dead letter.",

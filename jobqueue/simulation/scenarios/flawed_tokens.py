@@ -1,8 +1,26 @@
 """Flawed queues that get tokens, backoff or redrives wrong, or have a race condition.
 
-Jobs get the ids J1, J2, ... in the order in which they're submitted, so changing a `Task` can shift the ids in
-the captions. `captions/model.py` explains a `Guide` and a caption's `about`, and `captions/measures.py` has
-`On`.
+A story is a simulation that the board plays, with a guide: a question, captions and an answer. Times are in
+milliseconds. Jobs get the ids J1, J2, ... in the order in which they're submitted, so changing a `Task` can
+shift the ids in the captions.
+
+    Habits      a simulated worker; its `mishap` is what goes wrong for it
+    Flaw        the flawed queue, the class with its wrong method, and the guarantee (`lamp`) that breaks
+    like        the story whose workers, jobs and settings this one takes over
+    On          selects events, such as "lease" (a hand-out), "effect" (the work is done) or "done" (a success)
+    measure     computes a value from the events: `When`, `Between`, `Count`, `Which` and the like
+    Caption     a bold claim and a sentence, shown at an event
+    about       what stays lit meanwhile: "J1 A outside" is job J1, worker A, and the guide's `outside`
+    Option      a guess; it's right if its value is the `Answer`'s `decided_by`, by default its first measure
+    mark, lead  the answer's label in the last picture ("[s]" is a plural), and its first words, shown large
+    Knob        the one setting that a reader can vary afterwards; `turn` puts a value into the story
+    Stop        one value of a knob, with its own texts; the story's own value needs none
+    twin        selects the events of the correct queue, which plays the same story beside the flawed one
+    is_crack    marks the caption at which the two queues diverge
+    switch      the label of the switch that leads here from the end of the story named in `under`
+
+tests/simulation/test_guides.py plays each story, and fails if a number in the guide is neither a setting nor
+the value of a measure beside it (`numbers`). `captions/model.py` and `scenario.py` describe the other fields.
 """
 
 from jobqueue.simulation import flawed as queues
@@ -30,10 +48,10 @@ BELIEVES_ANYBODY = story(
     "Complete by id",
     like=leases.ZOMBIE,
     flaw=Flaw(
-        queues.BelievesAnybody,
-        queues.BelievesAnybody.lifecycle,
-        "the zombie completes B's job, and then B completes it once more",
-        "current_lease",
+        queue=queues.BelievesAnybody,
+        changed=queues.BelievesAnybody.lifecycle,
+        breaks="the zombie completes B's job, and then B completes it once more",
+        lamp="current_lease",
     ),
     guide=Guide(
         Subject.LEASES,
@@ -45,24 +63,28 @@ BELIEVES_ANYBODY = story(
             "finds the job by its id and checks nothing else."
         ),
         question="Whose report does the flawed queue accept?",
-        options=(Option("Only A's", (1, 0)), Option("Only B's", (0, 1)), Option("Both", (1, 1))),
+        options=(
+            Option("Only A's", value=(1, 0)),
+            Option("Only B's", value=(0, 1)),
+            Option("Both", value=(1, 1)),
+        ),
         captions=(
             Caption(On("freeze", "J1"), "A freezes with the job.", "Its token is J1:1."),
             Caption(
-                On("lease", "J1", 2),
+                On("lease", "J1", attempt=2),
                 "The lease has expired, and B gets the job.",
                 "From now on, only J1:2 should count.",
                 about="J1 B A",
             ),
             Caption(
-                On("done", "J1", 1),
+                On("done", "J1", attempt=1),
                 "The zombie completes B's job.",
                 "The queue never looks at the token, so A's old one is good enough.",
                 is_crack=True,
                 about="A J1 B",
             ),
             Caption(
-                On("done", "J1", 2),
+                On("done", "J1", attempt=2),
                 "B completes the job again.",
                 "It had already succeeded, and the queue doesn't notice that either.",
             ),
@@ -74,7 +96,7 @@ BELIEVES_ANYBODY = story(
                 "An id says which job a report is about, but not who holds it. Only the token can tell the "
                 "zombie from the current worker."
             ),
-            decided_by=(Count(On("done", "J1", 1)), Count(On("done", "J1", 2))),
+            decided_by=(Count(On("done", "J1", attempt=1)), Count(On("done", "J1", attempt=2))),
             mark="{} report[s] accepted",
             lead="Both",
         ),
@@ -86,10 +108,10 @@ BELIEVES_WHILE_RUNNING = story(
     "Complete while RUNNING",
     like=leases.ZOMBIE,
     flaw=Flaw(
-        queues.BelievesWhileRunning,
-        queues.BelievesWhileRunning.lifecycle,
-        "the zombie's report is accepted, and the worker that holds the lease is refused",
-        "current_lease",
+        queue=queues.BelievesWhileRunning,
+        changed=queues.BelievesWhileRunning.lifecycle,
+        breaks="the zombie's report is accepted, and the worker that holds the lease is refused",
+        lamp="current_lease",
     ),
     guide=Guide(
         Subject.LEASES,
@@ -101,7 +123,11 @@ BELIEVES_WHILE_RUNNING = story(
             "flawed queue accepts a report only while the job is running."
         ),
         question="Whose report does the flawed queue accept?",
-        options=(Option("Only A's", (1, 0)), Option("Only B's", (0, 1)), Option("Both", (1, 1))),
+        options=(
+            Option("Only A's", value=(1, 0)),
+            Option("Only B's", value=(0, 1)),
+            Option("Both", value=(1, 1)),
+        ),
         captions=(
             Caption(
                 On("expire", "J1"),
@@ -109,7 +135,7 @@ BELIEVES_WHILE_RUNNING = story(
                 "The job isn't running, so right now the check would stop A.",
             ),
             Caption(
-                On("lease", "J1", 2),
+                On("lease", "J1", attempt=2),
                 "B gets the job, and it's running again.",
                 "The status is the same as when A had it.",
                 about="J1 B A",
@@ -129,7 +155,7 @@ BELIEVES_WHILE_RUNNING = story(
             Count(On("done", "J1")),
             "Only A's: 1 report counts, and it's the zombie's.",
             "The status says that somebody holds the job, but not who. The right queue compares the token.",
-            decided_by=(Count(On("done", "J1", 1)), Count(On("done", "J1", 2))),
+            decided_by=(Count(On("done", "J1", attempt=1)), Count(On("done", "J1", attempt=2))),
             mark="{} report[s] accepted",
             lead="Only A's",
         ),
@@ -141,10 +167,10 @@ COUNTS_TOKENS_ANEW = story(
     "The same token again",
     like=leases.ZOMBIE,
     flaw=Flaw(
-        queues.CountsTokensAnew,
-        queues.CountsTokensAnew.lifecycle,
-        "B gets the very token that A still has, so the zombie's report passes the check",
-        "new_tokens",
+        queue=queues.CountsTokensAnew,
+        changed=queues.CountsTokensAnew.lifecycle,
+        breaks="B gets the very token that A still has, so the zombie's report passes the check",
+        lamp="new_tokens",
     ),
     watch=("the queue records that B reported, but it was A",),
     guide=Guide(
@@ -156,13 +182,17 @@ COUNTS_TOKENS_ANEW = story(
             "A freezes, so its job goes to B. Then A reports at 35 s, and B at 41 s. The flawed queue checks "
             "every token, but it restarts their numbers at each retry."
         ),
-        numbers=(When(On("effect", "J1", 1)), When(On("effect", "J1", 2))),
+        numbers=(When(On("effect", "J1", attempt=1)), When(On("effect", "J1", attempt=2))),
         question="Which report does the flawed queue refuse?",
-        options=(Option("A's, at 35 s", 35_000), Option("B's, at 41 s", 41_000), Option("Neither", None)),
+        options=(
+            Option("A's, at 35 s", value=35_000),
+            Option("B's, at 41 s", value=41_000),
+            Option("Neither", value=None),
+        ),
         captions=(
             Caption(On("freeze", "J1"), "A freezes with the job.", "It keeps its token, J1:1."),
             Caption(
-                On("lease", "J1", 2),
+                On("lease", "J1", attempt=2),
                 "B gets the very token that A still has.",
                 "The numbers started over, so the queue can't tell the workers apart.",
                 is_crack=True,
@@ -195,10 +225,10 @@ DOUBLES_TOO_EARLY = story(
     "Doubled too early",
     like=failures.BACKOFF,
     flaw=Flaw(
-        queues.DoublesTooEarly,
-        queues.DoublesTooEarly.lifecycle,
-        "every backoff is twice as long as the policy says, from the first one on",
-        "rests",
+        queue=queues.DoublesTooEarly,
+        changed=queues.DoublesTooEarly.lifecycle,
+        breaks="every backoff is twice as long as the policy says, from the first one on",
+        lamp="rests",
     ),
     guide=Guide(
         Subject.RETRIES,
@@ -211,38 +241,38 @@ DOUBLES_TOO_EARLY = story(
             "and double it each time. The flawed queue doubles it once for every attempt so far."
         ),
         question="How long is the first backoff in the flawed queue?",
-        options=(Option("1 s", 1000), Option("2 s", 2000), Option("4 s", 4000)),
+        options=(Option("1 s", value=1000), Option("2 s", value=2000), Option("4 s", value=4000)),
         captions=(
             Caption(
-                On("lease", "J1", 1),
+                On("lease", "J1", attempt=1),
                 "The first attempt starts.",
                 "It already counts, though nothing has failed yet.",
             ),
             Caption(
-                On("fail", "J1", 1),
+                On("fail", "J1", attempt=1),
                 "The first backoff is already doubled.",
                 "The job waits 2 s, and the policy says 1 s.",
-                (Between(On("fail", "J1", 1), On("due", "J1", 1)),),
+                numbers=(Between(On("fail", "J1", attempt=1), On("due", "J1", attempt=1)),),
                 is_crack=True,
             ),
             Caption(
-                On("fail", "J1", 2),
+                On("fail", "J1", attempt=2),
                 "The error carries on: 4 s instead of 2 s.",
                 "This queue is always one doubling ahead.",
-                (
-                    Between(On("fail", "J1", 2), On("due", "J1", 2)),
-                    Between(On("fail", "J1", 2, twin=True), On("due", "J1", 2, twin=True)),
+                numbers=(
+                    Between(On("fail", "J1", attempt=2), On("due", "J1", attempt=2)),
+                    Between(On("fail", "J1", attempt=2, twin=True), On("due", "J1", attempt=2, twin=True)),
                 ),
             ),
             Caption(
-                On("fail", "J1", 4),
+                On("fail", "J1", attempt=4),
                 "At the cap, both queues wait 8 s.",
                 "A test that only looks at late retries would miss the bug.",
-                (Between(On("fail", "J1", 4), On("due", "J1", 4)),),
+                numbers=(Between(On("fail", "J1", attempt=4), On("due", "J1", attempt=4)),),
             ),
         ),
         answer=Answer(
-            Between(On("fail", "J1", 1), On("due", "J1", 1)),
+            Between(On("fail", "J1", attempt=1), On("due", "J1", attempt=1)),
             "2 s, twice what the policy says.",
             (
                 "The first backoff is the base itself. Doubling starts with the second failure, so the "
@@ -258,10 +288,10 @@ NO_CAP = story(
     "No cap",
     like=failures.BACKOFF,
     flaw=Flaw(
-        queues.NoCap,
-        queues.NoCap.lifecycle,
-        "after a long outage, jobs back off for hours although everything works again",
-        "rests",
+        queue=queues.NoCap,
+        changed=queues.NoCap.lifecycle,
+        breaks="after a long outage, jobs back off for hours although everything works again",
+        lamp="rests",
     ),
     guide=Guide(
         Subject.RETRIES,
@@ -275,33 +305,35 @@ NO_CAP = story(
         ),
         question="When does the invoice go through?",
         options=(
-            Option("At 21 s", 21_000),
-            Option("At 26 s", 26_000),
-            Option("At 34 s", 34_000),
-            Option("At 66 s", 66_000),
+            Option("At 21 s", value=21_000),
+            Option("At 26 s", value=26_000),
+            Option("At 34 s", value=34_000),
+            Option("At 66 s", value=66_000),
         ),
         captions=(
             Caption(
-                On("fail", "J1", 1), "The first backoff is 1 s.", "Below the cap, both queues do the same."
+                On("fail", "J1", attempt=1),
+                "The first backoff is 1 s.",
+                "Below the cap, both queues do the same.",
             ),
             Caption(
-                On("fail", "J1", 4),
+                On("fail", "J1", attempt=4),
                 "The backoff reaches the cap.",
                 "It should stay at 8 s from here on.",
-                (Between(On("fail", "J1", 4), On("due", "J1", 4)),),
+                numbers=(Between(On("fail", "J1", attempt=4), On("due", "J1", attempt=4)),),
             ),
             Caption(
-                On("fail", "J1", 5),
+                On("fail", "J1", attempt=5),
                 "It doubles past the cap, to 16 s.",
                 "The bank will be back soon, but the job won't be there to notice.",
-                (Between(On("fail", "J1", 5), On("due", "J1", 5)),),
+                numbers=(Between(On("fail", "J1", attempt=5), On("due", "J1", attempt=5)),),
                 is_crack=True,
             ),
             Caption(
                 On("done", "J1"),
                 "The invoice finally goes through.",
                 "The right queue was done at 26 s.",
-                (When(On("done", "J1", twin=True)),),
+                numbers=(When(On("done", "J1", twin=True)),),
             ),
         ),
         answer=Answer(
@@ -321,15 +353,15 @@ JITTER_ON_TOP = story(
     "Jitter on top",
     like=failures.JITTER,
     flaw=Flaw(
-        queues.JitterOnTop,
-        queues.JitterOnTop.lifecycle,
-        "no job ever waits less than the full backoff, and the longest wait is twice the cap",
-        "rests",
+        queue=queues.JitterOnTop,
+        changed=queues.JitterOnTop.lifecycle,
+        breaks="no job ever waits less than the full backoff, and the longest wait is twice the cap",
+        lamp="rests",
     ),
     guide=Guide(
         Subject.RETRIES,
         follow=jobs(1, 6),
-        reference=Reference("the cap: 8 s after the failure", On("fail", "J5"), 8000),
+        reference=Reference("the cap: 8 s after the failure", after=On("fail", "J5"), millis=8000),
         outside="the bank",
         under="jitter",
         switch="Add the jitter to the backoff",
@@ -339,14 +371,14 @@ JITTER_ON_TOP = story(
         ),
         question="How long does the unluckiest payment wait?",
         options=(
-            Option("About 6 s", 6000),
-            Option("Exactly 8 s", 8000),
-            Option("About 14 s", 14_431),
-            Option("About 48 s", 48_000),
+            Option("About 6 s", value=6000),
+            Option("Exactly 8 s", value=8000),
+            Option("About 14 s", value=14_431),
+            Option("About 48 s", value=48_000),
         ),
         captions=(
             Caption(
-                On("lease", "J6", 1),
+                On("lease", "J6", attempt=1),
                 "Six payments call the bank.",
                 "It's about to drop them all.",
                 about="jobs workers outside",
@@ -355,7 +387,7 @@ JITTER_ON_TOP = story(
                 On("fail", "J1"),
                 "The draw is added on top of the cap.",
                 "J1 will wait 8.7 s. It should wait only its draw, 0.7 s.",
-                (
+                numbers=(
                     Between(On("fail", "J1"), On("due", "J1")),
                     Between(On("fail", "J1", twin=True), On("due", "J1", twin=True)),
                 ),
@@ -365,11 +397,11 @@ JITTER_ON_TOP = story(
                 On("due", "J1"),
                 "The first retry is ready only now.",
                 "The right queue has finished all six.",
-                (Count(On("done", twin=True), by=On("due", "J1")),),
+                numbers=(Count(On("done", twin=True), by=On("due", "J1")),),
                 about="J1 done",
             ),
             Caption(
-                On("lease", "J5", 2),
+                On("lease", "J5", attempt=2),
                 "The last retry starts.",
                 "The retries are spread out, but every one of them broke the cap.",
             ),
@@ -390,12 +422,12 @@ KEEPS_ATTEMPTS = story(
     "flawed_redrive_attempts",
     "Redriven with no attempts",
     like=failures.REDRIVE,
-    outages=(Outage("resize", 0, 21_000, "the archive is down"),),
+    outages=(Outage(type="resize", begins_at=0, ends_at=21_000, error="the archive is down"),),
     flaw=Flaw(
-        queues.KeepsAttempts,
-        queues.KeepsAttempts.lifecycle,
-        "the redriven job dies again before any worker gets it",
-        "attempts_count",
+        queue=queues.KeepsAttempts,
+        changed=queues.KeepsAttempts.lifecycle,
+        breaks="the redriven job dies again before any worker gets it",
+        lamp="attempts_count",
     ),
     guide=Guide(
         Subject.RETRIES,
@@ -408,9 +440,9 @@ KEEPS_ATTEMPTS = story(
             "flawed queue puts the job back in line and leaves its count of attempts as it is."
         ),
         question="How many more times is the job handed out?",
-        options=(Option("Not once", 0), Option("Once", 1), Option("3 times", 3)),
+        options=(Option("Not once", value=0), Option("Once", value=1), Option("3 times", value=3)),
         captions=(
-            Caption(On("fail", "J1", 1), "The archive is down.", "Each failure uses up an attempt."),
+            Caption(On("fail", "J1", attempt=1), "The archive is down.", "Each failure uses up an attempt."),
             Caption(On("dead", "J1"), "No attempts are left.", "Both queues make the job a dead letter."),
             Caption(
                 On("redrive", "J1"),
@@ -422,7 +454,7 @@ KEEPS_ATTEMPTS = story(
                 On("dead", "J1", nth=2),
                 "The job dies again before a worker gets it.",
                 "The right queue hands it out, and it will succeed at 22 s.",
-                (When(On("done", "J1", twin=True)),),
+                numbers=(When(On("done", "J1", twin=True)),),
             ),
         ),
         answer=Answer(
@@ -442,10 +474,10 @@ COUNTS_TOKENS_ANEW_AFTER_REDRIVE = story(
     "Redriven with the old token",
     like=failures.REDRIVE,
     flaw=Flaw(
-        queues.CountsTokensAnewAfterRedrive,
-        queues.CountsTokensAnewAfterRedrive.lifecycle,
-        "a zombie from before the redrive holds a token that is valid again",
-        "new_tokens",
+        queue=queues.CountsTokensAnewAfterRedrive,
+        changed=queues.CountsTokensAnewAfterRedrive.lifecycle,
+        breaks="a zombie from before the redrive holds a token that is valid again",
+        lamp="new_tokens",
     ),
     guide=Guide(
         Subject.LEASES,
@@ -459,19 +491,19 @@ COUNTS_TOKENS_ANEW_AFTER_REDRIVE = story(
         ),
         question="Does any token get used twice?",
         options=(
-            Option("Yes, the first one", "J1:1"),
-            Option("Yes, the latest one", "J1:3"),
-            Option("No, each is new", "J1:4"),
+            Option("Yes, the first one", value="J1:1"),
+            Option("Yes, the latest one", value="J1:3"),
+            Option("No, each is new", value="J1:4"),
         ),
         captions=(
             Caption(
-                On("lease", "J1", 1),
+                On("lease", "J1", attempt=1),
                 "The first hand-out has the token J1:1.",
                 "A worker that froze now would keep it for good.",
             ),
             Caption(On("dead", "J1"), "The job becomes a dead letter.", "Its tokens have reached J1:3."),
             Caption(
-                On("lease", "J1", 4),
+                On("lease", "J1", attempt=4),
                 "After the redrive, J1:1 is valid again.",
                 "The tokens started over with the attempts. The right queue goes on to J1:4.",
                 is_crack=True,
@@ -489,7 +521,7 @@ COUNTS_TOKENS_ANEW_AFTER_REDRIVE = story(
                 "A zombie from before the redrive could have completed the new attempt. Attempts can start "
                 "over, but tokens never can."
             ),
-            decided_by=(Which("token", On("lease", "J1", 4)),),
+            decided_by=(Which("token", On("lease", "J1", attempt=4)),),
             mark="{} hand-out[s] with token J1:1",
             lead="Yes",
         ),
@@ -504,18 +536,21 @@ CHECKS_THEN_ACTS = story(
         Habits("A", work_millis=3000, first_poll_at=1000),
         Habits("B", work_millis=3500, first_poll_at=1005),
     ),
-    tasks=(Task(0, "mail", "invoice of May"), Task(0, "mail", "welcome to Ada")),
+    tasks=(
+        Task(at=0, type="mail", payload="invoice of May"),
+        Task(at=0, type="mail", payload="welcome to Ada"),
+    ),
     teaser_at=1000,
     lesson="06_exactly_one_worker",
     exercise="ex06",
     flaw=Flaw(
-        queues.ChecksThenActs,
-        queues.ChecksThenActs,
-        (
+        queue=queues.ChecksThenActs,
+        changed=queues.ChecksThenActs,
+        breaks=(
             "a worker that looks between another worker's look and its take gets the same job, and the "
             "work is done twice"
         ),
-        "one_worker",
+        lamp="one_worker",
         method="_hand_out",
     ),
     watch=(
@@ -534,23 +569,28 @@ CHECKS_THEN_ACTS = story(
         ),
         numbers=(Count(On("submit")), Between(On("lease", worker="A"), On("lease", worker="B"))),
         question="How many mails go out in all?",
-        options=(Option("1 mail", 1), Option("2 mails", 2), Option("3 mails", 3), Option("4 mails", 4)),
+        options=(
+            Option("1 mail", value=1),
+            Option("2 mails", value=2),
+            Option("3 mails", value=3),
+            Option("4 mails", value=4),
+        ),
         captions=(
             Caption(
-                On("lease", "J1", 2),
+                On("lease", "J1", attempt=2),
                 "A and B both look, and see the same mail.",
                 "Neither has taken it yet.",
                 about="J1 A B",
                 before_millis=GAP_MILLIS,
             ),
             Caption(
-                On("lease", "J1", 1),
+                On("lease", "J1", attempt=1),
                 "A takes the first mail.",
                 "But B has already looked, and it saw the same job.",
                 about="J1 A B",
             ),
             Caption(
-                On("lease", "J1", 2),
+                On("lease", "J1", attempt=2),
                 "B takes the same mail.",
                 "It acts on what it saw before A's take. Looking and taking must be one step.",
                 is_crack=True,
@@ -582,17 +622,17 @@ CHECKS_THEN_ACTS = story(
             mark="{} mail[s]",
         ),
         knob=Knob(
-            "start",
-            "With B's first poll at {}",
-            "Let B poll at {}",
-            1020,
-            "Is the race still there?",
-            of_workers("first_poll_at", "B"),
-            (
+            name="start",
+            setting="With B's first poll at {}",
+            invitation="Let B poll at {}",
+            suggested=1020,
+            question="Is the race still there?",
+            turn=of_workers("first_poll_at", only="B"),
+            stops=(
                 Stop(1005),
                 Stop(
                     1020,
-                    (
+                    captions=(
                         Caption(
                             On("lease", "J1"), "A takes the first mail.", "B hasn't looked yet.", about="J1 A B"
                         ),
@@ -610,7 +650,7 @@ CHECKS_THEN_ACTS = story(
                             about="jobs workers outside",
                         ),
                     ),
-                    Answer(
+                    answer=Answer(
                         Count(On("effect")),
                         "2 mails, and the bug is still there.",
                         (

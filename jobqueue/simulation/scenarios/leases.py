@@ -1,8 +1,24 @@
 """Stories about leases and tokens.
 
-Jobs get the ids J1, J2, ... in the order in which they're submitted, so changing a `Task` can shift the ids in
-the captions. `captions/model.py` explains a `Guide` and a caption's `about`, and `captions/measures.py` has
-`On`.
+A story is a simulation that the board plays, with a guide: a question, captions and an answer. Times are in
+milliseconds. Jobs get the ids J1, J2, ... in the order in which they're submitted, so changing a `Task` can
+shift the ids in the captions.
+
+    Habits      a simulated worker; its `mishap` is what goes wrong for it
+    Poke        what an operator does at an instant
+    On          selects events, such as "lease" (a hand-out), "effect" (the work is done) or "done" (a success)
+    measure     computes a value from the events: `When`, `Between`, `Count`, `Which` and the like
+    Caption     a bold claim and a sentence, shown at an event
+    about       what stays lit meanwhile: "J1 A outside" is job J1, worker A, and the guide's `outside`
+    Option      a guess; it's right if its value is the `Answer`'s `decided_by`, by default its first measure
+    mark, lead  the answer's label in the last picture ("[s]" is a plural), and its first words, shown large
+    Knob        the one setting that a reader can vary afterwards; `turn` puts a value into the story
+    Stop        one value of a knob, with its own texts; the story's own value needs none
+    watch       what to look out for, one line each
+    teaser      the words on the story's card in the catalogue; `teaser_at` is an instant that spoils nothing
+
+tests/simulation/test_guides.py plays each story, and fails if a number in the guide is neither a setting nor
+the value of a measure beside it (`numbers`). `captions/model.py` and `scenario.py` describe the other fields.
 """
 
 from jobqueue.simulation.captions.measures import Between, Count, On, Until, When, Which, wait
@@ -16,14 +32,14 @@ LIFE_OF_A_JOB = story(
     "The life of a job",
     workers=(Habits("A", work_millis=2000, spread_millis=1500),),
     tasks=(
-        Task(0, "mail", "welcome to Ada"),  # J1
-        Task(0, "mail", "welcome to Grace"),  # J2
-        Task(500, "invoice", "order 1071", priority=5),  # J3
-        Task(500, "resize", "photo 12", delay_millis=14_000),  # J4
-        Task(1000, "mail", "newsletter", delay_millis=20_000),  # J5
+        Task(at=0, type="mail", payload="welcome to Ada"),  # J1
+        Task(at=0, type="mail", payload="welcome to Grace"),  # J2
+        Task(at=500, type="invoice", payload="order 1071", priority=5),  # J3
+        Task(at=500, type="resize", payload="photo 12", delay_millis=14_000),  # J4
+        Task(at=1000, type="mail", payload="newsletter", delay_millis=20_000),  # J5
     ),
-    outages=(Outage("mail", 0, 4000, "mail server does not answer"),),
-    pokes=(Poke(9000, "cancel", "J5"),),
+    outages=(Outage(type="mail", begins_at=0, ends_at=4000, error="mail server does not answer"),),
+    pokes=(Poke(at=9000, verb="cancel", target="J5"),),
     seed=7,
     teaser_at=2_600,
     lesson="01_life_of_a_job",
@@ -45,10 +61,14 @@ LIFE_OF_A_JOB = story(
         ),
         numbers=(Count(On("submit"), by=On("lease")),),
         question="Which job is done first?",
-        options=(Option("The invoice", "J3"), Option("The first mail", "J1"), Option("The second mail", "J2")),
+        options=(
+            Option("The invoice", value="J3"),
+            Option("The first mail", value="J1"),
+            Option("The second mail", value="J2"),
+        ),
         captions=(
             Caption(
-                On("lease", "J1", 1),
+                On("lease", "J1", attempt=1),
                 "A polls and gets the oldest job.",
                 "It holds a lease on J1, so no other worker can take it.",
             ),
@@ -59,7 +79,7 @@ LIFE_OF_A_JOB = story(
                 about="J3 J4",
             ),
             Caption(
-                On("fail", "J1", 1),
+                On("fail", "J1", attempt=1),
                 "The first mail fails.",
                 "It backs off for 1 s, and A is free for the invoice.",
             ),
@@ -70,7 +90,7 @@ LIFE_OF_A_JOB = story(
                 about="J3 A",
             ),
             Caption(
-                On("lease", "J1", 2),
+                On("lease", "J1", attempt=2),
                 "The first mail gets another attempt.",
                 "It rejoined the line behind the second mail, and the server is back.",
                 about="J1 A outside",
@@ -84,7 +104,7 @@ LIFE_OF_A_JOB = story(
                 On("lease", "J4"),
                 "The scheduled job starts at last.",
                 "A was idle, but J4 wasn't ready before 14.5 s.",
-                (When(On("due", "J4")),),
+                numbers=(When(On("due", "J4")),),
             ),
         ),
         answer=Answer(
@@ -95,16 +115,16 @@ LIFE_OF_A_JOB = story(
             lead="The invoice",
         ),
         knob=Knob(
-            "priority",
-            "With the invoice at priority {}",
-            "Give the invoice priority {}",
-            0,
-            "Does it still overtake the mails?",
-            of_task(2, "priority"),
-            (
+            name="priority",
+            setting="With the invoice at priority {}",
+            invitation="Give the invoice priority {}",
+            suggested=0,
+            question="Does it still overtake the mails?",
+            turn=of_task(index=2, field="priority"),
+            stops=(
                 Stop(
                     0,
-                    (
+                    captions=(
                         Caption(
                             On("submit", "J3"),
                             "The invoice joins the back of the line.",
@@ -123,7 +143,7 @@ LIFE_OF_A_JOB = story(
                             about="J3 A J1",
                         ),
                     ),
-                    Answer(
+                    answer=Answer(
                         Which("job", On("done")),
                         "The second mail is done first, and then the invoice.",
                         "Among jobs of equal priority, the one that has been ready longest goes first.",
@@ -143,7 +163,7 @@ LATE_POLL = story(
         Habits("A", lease_millis=5000, mishap=Mishap(MishapKind.CRASH, after_millis=2000)),
         Habits("B", lease_millis=5000, first_poll_at=60_000),
     ),
-    tasks=(Task(0, "invoice", "order 1071"),),
+    tasks=(Task(at=0, type="invoice", payload="order 1071"),),
     teaser_at=5_000,
     lesson="02_leases_and_expiry",
     exercise="ex02",
@@ -162,29 +182,29 @@ LATE_POLL = story(
         ),
         question="When is the job ready for its retry?",
         options=(
-            Option("At 3 s", 3000),
-            Option("At 6 s", 6000),
-            Option("At 60 s", 60_000),
-            Option("At 61 s", 61_000),
+            Option("At 3 s", value=3000),
+            Option("At 6 s", value=6000),
+            Option("At 60 s", value=60_000),
+            Option("At 61 s", value=61_000),
         ),
         captions=(
-            Caption(On("lease", "J1", 1), "A takes the job.", "Its lease lasts 5 s."),
+            Caption(On("lease", "J1", attempt=1), "A takes the job.", "Its lease lasts 5 s."),
             Caption(
-                On("crash", "J1", 1),
+                On("crash", "J1", attempt=1),
                 "A crashes.",
                 "A dead worker can't report, so the queue still counts on it.",
             ),
             Caption(
-                On("expire", "J1", 1),
+                On("expire", "J1", attempt=1),
                 "The lease expires, though nobody is looking.",
                 "The attempt fails at this instant, and the backoff counts from here.",
             ),
             Caption(On("due", "J1"), "The retry is ready.", "All it needs now is a worker."),
             Caption(
-                On("lease", "J1", 2),
+                On("lease", "J1", attempt=2),
                 "B polls and gets the job at once.",
                 "It has been ready for 54 s.",
-                (Between(On("due", "J1"), On("lease", "J1", 2)),),
+                numbers=(Between(On("due", "J1"), On("lease", "J1", attempt=2)),),
             ),
         ),
         answer=Answer(
@@ -197,17 +217,17 @@ LATE_POLL = story(
             mark="ready at {}",
         ),
         knob=Knob(
-            "lease",
-            "With a lease of {}",
-            "Make the lease {}",
-            90_000,
-            "Does B still get the job at once?",
-            of_workers("lease_millis"),
-            (
+            name="lease",
+            setting="With a lease of {}",
+            invitation="Make the lease {}",
+            suggested=90_000,
+            question="Does B still get the job at once?",
+            turn=of_workers("lease_millis"),
+            stops=(
                 Stop(5000),
                 Stop(
                     30_000,
-                    (
+                    captions=(
                         Caption(On("crash"), "A crashes.", "The queue counts on it until 30 s."),
                         Caption(
                             On("expire"),
@@ -215,13 +235,13 @@ LATE_POLL = story(
                             "Nobody is polling yet, so the longer wait has cost nothing.",
                         ),
                         Caption(
-                            On("lease", "J1", 2),
+                            On("lease", "J1", attempt=2),
                             "B still gets the job at once.",
                             "It has been ready for 29 s.",
-                            (Between(On("due"), On("lease", "J1", 2)),),
+                            numbers=(Between(On("due"), On("lease", "J1", attempt=2)),),
                         ),
                     ),
-                    Answer(
+                    answer=Answer(
                         When(On("due")),
                         "31 s: later, but still before B polls.",
                         "A long lease costs time only when another worker is waiting for the job.",
@@ -229,7 +249,7 @@ LATE_POLL = story(
                 ),
                 Stop(
                     90_000,
-                    (
+                    captions=(
                         Caption(On("crash"), "A crashes.", "The queue counts on it until 90 s."),
                         Caption(
                             On("empty"),
@@ -238,13 +258,13 @@ LATE_POLL = story(
                             about="B J1 A",
                         ),
                         Caption(
-                            On("lease", "J1", 2),
+                            On("lease", "J1", attempt=2),
                             "B gets the job at last.",
                             "It has polled in vain for 31 s.",
-                            (Between(On("empty"), On("lease", "J1", 2)),),
+                            numbers=(Between(On("empty"), On("lease", "J1", attempt=2)),),
                         ),
                     ),
-                    Answer(
+                    answer=Answer(
                         When(On("due")),
                         "91 s, though A died at 2 s.",
                         (
@@ -272,7 +292,7 @@ HEARTBEAT = story(
         ),
         Habits("B", work_millis=3000, lease_millis=3000, renew_millis=1000),
     ),
-    tasks=(Task(0, "film", "holiday"),),
+    tasks=(Task(at=0, type="film", payload="holiday"),),
     teaser_at=3500,
     lesson="02b_heartbeats",
     exercise="ex02",
@@ -291,28 +311,28 @@ HEARTBEAT = story(
         ),
         question="When does A's lease expire?",
         options=(
-            Option("At 3 s", 3000),
-            Option("At 6 s", 6000),
-            Option("At 8 s", 8000),
-            Option("At 12 s", 12_000),
+            Option("At 3 s", value=3000),
+            Option("At 6 s", value=6000),
+            Option("At 8 s", value=8000),
+            Option("At 12 s", value=12_000),
         ),
         captions=(
             Caption(
-                On("lease", "J1", 1),
+                On("lease", "J1", attempt=1),
                 "A takes a long job with a short lease.",
                 "The work takes 12 s, and the lease lasts 3 s.",
             ),
             Caption(
-                On("renew", "J1", 1),
+                On("renew", "J1", attempt=1),
                 "A renews its lease.",
                 "The new end counts from now, so it's at 4 s.",
-                (Until(On("renew")),),
+                numbers=(Until(On("renew")),),
             ),
             Caption(
-                On("renew", "J1", 1, nth=4),
+                On("renew", "J1", attempt=1, nth=4),
                 "A renews, and the lease is full again.",
                 "It has worked for 4 s on a lease of 3 s.",
-                (When(On("renew", nth=4)),),
+                numbers=(When(On("renew", nth=4)),),
             ),
             Caption(
                 On("crash"),
@@ -321,10 +341,10 @@ HEARTBEAT = story(
             ),
             Caption(On("expire"), "The lease expires.", "That's 3 s after the last heartbeat."),
             Caption(
-                On("lease", "J1", 2),
+                On("lease", "J1", attempt=2),
                 "B takes over.",
                 "The film was without a worker for only 3.5 s. B is faster, and needs just 3 s.",
-                (Between(On("crash"), On("lease", "J1", 2)),),
+                numbers=(Between(On("crash"), On("lease", "J1", attempt=2)),),
                 about="J1 B A",
             ),
         ),
@@ -338,19 +358,19 @@ HEARTBEAT = story(
             mark="A's lease expires at {}",
         ),
         knob=Knob(
-            "renewal",
-            "With a heartbeat every {}",
-            "Renew every {}",
-            4000,
-            "Does A keep its job?",
-            of_workers("renew_millis", "A"),
-            (
+            name="renewal",
+            setting="With a heartbeat every {}",
+            invitation="Renew every {}",
+            suggested=4000,
+            question="Does A keep its job?",
+            turn=of_workers("renew_millis", only="A"),
+            stops=(
                 Stop(1000),
                 Stop(
                     2000,
-                    (
+                    captions=(
                         Caption(
-                            On("renew", "J1", 1),
+                            On("renew", "J1", attempt=1),
                             "A renews with 1 s to spare.",
                             "One late heartbeat would cost it the job.",
                         ),
@@ -358,13 +378,13 @@ HEARTBEAT = story(
                             On("crash"),
                             "A dies.",
                             "Its last heartbeat was at 4 s.",
-                            (When(On("renew", worker="A", nth=-1)),),
+                            numbers=(When(On("renew", worker="A", nth=-1)),),
                         ),
                         Caption(
                             On("expire"), "The lease expires.", "Again that's 3 s after the last heartbeat."
                         ),
                     ),
-                    Answer(
+                    answer=Answer(
                         When(On("expire")),
                         "7 s: it still works, with little margin.",
                         (
@@ -375,7 +395,7 @@ HEARTBEAT = story(
                 ),
                 Stop(
                     4000,
-                    (
+                    captions=(
                         Caption(
                             On("expire"),
                             "The lease expires before the first heartbeat.",
@@ -385,12 +405,12 @@ HEARTBEAT = story(
                             On("refuse"), "A's heartbeat comes too late.", "The queue refuses it, so A stops."
                         ),
                         Caption(
-                            On("lease", "J1", 2),
+                            On("lease", "J1", attempt=2),
                             "B starts the film again.",
                             "A's 4 s of work are lost. B is faster, and needs 3 s.",
                         ),
                     ),
-                    Answer(
+                    answer=Answer(
                         When(On("expire")),
                         "3 s: a healthy worker loses its job.",
                         "A heartbeat must come well within the lease. A third of it is a common choice.",
@@ -414,7 +434,10 @@ ZOMBIE = story(
         ),
         Habits("B", work_millis=10_000, lease_millis=30_000),
     ),
-    tasks=(Task(0, "invoice", "order 1071"), Task(36_000, "mail", "order 1071 is on its way")),
+    tasks=(
+        Task(at=0, type="invoice", payload="order 1071"),
+        Task(at=36_000, type="mail", payload="order 1071 is on its way"),
+    ),
     teaser_at=32_500,
     lesson="03_zombies_and_fencing",
     exercise="ex03",
@@ -422,7 +445,7 @@ ZOMBIE = story(
         "the lease expires at 30.0 s: for the queue, attempt 1 has failed",
         "B gets the same job with a new token",
         "A still has the old token, and that's how the queue tells them apart",
-        ("the invoice is made twice: the token protects the queue's record, not the world outside"),
+        "the invoice is made twice: the token protects the queue's record, not the world outside",
     ),
     guide=Guide(
         Subject.EFFECTS,
@@ -435,32 +458,40 @@ ZOMBIE = story(
         ),
         question="Whose report counts, and how many invoices go out?",
         options=(
-            Option("A's report, 1 invoice", ("A", 1)),
-            Option("A's report, 2 invoices", ("A", 2)),
-            Option("B's report, 1 invoice", ("B", 1)),
-            Option("B's report, 2 invoices", ("B", 2)),
+            Option("A's report, 1 invoice", value=("A", 1)),
+            Option("A's report, 2 invoices", value=("A", 2)),
+            Option("B's report, 1 invoice", value=("B", 1)),
+            Option("B's report, 2 invoices", value=("B", 2)),
         ),
         captions=(
-            Caption(On("lease", "J1", 1), "A takes the job.", "It gets a 30 s lease, and a token to prove it."),
             Caption(
-                On("freeze", "J1", 1), "A freezes.", "The queue can't tell, and the lease keeps running down."
+                On("lease", "J1", attempt=1),
+                "A takes the job.",
+                "It gets a 30 s lease, and a token to prove it.",
             ),
             Caption(
-                On("expire", "J1", 1), "The lease expires.", "The queue gives up on A, but A doesn't know."
+                On("freeze", "J1", attempt=1),
+                "A freezes.",
+                "The queue can't tell, and the lease keeps running down.",
             ),
             Caption(
-                On("lease", "J1", 2),
+                On("expire", "J1", attempt=1),
+                "The lease expires.",
+                "The queue gives up on A, but A doesn't know.",
+            ),
+            Caption(
+                On("lease", "J1", attempt=2),
                 "B gets the same job, with a new token.",
                 "A's token is now worthless. B is slower than A, and needs 10 s.",
                 about="J1 B A",
             ),
             Caption(
-                On("refuse", "J1", 1),
+                On("refuse", "J1", attempt=1),
                 "A, awake again, sends the invoice and reports.",
                 "Its token is old, so the queue refuses.",
             ),
             Caption(
-                On("done", "J1", 2),
+                On("done", "J1", attempt=2),
                 "B finishes the same job, and a second invoice goes out.",
                 "The token protects the queue's record, not the world outside. A has also sent a mail, J2.",
             ),
@@ -477,39 +508,39 @@ ZOMBIE = story(
             lead="B's report",
         ),
         knob=Knob(
-            "lease",
-            "With a lease of {}",
-            "Make the lease {}",
-            40_000,
-            "Is there still a zombie?",
-            of_workers("lease_millis"),
-            (
+            name="lease",
+            setting="With a lease of {}",
+            invitation="Make the lease {}",
+            suggested=40_000,
+            question="Is there still a zombie?",
+            turn=of_workers("lease_millis"),
+            stops=(
                 Stop(
                     10_000,
-                    (
+                    captions=(
                         Caption(
-                            On("lease", "J1", 2),
+                            On("lease", "J1", attempt=2),
                             "A's lease has expired, and B gets the job.",
                             "B needs 10 s, and its lease is no longer than that.",
                             about="J1 B A",
                         ),
                         Caption(
-                            On("refuse", "J1", 2),
+                            On("refuse", "J1", attempt=2),
                             "B sends the invoice, but its lease has just expired.",
                             "The queue refuses a healthy worker.",
                         ),
                         Caption(
-                            On("refuse", "J1", 3),
+                            On("refuse", "J1", attempt=3),
                             "B tries again, and is too late again.",
                             "That was the last attempt, so the job is a dead letter.",
                         ),
                         Caption(
-                            On("refuse", "J1", 1),
+                            On("refuse", "J1", attempt=1),
                             "A, awake again, sends one more invoice.",
                             "The queue refuses that report too.",
                         ),
                     ),
-                    Answer(
+                    answer=Answer(
                         Count(On("effect", "J1")),
                         "3 invoices go out, and the job is a dead letter.",
                         "A lease that's too short for the work turns healthy workers into zombies.",
@@ -517,9 +548,9 @@ ZOMBIE = story(
                 ),
                 Stop(
                     20_000,
-                    (
+                    captions=(
                         Caption(
-                            On("lease", "J1", 2),
+                            On("lease", "J1", attempt=2),
                             "A's lease has expired, and B gets the job.",
                             "A is still frozen.",
                             about="J1 B A",
@@ -535,7 +566,7 @@ ZOMBIE = story(
                             "The queue refuses its report, because the job is over.",
                         ),
                     ),
-                    Answer(
+                    answer=Answer(
                         Count(On("effect", "J1")),
                         "2 invoices, in the other order.",
                         "A shorter lease gets the job done sooner. It doesn't stop the zombie.",
@@ -544,7 +575,7 @@ ZOMBIE = story(
                 Stop(30_000),
                 Stop(
                     40_000,
-                    (
+                    captions=(
                         Caption(On("freeze"), "A freezes.", "This time its lease runs until 40 s."),
                         Caption(
                             On("wake"),
@@ -558,14 +589,14 @@ ZOMBIE = story(
                             "Its token is still the current one.",
                         ),
                     ),
-                    Answer(
+                    answer=Answer(
                         Count(On("effect", "J1")),
                         "1 invoice: the lease outlasts the freeze.",
                         (
                             "A reports at 35 s, and its lease is still good. The price: a worker that really "
                             "died would keep its job for 40 s."
                         ),
-                        (When(On("done", "J1")),),
+                        numbers=(When(On("done", "J1")),),
                     ),
                 ),
             ),
@@ -586,14 +617,17 @@ CRASH_LOOP = story(
             mishap=Mishap(MishapKind.CRASH, after_millis=300, lasts_millis=4700, payload="broken.png"),
         ),
     ),
-    tasks=(Task(0, "resize", "broken.png"), Task(16_000, "resize", "holiday.png")),
+    tasks=(
+        Task(at=0, type="resize", payload="broken.png"),
+        Task(at=16_000, type="resize", payload="holiday.png"),
+    ),
     teaser_at=10_200,
     lesson="05_dead_letters",
     exercise="ex05",
     watch=(
         "an attempt counts from the hand-out, so every crash uses one up",
         "each lease expires by itself: at 1.0 s, 6.0 s and 11.0 s",
-        ("after the third attempt the job is a dead letter, and the worker is free for the next one"),
+        "after the third attempt the job is a dead letter, and the worker is free for the next one",
     ),
     guide=Guide(
         Subject.LEASES,
@@ -604,16 +638,21 @@ CRASH_LOOP = story(
             "time. The queue allows three attempts, but a crashed worker never reports a failure."
         ),
         question="How often does the picture crash the worker?",
-        options=(Option("Once", 1), Option("3 times", 3), Option("4 times", 4), Option("It never stops", None)),
+        options=(
+            Option("Once", value=1),
+            Option("3 times", value=3),
+            Option("4 times", value=4),
+            Option("It never stops", value=None),
+        ),
         captions=(
-            Caption(On("crash", "J1", 1), "The picture crashes A.", "Nobody tells the queue."),
+            Caption(On("crash", "J1", attempt=1), "The picture crashes A.", "Nobody tells the queue."),
             Caption(
-                On("expire", "J1", 1),
+                On("expire", "J1", attempt=1),
                 "The lease expires, and that counts as a failure.",
                 "The attempt was counted when the job was handed out.",
             ),
             Caption(
-                On("crash", "J1", 2),
+                On("crash", "J1", attempt=2),
                 "A restarts, gets the same job, and crashes again.",
                 "It remembers nothing, so only the queue can end this loop.",
             ),
@@ -638,16 +677,16 @@ CRASH_LOOP = story(
             mark="{} crash[es]",
         ),
         knob=Knob(
-            "attempts",
-            "With a limit of {}",
-            "Allow {} attempt[s]",
-            5,
-            "Do more attempts save the picture?",
-            of_policy("max_attempts"),
-            (
+            name="attempts",
+            setting="With a limit of {}",
+            invitation="Allow {} attempt[s]",
+            suggested=5,
+            question="Do more attempts save the picture?",
+            turn=of_policy("max_attempts"),
+            stops=(
                 Stop(
                     1,
-                    (
+                    captions=(
                         Caption(On("crash"), "The picture crashes A.", "That was its only attempt."),
                         Caption(
                             On("dead"),
@@ -655,7 +694,7 @@ CRASH_LOOP = story(
                             "The queue can't tell whether the picture or the machine was to blame.",
                         ),
                     ),
-                    Answer(
+                    answer=Answer(
                         Count(On("crash")),
                         "1 crash, and no second chance.",
                         (
@@ -667,9 +706,9 @@ CRASH_LOOP = story(
                 Stop(3),
                 Stop(
                     5,
-                    (
+                    captions=(
                         Caption(
-                            On("crash", "J1", 4),
+                            On("crash", "J1", attempt=4),
                             "The picture crashes A yet again.",
                             "It's as broken as it was the first time.",
                         ),
@@ -677,13 +716,13 @@ CRASH_LOOP = story(
                             On("lease", "J2"),
                             "A good picture has waited 4 s.",
                             "Its only worker was restarting.",
-                            (wait("J2"),),
+                            numbers=(wait("J2"),),
                         ),
                         Caption(
                             On("dead"), "The last attempt is used up.", "The job is a dead letter after all."
                         ),
                     ),
-                    Answer(
+                    answer=Answer(
                         Count(On("crash")),
                         "5 crashes, and the same dead letter.",
                         (
