@@ -3,6 +3,9 @@
 The checks run first, so a refused call has changed nothing. A wrong type raises `TypeError`, a wrong value
 `ValueError`. They return a plain int or str: a subclass could bring its own code, and that must not run inside
 the queue's lock.
+
+Each check takes the argument's `name`, for the message, and its `value`. A message quotes at most 40 characters
+of a wrong id or status.
 """
 
 import json
@@ -87,7 +90,8 @@ def json_text(name: str, value: object) -> str:
     except (TypeError, ValueError, RecursionError) as error:
         kind = TypeError if isinstance(error, TypeError) else ValueError
         raise kind(f"{name}: can't be stored as JSON: {error}") from None
-    # JSON escapes a NUL. Escaped backslashes go first, since one can stand before a harmless "u0000".
+    # JSON writes a NUL as \u0000, which `check_text` wouldn't notice. But \\u0000 is a harmless backslash
+    # before "u0000", so remove the escaped backslashes before looking again.
     if "\\u0000" in text and "\\u0000" in text.replace("\\\\", ""):
         raise ValueError(f"{name}: contains a NUL character, which cannot be stored")
     return check_text(name, text)

@@ -1,4 +1,17 @@
-"""The queue's `_many` calls: many operations in one transaction, as if made one by one at one instant."""
+"""The queue's `_many` calls: many operations in one transaction, as if made one by one at one instant.
+
+Each call first checks its items. `checked` turns each into a `JobRequest` or a worker's `Report`, or into the
+`ValueError` that says why it's invalid. Such an item is skipped, and that error becomes its result. An `Access`
+tells the store in advance what the transaction will touch.
+
+The work on one job is inherited, from `core.py` and `key_calls.py`:
+
+    _expire_due  reads the clock into `_now`, and expires the leases and deadlines that are due
+    _accept      adds a job; `_accept_once` returns the one that has the request key already, if any
+    _hand_out    leases the next job; None if there is none
+    _held        returns the job of a token, or raises `StaleTokenError`
+    _put         stores the changes that a rule of `_lifecycle` has decided on, and records the event
+"""
 
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial
@@ -57,7 +70,7 @@ class BatchCalls(KeyCalls):
         requests = checked("jobs", jobs, request_of)
         for request in requests:
             if isinstance(request, JobRequest) and request.run_at_millis is not None:
-                self._check_unit(request.run_at_millis)
+                self._check_unit(request.run_at_millis)  # warns if it looks like seconds, or like a delay
         return self._submit_each(requests)
 
     def poll_many(
@@ -80,6 +93,7 @@ class BatchCalls(KeyCalls):
         limit = check_integer("limit", limit, low=1)
         leases: list[Lease] = []
         characters_left = inf if enough_characters is None else enough_characters
+        # A database reads this many jobs ahead. If their size matters, it reads only a few.
         prefetched = MOST_AT_ONCE if enough_characters is None else MOST_LARGE_AT_ONCE
         access = access_of_poll(types, tenants)._replace(most=min(limit, prefetched))
         with self._store.transaction(access):

@@ -20,7 +20,8 @@ from jobqueue.heartbeat import Heartbeat, HeldLease
 from jobqueue.model import Lease
 
 _CHECK_EVERY_MILLIS = 50  # a lost lease sets no event, so `Context.wait` has to check for it
-_MARK = "job_types"
+_MARK = "job_types"  # the attribute that `@handler` sets
+# Ends the error messages about a handler that is a generator, in `handler_lookup.py` and `handler_calls.py`.
 NEVER_RUNS = "so its body would never run; remove the `yield`, or loop over it in a handler"
 
 
@@ -51,7 +52,7 @@ class Context:
 
     def __init__(self, held: HeldLease, heart: Heartbeat) -> None:
         self._held = held
-        self._heart = heart
+        self._heart = heart  # renews the worker's leases, and so knows when one is lost
         self._is_stopped = threading.Event()
 
     @property

@@ -35,7 +35,7 @@ def install_command(extra: str) -> str:
         wanted = ["-e", f"{_ROOT}[{extra}]"]
     elif packages := _packages_of(extra):
         wanted = packages
-    else:
+    else:  # nothing says what the extra needs, so the command is one to run in a clone
         wanted = ["-e", f".[{extra}]"]
     return " ".join(map(_quoted, [*installer, *wanted]))
 

@@ -1,4 +1,8 @@
-"""The rules of a redrive: which dead letters can be redriven, and when each job of a batch starts again."""
+"""The rules of a redrive: which dead letters can be redriven, and when each job of a batch starts again.
+
+A *dead letter* is a job in the state DEAD, and a *redrive* makes it PENDING again, with new attempts.
+`dead_letter_calls.py` applies these rules. Instants are in milliseconds.
+"""
 
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
@@ -18,7 +22,7 @@ NAMED = 10
 
 
 class Obstacle(NamedTuple):
-    """Why a job can't be redriven: as one word, and as a sentence."""
+    """Why a job can't be redriven. `reason` is "wrong_state", "permanent" or "deadline"."""
 
     reason: str
     sentence: str
@@ -85,7 +89,14 @@ def partly_done(done: int, asked: int, left: Sequence[str], error: StoreError) -
 
 
 def redrive_obstacle(job: Job, run_at: int, *, is_corrected: bool, deadline: int | None) -> Obstacle | None:
-    """Return why a job can't be redriven; None if it can."""
+    """Return why a job can't be redriven; None if it can.
+
+    Args:
+        job: the job.
+        run_at: when it would start again.
+        is_corrected: whether the caller gives a new payload, or insists on the old one.
+        deadline: its new deadline; None to keep the one that it has.
+    """
     if job.status is not DEAD:
         return Obstacle("wrong_state", f"it is {job.status}, and only a DEAD job can be redriven")
     if job.dead_reason == PERMANENT and not is_corrected:

@@ -7,6 +7,8 @@ When you move or rename a public name, add a row to `MOVED` or `RENAMED`. `keep_
 
 So `from jobqueue.views import Lease` imports an empty `jobqueue.views`, whose `__getattr__` finds `Lease` in
 `jobqueue.model`. A new place is imported only when an old name is used.
+
+tests/released/offered lists the names that each release had, and tests/released/test_names.py checks them.
 """
 
 # ruff: noqa: E501 - a row of the tables is one line
@@ -24,6 +26,8 @@ from typing import Any
 from jobqueue.heartbeat import Heartbeat
 from jobqueue.model import Job
 
+# For each old module, the places that now have its names, separated by spaces. `module:Class` is for functions
+# that have become methods. With no place, the module only has the names that `RENAMED` lists for it.
 MOVED = {
     "exercises.course.standing": "exercises.grader.progress.standing",
     "exercises.grader.classroom.roster": "exercises.grader.classroom.matching",
@@ -218,8 +222,8 @@ MOVED = {
     "webui.compare.driver": "webui.compare.processes",
     "webui.site.manual": "webui.reading.manual",
 }
-"""For each module, the places that now have its names, separated by spaces; `module:Class` for methods."""
 
+# For each full old name, its new place as `module:name`.
 RENAMED = {
     "exercises.grader.Case": "exercises.grader.judging.case:Case",
     "exercises.grader.Check": "exercises.grader.judging.check:Check",
@@ -304,7 +308,6 @@ RENAMED = {
     "jobqueue.testing.world.muted": "jobqueue.testing.outside.hooks_off:hooks_off",
     "jobqueue.views.attempt_of": "jobqueue.model:latest_attempt",
 }
-"""For each full old name, its new place as `module:name`."""
 
 _OLD_MEMBERS = (
     (Job, "era", property(lambda job: job.redrive_count)),

@@ -1,9 +1,17 @@
 """The `Store` over a database: it finds, changes and expires jobs by SQL, one transaction for each call.
 
-It decides nothing: the same rules as in memory say what can happen to a job, and where it waits.
+It decides nothing: the same rules as in memory (`Lifecycle`) say what can happen to a job, and where it waits.
+`JobQueue` calls these methods inside a transaction, and `due` first of all.
 
-`JobQueue` calls these methods inside a transaction, whose state is in the `Session`. The sweep (`due`) comes
-first: `sweep.py` brings every job that time alone has changed up to date.
+    session   one connection and its transaction; `stored` returns a job that this transaction has read
+    prefetch  a transaction's first statement, which reads what the call will need into `session.found`
+    sweep     brings each job up to date that time alone has changed: it has expired, become ready or aged
+    position  the columns that say where a job waits, so that an index can find it
+    picker    chooses the next job for a poll, and is told when a job starts and ends
+    dialect   the SQL in which one database engine differs from another
+    lane      the ready jobs of one band (priority class), tenant and type
+
+Long work is done in batches of `statements.SWEPT_AT_ONCE` jobs, which is the 500 that is mentioned below.
 """
 
 import json
@@ -46,9 +54,10 @@ from jobqueue.transitions import Changes
 class DurableStore:
     """The jobs in a database, as the present transaction sees and changes them.
 
-    Off the `fast_path`, with nothing due, a call takes two statements beside BEGIN and COMMIT: the
-    `prefetch`, and one that writes the job or reads the answer. An engine can need one more for each other
-    table that it writes: a past attempt, a redrive's record. What an option adds, whatever is in the store:
+    Usual submits, polls and completions take the shortcut in `fast_path.py`. With nothing due, any other call
+    takes two statements beside BEGIN and COMMIT: the `prefetch`, and one that writes the job or reads the
+    answer. An engine can need one more for each other table that it writes: a past attempt, a redrive's record.
+    What an option adds, whatever is in the store:
 
     - `tenants` of a poll, or a poll for any type during a pause: two to each pick, to find the best and lock it
     - bands and tenants: two to each pick, to find the first job of each open lane and lock one;
@@ -135,7 +144,7 @@ class DurableStore:
         stored = self._session.stored(number)
         if stored is not None:
             return stored.job
-        if self._session.has_prefetched_job(job_id):
+        if self._session.has_prefetched_job(job_id):  # it has looked for this id, and found nothing
             return None
         return self._session.job(statements.JOB, number=number)
 
@@ -208,10 +217,14 @@ class DurableStore:
         stored = session.stored(job.number)
         assert stored is not None, "it was read in this transaction"  # noqa: S101 - for the type checker
         before = job.status
-        identity = identity_of(job)
-        # The row has the latest attempt. The one before it gets a record of its own when the next begins.
-        has_past = ("started_at" in changes or before is DEAD) and job.worker_id is not None
-        past = latest_attempt(job) if has_past else None
+        identity = identity_of(job)  # taken before the changes: the write requires the row to still have it
+
+        # A job's row holds only its latest attempt. When the next one begins, or a dead job is redriven, that
+        # attempt moves to the table `past_attempts`.
+        has_had_attempt = job.worker_id is not None
+        replaces_attempt = "started_at" in changes or before is DEAD
+        past = latest_attempt(job) if has_had_attempt and replaces_attempt else None
+
         changed: Values = {}
         for name, value in changes.items():
             # A field that wasn't read is missing. `...` equals no value, so such a field is always written.
@@ -256,7 +269,7 @@ class DurableStore:
         values |= identity
         if past is not None:
             values |= attempt_values(job.number, past)
-        session.database.write_last(write, values)
+        session.database.write_last(write, values)  # an engine can defer it until the commit
         stored.position = position
         has_left_band = before.is_ready and (not position.is_ready or position.band != before.band)
         if has_left_band:
@@ -293,7 +306,7 @@ class DurableStore:
         """Yield the finished jobs to delete, then with `dead` the dead ones; commit after every 500."""
         while found := list(self.surplus(keep, now)):
             yield from found
-            self._session.renew()
+            self._session.renew()  # commits, lets others in, and begins another transaction
         older = self._dead_surplus(keep, now) if dead else []
         for first in range(0, len(older), statements.SWEPT_AT_ONCE):
             batch = {job.number: job for job in older[first : first + statements.SWEPT_AT_ONCE]}
@@ -343,8 +356,9 @@ class DurableStore:
         session = self._session
         clock = session.clock
         changed_at = max(job.run_at, job.pending_since, job.run_at if job.ended_at is None else job.ended_at)
-        if session.database.dialect.lock and (clock.newest is None or changed_at > clock.newest):
-            if clock.is_servers:  # never beyond that clock, which can have been set back
+        has_row_locks = bool(session.database.dialect.lock)
+        if has_row_locks and (clock.newest is None or changed_at > clock.newest):
+            if clock.is_servers:  # don't go beyond the database server's clock, which can have been set back
                 ((reading,),) = session.read("SELECT {clock}")
                 changed_at = min(changed_at, reading)
             clock.advance_to(changed_at)
@@ -385,10 +399,10 @@ class DurableStore:
         """Return the jobs that match a search, newest first, without their payloads."""
         values = search_values(search)
         # No index finds a text, so that search looks through a fixed number of jobs.
-        most = store.SEARCHED_JOBS if "text" in values else search.limit
+        looked_at = store.SEARCHED_JOBS if "text" in values else search.limit
         before = LARGEST_INTEGER if search.before is None else search.before
         text = search_query(self._session.database.dialect, values)
-        return self._session.jobs(text, **values, before=before, most=search.limit, looked_at=most)
+        return self._session.jobs(text, **values, before=before, most=search.limit, looked_at=looked_at)
 
 
 @lru_cache(maxsize=512)

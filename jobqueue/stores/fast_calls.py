@@ -1,12 +1,18 @@
 """Runs a submit, a poll or a completion on the fast path, if the call is a usual one.
 
+The *general path* reads a job, asks a rule, and writes. The *fast path* asks the rule in advance and only
+writes. That is right only under assumptions, above all that no job is due to expire or become ready.
+
 `DurableQueue` tries these calls first. Each of them goes through the same three steps:
 
-1. Check that neither the queue's options nor the call's arguments need the general path.
-2. Get the rule's `Decision` from `fast_path`: the columns to write, which are the same for any job.
-3. `_apply` it: in a transaction of its own, the engine's `Dialect` writes it if its assumptions hold.
+    1. Check that neither the queue's options nor the call's arguments need the general path.
+    2. Get the rule's `Decision` from `fast_path`: the columns to write, which are the same for any job.
+    3. `_apply` it in a transaction of its own. The SQL, from the engine's `Dialect`, checks the assumptions.
 
-None always means "nothing was changed, so take the general path".
+None always means "nothing was changed, so take the general path". A `ValueError` among a call's items stands
+for one with invalid arguments. An `Access` says what a transaction will touch. A queue with fair order or
+limits keeps its ready jobs in *lanes*, by band, tenant and type, and a *ticket* names a job that was picked
+from one.
 """
 
 import json
@@ -42,7 +48,7 @@ Writer = Callable[[Database, Columns, Values, Input], Written[Result] | None]
 """Writes a decision's columns and values, as a `Dialect`'s `submit`, `claim` and `complete` do."""
 
 _COMPLETING = Access(job_id="", operation="complete")  # like any call about a job, it can use any connection
-_POLLING_LANES = Access(polls=True, needs="lanes")
+_POLLING_LANES = Access(polls=True, needs="lanes")  # `needs` names an index that must exist
 _LARGEST_MILLIS = LARGEST_INTEGER // 2
 """The fast path's limit for instants and durations: below it, their sum can't exceed `LARGEST_INTEGER`."""
 
@@ -97,7 +103,7 @@ class FastCalls:
         """Add jobs that differ only in their payloads, and return their ids."""
         if not self._can_submit or len(requests) > ROWS_AT_ONCE:
             return None
-        kinds = set()
+        kinds = set()  # a kind is all of a submit's arguments except the payload
         payloads = []
         for request in requests:
             if isinstance(request, ValueError) or _has_conditions(request):
@@ -151,7 +157,7 @@ class FastCalls:
             return None
         schedule = self._session.schedule
         if isinstance(schedule, PlainSchedule):  # a fair schedule has counted them as it picked
-            for *_, priority in written.result:  # see `fast_path.LEASED`
+            for *_, priority in written.result:  # the last column of `fast_path.LEASED`
                 schedule.handed_out[band_of(priority)] += 1
         return [fast_path.lease_from(row, decision.values) for row in written.result]
 
@@ -221,6 +227,7 @@ class FastCalls:
 
             database.begin()
             now = self._read_clock(connection)
+            # With `:asks_server` 1, the SQL takes the time from the server's clock.
             values = {**decision.values, "now": now, "asks_server": int(self._clock is None)}
             written = write(database, decision.columns, values, asked) if now < _LARGEST_MILLIS else None
             if written is None:

@@ -3,6 +3,9 @@
 `DurableStore.search` calls `search_values` for the parameters, and `search_query` for the SQL. The query must
 find a page without reading the whole table. So it's made of "walks": each reads one index backwards from the
 number `:before`, and stops after `:looked_at` jobs. `Search.among` in `jobqueue/store.py` does it in memory.
+
+A `Dialect` has the SQL in which the database engines differ. An *owner* is the column, `tenant` or `type`,
+whose index a walk uses.
 """
 
 from collections.abc import Mapping
@@ -13,7 +16,8 @@ from jobqueue.store import SEARCHED_ERROR, Search, lowered
 from jobqueue.stores.database import Dialect, Values
 from jobqueue.stores.statements import columns
 
-# Whether a job contains the lower-case `:text`.
+# Whether a job contains the lower-case `:text`. The dialect later replaces `{position}` with its function that
+# finds one text in another.
 _HAS_TEXT = f"""(
     {{position}}(lower(type), :text) > 0 OR {{position}}(lower(tenant), :text) > 0
     OR {{position}}(lower(coalesce(request_key, '')), :text) > 0 OR {{position}}('j' || number, :text) > 0

@@ -27,7 +27,8 @@ from jobqueue.statistics import Stats
 from jobqueue.stores.database import Row
 from jobqueue.stores.job_counts import ENDED_WITHOUT_SUCCESS, SIGN, SINCE
 
-# `totals` has the figures of the jobs that were deleted.
+# Triggers keep the table `counts`, and `totals` has the figures of the jobs that were deleted. `SINCE` is when
+# a job became ready. `SIGN` is the sign of its priority, which decides its band: high, normal or low.
 STATS = f"""
     SELECT status, tenant, type, band, jobs FROM counts WHERE jobs > 0
     UNION ALL
@@ -69,6 +70,7 @@ def stats_from(
     for label, name, type_, band, value in rows:
         if value is not None:
             figures[label].append(_Figure(name, type_, band, value))
+    # Without a tenant's name, a LIVE row is the total.
     live = [figure for figure in figures["LIVE"] if figure.name]
 
     def total(label: str) -> int:
@@ -79,7 +81,7 @@ def stats_from(
     by_status[str(PENDING)] = total("LIVE") - running
 
     attempts = _sums(figures["attempts"], attrgetter("name"))
-    attempts["succeeded"] += total(SUCCEEDED)  # each has one attempt that did
+    attempts["succeeded"] += total(SUCCEEDED)  # each SUCCEEDED job has exactly one successful attempt
     started = attempts.total() + running
     succeeded = attempts["succeeded"]
 

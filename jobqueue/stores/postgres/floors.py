@@ -8,7 +8,11 @@ The upkeep raises the floor while there is an old snapshot. During that time a t
 lands below it, because it's urgent or was released, puts it back to the bottom in the same transaction.
 Only a connection of the tables' owner can switch that trigger on.
 
-"The line" is the ready jobs in the order of `_LINE`. Queries add `LINE_FLOOR` or `DUE_FLOOR` to their WHERE.
+"The line" is the ready jobs in the order of `_LINE`: three ranks from the scheduler, smallest first, and then
+the job's number. A job's `due_at` is the next instant at which time alone changes it, such as its lease's end.
+Queries add `LINE_FLOOR` or `DUE_FLOOR` to their WHERE. For example, if J1 to J9000 were done during a backup
+and the floor stands at J8900, a poll reads past about 100 dead entries and not 9000.
+
 Now and then a commit runs `UPKEEP` (see `Envelope.upkeep`), which calls `raise_floor`. That also switches the
 trigger off and resets the floor, once there is no old snapshot and the floor is a minute old.
 """
@@ -21,7 +25,8 @@ NEWEST_FLOOR = "FROM floors ORDER BY id DESC LIMIT 1"
 LINE_FLOOR = f"AND ({_LINE}) >= (SELECT {_LINE} {NEWEST_FLOOR})"
 DUE_FLOOR = f"AND due_at >= (SELECT due_at {NEWEST_FLOOR})"
 
-_BOTTOM = "BIGINT NOT NULL DEFAULT -9223372036854775807"
+_BOTTOM = "BIGINT NOT NULL DEFAULT -9223372036854775807"  # below any rank, number or instant
+# Whether the trigger is switched on; 'D' means disabled.
 _IS_GUARDED = """(
     SELECT tgenabled <> 'D' FROM pg_trigger WHERE tgrelid = to_regclass('jobs') AND tgname = 'guards_floor')"""
 
@@ -32,6 +37,7 @@ FLOOR_TABLES = (
         rank0 {_BOTTOM}, rank1 {_BOTTOM}, rank2 {_BOTTOM}, number {_BOTTOM}, due_at {_BOTTOM})
     """,
     "INSERT INTO floors DEFAULT VALUES",
+    # The guard adds a row of defaults, the bottom, if the changed job (NEW) is below the newest floor.
     # Even without a row, the INSERT takes a lock. Writers share it, and `raise_floor` waits for their commits.
     # At a stricter isolation, as in a change by hand, it could see an old floor: then it always resets.
     f"""
@@ -48,8 +54,9 @@ FLOOR_TABLES = (
     WHEN (NEW.is_ready = 1 OR NEW.due_at IS NOT NULL) EXECUTE FUNCTION guard_floor()
     """,
     "ALTER TABLE jobs DISABLE TRIGGER guards_floor",
-    # Any floor up to the first job is true. It stays below the newest jobs and the last second, because the
-    # next jobs will probably land there. Writers wait behind it, so it gives up quickly if it can't get a lock.
+    # Any floor up to the first ready job is true. The new one also stays below the newest 100 jobs and the last
+    # second (`recent`), because the next jobs will probably land there, and would reset it.
+    # Writers wait behind this function, so it gives up if it can't get a lock within 10 ms.
     f"""
     CREATE FUNCTION raise_floor(is_needed boolean) RETURNS void LANGUAGE plpgsql SET lock_timeout = 10 AS $$
     BEGIN
@@ -80,7 +87,8 @@ FLOOR_TABLES = (
 
 # A snapshot is old if it's over 100 transactions behind, and began over a second ago or we can't see when.
 # An autovacuum has no `usesysid`, and doesn't count.
-# The advisory lock: one connection at a time, or one could raise the floor while another removes its guard.
+# The advisory lock lets one connection in at a time. Otherwise one could raise the floor while another removes
+# its guard.
 UPKEEP = """
     DO $$ BEGIN
         PERFORM raise_floor(EXISTS (

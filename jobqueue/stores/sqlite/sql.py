@@ -1,10 +1,16 @@
 """SQLite's own SQL: the statements of the fast path, and its fragments for the shared ones.
 
+The *fast path* does a usual submit, poll or completion without the general code. The queue's rules have decided
+in advance which `columns` to write, and `values` has the SQL parameters, including the instant `:now`. It
+assumes that the queue is *calm*: no job is due to expire, become ready or age. Each statement checks that. If a
+method returns None, its transaction is rolled back, and the call takes the general path. Otherwise it returns
+`Written`: the instant, and the result.
+
+A *claim* leases the next jobs. Each of its rows has the instant, and then the columns in `LEASED`. A *prefetch*
+is the general path's first statement, which reads what a call will need.
+
 `BEGIN IMMEDIATE` has locked the whole file, so no statement locks rows. There are no round trips either, and
 two plain statements are faster than one clever one.
-
-"Calm" means that no job is due, which the fast path assumes. A method that returns None has its transaction
-rolled back, and the call takes the general path.
 """
 
 import json
@@ -26,7 +32,8 @@ from jobqueue.stores.sqlite.counts import START_COUNTING
 from jobqueue.stores.sqlite.migrations import MIGRATIONS
 from jobqueue.stores.statements import INSERT_ATTEMPT, ORDER, insert_job, update_job
 
-# The head of the line of some types: the first jobs of each type that isn't paused, merged.
+# The numbers of the next `:most` jobs of `:types`. It takes the first jobs of each type that isn't paused, and
+# merges them.
 _HEAD = f"""
     SELECT number FROM json_each(:types) AS kind CROSS JOIN jobs
     WHERE kind.value NOT IN (SELECT type FROM paused) AND number IN (
@@ -36,42 +43,49 @@ _HEAD = f"""
 
 
 class SqliteDialect(Dialect):
-    """The SQL in which SQLite differs; `Dialect` says what each member is for."""
+    """The SQL in which SQLite differs; `Dialect` says what each member is for.
+
+    A shared statement names a member in braces, as in `LIMIT :most {skip}`, and `sql` fills it in.
+    """
 
     name = "SQLite"
-    # BEGIN IMMEDIATE has locked the whole file.
+
+    # No locking clauses are needed, because BEGIN IMMEDIATE has locked the whole file.
     lock = ""
     skip = ""
     light_lock = ""
-    materialized = ""
-    wanted_or_null = "wanted"  # for a join it would copy them into a table first
-    clock = "NULL"
+    lock_all = ()
+
+    materialized = ""  # would make a part of a statement run first, as a whole
+    wanted_or_null = "wanted"  # no join that adds a row of NULLs: SQLite would copy `wanted` into a table first
+    clock = "NULL"  # there is no server whose clock all clients share
     now = ":now"
     greatest = "max"
     position = "instr"
-    lock_all = ()
-    names = "SELECT value FROM json_each(:{0})"
+    names = "SELECT value FROM json_each(:{0})"  # `{names:types}` becomes the rows of the JSON array `:types`
     is_listed = "number IN (SELECT value FROM json_each(:numbers))"
-    line_floor = ""
+    line_floor = ""  # a floor says where to start in an index, which only PostgreSQL needs
     due_floor = ""
+    # The `finish_order` for the next job that finishes.
     next_ending = "(SELECT coalesce(max(finish_order), 0) + 1 FROM jobs WHERE finish_order IS NOT NULL)"
     has_index = "EXISTS (SELECT 1 FROM sqlite_master WHERE name = :name)"
     last_number = "coalesce((SELECT seq FROM sqlite_sequence WHERE name = 'jobs'), 0)"
-    oldest_transaction = "NULL"
+    oldest_transaction = "NULL"  # the age of other transactions is unknown
+    # These two look up the jobs of a query named `head`, which has the numbers of the first in line.
     job_of_head = "jobs"
     jobs_of_heads = "jobs WHERE jobs.number IN (SELECT number FROM head)"
-    commits_cost_most = True
+    commits_cost_most = True  # so a completion and the next poll are faster in one transaction
     why_writes_wait = (
         "SQLite has one write lock for the whole file, so a long transaction blocks the heartbeat. If it's the "
         "handler's own, its work is committed and the attempt still fails. Commit in short transactions, or "
         "use a lease that is twice as long as the longest one."
     )
-    compares_rows = False  # it looks up the first column, and walks on from there
+    compares_rows = False  # for `(a, b) < (x, y)` it looks up only `a` in an index, and walks on from there
 
     # AUTOINCREMENT: the number of a job that was dropped is not given again. A rollback gives it back.
     number_key = "INTEGER PRIMARY KEY AUTOINCREMENT"
-    by_bytes = ""
-    keyed = " WITHOUT ROWID"
+    by_bytes = ""  # texts are ordered by code point already
+    keyed = " WITHOUT ROWID"  # for a table that is only read by its primary key
     columns_of_jobs = "SELECT name FROM pragma_table_info('jobs')"
 
     prefetch_of_types = prefetch_of(f"SELECT {statements.columns()} FROM jobs WHERE number IN ({_HEAD})", "0")
@@ -82,7 +96,7 @@ class SqliteDialect(Dialect):
             ON tenant = json_extract(asked.value, '$.tenant')
             AND request_key = json_extract(asked.value, '$.key')
     """
-    draw_numbers = ""
+    draw_numbers = ""  # no job numbers are reserved: a job gets one as it's inserted
     start_counting = START_COUNTING
     migrations = MIGRATIONS
 
@@ -93,10 +107,10 @@ class SqliteDialect(Dialect):
         values["most"] = poll.limit
         values["types"] = poll.types_json
         values["most_attempts"] = poll.max_attempts
-        next_jobs, is_calm = _next_jobs(has_types=poll.types_json is not None)
-        rows = database.read(next_jobs, values)
+        jobs_query, calm_query = _next_jobs(has_types=poll.types_json is not None)
+        rows = database.read(jobs_query, values)
         if not rows:  # either no job is ready, or an assumption is wrong
-            return claimed_jobs(database.read(is_calm, values))
+            return claimed_jobs(database.read(calm_query, values))
         return _lease_rows(database, columns, values, rows)
 
     def claim_picked(
@@ -145,6 +159,8 @@ SQLITE = SqliteDialect()
 # -- the fast path's statements ----------------------------------------------------------------------------
 
 _KEEP_ATTEMPTS = f"{KEEP_ATTEMPT} FROM jobs WHERE {SQLITE.is_listed} AND worker_id IS NOT NULL"
+# If the queue is calm, this gives one row, which `claimed_jobs` reads as "no job is ready". If not, it gives no
+# row, and `claimed_jobs` returns None.
 _IS_CALM = SQLITE.sql(f"SELECT :now, NULL WHERE {nothing_due(':now')}")
 # CROSS JOIN keeps the order of `:numbers`. The subquery hides the columns of `json_each`, such as `type`.
 _PICKED = f"""
@@ -158,7 +174,7 @@ def _lease_rows(
 ) -> Written[list[Row]] | None:
     """Lease the jobs that a claim has read, and return their rows; None if a job has no attempts left."""
     numbers = []
-    has_past = False
+    has_past = False  # whether any job was handed out before, so that its last attempt must be kept
     for _now, number, _type, attempts, generation, *_ in rows:
         if attempts >= values["most_attempts"]:
             return None
@@ -182,7 +198,8 @@ def _next_jobs(*, has_types: bool) -> tuple[str, str]:
     """
     jobs = f"number IN ({_HEAD})" if has_types else "is_ready = 1"
     calm = _IS_CALM if has_types else f"{_IS_CALM} AND {NOTHING_PAUSED}"
-    # LIMIT 0 ends it at once: as a condition, the assumptions could be checked for each ready job.
+    # EXISTS is 1 or 0, so a wrong assumption makes it LIMIT 0, which ends the query at once. In the WHERE
+    # clause, the assumptions could be checked again for each ready job.
     line = f"SELECT :now, {LEASED} FROM jobs WHERE {jobs} ORDER BY {ORDER} LIMIT :most * EXISTS ({calm})"
     return SQLITE.sql(line), SQLITE.sql(calm)
 
@@ -208,7 +225,8 @@ def _complete(columns: Columns, *, is_batch: bool) -> str:
         generation = ":generation"
         result = ":result"
         of_batch = ""
-    # +status: it looks each job up by its number, and never walks along all running jobs.
+    # The + keeps SQLite from using an index on `status`. So it looks each job up by its number, and never
+    # walks along all running jobs.
     return SQLITE.sql(f"""
         UPDATE jobs SET {assignments(columns, ":now")}, result = {result},
             finish_order = {{next_ending}} {of_batch}

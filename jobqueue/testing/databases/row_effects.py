@@ -4,7 +4,11 @@
     an updated row    Effect("orders", "id=3", {"total": 20})
     a deleted row     Effect("orders", "id=3", {"deleted": True})
 
-database.py creates a `RowEffects` when a run first uses a database.
+An `Effect` is a lasting change: here a table, a label for the row, and the fields to compare. The crash test
+runs a user's test many times, and database.py creates a `RowEffects` when a run first uses a database.
+
+`Tables.read` returns the rows by table and key. A key is the tuple of a row's primary key, such as `(3,)`. For
+a row without one, it's a text made of the row's values.
 """
 
 import re
@@ -36,7 +40,10 @@ class RowEffects:
         self._before_jobs = self._tables.read()
 
     def add_to(self, outcome: Outcome) -> None:
-        """Add the jobs' effects to `outcome`, and the ids of all new rows, the test's own included."""
+        """Add the jobs' effects to the run's `outcome`, and the ids of all new rows, the test's own included.
+
+        An id is the first column of a primary key. `outcome.ids` counts how many tables have each.
+        """
         now = self._tables.read()
         inserted = {name: rows.keys() - self._before_jobs.get(name, {}).keys() for name, rows in now.items()}
         for name, rows in now.items():
@@ -61,7 +68,7 @@ class RowEffects:
     def _inserted_fields(self, table: Table, row: Row, inserted: _KeysByTable) -> Fields:
         """Return a new row without the ids that the database chose: they depend on the order of inserts."""
         fields = self._tables.fields_of(table, row)
-        for column, parent in table.references:
+        for column, parent in table.references:  # each foreign key's column, and the table it points to
             parent_id = fields.get(column)
             if isinstance(parent_id, int) and (parent_id,) in inserted.get(parent, ()):
                 fields[column] = "a new row"

@@ -2,6 +2,9 @@
 
 tables.py finds the changed rows and opens the transactions; this file has the SQL. SQLite gives each row a
 hidden number, its rowid, unless the table is declared WITHOUT ROWID. An INTEGER PRIMARY KEY is its other name.
+
+In a `Table`, `sql` is the quoted name, and `key` has the primary key's columns. A `Change` has one table's
+`old` rows and those of `now`, each by key. `self.connection.execute` returns a list of all rows, not a cursor.
 """
 
 # ruff: noqa: S608 - the names come from the database's own catalogue, and are quoted

@@ -1,8 +1,20 @@
 """Makes steps of an ORM's statements and commits. Django's and SQLAlchemy's hooks both call these functions.
 
-Each gets the `OrmConnection` that is used, and `run`, the ORM's own function that does the real work. A write
-inside a transaction counts as a change only once it's committed, and a crashed worker's transaction is rolled
-back. orm_locks.py deals with locks, and sqlite_emulation.py with SQLite's differences from PostgreSQL.
+The crash test runs a user's test many times, and injects faults such as a crash or a lost reply.
+
+    step     a job's call at which a fault can be injected; `world.step` makes one, and can raise that fault
+    line     a step's entry in the record of the run
+    auto     `crash_test(auto=True)`: library calls are steps, and what they change is compared and undone
+    attempt  the attempt at a job that has the connection; None if the test itself has it
+    Killed   the exception that simulates a worker's crash; `attempt.die()` raises it
+
+Each public function gets the `OrmConnection` that is used, and most get `run`, the ORM's own function that does
+the real work. A write inside a transaction counts as a change only once it's committed, and a crashed worker's
+transaction is rolled back.
+
+`run_when_unlocked` lets the other worker run while it holds a lock that a statement needs. With
+`emulates_postgres`, SQLite's BEGIN is *postponed* until the first write, so that transactions can race as on
+PostgreSQL (sqlite_emulation.py).
 """
 
 import re
@@ -62,7 +74,7 @@ def run_statement(
     if world.auto:
         tables = watch_tables(world, connection.database)
         if verb not in _ROW_STATEMENTS and verb not in CONTROL:  # such as CREATE TABLE
-            tables.is_stale = True
+            tables.is_stale = True  # the next read lists the tables again
     if verb in CONTROL:
         return _run_control(connection, verb, sql, run)
     _refuse_beyond_rows(connection, verb, sql)
@@ -88,17 +100,19 @@ def commit(connection: OrmConnection, run: Callable[[], Any]) -> None:
     """Commit, as a step if a job does it."""
     world = connection.world
     try:
-        with world.step("COMMIT", "COMMIT", connection.errors, tags={connection.library}):
+        with world.step(name="COMMIT", words="COMMIT", errors=connection.errors, tags={connection.library}):
             if connection.database.vendor == SQLITE:
                 run_when_unlocked(connection, run)
             else:
-                if connection.transaction.writes and world.delivery.is_contested:
+                other_worker_may_hold_locks = world.delivery.is_contested
+                if connection.transaction.writes and other_worker_may_hold_locks:
                     # A deferred constraint can wait for a lock too, and a COMMIT can't be tried again.
                     run_when_unlocked(connection, partial(connection.execute, "SET CONSTRAINTS ALL IMMEDIATE"))
                 run()
             connection.end_transaction(is_committed=True)
     except BaseException:
-        # Or `atomic()` on SQLite commits as it unwinds, and SQLAlchemy pools the open transaction.
+        # Without this rollback, Django's `atomic()` on SQLite would commit as it unwinds, and SQLAlchemy would
+        # return the connection to its pool with the transaction still open.
         _roll_back_quietly(connection)
         raise
 
@@ -116,7 +130,7 @@ def _run_control(connection: OrmConnection, verb: str, sql: str, run: Callable[[
     """Run a statement such as BEGIN or SAVEPOINT. It touches no rows, so it isn't a step."""
     attempt = connection.attempt
     if attempt and attempt.is_dead and connection.world.auto:
-        attempt.die()
+        attempt.die()  # a crashed worker can't send anything, even from a `finally` block
 
     ends_transaction = verb == "ROLLBACK" and not re.search(r"(?i)\bTO\b", sql)  # not ROLLBACK TO a savepoint
     if ends_transaction:
@@ -131,7 +145,7 @@ def _run_control(connection: OrmConnection, verb: str, sql: str, run: Callable[[
 
 
 def _refuse_beyond_rows(connection: OrmConnection, verb: str, sql: str) -> None:
-    """Refuse a job's statement that changes more than rows."""
+    """Report a job's statement that changes more than rows. With `auto` that raises, and ends the test."""
     notifies = "pg_notify" in sql
     if connection.attempt and (notifies or (verb and verb not in _ROW_STATEMENTS)):
         what = "pg_notify" if notifies else verb
@@ -150,7 +164,8 @@ def _step(
         if text and " FOR " not in sql:
             text += " FOR UPDATE"
 
-    # A lost reply is the same as an error for a read, and in a transaction: there, nothing is committed.
+    # `FAULTS` also has the lost reply. A read, or a statement in a transaction, commits nothing. So there a
+    # lost reply is the same as an error, and needn't be tried.
     only_reads = bool(table) and not writes
     faults = (CRASH, ERROR, ZOMBIE) if in_transaction or only_reads else FAULTS
     name = f"{verb} {table}".strip()

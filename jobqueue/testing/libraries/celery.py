@@ -6,7 +6,17 @@
    task, its handlers and signals, and sends the next task of a chain.
 3. If the task calls `self.retry()`, `_apply_async` catches that message, and the same job is retried with it.
 
-A wrapper gets the run's `World`, Celery's real function, and then the call's own arguments.
+The crash test runs a user's test many times, and injects faults such as a crash or a lost reply. Each wrapper
+here gets the run's `World`, Celery's real function, and then the call's own arguments.
+
+    step     a job's call at which a fault can be injected; `world.step` makes one, and can raise that fault
+    auto     `crash_test(auto=True)`: sub-tasks, chains and groups run too; without it, a message is really sent
+    effect   a lasting change, which is compared with those of a run without faults
+    story    the record of one run; its `plan` says which faults it gets
+    zombie   an attempt that goes on after its lease has expired and a later attempt has begun
+
+`world.findings` collects the report's notes and warnings. With `auto`, `report_unsupported` raises and ends the
+test.
 """
 
 import inspect
@@ -64,6 +74,7 @@ class _Result(NamedTuple):
 
 
 _running: ContextVar[_RunningTask | None] = ContextVar("running_task", default=None)
+"""The task that the current attempt is running; None in the test itself."""
 
 _collected: ContextVar[list[Job] | None] = ContextVar("collected", default=None)
 """While `trial.run` starts a chain or a group: the jobs that Celery sends for it."""
@@ -75,7 +86,8 @@ def install(hooks: Hooks) -> None:
     hooks.wrap(Task, "apply_async", _apply_async)
     hooks.wrap(Celery, "send_task", _send_task)
     hooks.wrap(autoretry, "get_exponential_backoff_interval", _without_jitter)
-    hooks.replace(logging.getLogger("celery.app.trace"), "disabled", value=True)  # a traceback for each story
+    # Otherwise Celery would log a traceback in each run in which a task fails.
+    hooks.replace(logging.getLogger("celery.app.trace"), "disabled", value=True)
     hooks.wrap(tracing, "build_tracer", partial(_build_tracer, hooks))
     hooks.adapters.append(_jobs_of)
     if hooks.auto:
@@ -93,7 +105,7 @@ class _QueuedTask:
     def __init__(self, world: World, message: Message) -> None:
         self._world = world
         self._message = message
-        self._attempts: list[Attempt | None] = []
+        self._attempts: list[Attempt | None] = []  # one for each delivery so far, oldest first
 
     def job(self) -> Job:
         """Return the crash test's `Job` that delivers this task."""
@@ -121,14 +133,18 @@ class _QueuedTask:
         state, value = _trace(world, message, deliveries=len(self._attempts))
 
         if (retry := running.retry) is not None and state != _HANDLER_FAILED:
-            if attempt is self._attempts[-1]:  # a zombie's retry is refused
+            is_zombie = attempt is not self._attempts[-1]
+            if not is_zombie:  # the queue refuses a zombie's report, so its message mustn't count either
                 self._message = replace(retry, task=message.task)
+            # Celery's `Retry` exception has the error that caused it in `exc`.
             reason = None if state == states.SUCCESS else getattr(value, "exc", None)
             raise task_failures.Retry(retry.delay_seconds(world), reason)
         if state == states.REJECTED and value.requeue:
             raise task_failures.Retry(_REQUEUE_SECONDS, value)
         if state in {states.FAILURE, states.REJECTED, states.RETRY}:
             used_up = message.retries if running.has_called_retry else 0
+            # This always raises. Usually the job becomes a dead letter, but with `auto` an error that the crash
+            # test has injected is retried.
             task_failures.give_up(world, "Celery", message.task.name, value, retries=used_up)
         return value if state == states.SUCCESS else None
 
@@ -248,8 +264,8 @@ def _send_task(world: World, real: Callable[..., Any], app: Any, name: str, *giv
     kwargs = options.pop("kwargs", None)
     words = sub_tasks.words_of(name.rpartition(".")[2], args, kwargs)
     collected = _collected.get()
-    is_tests_own = not in_job() and collected is None
-    if not world.auto or is_tests_own:
+    is_sent_by_the_test = not in_job() and collected is None
+    if not world.auto or is_sent_by_the_test:
         with world.step(f"submit {name}", words, _ERRORS):
             return real(app, name, *given, **named)
 
@@ -279,4 +295,5 @@ def _is_eager(settings: Any) -> bool:
 
 
 def _without_jitter(_world: World, real: Callable[..., Any], **options: Any) -> Any:
-    return real(**{**options, "full_jitter": False})  # or a story wouldn't repeat
+    """Stand in for Celery's backoff, without its randomness: a run must go the same way when it's repeated."""
+    return real(**{**options, "full_jitter": False})

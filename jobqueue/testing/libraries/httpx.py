@@ -1,4 +1,12 @@
-"""httpx: each `send` is a step. respx and `MockTransport` still work, because `send` calls them."""
+"""httpx: each `send` is a step. respx and `MockTransport` still work, because `send` calls them.
+
+The crash test runs a user's test many times, and injects faults such as a crash or a lost reply. A *step* is a
+job's call at which it can do that, and `World` is the state of the current run. `install` is called once the
+test or a job has imported httpx.
+
+`_step` can raise one of its `errors` in place of the request, or after it. Otherwise it yields an `Exchange`:
+`gets_503` says that the injected fault is an outage of the server, and `replied` records the response.
+"""
 
 import datetime
 from collections.abc import Callable
@@ -63,7 +71,14 @@ def _step(world: World, client: Any, request: Any) -> AbstractContextManager[htt
         on_error=httpx.ConnectError("no connection", request=request),
         on_lost_reply=httpx.ReadTimeout("no reply", request=request),
     )
-    retries = guesses.is_retrying_transport(type(getattr(client, "_transport", None)).__name__)
+    # A 503 is simulated above the transport, where a retrying one couldn't handle it. So then none is injected.
+    transport_retries_503 = guesses.is_retrying_transport(type(getattr(client, "_transport", None)).__name__)
     return http.request(
-        world, request.method, str(request.url), request.headers, body, errors=errors, retries_503=retries
+        world,
+        request.method,
+        str(request.url),
+        request.headers,
+        body,
+        errors=errors,
+        retries_503=transport_retries_503,
     )

@@ -1,10 +1,20 @@
 """redis-py, also with fakeredis: a command, a script or a whole pipeline is one step.
 
-Any argument could be a key. So each is read before and after the command, on a connection of our own, and
-restored when the run ends. No other key is touched.
+The crash test runs a user's test many times, and injects faults such as a crash or a lost reply.
 
-A wrapper gets the run's `World`, the library's real function, and then the call's own arguments.
-A command is a sequence of its verb and its arguments, such as ("SET", "lock", "1", "NX").
+    step     a job's call at which a fault can be injected; `world.step` makes one, and can raise that fault
+    line     a step's entry in the record of the run
+    auto     `crash_test(auto=True)`: library calls are steps, and what they change is compared and undone
+    search   all runs of one test; `world.per_search` and `world.per_run` cache a value for that long
+    Entry    tells `world.tracking_changes` how to read and restore one key
+
+Any argument could be a key. So with `auto`, each is read before and after the command, on a connection of our
+own, and restored when the run ends. No other key is touched. What can't be restored goes to
+`report_unsupported`, which with `auto` raises and ends the test.
+
+A wrapper gets the run's `World`, the library's real function, and then the call's own arguments. A command is a
+sequence of its verb and its arguments, such as ("SET", "lock", "1", "NX"). Inside `hooks_off()`, calls bypass
+the wrappers.
 """
 
 import inspect
@@ -35,8 +45,8 @@ _ERRORS = FaultErrors(on_error=redis.ConnectionError, on_lost_reply=redis.Timeou
 _ADDRESS_OPTIONS = ("host", "port", "path", "db", "username", "password", "server")
 # These commands change more than the keys that they name.
 _BEYOND_KEYS = {"FLUSHDB", "FLUSHALL", "SWAPDB", "MOVE", "SELECT", "MIGRATE"}
-_LONGEST_KEY = 512
-_LONGEST_SHOWN = 40
+_LONGEST_KEY = 512  # bytes; a longer argument is taken for a value
+_LONGEST_SHOWN = 40  # characters of each argument in a report
 
 
 def install(hooks: Hooks) -> None:
@@ -89,7 +99,7 @@ async def _pipeline_async(
 
 
 def _reset(_world: World, real: Callable[..., Any], pipeline: Any) -> None:
-    with hooks_off():  # it sends UNWATCH, which a crash does too
+    with hooks_off():  # it sends UNWATCH, which is no step: after a real crash the server unwatches too
         real(pipeline)
 
 
@@ -141,7 +151,7 @@ def _step(world: World, client: Any, commands: list[Sequence[Any]]) -> Iterator[
     server = _server(world, client) if world.auto else None
     if not commands or verbs[0].startswith(("SCRIPT", "SENTINEL")):  # these touch no key, so they are no step
         with hooks_off():
-            yield Line("")
+            yield Line("")  # a blank line that no record keeps
         return
     if in_job() and (beyond := _BEYOND_KEYS.intersection(verbs)):
         world.report_unsupported(f"the job sends {min(beyond)} to Redis, which can't be undone,")

@@ -1,7 +1,10 @@
 """What the Celery and RQ hooks share to submit a sub-task: a job that a running job submits.
 
-The sub-task goes to the run's own queue, so no broker is needed. Submitting it is a step, which a fault can
-prevent or repeat. task_failures.py has what the two share for a task that fails.
+The crash test runs a user's test many times, and injects faults such as a crash or a lost reply. A *step* is a
+job's call at which it can do that, and a `line` is that step's entry in the record of the run.
+
+The sub-task goes to the run's own queue, so no broker is needed. Submitting it is a step, so a fault can
+prevent or repeat it. task_failures.py has what the two hooks share for a task that fails.
 """
 
 from collections.abc import Iterable
@@ -17,8 +20,15 @@ from jobqueue.testing.workers.wording import call_words
 
 
 def submit(world: World, job: Job, words: str, errors: FaultErrors) -> None:
-    """Submit a job as a step of the job that is running. `words` is what a report shows for that step."""
-    attempt = running_attempt.get()
+    """Submit a job as a step of the job that is running.
+
+    Args:
+        world: the state of the current run.
+        job: the sub-task.
+        words: what a report shows for the step.
+        errors: what the step raises if an error or a lost reply is injected.
+    """
+    attempt = running_attempt.get()  # None if the test itself submits
     orms_with_open_writes = [
         connection.library for connection in connections_of(world, attempt) if connection.transaction.writes
     ]
@@ -28,10 +38,10 @@ def submit(world: World, job: Job, words: str, errors: FaultErrors) -> None:
         tags |= {Tag.UNCOMMITTED, *orms_with_open_writes}
 
     with world.step(f"submit {job.name}", words, errors, subject=SUB_TASK, tags=tags) as line:
-        number = world.delivery.queue.submit(job)
-        line.changed = True
+        job_number = world.delivery.queue.submit(job)
+        line.changed = True  # the step has had a lasting effect
         if attempt is not None and orms_with_open_writes:
-            early_sub_tasks(world)[number] = attempt
+            early_sub_tasks(world)[job_number] = attempt  # whose transaction the sub-task can overtake
 
 
 def words_of(name: str, args: Iterable[object] | None, kwargs: dict[str, object] | None) -> str:

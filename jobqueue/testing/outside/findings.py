@@ -1,7 +1,12 @@
 """What all runs of one search share: its settings, what the report will say, and what the hooks have noticed.
 
-search.py creates one `Findings` for a search, and each run's `World` adds to it. A line is given as text, such
-as "tasks.py:12", and is "" until one is noticed. A dict whose values are None serves as an ordered set.
+The crash test runs a user's test many times, and injects faults such as a crash or a lost reply. All runs of
+one test are a *search*. A *hook* is our wrapper around a library's function. With `auto`, the hooks watch and
+compare what a job does; without it, the test has to watch its fakes by hand.
+
+search.py creates one `Findings` for a search, and each run's `World` adds to it. A *line* is a place in the
+user's code, given as text such as "tasks.py:12"; it's "" until one is noticed. A dict whose values are None
+serves as an ordered set.
 """
 
 from collections.abc import Hashable
@@ -19,6 +24,7 @@ class Findings:
     # -- the options of `crash_test`
     auto: bool = False
     ignore: tuple[str, ...] = ()
+    """The names of what isn't compared between runs, such as a table or a column."""
 
     # -- for the report
     notes: dict[str, None] = field(default_factory=dict)
@@ -26,7 +32,7 @@ class Findings:
     warnings: dict[str, str] = field(default_factory=dict)
     """Why a pass may be wrong, by what each warning is about."""
     unwatched: dict[str, str] = field(default_factory=dict)
-    """Without `auto`: the I/O that no fault could reach, by its line."""
+    """Without `auto`: a description of each I/O call that no fault could reach, by its line."""
     has_library_calls: bool = False
     """Whether some of that I/O went through a hooked library, so that a second search can try it."""
 
@@ -36,7 +42,7 @@ class Findings:
     failing: dict[str, CrashTestError] = field(default_factory=dict)
     """Without `auto`: the error for each task that fails even without a fault, by the task's name."""
 
-    # -- noticed by probe.py
+    # -- noticed by probe.py, which looks at the calls that a job makes
     lines_run: set[str] = field(default_factory=set)
     """The user's lines that made any call."""
     asks_for_pid: bool = False

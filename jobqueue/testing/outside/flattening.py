@@ -1,6 +1,7 @@
 """Turns what a job writes, such as a row, a JSON body or a file, into the flat `Fields` of an effect.
 
-Flat fields can be compared one by one, and named in `ignore`:
+An effect is a lasting change that a job makes. The crash test compares the effects of a run with faults with
+those of a run without. Flat fields can be compared one by one, and named in the test's `ignore` option:
 
     flat({"user": {"tags": ["a"]}})   is {"user.tags.0": "a"}
     content(b"a text file")           is [{"line": "a text file"}]
@@ -45,6 +46,7 @@ def _scalar(value: object) -> object:
         return round(float(value), 6)  # type: ignore[arg-type]  # a sum's last digits depend on its order
     if value is None or isinstance(value, str | int):
         return value
+    # `shown` is like `repr`, but gives only the type of an object whose `repr` may hold a memory address.
     return str(value) if type(value).__module__ in {"datetime", "uuid"} else shown(value)
 
 

@@ -1,9 +1,12 @@
 """Wraps libraries' functions for the duration of one search, and restores them afterwards.
 
+The crash test runs a user's test many times, and injects faults such as a crash or a lost reply. All runs of
+one test are a *search*, and `World.active` is the state of the run in progress. The test starts its jobs with
+`trial.run`.
+
 A hook is a wrapper of ours in place of a library's function. Each module in libraries/ has an `install` that
 calls `wrap`. After `hooks.wrap(Session, "send", wrapper)`, a job's `session.send(request)` becomes
-`wrapper(world, real_send, session, request)`. Between runs, and while the hooks are off, it goes straight
-through.
+`wrapper(world, real_send, session, request)`. Between runs, and inside `hooks_off()`, it goes straight through.
 """
 
 import importlib
@@ -29,7 +32,7 @@ Wrapper = Callable[..., Any]
 Adapter = Callable[[World, Any, int], list[Job] | None]
 """Converts an argument of `trial.run`, given its number, if it's a job of one library; else returns None."""
 
-_ONE_SEARCH = threading.RLock()  # the wrappers are global
+_ONE_SEARCH = threading.RLock()  # the wrappers are global, so only one search can run at a time
 _MISSING = object()
 
 
@@ -44,6 +47,8 @@ class Hooks:
     """The wrappers of one search.
 
     Attributes:
+        findings: what the runs share. Its `cleanup` is closed when the search ends, and removes the hooks.
+        auto: whether the test has `crash_test(auto=True)`, for which some libraries need more hooks.
         errors: for each library, what an error and a lost reply raise. `trial.watch` uses them too.
         adapters: one for each queue library, to convert its jobs, such as Celery's signatures.
         before_run: functions that `trial.run` calls first, with the world.
@@ -76,7 +81,8 @@ class Hooks:
     def wrap(self, holder: Any, name: str, wrapper: Wrapper, *, any_thread: bool = False) -> None:
         """Send the test's and the jobs' calls of a function or method through `wrapper`.
 
-        A call in another thread is unwatched I/O. With `any_thread` it goes to the wrapper like any other.
+        A call from any other thread goes straight through, and `World.check_caller` can report it as I/O that
+        no fault reaches. With `any_thread` it goes to the wrapper like any other.
         """
         if (holder, name) not in self._wrapped:
             wrap = partial(self._wrap, holder, name, wrapper, any_thread=any_thread)
@@ -118,6 +124,7 @@ class Hooks:
         try:
             with hooks_off():
                 importlib.import_module(ours).install(self)
-        except Exception as error:  # it matters only if the job uses the library, and the probe notices that
+        except Exception as error:
+            # That matters only if a job uses the library, and probe.py notices whether one does.
             words = f"this version of {library} lacks a hook that the crash test needs ({error})"
             self.findings.unfit[library] = words

@@ -1,7 +1,12 @@
 """Decides what to do about a job's I/O that no hook turns into a step, such as a socket or a subprocess.
 
-No fault can be injected there, so a pass would prove nothing. With `auto` the search stops, and otherwise the
-report lists the call as not watched. guards.py, thread_guards.py and probe.py find such I/O, and call `notice`.
+The crash test runs a user's test many times, and injects faults such as a crash or a lost reply. It can inject
+them only at a *step*: a call that it watches, such as a hooked library's or a fake's. I/O outside any step is
+never tried with a fault, so a pass would prove nothing about it.
+
+guards.py, thread_guards.py and probe.py find such I/O, and call `notice` with the current run's `World`. With
+`crash_test(auto=True)`, which `world.auto` reflects, `report_unwatched` then raises and ends the whole test.
+Without it, the report only lists the call as not watched.
 """
 
 import inspect
@@ -13,7 +18,7 @@ from jobqueue.testing.workers.call_sites import called_through
 
 USE_CONNECT = "Use Django's or SQLAlchemy's connection, or trial.connect(factory)."
 
-# I/O that goes through one of these functions isn't the job's own.
+# I/O isn't the job's own if the stack has a function whose dotted name starts with one of these.
 _PLUMBING = (
     *files.PLUMBING,
     "sqlalchemy.",  # its statements are steps; rolling back and closing needn't be
@@ -30,11 +35,17 @@ _PLUMBING = (
 
 def notice(world: World, what: str, cure: str = WATCH_IT) -> None:
     """Report unwatched I/O, described by `what`, if a job does it outside any step. `cure` is the advice."""
-    if (attempt := running_attempt.get()) is None or called_through(inspect.currentframe(), _PLUMBING):
+    attempt = running_attempt.get()  # None if the test itself does the I/O, and not a job
+    if attempt is None or called_through(inspect.currentframe(), _PLUMBING):
         return
     if world.auto and attempt.is_dead:
-        attempt.die()  # a real crash wouldn't have run this `finally`
-    if stepping_attempt.get() is not None:
+        # A simulated crash is an exception, so the job's `finally` blocks still run. After a real crash they
+        # wouldn't, so `die` raises that exception again before the I/O happens.
+        attempt.die()
+
+    is_outside_any_step = stepping_attempt.get() is not None
+    if is_outside_any_step:
         world.report_unwatched(what, cure)
     elif attempt.call is not None and world.auto:
-        attempt.call.changed = True  # the test watches the function that does it
+        # The I/O is part of the step in progress, `attempt.call`. So that step may have changed something.
+        attempt.call.changed = True
