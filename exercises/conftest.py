@@ -1,4 +1,8 @@
-"""Tells somebody who runs pytest on an exercise's folder how to start that exercise."""
+"""Tells somebody who runs pytest on an exercise's folder how to start that exercise.
+
+An exercise's folder, such as `ex03_tokens`, has no tests for pytest: they run on the learner's copy in
+`answers/`.
+"""
 
 from pathlib import Path
 
@@ -10,9 +14,10 @@ from exercises.grader.judging.catalogue import EXERCISES, folders
 def pytest_collection(session: pytest.Session) -> None:
     """End the run with the two commands to type, in place of "no tests ran"."""
     config = session.config
-    if config.getoption("doctestmodules", default=False):
+    if config.getoption("doctestmodules", default=False):  # the folders do have doctests to run
         return
     for argument in config.args:
+        # An argument can name a test behind its path, as in "checks.py::test_poll".
         path = (config.invocation_params.dir / argument.partition("::")[0]).resolve()
         if (exercise := _exercise_at(path)) is not None:
             raise pytest.UsageError(

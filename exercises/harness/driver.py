@@ -2,12 +2,24 @@
 
 This module knows no exercise. Each exercise declares its class as an `AnswerClass` for the driver to use.
 
-The answer is the learner's code. It runs in another process, which the driver reaches through a `Case`. The
-trace is the list of steps that a report shows. Three argument names come up in every driver:
+The *answer* is the learner's code. A *check* tests it, usually with a *script*: a list of steps in
+exercise.toml, each of which calls a method of a driver. The *trace* is the list of steps that a report shows.
 
-    words  a step's text in the trace, such as "A polls"
-    gives  the result that the step must have
-    tell   a function that formats the actual result for the trace
+The answer runs in another process, which the driver reaches through a `Case`:
+
+    case.make    creates an object there and returns a handle; with `library`, the class is the kit's own
+    case.call    calls a method, and adds a step to the trace; `glance` does it without a step
+    case.same    fails the check unless two values are equal; a dataclass arrives as a record with `fields`
+    case.broken  always fails the check, by raising `Broken`; its label `how` helps to diagnose the mistake
+    case.retell  replaces the trace
+
+These argument names come up in every driver:
+
+    words     a step's text in the trace, such as "A polls"
+    gives     the result that the step must have
+    expected  that result in words, for the report if the call raises
+    tell      a function that formats the actual result for the trace
+    effect    a function that finds out what a call did that should have been refused, and returns a `How`
 """
 
 import ast
@@ -44,6 +56,9 @@ class Method:
         returns: The name of the return value in a report.
         unit: The text that follows that value in a report.
         judge: Called with the driver, `returns`, the expected and the actual value, to classify a wrong value.
+
+    For `Method("poll(worker, lease=10)", "{worker} polls[, lease {lease}]")`, `bind("A")` returns
+    `("A polls", {"worker": "A"})`. With `bind("A", 5)`, the text is "A polls, lease 5".
     """
 
     def __init__(
@@ -100,7 +115,7 @@ class HeldLease:
     job_id: str
     token: Any
     worker_id: str
-    record: Any = None
+    record: Any = None  # what the poll returned; None for a lease that a script has made up
 
 
 def handed_out(
@@ -136,7 +151,7 @@ class Driver:
         self.case = case
         self.now = begins
         self.jobs: dict[str, dict[str, Any]] = {}  # by id: what each was submitted with
-        self.taken: list[str] = []  # the jobs that were handed out, where steps need to know
+        self.taken: list[str] = []  # the jobs that were handed out; only some exercises' own steps fill it
         self._called = f"{called}: " if called else ""
 
         defaults = list(declared.settings.values())
@@ -176,6 +191,7 @@ class Driver:
         `gives=("refused", error)` requires the call to raise that error instead.
         """
         method = self._methods[name]
+        # The settings are passed too, so that a method's template can mention them.
         words, passed = method.bind(*args, **self.settings, **named)
         if method.returns == NEW_ID:  # a submit: the script needn't name the id, since ids come in order
             gives = f"J{len(self.jobs) + 1}"
@@ -221,7 +237,11 @@ class Driver:
         return self.case.call(self.words(words), self.object, method, *args, **how)
 
     def loop(self, words: str, way: str, *args: Any) -> None:
-        """Make many calls as one trace step, through the `Caller` method named `way` ("each" or "times")."""
+        """Make many calls as one trace step, through the `Caller` method named `way`.
+
+        `"each", "dead_letters", "retry_dead"` calls `retry_dead` for each job that `dead_letters` returns.
+        `"times", 3, "submit", "mail-{}"` calls `submit` with "mail-1", "mail-2" and "mail-3".
+        """
         self.case.call(
             self.words(words), self._caller(), way, *args, expected="no error", tell=lambda _: "done"
         )

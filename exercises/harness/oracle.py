@@ -1,10 +1,15 @@
 """The oracle: a simple queue that answers are compared with. Each exercise switches on what it asks for.
 
-It is slow and naive on purpose. An answer is never compared with another clever queue, only with these rules.
+An *answer* is a learner's queue. The oracle is slow and naive on purpose, so that an answer is compared only
+with the plain rules, and never with another clever queue.
 
-`Oracle` is that queue. It has no clock: each call takes `now`, and first expires the leases that are due. A
-hand-out is one lease of a job. `shown` identifies the hand-out that a worker reports with, as a token does.
-`Followed` makes each call on both the oracle and an answer.
+`Oracle` has no clock: each call takes `now` in milliseconds, and first expires the leases that are due. It
+makes no tokens either. Its caller gives each lease an identifier, the job's `hand_out`. A report passes an
+identifier as `shown`, and is accepted only if the two are equal.
+
+`Followed` makes each call on both the oracle and an answer. It calls the answer through a `QueueDriver`, whose
+methods fail the check unless the result is what `gives` says. So `gives=("refused", "RUNNING")` means that the
+call must raise, and leave the job RUNNING.
 """
 
 from dataclasses import dataclass, field
@@ -86,7 +91,12 @@ class Oracle:
     ) -> Job:
         """Add a PENDING job with the next number, and return it."""
         self.expire_due(now)
-        job = Job(len(self.jobs) + 1, priority, now if run_at is None else run_at, deadline)
+        job = Job(
+            number=len(self.jobs) + 1,
+            priority=priority,
+            run_at=now if run_at is None else run_at,
+            deadline=deadline,
+        )
         self.jobs[job.number] = job
         return job
 
@@ -246,8 +256,9 @@ class Followed:
         self.queue = queue
         self.oracle = oracle
         self.leases: list[HeldLease] = []  # every lease that the answer has handed out, in order
-        # An answer's submit may expire the due leases or leave them, so a sweep after it has no fixed result.
-        self._is_expiry_open = False
+        # True after a submit at which leases were due. The answer may have expired them or left them, so it's
+        # unknown how many its next sweep would find.
+        self._is_expiry_uncertain = False
         self._token_is_text = token_is_text
 
     @property
@@ -263,13 +274,13 @@ class Followed:
     def job(self, number: int) -> Job:
         """Return the oracle's state of a job, after expiring the leases that are due."""
         self.oracle.expire_due(self.now)
-        self._is_expiry_open = False
+        self._is_expiry_uncertain = False
         return self.oracle.jobs[number]
 
     def submit(self, type: str = "mail", payload: str = "", **more: Any) -> Job:
         """Submit a job to both queues. The answer may expire due leases now, or at its next call."""
         if self.oracle.expire_due(self.now) > 0:
-            self._is_expiry_open = True
+            self._is_expiry_uncertain = True
         job = self.oracle.submit(self.now, **more)
         self.queue.submit(type, payload, gives=job.id, **more)
         return job
@@ -286,8 +297,9 @@ class Followed:
             job.hand_out = f"{job.id}:{len(job.history)}"
         else:  # the answer chooses its tokens, so the oracle knows a lease by its index in `leases`
             job.hand_out = len(self.leases) - 1
-            self.queue.differ(*self.leases)
+            self.queue.differ(*self.leases)  # no token may appear twice
 
+        # Compare those fields of the answer's lease that the exercise asks for.
         fields = {"attempt": job.attempts, "lease_until": job.lease_until, **self.queue.jobs[job.id]}
         fields |= {"worker_id": worker_id, "token": job.hand_out}
         self.queue.has(held.record, {name: fields[name] for name in self.queue.declared.lease})
@@ -323,7 +335,7 @@ class Followed:
 
     def sweep(self) -> None:
         """Call the answer's `sweep`, and require it to return the number of leases that it expires."""
-        if self._is_expiry_open:
+        if self._is_expiry_uncertain:
             self.view(1)  # after a view, every answer has expired them
         self.queue.sweep(gives=self.oracle.expire_due(self.now))
 

@@ -1,4 +1,9 @@
-"""Runs one of the board's stories with a learner's queue in place of the kit's. player.py calls this."""
+"""Runs one of the board's stories with a learner's queue in place of the kit's. player.py calls this.
+
+A *story* is a `Scenario`: simulated workers and jobs. A `World` plays it step by step. Its `chronicle` logs
+what happens, and its `watch` checks the queue's guarantees. The `Recorder` keeps that log, and a *frame* with
+each job's state after each step, for the board to show.
+"""
 
 from collections.abc import Callable
 from dataclasses import replace

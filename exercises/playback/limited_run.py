@@ -1,4 +1,8 @@
-"""Loads an answer in a process of its own for one playback, within one time budget."""
+"""Loads an answer in a process of its own for one playback, within one time budget.
+
+The *answer* is a learner's file, and a *playback* runs it to show on the board what it does. A command and its
+reply are dicts. The reply's "kind" is "value" if all went well.
+"""
 
 import time
 from collections.abc import Callable
@@ -57,7 +61,10 @@ class _TimeBudget:
         self._began = time.thread_time()
 
     def ask(self, command: dict[str, Any], serve: Serve | None = None, /) -> dict[str, Any]:
-        """Send a command and return the reply. Raise `Stopped` if the time budget runs out."""
+        """Send a command and return the reply. Raise `Stopped` if the time budget runs out.
+
+        `serve` handles any calls that the answer makes back to this process meanwhile.
+        """
         used = self._process.used_seconds + time.thread_time() - self._began
         left = self._limits.total_seconds - used
         if left <= 0:

@@ -2,6 +2,12 @@
 
 answer_queue.py uses this during a story. process/loaded_answer.py lists the commands, and judging/replies.py
 the replies.
+
+A command names an object in that process by a *handle*, here "clock" or "queue". A dataclass comes back as a
+`Record`, with its values in `fields`. The usual replies are:
+
+    {"kind": "value", "value": ...}
+    {"kind": "raised", "error": "KeyError", "message": ..., "ancestors": [the names of its classes], ...}
 """
 
 from collections.abc import Sequence
@@ -54,6 +60,7 @@ class RemoteQueue:
         if reply["kind"] == "value":
             return unpack(reply["value"])
         line = source_line(reply.get("line"), lines_of(self._source))
+        # Some replies have an explanation of their own, such as for a method that isn't written yet.
         problem = problem_of(reply, line)
         where = f" Line {line.number}: {line.text}" if line else ""
         if problem is not None:

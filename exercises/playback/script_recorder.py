@@ -2,6 +2,16 @@
 
 A script is a series of calls to one queue, such as: submit, poll, advance the clock, poll again.
 conversation.py creates a `ScriptRecorder` for each.
+
+The queue is a learner's, so only its calls and their replies can be seen. Three objects turn those into a
+recording:
+
+    self._writer         infers events from the calls, such as an expiry that a later poll reveals
+    self.recorder        keeps those events, and a *frame* with each job's state after each call
+    self.recorder.watch  checks the events against the queue's guarantees
+
+An `Interface` describes the exercise's queue, such as the names of its errors. A `Record` is a dataclass that
+the queue has returned, with its values in `fields`.
 """
 
 from typing import Any
@@ -79,6 +89,7 @@ class ScriptRecorder:
                 self._statuses[job_id] = "SUCCEEDED"
             case "fail", [job_id, token, error, *_]:
                 self._writer.failed(self._now, job_id, token, str(error))
+                # A failed job is retried or dead. If the writer can't tell which, a later call will show it.
                 self._statuses[job_id] = UNSEEN if self._writer.is_undecided(job_id) else "PENDING"
             case "renew", [job_id, token, *_]:
                 self._renewed(job_id, token, result)

@@ -5,6 +5,10 @@ with what other_cells.py adds from the rest of the notebook. cell_choice.py then
 
 An answer cell starts with `%%exercise`, or has nbgrader's mark. But any cell that defines the exercise's class
 holds an answer. docs/reference/grading.md has the rules.
+
+An *answer* is a learner's code for one exercise, and the *starter* is the file that they begin with. An
+exercise has an `id`, such as "ex03_tokens", and a `short` one, "ex03". Most ask for classes or functions, the
+*required names*. One of the kind "tests" asks for tests instead, which can have any names.
 """
 
 import re
@@ -107,7 +111,11 @@ class Notebook:
         return [answer for answer in written if self.names[answer.cell] == self.required]
 
     def _answers_from_parts(self, parts: Sequence[Answer]) -> list[Answer]:
-        """Join cells that hold one class or test each. Where two define the same name, each gives an answer."""
+        """Join cells that hold one class or test each. Where two define the same name, each gives an answer.
+
+        Cells with `class Queue` and `class Receiver` give one answer. With a second `class Queue` they give
+        two, each with the `Receiver` and with another `Queue` that wins.
+        """
         repeated_names = _defined_twice(self.names[part.cell] for part in parts)
         alternatives = [part for part in parts if self.names[part.cell] & repeated_names]
 
@@ -140,6 +148,7 @@ class Notebook:
 def _as_answer(exercise: Exercise, cell: Cell) -> Answer:
     magic = EXERCISE_LINE.search(cell.text)
     # Two exercises can ask for a class of the same name, so the magic mustn't name another exercise.
+    # `KITS_ID` finds ids like "ex03".
     has_our_magic = magic is not None and set(KITS_ID.findall(magic["arguments"])) <= {exercise.short}
     return Answer(cell, as_python(cell.text), is_marked=has_our_magic or _has_nbgraders_mark(exercise, cell))
 

@@ -3,6 +3,10 @@
 submissions.py calls `Recogniser.finding` for each file of a download. The content decides first: `mine.py` with
 a `class WaitingRoom` answers ex01. A Python file without any exercise's class goes by its name, so that a
 broken `ex01.py` is still graded.
+
+The *starter* is the file that a learner begins with. A `NameReader` parses the name of a file or a folder:
+which `exercises` it mentions, whether it has any number like ex99 (`is_numbered`), and whether it's named like
+a test file (`is_test`).
 """
 
 import re
@@ -83,7 +87,12 @@ def has_work(exercise: Exercise, path: PurePosixPath, content: bytes) -> bool:
 
 
 class Recogniser:
-    """Finds which exercise a file answers: by the class that it defines, or else by its name."""
+    """Finds which exercise a file answers: by the class that it defines, or else by its name.
+
+    Args:
+        exercises: All exercises that a file could answer.
+        assigned: The ids of those that the teacher has assigned. They win where a file fits several.
+    """
 
     def __init__(self, exercises: Sequence[Exercise], assigned: Collection[str] = ()) -> None:
         self.exercises = {exercise.id: exercise for exercise in exercises}
@@ -116,7 +125,11 @@ class Recogniser:
     def finding(self, path: PurePosixPath, content: bytes) -> Finding:
         """Return which exercises a file answers, or why it isn't graded. `path` is as the learner named it."""
         if WRITTEN_BY_JOBKIT.fullmatch(path.as_posix()):
-            holds_work_on = [name for name in self.named(path) if has_work(self.exercises[name], path, content)]
+            holds_work_on = [
+                exercise_id
+                for exercise_id in self.named(path)
+                if has_work(self.exercises[exercise_id], path, content)
+            ]
             return Finding(why_not="jobkit wrote it", is_generated=True, holds_work_on=tuple(holds_work_on))
         if ARCHIVE.search(path.name):
             return Finding(why_not="only zip files are opened", could_be_work=True)
@@ -139,20 +152,20 @@ class Recogniser:
 
     def _match_by_content(self, path: PurePosixPath, source: str) -> list[str]:
         """Return the exercises whose classes or tests a file defines."""
-        named = self.named(path)
+        ids_in_path = self.named(path)
         matches = self._match_by_class(source)
 
         if A_TEST.search(source):
             if self.names.file(path.name).exercises:
                 # Tests in a file that is named after another exercise only test that answer.
-                matches += [exercise_id for exercise_id in self._test_exercises if exercise_id in named]
+                matches += [exercise_id for exercise_id in self._test_exercises if exercise_id in ids_in_path]
             else:
                 matches += self._test_exercises
 
         # Where the content fits several exercises, the file's name decides first, and then what was assigned.
-        matches = _prefer(matches, named)
+        matches = _prefer(matches, ids_in_path)
         matches = _prefer(matches, self._assigned)
-        if set(matches).issubset(named):
+        if set(matches).issubset(ids_in_path):
             return matches
         return self._resolve_shared_classes(matches, source)
 
@@ -175,20 +188,20 @@ class Recogniser:
         if not is_notebook(path.name) and not PYTHON.search(path.name):
             return Finding(why_not="no Python file and no notebook")
 
-        name = self.names.file(path.name)
-        named = self.named(path)
-        asks_for_tests = any(exercise_id in self._test_exercises for exercise_id in named)
-        if name.is_test and not asks_for_tests:
+        file_name = self.names.file(path.name)
+        ids_in_path = self.named(path)
+        asks_for_tests = any(exercise_id in self._test_exercises for exercise_id in ids_in_path)
+        if file_name.is_test and not asks_for_tests:
             return Finding(why_not=A_TEST_FILE)
-        if named:
-            return Finding(named[:1])
+        if ids_in_path:
+            return Finding(ids_in_path[:1])
 
         why_not = "its name says no exercise, and it defines no exercise's class"
         if is_notebook(path.name):
             with suppress(BadNotebookError):
                 why_not = definition_in_text(cells_in(content), self._class_names) or why_not
         is_unreadable_notebook = is_notebook(path.name) and not source
-        return Finding(why_not=why_not, could_be_work=name.is_numbered or is_unreadable_notebook)
+        return Finding(why_not=why_not, could_be_work=file_name.is_numbered or is_unreadable_notebook)
 
 
 def _prefer(exercise_ids: list[str], preferred: Collection[str]) -> list[str]:

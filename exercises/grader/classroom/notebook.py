@@ -3,6 +3,9 @@
 nbgrader takes the number that a test cell shows as the points earned, so partial points count there too.
 Writing the notebook needs neither Jupyter nor nbgrader.
 Source: the notebook format 4.5, and nbgrader's cell metadata, schema version 3.
+
+The answer cell begins with the exercise's starter code, in which a *hole* is a `raise NotImplementedError`.
+Notebooks that were handed out import `points` from this module, so it must keep its name and its place.
 """
 
 import builtins
@@ -21,7 +24,7 @@ from exercises.grader.judging.catalogue import Exercise, find, patient
 from exercises.grader.reports import report
 
 HOLE = re.compile(r"^([ \t]*)raise NotImplementedError\(.*\)$", re.MULTILINE)
-PATIENCE = 4  # times as long as in `jobkit check`: nbgrader runs nothing a second time
+PATIENCE = 4  # the time limit is this many times that of `jobkit check`, since nbgrader never tries again
 HOW = """\
 Write your whole answer into the next cell, imports too, and run it; then run the one after it, which checks
 the cell's text in a fresh process. It needs jobkit where this notebook's kernel runs. Cells of your own are

@@ -6,6 +6,11 @@ submissions.py calls `plain_uploads`. For `CS 340/Section A/ada/ex01.py`, the st
 2. name_tree.py arranges the names of all files in a tree.
 3. This module goes down the tree level by level. sections.py says that CS 340 and Section A only hold other
    people, and that ada is a learner. All files below ada are hers.
+
+A `Node` of the tree is one name with the files below it. Its `key` has the names from the root down to it, in
+lower case: ("cs 340", "section a", "ada"). A file's `trail` has the same names as its path spells them. A
+*section* is a node that only holds other people. The result is an `Upload` for each file, which names its
+learner, and has their folder as `home`.
 """
 
 from collections import Counter
@@ -62,7 +67,7 @@ def plain_uploads(
                 path=file.path,
                 name=node.name,
                 id=learner_id,
-                own_path=file.path,
+                own_path=file.path,  # no course system has renamed it
                 is_late=file.is_late,
                 doubt=" ".join(filter(None, warnings)),
                 home=node.name_in(file).home,

@@ -53,6 +53,7 @@ def is_untouched(exercise: Exercise, source: str) -> bool:
     """Return whether the functions to write are as in the starter, apart from comments and docstrings."""
     own_bodies = {_body(function) for function in required_functions(exercise, source)}
     given_bodies = {_body(function) for function in required_functions(exercise, exercise.text("starter.py"))}
+    # Untouched means that a stub is left, and that no function has a body that the starter lacks.
     return STUB in own_bodies and own_bodies <= given_bodies
 
 

@@ -5,6 +5,10 @@ left out:
 
     CS 340/Section A/ada/answers/ex01.py  ->  CS 340, Section A, ada
     Monday/bo_ex01.py                     ->  Monday, bo
+
+A `NameReader` parses one part of a path. Its result's `person` is what is left without the exercise and such
+words: "bo" for `bo_ex01.py`, and "" for `answers`. `folded` puts a name in lower case with spaces for
+underscores, to compare spellings.
 """
 
 from collections.abc import Collection, Mapping, Sequence
@@ -14,7 +18,7 @@ from pathlib import PurePosixPath
 from exercises.grader.classroom.file_names import ENDINGS, EXERCISE, NameReader
 from exercises.grader.classroom.spelling import folded, spaced
 
-LONGEST_NAME = 100
+LONGEST_NAME = 100  # characters; anything longer isn't taken for a name
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,6 +71,7 @@ def read_trails(
         return files
 
     # "main" usually names nobody. But beside `ada/ex01.py`, `main/ex01.py` must be somebody's too.
+    # A folder counts as shared if it holds a file that has a trail, so it can't be that somebody's own.
     shared_folders = set(ignored_folders)
     for file in files:
         if file.trail:
@@ -109,7 +114,7 @@ def _with_fallback_trail(file: TrailedFile, shared_folders: Collection[PurePosix
         outermost_first.append(file.path)
 
     for path in outermost_first:
-        stem = ENDINGS.sub("", spaced(path.name))
+        stem = ENDINGS.sub("", spaced(path.name))  # with plain spaces, and without endings such as ".py"
         name = EXERCISE.split(stem)[0].strip(" _.+-")  # "main" of "main_ex01"
         if path in shared_folders or not name or not name.isprintable():
             continue

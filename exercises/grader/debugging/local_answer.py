@@ -1,6 +1,10 @@
 """Lets an answer run in this process, where a debugger can reach it. The grader never does that.
 
-dry_run.py and debug_run.py enter `answer_environment`, and create a `LocalAnswer` inside it.
+An answer is a learner's file. dry_run.py goes through a check once to list its steps, and debug_run.py does it
+again under the debugger. Both enter `answer_environment`, and create a `LocalAnswer` inside it.
+
+A `LoadedAnswer` executes the answer's file, and carries out a check's commands, such as a call. One command is
+the *crash test*, which runs a job function of the answer many times, with faults.
 """
 
 import random
@@ -38,6 +42,7 @@ def answer_environment(
             undo.callback(_restore, sys.modules, module, sys.modules.get(module))
 
         all_source = "\n".join([answer.source, *answer.helpers.values()])
+        # Replace what the answer may use, such as `breakpoint()`, `pdb.set_trace` and a notebook's `display`.
         for namespace, name, stand_in in stand_ins(all_source, on_breakpoint):
             undo.callback(_restore, namespace, name, namespace.get(name))
             namespace[name] = stand_in
@@ -77,10 +82,12 @@ class LocalAnswer(LoadedAnswer):
         self._job_name: str | None = None  # the job function's, once a crash test has begun
 
     def _run(self, function: Function, args: list[Any], options: dict[str, Any]) -> Any:
+        """Call a function of the answer through `wrap`. An argument can be a handle to one of its objects."""
         resolved = [self._resolve(arg) for arg in args]
         return self._wrap(function)(*resolved, **options)
 
     def _crash_test(self, order: dict[str, Any]) -> Any:
+        """Run the crash test with the arguments in `order`, and have it announce each of its runs."""
         self._job_name = order["function"]
         return super()._crash_test(order | {"before_run": self._begin_job_run})
 

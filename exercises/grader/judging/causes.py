@@ -1,7 +1,7 @@
 """Finds the obvious cause of a failed check, if it has one: an exception, or a forgotten `return`.
 
-A report starts with such a cause, and not with the check's promise. A learner whose `poll` crashes with a
-NameError needs to hear that, and nothing about leases. `check_loop.py` calls `cause_of` for each failure.
+A report starts with such a cause, and not with the rule that the check tests. A learner whose `poll` crashes
+with a NameError needs to know that, and nothing about leases. `check_loop.py` calls `cause_of` for a failure.
 """
 
 import ast
@@ -16,9 +16,10 @@ def cause_of(broken: Broken, lines: Sequence[str], solution: Sequence[str]) -> s
     """Return a sentence on a failure's obvious cause, an exception or a forgotten return; else "".
 
     Args:
-        broken: The failure.
-        lines: The learner's source.
-        solution: The solution's source. A function that returns nothing there needn't return anything here.
+        broken: The failure. `line` is the learner's line at which the last call ended, `gave_none` whether
+            that call returned None, `how` the kind of failure, and `got` what happened, in words.
+        lines: The lines of the learner's source.
+        solution: Those of the solution. A function that returns nothing there needn't return anything here.
     """
     line = broken.line
     if line is None:

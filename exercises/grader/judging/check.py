@@ -1,4 +1,13 @@
-"""Defines `Check` and the `@check` decorator: a requirement of an exercise, its points and its test."""
+"""Defines `Check` and the `@check` decorator: a requirement of an exercise, its points and its test.
+
+An exercise's checks.py uses it like this. The function calls the learner's code through the `Case`, and passes
+by returning:
+
+    @check(promise="Ids count up from J1.", task=1, points=2)
+    def first_id(case: Case) -> None:
+        queue = case.make("Queue")
+        case.same("job id", "J1", case.call("submit", queue, "submit", "mail"))
+"""
 
 import inspect
 from collections.abc import Callable
@@ -9,6 +18,7 @@ from exercises.grader.judging.case import Case
 LONGEST_PROMISE = 120
 
 Story = Callable[[Case], None]
+"""The function of a check."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -17,7 +27,8 @@ class Check:
 
     `needs` names the checks that must pass first; otherwise this check is skipped, not failed.
     `about` describes the check's scenario; it is the first line of the function's docstring.
-    `hidden` is the family of a check whose inputs are random for each run and never shown; see `Case.hide`.
+    `hidden` is empty, unless the check's inputs are random for each run and never shown. Then it's a name for
+    that family of inputs, which a report shows in their place.
     """
 
     name: str
@@ -52,8 +63,16 @@ def check(
 
     def make(function: Story) -> Check:
         about = (inspect.getdoc(function) or "").partition("\n")[0]
-        before = tuple(map(_name, needs))
-        return Check(function.__name__, promise, task, points, before, about, function, hidden)
+        return Check(
+            name=function.__name__,
+            promise=promise,
+            task=task,
+            points=points,
+            needs=tuple(map(_name, needs)),
+            about=about,
+            run=function,
+            hidden=hidden,
+        )
 
     return make
 

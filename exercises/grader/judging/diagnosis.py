@@ -4,7 +4,11 @@ Each misconception is known by the checks that it fails, and how it fails each; 
 an answer fails `late_report` as "accepted" and `old_token` as "accepted". A misconception that predicts just
 these two is an exact match. One that predicts only the first still fits: the answer has a second mistake.
 
-A diagnosis must never contradict the learner's own trace, so there is none rather than a guess.
+A diagnosis must never contradict what the learner sees in the report, so there is none rather than a guess.
+
+An *answer* is a learner's code. A `Misconception`, or *mistake*, has several variants in code, each a `Form`. A
+form's `fails` maps each check that it fails to a label for how, and `killed_by` names its *key check*, the one
+that shows it best. A *hidden* check has random inputs, so its report may have no script of calls to show.
 """
 
 from collections.abc import Sequence
@@ -15,7 +19,7 @@ from exercises.grader.judging.misconceptions import Form, Misconception
 from exercises.grader.judging.records import PAID_TWICE, CheckResult, Diagnosis, Verdict
 from exercises.grader.judging.syntax import bare_code
 
-LEAST_SIMILARITY = 0.6  # at which a mistake that doesn't fit is still named
+LEAST_SIMILARITY = 0.6  # if no mistake fits, the most similar one is named, from this `_similarity` on
 CONCLUSIVE = {Verdict.PASS, Verdict.FAIL, Verdict.SKIPPED}  # with any other verdict, no diagnosis is exact
 
 
@@ -131,6 +135,7 @@ def _diagnosis(
         sentence=chosen.mistake.sentence,
         check=_check_to_show(chosen, results),
         hints=chosen.mistake.hints,
+        # `rivals` are other mistakes that explain the failures just as well.
         exact=is_conclusive and not rivals and predicted == observed,
         against=tuple(sorted(passed_anyway)),
         rivals=tuple(f"{rival.mistake.title}. {rival.mistake.sentence}" for rival in rivals),

@@ -4,6 +4,8 @@ Broken     FAIL
 Hole       NOT_ATTEMPTED
 Stop       STOPPED
 Undecided  INCONCLUSIVE
+
+The *answer* is the learner's code that a check tests, and the *starter* is the file that they begin with.
 """
 
 from exercises.grader.judging.records import SourceLine

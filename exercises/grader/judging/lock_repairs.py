@@ -1,7 +1,10 @@
 """The repair for a class in which some methods lack the lock that the others take.
 
 A method's *guard* is the text by which it takes its lock: "with self._lock" for a block, or "@locked" for a
-decorator. `repairs.py` says how repairs are used.
+decorator.
+
+A repair changes a copy of a learner's code (the *answer*). If a failed check passes afterwards, the report can
+name that mistake. So a repair that guesses wrong only fails to help. `repairs.py` calls `lock_every_method`.
 """
 
 import ast

@@ -1,10 +1,13 @@
-"""Repairs for answers that keep jobs or leases in a heap or a sorted list. `repairs.py` says how they're used.
+"""Repairs for answers that keep jobs or leases in a heap or a sorted list.
 
 Each changes a syntax tree in place:
 
     mend_heaps        heappop(self._ready)          ->  heappop(_mended_heap(self._ready))
     LoopOverTheFront  if due and due[0] <= now:     ->  while due and due[0] <= now:
     insert_in_order   self._ready.append(job)       ->  insort(self._ready, job)
+
+A repair changes a copy of a learner's code (the *answer*). If a failed check passes afterwards, the report can
+name that mistake. So a repair that guesses wrong only fails to help. `repairs.py` calls them.
 """
 
 import ast

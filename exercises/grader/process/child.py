@@ -1,12 +1,18 @@
 """The answer's own process: takes the grader's commands from a pipe, and guards against the answer's tricks.
 
-Run as `python -m exercises.grader.process.child`. The grader writes one JSON command per line to its standard
-input, and reads replies from what was its standard output.
+The *answer* is a learner's file. The grader (`answer_process.py`) starts this module as `python -m
+exercises.grader.process.child`. It writes one JSON command per line to the standard input, and reads the
+replies from what was the standard output. A reply repeats its command's "number". `LoadedAnswer` carries the
+commands out, and `GuardedAnswer` overrides its methods.
 
-An answer may patch any module. So everything that is used after its first turn is bound by name at the start.
+An answer may patch any module. So the functions that are needed after it has run are imported by name, at the
+start.
 
-`answer_process.py` is the grader's side. To peek is to open the exercise's folder, which has the solution, or
-to create the kit's own queue. These guards stop accidents and lazy tricks; they are no sandbox.
+An answer *peeks* if it opens the exercise's folder, which has the solution, or creates the kit's own queue.
+These guards stop accidents and lazy tricks; they are no sandbox.
+
+In an exercise with threads, the *race finder* traces the answer's file to switch threads. It can't trace
+*foreign* code, such as a learner's other modules, so it has to be told when any runs.
 """
 
 import builtins
@@ -118,7 +124,7 @@ class GuardedAnswer(LoadedAnswer):
             if event == "exec" and self._is_foreign(args[0]):
                 self._has_foreign_code = True
                 self._race_control.has_untraced_code = True
-            elif caller.f_code.co_filename == self._path:
+            elif caller.f_code.co_filename == self._path:  # the answer itself compiles or executes code
                 self._race_control.has_untraced_code = True
 
     def _is_foreign(self, code: object) -> bool:
@@ -127,6 +133,7 @@ class GuardedAnswer(LoadedAnswer):
         return path.endswith(".py") and path != self._path and not path.startswith(KNOWN_ROOTS)
 
     def _refuse(self, *_: Any, **__: Any) -> None:
+        """Refuse a peek. The reply reports it, even if the answer catches the error."""
         self.peeked = True
         raise PermissionError("the exercise's own files are closed to answers, and so is the kit's queue")
 
@@ -145,6 +152,7 @@ def main() -> None:
     def on_grader_gone() -> None:
         """Clean up in place of a grader that has ended."""
         try:
+            # The mark identifies the processes that the answer has started.
             end_process_tree(settings["mark"], own_process)
             remove_tree(settings["working_folder"])
         finally:

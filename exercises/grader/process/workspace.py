@@ -1,4 +1,4 @@
-"""Creates the temporary folder in which an answer runs, and deletes it however the check ends."""
+"""Creates the temporary folder in which a learner's answer runs, and deletes it however the check ends."""
 
 import signal
 import tempfile

@@ -1,7 +1,9 @@
 """Tracks a learner's lessons, watched stories and missed questions, and picks the next lesson or exercise.
 
-`Progress` keeps a `Standing` as its `course`. An `Idea` is one topic of the course: a lesson, with its stories
-and exercises. A path is a selection of topics.
+`Progress` keeps a `Standing` as its `course`. An `Idea` is one topic of the course: a lesson with a `number`
+such as "02b", its exercises, and its stories, which are simulations that end with a question. A `CoursePath` is
+a selection of ideas, and `PATHS` has each by its name. A `Standing` is saved as JSON, so its fields can't be
+renamed.
 """
 
 import re
@@ -100,7 +102,7 @@ class Standing:
     def next_exercise(self, after: str, left: Collection[str]) -> str | None:
         """Return the exercise to do after `after`, among those `left`, or None. Names look like "ex03"."""
         current = idea_of(after)
-        # A path with only one exercise has none to go on with.
+        # A path that has only one exercise has none to go on with, so use the whole course.
         path = PATHS[WHOLE_COURSE] if self.chosen.one_exercise else self.chosen
         ideas = list(_ideas_after(path, current))
         if current is not None:

@@ -9,6 +9,13 @@ scheduler's work, so the state here needs no lock. It passes the turn on in thre
 
 A run can also end early, for example in a deadlock. Then `Scheduler.failure` is set, and each thread raises
 `Abort` on its next turn, until all have unwound.
+
+The threads call the learner's code, the *answer*, to look for races. Its locks and clocks are patched, so that
+they call `Thread.wait` and never really block. They find the calling thread in the global `CONTROL`. No real
+time passes in a wait: the scheduler adds to `CONTROL.skipped_seconds` instead.
+
+A *switch point* is an instruction of the answer that touches shared data, and reaching one is a *step*.
+`Condition.wait` sleeps on a lock of its own, which has `is_condition_waiter` set.
 """
 
 from _thread import allocate_lock, get_ident, start_new_thread
@@ -51,8 +58,8 @@ class Thread:
         self.wakeup = allocate_lock()  # released to give this thread the turn
         self.wakeup.acquire()
         self.is_done = False
-        self.is_muted = False
-        self.was_refused = False
+        self.is_muted = False  # `play.py` sets it while the thread's steps are to be ignored
+        self.was_refused = False  # a lock sets it when an acquire without waiting fails
 
         # Where it is in the answer's code. `scheduled_run.py` keeps these two up to date.
         self.line = 0

@@ -1,7 +1,14 @@
 """Tries the thread schedules of one race test in batches, and reports each outcome not seen before.
 
-It runs in the answer's process, for `service.py`. The grader judges the outcomes between batches, and stops
-asking for more once one is wrong. `planner.py` chooses the schedules.
+In a race test, several threads call one object of the learner's code, the *answer*. A *schedule* says in which
+order they run, and where they're interrupted (its `switches`). An `Outcome` is the result of one schedule:
+
+    calls     what each call returned or raised
+    end       None if the run finished; otherwise its "kind" is "deadlock" or "undecided"
+    sections  for each thread, the number of the critical section that each of its steps is in
+
+This runs in the answer's process, for `service.py`. The grader judges the outcomes between batches, and stops
+asking for more once one is wrong. `planner.py` chooses the schedules, simplest first.
 """
 
 from dataclasses import asdict, dataclass
@@ -12,7 +19,7 @@ from exercises.grader.races.play import Outcome, RaceRunner
 from exercises.grader.races.schedules import Bounds, Schedule
 
 MOST_NEW = 20  # outcomes in one batch
-MOST_ENDLESS_LOOPS = 3
+MOST_ENDLESS_LOOPS = 3  # the search ends after this many runs in which a thread seemed to loop forever
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,7 +27,7 @@ class Progress:
     """The result of one batch of schedules."""
 
     outcomes: list[Outcome]  # only the new ones
-    tried: dict[str, int]  # the fields of `Tried`, for the whole search so far
+    tried: dict[str, int]  # how many schedules of each kind the whole search has tried; see `Tried`
     done: bool
     nested: bool  # whether a thread has acquired a lock while holding another
 
@@ -36,7 +43,7 @@ class Exploration:
         self._endless_loops = 0
         self._has_nested_locks = False
         self._is_done = False
-        runner.warm_up(runner.threads)
+        runner.warm_up(runner.threads)  # a first run can do one-time set-up, so it's discarded
 
     def more(self, seconds: float) -> Progress:
         """Try more schedules, until `seconds` pass, `MOST_NEW` new outcomes are found or none is left."""
@@ -47,17 +54,19 @@ class Exploration:
             if outcome is None:
                 self._is_done = True
                 break
+            # An outer section is a critical section that leads straight into another.
             if any(outer_sections(sections) for sections in outcome.sections.values()):
                 self._has_nested_locks = True
             self._keep_if_new(outcome, new)
-            # A wait with a timeout can end in two ways, so run the schedule again and let it time out.
-            if outcome.has_timed_wait and outcome.end is None and len(outcome.schedule.switches) <= 1:
+            # A wait with a timeout can end in two ways, so run it again `impatient`, which makes it time out.
+            if outcome.has_timed_wait and outcome.end is None and _is_simple(outcome.schedule):
                 self._keep_if_new(self._runner.run(outcome.schedule, impatient=True), new)
             self._is_done = self._should_give_up(outcome)
         return Progress(new, asdict(self._planner.tried), self._is_done, self._has_nested_locks)
 
     def _run(self, schedule: Schedule) -> Outcome:
-        return self._runner.run(schedule, all_steps=len(schedule.switches) <= 1)
+        """Run a schedule. Of a simple one, record every step: the planner finds places to switch in them."""
+        return self._runner.run(schedule, all_steps=_is_simple(schedule))
 
     def _keep_if_new(self, outcome: Outcome, new: list[Outcome]) -> None:
         """Number an outcome, and add it to `new` unless an earlier run had the same results and end."""
@@ -71,7 +80,13 @@ class Exploration:
         """Return whether to end the search. Undecided runs are slow, and may leave threads that never end."""
         if outcome.end is None or outcome.end["kind"] != "undecided":
             return False
-        if not outcome.end["loop"]:
+        is_endless_loop = outcome.end["loop"]
+        if not is_endless_loop:  # some of the answer runs outside the scheduler's control
             return True
         self._endless_loops += 1  # another schedule may not loop
         return self._endless_loops >= MOST_ENDLESS_LOOPS
+
+
+def _is_simple(schedule: Schedule) -> bool:
+    """Return whether a schedule has at most one switch."""
+    return len(schedule.switches) <= 1

@@ -1,4 +1,8 @@
-"""The ungraded interview section after a pass: how a poll's cost scales, a checklist, follow-up questions."""
+"""The ungraded interview section after a pass: how a poll's cost scales, a checklist, follow-up questions.
+
+The *answer* is the learner's queue, which runs in another process. A `Workload` fills it there and counts the
+steps of a poll. Only a check can reach that process, through its `Case`, so the measurement runs as one.
+"""
 
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
@@ -13,10 +17,10 @@ from exercises.grader.lines import Line, wrapped
 
 WORKLOAD = "exercises.harness.queues.workloads.Workload"
 SIZES = (100, 1_000, 10_000)
-SECONDS = 15.0  # a submit that looks at every job needs some of them to fill the largest queue
-# Two thresholds for how many times the steps grow, with 100 times the jobs.
-HARDLY = 3
-WITH_THE_JOBS = 20
+SECONDS = 15.0  # the time limit; filling the largest queue takes seconds if each submit looks at every job
+# Thresholds for how many times more steps a poll takes in the largest queue than in the smallest.
+FLAT_BELOW = 3
+GROWING_FROM = 20
 METHOD = (
     "A step is a line of Python, or a comparison of priorities or times. "
     "Each number is the mean of up to 20 polls, with half of the jobs scheduled for later, "
@@ -67,21 +71,32 @@ def steps_per_poll(
         for jobs in SIZES:
             counted = case.call(f"poll among {jobs} jobs", workload, "steps_per_poll", jobs)
             if case.call("does it call SQLite?", workload, "calls_sqlite"):
-                raise Hole(IN_SQLITE)
+                raise Hole(IN_SQLITE)  # ends the check, with this text as its `reason`
             steps[jobs] = int(counted)
 
     # The measurement runs as the only check of a copy of the exercise, for 0 points.
     counting = replace(
         exercise,
-        checks=(Check("steps_per_poll", "", exercise.tasks[0].number, 0, (), "", count),),
+        checks=(
+            Check(
+                name="steps_per_poll",
+                promise="",
+                task=exercise.tasks[0].number,
+                points=0,
+                needs=(),
+                about="",
+                run=count,
+            ),
+        ),
         misconceptions=(),
         threads=False,
         limits=replace(exercise.limits, call_seconds=SECONDS, total_seconds=SECONDS),
     )
+    # `copies=False` skips the test for a copied solution, which this answer has passed already.
     (ended,) = runner.run(counting, answer, path, copies=False, helpers=helpers).checks
-    if ended.verdict is Verdict.INCONCLUSIVE:
+    if ended.verdict is Verdict.INCONCLUSIVE:  # it ran out of time
         return steps, f"Filling the queue and polling took over {SECONDS:g} s. How much work is one submit?"
-    if ended.got and not ended.reason:
+    if ended.got and not ended.reason:  # a call raised, and `got` has the error
         return steps, f"Your code raised {ended.got}"
     return steps, ended.reason
 
@@ -97,9 +112,9 @@ def _growth(steps: Mapping[int, int], problem: str) -> Iterator[Line]:
 
 def _verdict(times: float) -> str:
     measured = f"With 100 times the jobs, a poll takes {times:.1f} times the steps."
-    if times < HARDLY:
+    if times < FLAT_BELOW:
         return f"{measured} It hardly grows, as with a heap or an index."
-    if times >= WITH_THE_JOBS:
+    if times >= GROWING_FROM:
         return f"{measured} It grows with the queue. That's a fine start: be ready to say how you'd improve it."
     return measured
 

@@ -3,6 +3,10 @@
 A report has three parts: a line with the score; the problem to work on next (`problem.py`), or why the solution
 works; and a footer with the points by task and what to type next. Each `Line` has a tone, which a terminal can
 show as colour.
+
+The *answer* is the learner's file. Of the checks that didn't pass, a report explains one, the `reported_check`.
+Its *trace* is the calls that it made, which `story` formats. The *diagnosis* names a known mistake that
+explains the failures; its `rivals` are others that fit just as well.
 """
 
 from collections.abc import Iterator
@@ -27,7 +31,10 @@ EXPLAINED = {
 
 
 def opening(exercise: Exercise, answer: AnswerFile, *, fresh: bool) -> list[Line]:
-    """Return the lines that introduce an exercise: its summary and tasks, its files, and the next command."""
+    """Return the lines that introduce an exercise: its summary and tasks, its files, and the next command.
+
+    `fresh` says that the answer's file has just been created.
+    """
     kept = "" if fresh else "  (already existed and stays as it is; `jobkit reset` starts again)"
     tasks = [Line(f"  Task {task.number}: {task.title} ({task.points} points)") for task in exercise.tasks]
     return [
@@ -69,7 +76,7 @@ def lines(
         footer += _next_commands(result, exercise, every=every)
     if result.passed:
         return [*header, *_passed(exercise), *footer]
-    room = None if every else MOST_LINES - len(header) - len(footer)
+    room = None if every else MOST_LINES - len(header) - len(footer)  # the lines left for the problem
     return [*header, *problem_lines(result, exercise, room, hints=hints), *footer]
 
 

@@ -1,6 +1,10 @@
 """Verifies an exercise's files without running any: nothing is missing, and the texts agree with each other.
 
 Each public function yields a sentence for each problem that it finds. `verify.py` calls them.
+
+The *starter* is the file that a learner begins with, and a *hole* in it is a `raise NotImplementedError`. The
+*alternatives* are right answers besides solution.py. A *misconception* is a known mistake from mutants.toml,
+and a *scenario* is a simulation on the board.
 """
 
 import ast
@@ -9,7 +13,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from exercises.grader.judging.catalogue import Exercise, check_files, folders, own_folder
-from exercises.grader.judging.misconceptions import FILE
+from exercises.grader.judging.misconceptions import FILE as VERDICTS_FILE
 from exercises.grader.judging.syntax import parse
 from exercises.grader.verify import verify_flaws
 from jobqueue.simulation import SCENARIOS
@@ -33,7 +37,9 @@ def file_problems(exercise: Exercise) -> Iterator[str]:
     yield from (f"{name} is missing" for name in sorted(missing))
     if not is_teachers_own:
         checks = {path.name for path in check_files(exercise.folder)}
-        yield from (f"{name} does not belong here" for name in sorted(present - wanted - checks - {FILE}))
+        yield from (
+            f"{name} does not belong here" for name in sorted(present - wanted - checks - {VERDICTS_FILE})
+        )
         if len(exercise.alternatives()) < FEWEST_ALTERNATIVES:
             yield f"there are fewer than {FEWEST_ALTERNATIVES} right answers that are built otherwise"
         if len(exercise.misconceptions) < FEWEST_MISCONCEPTIONS:
@@ -42,7 +48,10 @@ def file_problems(exercise: Exercise) -> Iterator[str]:
 
 
 def _reference_problems(exercise: Exercise, root: Path | None) -> Iterator[str]:
-    """Yield a message for each scenario or exercise that is named and doesn't exist."""
+    """Yield a message for each scenario or exercise that is named and doesn't exist.
+
+    The exercises that exist are those in `root`; with None, the kit's and the teacher's own.
+    """
     scenarios = {"exercise.toml": exercise.scenario, **exercise.scenarios}
     scenarios |= {mistake.id: mistake.scenario for mistake in exercise.misconceptions}
     for where, scenario in scenarios.items():

@@ -2,6 +2,11 @@
 
 Each variant (`Form`) of each mistake is built into the solution, and graded like a learner's answer. Both
 `mistake_problems` and `verdicts_problems` do that; the second gets its results from the cache.
+
+    killed_by   the check that a variant must fail; if it passes, the variant *survives*
+    happy_path  the exercise's basic check, which a mistake's first variant must still pass
+    Written     a variant's record in verdicts.toml: how it fails each check, and the start of its report
+    Text        a source to grade; if it names some checks, only those run, and the others count as passed
 """
 
 import difflib
@@ -13,7 +18,8 @@ from typing import NamedTuple
 from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.diagnosis import diagnose
-from exercises.grader.judging.misconceptions import FILE, Form, Misconception, Written
+from exercises.grader.judging.misconceptions import FILE as VERDICTS_FILE
+from exercises.grader.judging.misconceptions import Form, Misconception, Written
 from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.reports import report
 from exercises.grader.verify.grading_pool import Text, graded
@@ -76,16 +82,24 @@ def verdicts_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[st
         found = found_verdicts(exercise, quick=quick)
     except BadExerciseError:
         return  # an edit doesn't apply, which `mistake_problems` reports
-    path = exercise.folder / FILE
+    path = exercise.folder / VERDICTS_FILE
     written = path.read_text(encoding="utf-8") if path.is_file() else ""
     if found == written:
         return
     changes = difflib.unified_diff(
-        written.splitlines(), found.splitlines(), f"{FILE}, as written", f"{FILE}, as found", n=2, lineterm=""
+        written.splitlines(),
+        found.splitlines(),
+        f"{VERDICTS_FILE}, as written",
+        f"{VERDICTS_FILE}, as found",
+        n=2,
+        lineterm="",
     )
     shown = list(islice(changes, MOST_DIFF_LINES))
     yield "\n".join(
-        [f"{FILE} says something else; if that is wanted: jobkit verify {exercise.short} --write", *shown]
+        [
+            f"{VERDICTS_FILE} says something else; if that is wanted: jobkit verify {exercise.short} --write",
+            *shown,
+        ]
     )
 
 

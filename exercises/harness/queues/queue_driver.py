@@ -8,7 +8,17 @@ is the expected one. That is passed as `gives`, which is what follows the arrow 
 
 The first adds "0.0 s  A polls, lease 10 s -> J1, token J1:1" to the trace.
 
-This module knows all methods that the exercises' queues have, but no particular exercise.
+The answer is the learner's code, and the trace is the list of steps that a report shows. This module knows all
+methods that the exercises' queues have, but no particular exercise. From `Driver` it inherits:
+
+    call(words, method, ...)  calls the answer and adds `words` to the trace; `tell` formats the result
+    has(record, wanted)       fails the check unless a result has these field values
+    glance(method, ...)       returns a result's fields, without a step in the trace
+    declared                  what the exercise asks for, such as the name of its refusal's `error`
+
+`case.same` fails the check unless two values are equal, and `case.broken` always does. Both raise `Broken`,
+with a label (`how`) by which the diagnosis tells known mistakes apart. Each exercise's verdicts.toml records
+these labels, so after changing one, run `jobkit verify --write`.
 """
 
 from collections.abc import Callable, Sequence
@@ -32,19 +42,19 @@ from exercises.harness.driver import (
 from exercises.harness.queues.queue_words import (
     attempt_of,
     attempts_in_words,
-    in_sight,
     in_words,
     lease_words,
-    like,
+    near_misses,
     quoted,
     several,
+    token_words,
     until_in_words,
 )
 
 # The ways in which a check of a queue can fail, beside those that every exercise knows.
 TOKEN_AGAIN = "token again"  # noqa: S105  a way to fail
 TOKEN_AGAIN_FOR_ONE_WORKER = "token again for one worker"  # noqa: S105  a way to fail
-TOO_LATE = "too late"  # the error text of a failure report that must be refused
+TOO_LATE = "too late"  # no label: the error text of a failure report that must be refused
 A_NEW_END = "a new end"  # a renewal that must be refused returns an expiry time
 
 MADE_UP = "please"  # the token of somebody to whom no job was handed out
@@ -87,7 +97,8 @@ class QueueDriver(Driver):
                 options = f", {declared.settings_class}({', '.join(f'{n:_}' for n in self.settings.values())})"
             case.retell((*case.trace, self.words(f"{declared.name}(clock{options})")))
         self.lease_millis = 10_000 if declared.clock else None  # without a clock, leases have no length
-        self.wrong_choice: Callable[[str, Any], str] = lambda *_: ""  # says why a poll's job is the wrong one
+        # An exercise can replace this. It gets the right job's id and the polled one, and returns a label.
+        self.wrong_choice: Callable[[str, Any], str] = lambda *_: ""
         # By name. With "somebody", a script reports on a job without ever having polled.
         self.leases = {"somebody": HeldLease("J1", MADE_UP, "somebody")}
         self._ends: dict[str | None, Any] = {}  # the expiry times of renewed leases, by token
@@ -157,8 +168,11 @@ class QueueDriver(Driver):
     def complete(
         self, held: str | HeldLease, job: str = "", by: str = "", *, gives: Outcome = "accepted"
     ) -> None:
-        """Complete the lease's job, or `job`, with the lease's token. Require `gives`: accepted or refused."""
-        held, job_id, words = self._report("completes", held, job, by)
+        """Complete the lease's job, or `job`, with the lease's token. Require `gives`: accepted or refused.
+
+        `by` names the worker in the trace, if it isn't the one that got the lease.
+        """
+        held, job_id, words = self._prepare_report("completes", held, job, by)
         if refusal := expected_refusal(gives):
             effect = partial(self._effect_on, job_id, stays=refusal.status, becomes="SUCCEEDED")
             self.refuses(words, "complete", job_id, held.token, error=self.declared.error, effect=effect)
@@ -173,7 +187,7 @@ class QueueDriver(Driver):
         held = self.find(held)
         report = getattr(self, method)
         lease_length = (60_000,) if method == "renew" else ()
-        for token in like(held.token or ""):
+        for token in near_misses(held.token or ""):
             report(HeldLease(held.job_id, token, held.worker_id), *lease_length, gives=gives)
         refusal = expected_refusal(gives)
         if refusal and refusal.status == "RUNNING":
@@ -197,7 +211,7 @@ class QueueDriver(Driver):
         **more: bool,
     ) -> None:
         """Fail the lease's job, or `job`, with the lease's token. Require `gives`: accepted or refused."""
-        held, job_id, words = self._report("fails", held, job)
+        held, job_id, words = self._prepare_report("fails", held, job)
         if refusal := expected_refusal(gives):
             effect = partial(self._effect_of_late_fail, job_id, stays=refusal.status)
             self.refuses(words, "fail", job_id, held.token, TOO_LATE, error=self.declared.error, effect=effect)
@@ -211,7 +225,7 @@ class QueueDriver(Driver):
         self, held: str | HeldLease, lease_millis: int, *, job: str = "", gives: int | Outcome = "whatever"
     ) -> None:
         """Renew a lease. `gives` is the required new expiry time, "whatever" for any, or a refusal."""
-        held, job_id, words = self._report("renews", held, job)
+        held, job_id, words = self._prepare_report("renews", held, job)
         words += f" for {lease_millis / 1_000:g} s"
         renew = partial(self.call, words, "renew", job_id, held.token, lease_millis, tell=until_in_words)
         if isinstance(gives, int):
@@ -317,11 +331,13 @@ class QueueDriver(Driver):
         """Return the held lease of this name."""
         return self.leases[held] if isinstance(held, str) else held
 
-    def _report(self, verb: str, held: str | HeldLease, job: str, by: str = "") -> tuple[HeldLease, str, str]:
+    def _prepare_report(
+        self, verb: str, held: str | HeldLease, job: str, by: str = ""
+    ) -> tuple[HeldLease, str, str]:
         """Return the lease, the job id and the trace text for a complete, fail or renew call."""
         held = self.find(held)
         job_id = job or held.job_id
-        return held, job_id, f"{by or held.worker_id} {verb} {job_id} with token {in_sight(held.token)}"
+        return held, job_id, f"{by or held.worker_id} {verb} {job_id} with token {token_words(held.token)}"
 
     def _same_in_order(self, what: str, wanted: list[Any], got: Any) -> None:
         """Require two lists to be equal, with a failure label for a wrong order or for extra items."""
@@ -343,7 +359,11 @@ class QueueDriver(Driver):
 
     # -- what a call did that should have been refused, but raised nothing ------------------------------------
     # The job is viewed only after such a call, because a view before it could expire a lease. `stays` is the
-    # status that the job must keep.
+    # status that the job must keep. The result is one of these:
+    #   ACCEPTED  the call took effect
+    #   SILENT    it changed nothing
+    #   CHANGED   it did something else
+    #   NO_ERROR  what it did can't be seen
 
     def _effect_on(self, job_id: str, *, stays: str, becomes: str) -> How:
         """Judge by the job's status. `becomes` is the one that an accepted call gives it."""

@@ -1,4 +1,8 @@
-"""Formats queue values (lists, leases, attempt histories) for a check's trace, and makes near-miss tokens."""
+"""Formats queue values (lists, leases, attempt histories) for a check's trace, and makes near-miss tokens.
+
+The trace is the list of steps that a report shows. The values come from a learner's queue, so they can be of
+any type. A dataclass of the learner's arrives as a record, with its values in `fields`.
+"""
 
 import re
 from collections.abc import Sequence
@@ -9,20 +13,20 @@ from exercises.harness.driver import seconds
 _NAME = re.compile(r"\w+")
 
 
-def like(token: str) -> tuple[str, ...]:
+def near_misses(token: str) -> tuple[str, ...]:
     """Return near misses of a token: empty, truncated, extended, with swapped case, and padded with a space.
 
-    >>> like("J1:1")
+    >>> near_misses("J1:1")
     ('', 'J1:', 'J1:11', 'j1:1', ' J1:1', 'J1:1 ')
     """
     misses = ("", token[:-1], token + token[-1:], token.swapcase(), f" {token}", f"{token} ")
     return tuple(miss for miss in dict.fromkeys(misses) if miss != token)
 
 
-def in_sight(token: str | None) -> str:
+def token_words(token: str | None) -> str:
     """Format a token for a trace, with quotes if it is empty, or starts or ends with whitespace.
 
-    >>> in_sight("J1:1"), in_sight("J1:1 "), in_sight("")
+    >>> token_words("J1:1"), token_words("J1:1 "), token_words("")
     ('J1:1', "'J1:1 '", "''")
     """
     return token if token and not re.search(r"^\s|\s$", token) else repr(token)

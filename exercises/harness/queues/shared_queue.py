@@ -1,4 +1,12 @@
-"""Drives a thread-safe queue from a single thread, to check its behaviour without races."""
+"""Drives a thread-safe queue from a single thread, to check its behaviour without races.
+
+The queue is a learner's answer to ex06. Each method of a `QueueDriver` is one step of a check: it calls the
+answer, and fails the check unless the result is what `gives` says, such as "accepted" or `("refused",
+"RUNNING")`. `held` is a lease, or the name of the worker that got it. `broken_as` adds words to a failure's
+label, by which the diagnosis tells known mistakes apart.
+
+The *oracle* is a simple, correct queue. Random scripts run on both it and the answer, through `FollowedAlone`.
+"""
 
 from contextlib import AbstractContextManager, nullcontext
 from functools import partial
@@ -12,13 +20,17 @@ from exercises.harness.queues.queue_driver import MADE_UP, QueueDriver
 from exercises.harness.queues.queue_scripts import Kind
 from exercises.harness.queues.queue_words import lease_words
 
-KIND = "SharedQueue"
-ERROR = "StaleTokenError"
+KIND = "SharedQueue"  # the name of the class that the learner writes
+ERROR = "StaleTokenError"  # what it raises to refuse a report
+# The fields of a view and of a lease that are compared with the oracle's.
 VIEW = ("status", "attempts", "last_error")
 LEASE = ("attempt", "type", "payload", "worker_id")
 QUEUE = AnswerClass(KIND, error=ERROR, view=VIEW, lease=LEASE)
 new_oracle = partial(Oracle, leases=False, keeps_place=True)
-DRAWN = Kind(new_oracle, {"poll": 6, "complete": 2, "fail": 4, "view": 2, "counts": 2, "submit": 1}, leases=())
+# How random scripts are drawn: each action with its weight. There are no lease lengths, since none expires.
+DRAWN = Kind(
+    new_oracle, acts={"poll": 6, "complete": 2, "fail": 4, "view": 2, "counts": 2, "submit": 1}, leases=()
+)
 
 
 class SharedQueue(QueueDriver):
@@ -49,6 +61,7 @@ class SharedQueue(QueueDriver):
             super().fail(held, *args, gives=gives, **more)
 
     def _labelled(self, method: str, held: str | HeldLease, gives: Any) -> AbstractContextManager[None]:
+        """Return a block that labels a failure, as in "complete with a made-up token while RUNNING"."""
         if gives == "accepted":
             return nullcontext()
         token = self.find(held).token
@@ -58,12 +71,13 @@ class SharedQueue(QueueDriver):
             whose = "a token of a hand-out"
         else:
             whose = "a token like one of a hand-out"
-        status = gives[1]
+        _refused, status, *_ = gives
         return broken_as(f"{method} with {whose} while {status}")
 
     def differ(self, *leases: str | HeldLease) -> None:
         """Require that no token appears twice."""
         *others, last = map(self.find, leases)
+        # The earlier lease with the same token as the last one; without any, the last one itself.
         before = next((other for other in others if other.token == last.token), last)
         job = "same job" if before.job_id == last.job_id else "another job"
         worker = "same worker" if before.worker_id == last.worker_id else "another worker"

@@ -1,7 +1,19 @@
 """Drives the answer to ex12: a queue with request keys, and a payment receiver whose store can lose power.
 
-Each public method of `Shop` is a step of ex12's scripts; scripts.py explains their syntax and `gives`. A token
-such as "J1:2" is a job's id and the number of its hand-out.
+The answer is the learner's code. Its `KeyedQueue` must recognise a repeated submit, and its `Receiver` must
+book each payment once, although a job can be delivered twice. The receiver keeps its state in a `Store`, which
+the exercise gives, and whose next commit can be made to raise.
+
+Each public method of `Shop` is a step of the scripts in ex12's exercise.toml. `gives` is the result that the
+step must have, or else the check fails. A token such as "J1:2" is a job's id and the number of its hand-out.
+
+A `Driver` creates one object of the answer and calls it. Each call adds its `words` to the trace that a report
+shows:
+
+    step       calls a declared `Method`, and requires the result `gives`
+    ask, call  return the result unchecked; `tell` formats it for the trace
+    refuses    requires an error; if none comes, `effect` returns a label (`How`) for what happened instead
+    loop       makes many calls as one step: for "each" waiting job, or a number of "times", with {} counting up
 """
 
 from contextlib import suppress
@@ -14,10 +26,11 @@ from exercises.harness.driver import AnswerClass, Driver, Method
 from exercises.harness.queues.queue_words import several
 
 CONFLICT = "RequestKeyConflictError"
-QUEUE = AnswerClass("KeyedQueue", (Method("waiting()", "who waits?", "waiting"),))
+QUEUE = AnswerClass("KeyedQueue", (Method("waiting()", words="who waits?", returns="waiting"),))
 DELIVERY = "{job} is delivered, token {token}: {account} {amount:+}"
-HANDLE = Method("handle(job, token, account, amount)", DELIVERY, "answer")
-BALANCE = Method("balance(account)", "what is in {account}'s account?", "balance")
+HANDLE = Method("handle(job, token, account, amount)", words=DELIVERY, returns="answer")
+BALANCE = Method("balance(account)", words="what is in {account}'s account?", returns="balance")
+# Creating one of these in the answer's process simulates a restart: new string hashes, and emptied globals.
 _RESTART = "exercises.harness.new_process.Restart"
 RECEIVER = AnswerClass("Receiver", (HANDLE, BALANCE))
 
@@ -46,7 +59,11 @@ class Shop:
     def submit(
         self, key: str, type: str = "pay", payload: str = "Ada 30", tenant: str = "shop", *, gives: str = ""
     ) -> None:
-        """Submit a job with a request key. `gives` is the required id, with a + for a replay, or "refused"."""
+        """Submit a job with a request key, and require the result `gives`.
+
+        "J1" requires a new job with that id, and "J1+" a replay of J1's submit. "refused" requires the
+        conflict error, and "" only that nothing is raised.
+        """
         words = f"{tenant} submits {key}: {type} {payload}".rstrip()
         request = ["submit_once", key, type, payload]
         if tenant != "default":  # otherwise the answer's default has to do
@@ -54,7 +71,8 @@ class Shop:
         if gives == "refused":
             before = self.case.glance(self._queue.object, "waiting")
 
-            def effect() -> How:  # treated as a repeat, or as a new job
+            def effect() -> How:
+                """Return ACCEPTED if the submit was taken for a repeat, and CHANGED if it made a new job."""
                 same = self.case.glance(self._queue.object, "waiting") == before
                 return How.ACCEPTED if same else How.CHANGED
 
@@ -91,11 +109,12 @@ class Shop:
             self._receiver.ask(*delivery, expected="an answer")
         elif isinstance(gives, int):
             self._receiver.step(*delivery, gives=gives)
-        else:
+        else:  # ("refused", the error's name)
             receiver = self._receiver.object
             before = self.case.glance(receiver, "balance", account)
 
             def effect() -> How:
+                """Return SILENT if the delivery has left the balance alone, and ACCEPTED if it was booked."""
                 same = self.case.glance(receiver, "balance", account) == before
                 return How.SILENT if same else How.ACCEPTED
 
@@ -123,7 +142,8 @@ class Shop:
     def tries(self, token: str, account: str, amount: int, when: str) -> None:
         """Deliver a job that should change no balance, with a power cut set. Ignore the result."""
         self.cut_power(when)
-        with suppress(Broken):  # a receiver that writes nothing doesn't notice
+        # If the receiver commits, the power cut raises, which would fail the check with `Broken`.
+        with suppress(Broken):
             self.handle(token, account, amount)
         self._store.call("the power won't fail any more", "cut_power", "", tell=lambda _: "done")
 
@@ -142,6 +162,7 @@ class Shop:
 
 
 def _submission(found: Any) -> str:
+    """Format a submit's result for the trace, such as "J1, new" or "J1, there before"."""
     fields = getattr(found, "fields", {})
     old = {"True": "there before", "False": "new"}.get(repr(fields.get("replayed")), "")
     return f"{fields.get('job_id')}, {old}".rstrip(", ") if fields else repr(found)
