@@ -1,7 +1,7 @@
 """Imports the kit's packages from the kit, before a learner's file of the same name can take their place.
 
 A kernel looks in the notebook's folder before it looks at what is installed, and `exercises.py` is a natural
-name for a file there.
+name for a file there. Importing this module does the work.
 """
 
 import sys

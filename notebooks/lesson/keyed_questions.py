@@ -7,6 +7,9 @@ write the question out in the cell, with a function that computes the answer:
     compare(box)
 
 `released.py` makes `predict` return a `KeyedBox` for such a call.
+
+A `Box` is a question in a notebook, and keeps the learner's latest guess in `said`. A `Shown` is a cell's
+output, as HTML and as text.
 """
 
 from collections.abc import Callable, Iterable, Mapping
@@ -60,7 +63,7 @@ class KeyedBox(Box):
             return _reply_card(self.question, f"Run the cells above first: {missing.name} is not there yet.")
         if self.said is None:
             return _reply_card(self.question, f"No guess yet. The answer is {answer}.")
-        if squeezed(self.said) == squeezed(answer):
+        if squeezed(self.said) == squeezed(answer):  # ignoring spaces and case
             return _reply_card(self.question, f"✓ You said {self.said}, and so it is.", right=True)
         why = self.why.get(self.said, self.why.get("", ""))
         sentences = [f"✗ You said {self.said}.", why, f"The answer is {answer}."]

@@ -5,6 +5,10 @@
 The left half comes from the log alone (`job_lanes.py`). The right half has a row for each *actor* that the cell
 names: a worker, or a receiver such as a bank. A learner can edit the cells above, so this module corrects what
 the cell claims about a worker wherever the log contradicts it. `scene_parts.py` draws the rows.
+
+A worker's state is a key of `WORKER_STATES`: idle, polls, working, reports, failed, frozen, crashed or zombie.
+A *zombie* still works on a job whose lease has expired. In the `Timeline` that is made from the log, `bars` has
+one `Attempt` for each hand-out.
 """
 
 from collections.abc import Mapping, Sequence
@@ -60,8 +64,8 @@ def scene(
 def _claims_by_name(others: Mapping[str, str | Sequence[str]], history: Timeline) -> dict[str, Claim]:
     """Return the claim about each actor, under the names that the workers have in the log.
 
-    A worker that the learner renamed takes the part of one that should have had a job and never did.
-    Any other worker is added while it holds a job.
+    Say the cell claims `A="working"`, but the learner has changed the poll above, so the log has only "Ada".
+    Then Ada gets A's claim. Any other worker of the log is added while it holds a job.
     """
     logged = list(dict.fromkeys(attempt.worker for attempt in history.bars))
     unclaimed = [worker for worker in logged if worker not in others]

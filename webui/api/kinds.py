@@ -4,6 +4,8 @@ Both are in one place, so that the OpenAPI document can't drift from the validat
 `TypeError`, a wrong value a `ValueError`, each naming the field, as everywhere in the library.
 `problems.py` turns the first into a 400 and the second into a 422. Values come from `bodies.parse`, so a number
 arrives as `Digits`, its source text. A new type needs only the two methods of `Kind`.
+
+A malformed id, instant or choice counts as a wrong type, and so does a number that isn't whole.
 """
 
 import re

@@ -1,4 +1,8 @@
-"""Keeps a worker's claim open until there is a job, so that an idle worker needn't ask again and again."""
+"""Keeps a worker's claim open until there is a job, so that an idle worker needn't ask again and again.
+
+A *claim* is a worker's HTTP request for jobs. `Service` is what the server's requests share: the queue, and a
+limited number of places for claims that wait.
+"""
 
 import selectors
 import socket
@@ -21,7 +25,7 @@ def long_poll(service: Service, poll: Callable[[], list[Lease]], wait_millis: in
     leases = poll()
     if leases or not wait_millis:
         return leases
-    if not service.claims.enter():
+    if not service.claims.enter():  # all places are taken
         return []
     try:
         return _wait_for_leases(service, poll, wait_millis)

@@ -3,6 +3,10 @@
 It checks in two rounds. First each field is parsed by itself. Then the classes of the settings check how the
 values fit together. Their errors begin with a setting's name, as in "cycle: ...", and that name decides which
 field shows the message.
+
+The *free lab* is a simulation that users set up themselves, and a `Recipe` is all that is needed to play it.
+The form has the queue's rules, a seed, and a `Table` of rows each for tasks, workers, outages and durations.
+`parse` returns the values by setting, and the errors by field.
 """
 
 from collections.abc import Mapping

@@ -1,10 +1,14 @@
 """Decides what a story's stage shows: which rows, labels and scales. So nothing shifts during playback.
 
-`plan_of` looks at the whole story in advance, and returns one flat dict. `payload.py` sends it to the page, and
-`static/js/stage/` reads its keys by name. One function below fills in each region of the stage.
+A *story* is a simulation, and the *stage* is its animated picture on the board. `plan_of` looks at the whole
+story in advance, and returns one flat dict. `payload.py` sends it to the page, and `static/js/stage/` reads its
+keys by name. One function below fills in each region of the stage.
 
-A *move* is one thing that happens, as a dict such as `{"kind": "lease", "job": "J1", ...}`. A *guide* is a
-story's question and captions. It says what the story is about; without one, that is guessed from the moves.
+    move   one thing that happens, as a dict such as `{"kind": "lease", "job": "J1", ...}`
+    run    the moves of one queue, each with its instant; a story can show two queues
+    twin   a second story that plays below the first, for comparison
+    guide  a story's question and captions; it says what the story is about, or else that is guessed
+    band   a priority class: "H", "N" or "L"
 """
 
 from collections.abc import Sequence
@@ -72,13 +76,13 @@ def _survey(stories: Sequence[Animation]) -> Survey:
     bands = [band for band in BANDS if band in used_bands]
     costs = {job.get("cost", 1) for job in jobs}
     return Survey(
-        stories,
-        scenario,
-        runs,
-        moves,
-        jobs,
-        tenants,
-        bands,
+        stories=stories,
+        scenario=scenario,
+        runs=runs,
+        moves=moves,
+        jobs=jobs,
+        tenants=tenants,
+        bands=bands,
         has_costs=len(costs) > 1 or any(has_credit(story.scenario) for story in stories),
         subject=guide.subject if guide else _guess_subject(scenario, tenants, bands),
         # If a story follows all of its jobs, none stands out.
@@ -133,13 +137,16 @@ def _plan_queue(survey: Survey) -> dict[str, object]:
     """Return the queue's half of the stage: its rows of ready jobs, and its time scales."""
     guide = survey.scenario.guide
     rows = _ready_rows(survey)
-    shows_cycle = "band" in rows[0] and survey.stories[0].is_of_recipe
+    has_band_rows = "band" in rows[0]
+    # A mission, or the recording of a learner's queue, isn't played from a recipe, and shows no cycle.
+    shows_cycle = has_band_rows and survey.stories[0].is_of_recipe
     has_limits = any(Promises.of(story.scenario).has_limits for story in survey.stories)
     return {
         "rows": rows,
         "cycle": cycle_of(survey.scenario) if shows_cycle else "",  # the bands' turns, such as "HHHNNL"
         "holds": survey.has_move("pause") or has_limits,  # whether ready jobs can be held back
         "shelf": delay_scale(survey.runs),  # the scale of the jobs that aren't due yet
+        # The scale of the followed jobs' waits, in milliseconds; with 0 they aren't drawn.
         "wait": longest_wait(survey.runs, survey.followed) if guide and guide.follow_as else 0,
     }
 

@@ -2,6 +2,9 @@
 
 The benchmarks are in `webui/bench/`. Each part prints its table as soon as it has run, and adds its figures to
 `report`, which is what --json writes.
+
+A `Race` is one benchmark that several queues run in turn. The module `races` makes them, and `run` measures
+one.
 """
 
 import json

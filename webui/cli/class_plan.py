@@ -92,7 +92,7 @@ def plan_grading(options: GradeOptions, exercises: Mapping[str, Exercise]) -> Pl
 
     gradebook = None
     if options.gradebook:
-        export = matched[0]
+        export = matched[0]  # `rosters` has the gradebook first
         book = _choose_columns(download, export.roster, options, exercises)
         gradebook = PlannedGradebook(book, export.matches)
 
@@ -177,6 +177,7 @@ def _refuse_rare_exercises(book: Gradebook, download: SortedDownload) -> None:
         usual = max(counts[name] for name in column.exercises)
         for name in column.exercises:
             is_rare = counts[name] < usual / 2
+            # If the column's maximum equals its exercises' points, they were all meant to count.
             if is_rare and column.maximum != book.total(column):
                 raise ExerciseError(
                     f"Only {counts[name]} of {usual} learners handed in {short_name(name)}. Was it assigned? "

@@ -1,4 +1,8 @@
-"""The commands `jobkit lab` and `jobkit board`: they serve the board, with the lessons or with a live queue."""
+"""The commands `jobkit lab` and `jobkit board`: they serve the board, with the lessons or with a live queue.
+
+The *board* is the kit's web application. A *live queue* is a real one, which workers reach through the HTTP
+API. The *work folder* is the one that holds the learner's `answers/` (`FOLDER`); `workplace()` finds it.
+"""
 
 import tempfile
 from collections.abc import Iterator, Mapping
@@ -183,7 +187,7 @@ def _board(
     """Serve the board until the end of the block; yield its address. `work` is the folder of `answers/`."""
     if not host.strip():
         raise click.ClickException("--host: is empty; leave it out, or name an address of this machine.")
-    stop_politely()
+    stop_politely()  # `kill` and a closed terminal then act like Ctrl-C, so the blocks clean up
     try:
         sock = listen(host, port)
     except PortTakenError as error:

@@ -28,7 +28,7 @@ def solution(context: click.Context, name: str | None, other: int | None) -> Non
     progress = Progress.read(workplace())
     state = progress.exercises.get(exercise.id, ExerciseProgress())
     warn(progress.warning)
-    refuse_in_rehearsal(progress, exercise, "solution")
+    refuse_in_rehearsal(progress, exercise, "solution")  # raises while a --no-hints clock runs
     if not state.has_passed:
         show(_what_is_missing(exercise, state))
         context.exit(1)
@@ -46,7 +46,7 @@ def solution(context: click.Context, name: str | None, other: int | None) -> Non
 def _what_is_missing(exercise: Exercise, state: ExerciseProgress) -> list[Line]:
     """Return the lines for a learner who hasn't passed yet: their points, and what to do next."""
     head = f"The solution is shown once all checks pass: {state.best} of {exercise.points} points so far."
-    if state.check is None:
+    if state.check is None:  # no failed check is recorded
         advice = f"First: jobkit check {exercise.short}"
         return [Line(head, "strong"), Line(advice)]
     found: list[Line] = []

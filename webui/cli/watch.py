@@ -78,9 +78,9 @@ def _versions(path: Path, watcher: Watcher) -> Iterator[bytes]:
     """Yield a file's content now, and again after each change. Say once if it's gone or can't be read."""
     latest: bytes | None = None
     misses = 0  # how many times in a row the file couldn't be read
-    for _ in watcher(path):
+    for _ in watcher(path):  # it yields whenever the file may have changed
         try:
-            text = read_when_stable(path, latest, LARGEST_ANSWER_BYTES)
+            text = read_when_stable(path, latest, LARGEST_ANSWER_BYTES)  # None if the file is missing
         except OSError as problem:
             text = None
             if misses == 0:

@@ -1,4 +1,9 @@
-"""Runs that were recorded, for the table and for machines that can't run the systems."""
+"""Runs that were recorded, for the table and for machines that can't run the systems.
+
+`jobkit compare` tries a failure, such as a crashed worker, on a queue *system*, such as Celery. That experiment
+is called a `story` here, and a `Run` is what happened in it. Each system has default settings, and `safer`
+ones.
+"""
 
 import json
 from collections.abc import Iterable

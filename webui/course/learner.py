@@ -2,6 +2,9 @@
 
 A learner's own board keeps it in the progress file of its work folder. A shared board keeps it in two cookies:
 "won" for the missions, and "course" for everything else.
+
+The *board* is the kit's web application. A *mission* is a puzzle that is won in a number of moves, and a
+`Standing` is a learner's place in the lessons. `Progress.packed` returns all progress as plain values.
 """
 
 import json

@@ -1,4 +1,9 @@
-"""A simulated worker: it polls for a lease, does the work, and reports with the lease's token."""
+"""A simulated worker: it polls for a lease, does the work, and reports with the lease's token.
+
+It belongs to the simulation on the front page, where `world.py` calls `step` once a tick. The page's visitor
+can freeze or crash it, and switch `cures` on. "Show the code" displays the methods from `step` to `handle`, and
+`listings.py` has patterns for the lines to highlight.
+"""
 
 from collections.abc import Callable
 from dataclasses import dataclass

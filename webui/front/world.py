@@ -2,6 +2,14 @@
 
 `routes.py` calls `catch_up` five times a second, which advances the world tick by tick, and `play` for each
 button. The page's "Show the code" displays some of these methods: `listings.py` names them.
+
+The visitor causes *troubles*, such as an invoice that is paid "twice", and switches on a *cure* for each.
+
+    discoveries  notices a trouble or a working cure, and unlocks its card; `cards` is a text that lists those
+    caption      the `News` below the picture; while its `spotlight` names a worker, the simulation stands still
+    YOURS        the priority of the visitor's own jobs, which is above the producer's
+
+The methods here reset some counts of `discoveries` when the visitor changes what they depend on.
 """
 
 from collections import defaultdict, deque
@@ -221,7 +229,8 @@ class World:
         if worker.state == "crashed":
             return
         if worker.state == "awake" and worker.mood != "starting":
-            # So that timing doesn't matter, a stopped worker always holds a job. At first it's an invoice.
+            # A stopped worker always holds a job, so that it doesn't matter when the visitor clicks. Until the
+            # double payment is cured, a frozen one holds an unpaid invoice, which is what causes it.
             needs_invoice = verb == "freeze" and "twice" not in self.discoveries.cured
             if not worker.lease or (needs_invoice and not worker.holds_unpaid_invoice):
                 self.hand_an_invoice(worker)
@@ -230,7 +239,7 @@ class World:
             worker.freeze()
         else:
             worker.crash()
-            self.discoveries.stuck.pop(worker.name, None)
+            self.discoveries.stuck.pop(worker.name, None)  # how long its job waited after an earlier crash
         self.caption.show(News(worker.state, worker=worker.name, lease=lease))
 
     def hand_an_invoice(self, worker: Worker) -> None:

@@ -1,7 +1,8 @@
 """The learner's copies of the lessons: made once, never overwritten, and compared with the kit's.
 
 A lesson that was run and saved must not change the kit itself, so `jobkit lab` calls `copy_lessons`. Besides
-the notebooks, their folder gets a `lesson.py` and a file of hashes (`NOTES`).
+the notebooks, their folder gets a file of hashes (`NOTES`), and the *finder*: a small `lesson.py` that
+replaces itself with the kit's package of that name.
 """
 
 import json

@@ -53,7 +53,7 @@ def with_terms_marked(cells: list[Cell], lesson: str, mark: Mark) -> list[Cell]:
     ]
     marker = _FirstUseMarker(terms, mark)
 
-    task_of_cell = [task for task, _cell in with_tasks(cells)]
+    task_of_cell = [task for task, _cell in with_tasks(cells)]  # each cell's optional task, if it's in one
     main_text = [index for index, task in enumerate(task_of_cell) if not task]
     optional = [index for index, task in enumerate(task_of_cell) if task]
     marked = list(cells)

@@ -2,7 +2,8 @@
 
 A durable queue keeps no events, so the transitions are derived from the job's attempts and redrives.
 An era is the part of a job's life between two redrives; the first is era 0. The steps use the verbs of
-`jobqueue/transitions.py`: "bury" makes a dead letter, and "retry_dead" is a redrive.
+`jobqueue/transitions.py`: "bury" makes a dead letter, and "retry_dead" is a redrive, which revives one. `MISS`
+is the step of a job whose deadline passed while it waited. A job's `history` is its attempts, oldest first.
 """
 
 from collections.abc import Iterator, Sequence

@@ -1,4 +1,9 @@
-"""What the live pages' routes share: finding a job, building a URL, and redirecting with a notice."""
+"""What the live pages' routes share: finding a job, building a URL, and redirecting with a notice.
+
+The live pages show a real queue, which `service()` holds. A *notice* is a message about the result of a button.
+The server keeps it, and the redirect's URL has only its key. The pages are drawn from *snapshots* of the queue,
+which are reused for a moment.
+"""
 
 from urllib.parse import urlencode
 

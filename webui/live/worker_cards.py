@@ -2,6 +2,10 @@
 
 The queue keeps no list of workers. A worker with a lease is working. For any other, the state is a guess from
 when it was last seen (`sightings.py`).
+
+A `Snapshot` is the queue's state at one instant. In a worker's `Seen`, `polls` says that it polls through this
+server, so that even its empty polls are seen. A worker that opens the database itself is seen only when it has
+a job.
 """
 
 from collections import Counter

@@ -2,6 +2,9 @@
 
 `jobkit check` explains only one failed check, the result's `reported_check`. pytest shows every failure. So
 that one gets the whole report, and each other gets a short one that points to it.
+
+`Checked` is a learner's answer after grading: its exercise, and its result. The result's `diagnosis` names a
+known mistake that explains the failures, and its `rivals` are others that fit just as well.
 """
 
 from dataclasses import dataclass

@@ -64,7 +64,7 @@ class Writer:
         text = response.text
         if response.mimetype == "text/html":
             text = self._with_preview(text, file)
-        if not self._site.has_lite:
+        if not self._site.has_lite:  # the lite site has a Python that runs in the browser
             text = _LINK_TO_PYTHON.sub(r'\1 <small class="needs">needs Python</small>\2', text)
         self._write_file(file, relocated(text, partial(self._link, file)).encode())
         return [link for link in addresses_in(text) if _is_page_to_write(link)]
@@ -96,6 +96,7 @@ class Writer:
                 description=description,
                 file=file,
                 picture=picture,
+                # The way from this page to the site's top folder.
                 top=self._site.base_url or "../" * file.count("/"),
                 size=preview.SIZE,
             )

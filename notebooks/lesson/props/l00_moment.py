@@ -25,7 +25,7 @@ class Moment(NamedTuple):
 
     Attributes:
         remark: what stands beside the job's id, such as its result.
-        worker: its state as `lesson.setup` draws it, a title and a remark.
+        worker: three texts: its state, such as "idle", which chooses its icon; a title; and a remark.
         attempts: a sentence for each attempt that has ended.
         log: what the workers have printed about the job.
     """
@@ -57,7 +57,10 @@ def draw(moment: Moment) -> Shown:
 
 
 def _status_boxes(current: JobStatus, remark: str) -> list[str]:
-    """Return a box for each status, as `setup` takes them. Only the current one is filled."""
+    """Return a box for each status, as `setup` takes them: a colour, a colon, and the text.
+
+    Only the current one is filled, as in "run: **running**". The others have the colour "open".
+    """
     boxes = []
     for status, (name, look) in _STATUS_STYLES.items():
         if status is current:

@@ -1,4 +1,8 @@
-"""Lesson 00's opening pictures: a slow request with and without a queue, and the three parts of a system."""
+"""Lesson 00's opening pictures: a slow request with and without a queue, and the three parts of a system.
+
+A `Lane` is one row on a time axis, and a `Bar` is a period in it, in milliseconds. A *look*, such as "run",
+names a colour. `halves` frames a picture, and returns it as a cell's output, a `Shown`.
+"""
 
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import Shown
@@ -11,14 +15,22 @@ _SAVE_MILLIS = 100
 def two_requests(mail_millis: int, *, work: str = "sends the email", icon: str = "mail") -> Shown:
     """Draw a request that does slow work itself, and one that leaves it to a worker."""
     end = _SAVE_MILLIS + mail_millis
-    save = Bar("plain", 0, _SAVE_MILLIS, "save")
-    in_request = Bar("run", _SAVE_MILLIS, end, f"your site {work}")
-    in_worker = Bar("run", _SAVE_MILLIS, end, f"the worker {work}")
+    save = Bar(look="plain", start=0, end=_SAVE_MILLIS, words="save")
+    in_request = Bar(look="run", start=_SAVE_MILLIS, end=end, words=f"your site {work}")
+    in_worker = Bar(look="run", start=_SAVE_MILLIS, end=end, words=f"the worker {work}")
     page = EndLabel("ok", "✓ page")
     lanes = [
-        Lane("person", "No queue", f"waits {end / 1000} s", [save, in_request], page),
-        Lane("person", "With a queue", f"waits {save.end / 1000} s", [save], page),
-        Lane(icon, "Meanwhile", "nobody waits", [in_worker], EndLabel("run")),
+        Lane(
+            icon="person",
+            title="No queue",
+            note=f"waits {end / 1000} s",
+            bars=[save, in_request],
+            end_label=page,
+        ),
+        Lane(
+            icon="person", title="With a queue", note=f"waits {save.end / 1000} s", bars=[save], end_label=page
+        ),
+        Lane(icon=icon, title="Meanwhile", note="nobody waits", bars=[in_worker], end_label=EndLabel("run")),
     ]
     return halves(draw_lanes(lanes), right=[], titles=["When does Ada see the next page?"])
 

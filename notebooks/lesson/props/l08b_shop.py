@@ -1,4 +1,9 @@
-"""The fake shop of lesson 08b: a bank, a cache with locks, and a database."""
+"""The fake shop of lesson 08b: a bank, a cache with locks, and a database.
+
+The lesson runs a job under the crash test (`jobqueue.testing`), which repeats a test with crashes injected.
+Each repetition gets a `Trial`, with a temporary folder. `trial.connect` lets the crash test see a database's
+statements. The result is a `Report`.
+"""
 
 from collections.abc import Callable
 from dataclasses import fields

@@ -1,6 +1,8 @@
 """Lesson 09's picture: the sessions' SQL statements on the left, the table with its row locks on the right.
 
 `Sessions.table` calls `locks`. Numbers are pixels from the top left; `shapes.py` has the shapes.
+
+A *session* is one connection to the database, named by a letter. A `look` is a list of CSS classes.
 """
 
 import re
@@ -23,7 +25,7 @@ def locks(said: Sequence[Sequence[str]], rows: Sequence[Sequence[str]]) -> Shown
     """Draw the database sessions' SQL statements beside the resulting table and its row locks.
 
     Args:
-        said: each statement's session, SQL and result.
+        said: each statement's session, SQL and result, such as ["A", "COMMIT", "done"].
         rows: each committed row's number, status and worker, and the session that holds its lock.
     """
     shapes = [text("Statements", x=16, y=24, look="dr-bold")]

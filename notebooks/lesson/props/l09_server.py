@@ -57,14 +57,14 @@ class Server:
         self, session: str, sql: str, values: Sequence[object], other: str, other_sql: str
     ) -> str:
         """Execute a statement in a thread. If it waits for the session `other`, that one runs `other_sql`."""
-        is_blocked = f"SELECT {self._pid(other)} = ANY(pg_blocking_pids({self._pid(session)}))"
+        blocked_query = f"SELECT {self._pid(other)} = ANY(pg_blocking_pids({self._pid(session)}))"
         self.run(session, "SET lock_timeout = '5s'")
         waited = ""
         with ThreadPoolExecutor(1) as thread:
             result = thread.submit(self.run, session, sql, values)
             try:
                 while not wait([result], timeout=0.01).done:
-                    if not waited and self.run(_ADMIN, is_blocked) == "True":
+                    if not waited and self.run(_ADMIN, blocked_query) == "True":
                         other_result = self.run(other, other_sql)
                         cause = other_sql if other_result == "done" else other_result
                         waited = f"waits for {other}'s {cause}, then "

@@ -39,7 +39,8 @@ class Sessions:
         echo: print each statement and its result. Without that, `table` shows them.
 
     Attributes:
-        steps: everything that has happened, in the format of the recording.
+        steps: everything that has happened, as in the recording: each is [session, SQL, result]. In place of
+            a session, `BEGIN`, `TABLE` and `PAGES` mark a call of `begin`, `table` and `pages`.
     """
 
     def __init__(self, *setup: str, recorded: bool = False, echo: bool = True) -> None:

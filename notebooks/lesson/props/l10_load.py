@@ -1,4 +1,8 @@
-"""A run of the load lab, drawn for a lesson: useful and wasted work, the backlog, and the lab's verdict."""
+"""A run of the load lab, drawn for a lesson: useful and wasted work, the backlog, and the lab's verdict.
+
+The load lab simulates a busy queue whose jobs all call one service, the bank. A run has a sample of its counts
+for each second. A `Shown` is a cell's output, as HTML and as text.
+"""
 
 from dataclasses import replace
 from functools import cache

@@ -1,4 +1,13 @@
-"""Celery on Redis, with the prefork pool."""
+"""Celery on Redis, with the prefork pool.
+
+`jobkit compare` runs one job on this system, and crashes or freezes its worker. `process.py` imports this
+module in each process: a worker calls `run_worker`, and the producer calls `submit`, and then `look` with what
+that returned.
+
+`job.py` has the rest. `SETTINGS` are the experiment's, and `BROKER` is the address of Redis. `work` does the
+job and returns the worker's name, and `note("ready")` tells the driver that it can go on. In a `Status`,
+`is_kept` means that the system still has the job.
+"""
 
 from typing import Any
 
@@ -45,4 +54,6 @@ def look(task: Any) -> Status:
         # The list "celery" has the waiting messages, and the hash "unacked" those that workers have taken.
         is_kept = any(redis.pipeline().llen("celery").hlen("unacked").execute())
     state = task.state
-    return Status(state, is_kept, state == "FAILURE", task.result if state == "SUCCESS" else None)
+    return Status(
+        state, is_kept, is_failed=state == "FAILURE", result=task.result if state == "SUCCESS" else None
+    )

@@ -1,4 +1,13 @@
-"""huey on SQLite."""
+"""huey on SQLite.
+
+`jobkit compare` runs one job on this system, and crashes or freezes its worker. `process.py` imports this
+module in each process: a worker calls `run_worker`, and the producer calls `submit`, and then `look` with what
+that returned.
+
+`job.py` has the rest. `SETTINGS` are the experiment's. `work` does the job and returns the worker's name, and
+`note("ready")` tells the driver that it can go on. In a `Status`, `is_kept` means that the system still has the
+job.
+"""
 
 from typing import Any
 

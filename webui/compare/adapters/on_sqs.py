@@ -1,6 +1,14 @@
 """A standard queue of SQS, with a worker written by hand. The address is moto's, and the keys are made up.
 
-Importing this creates both queues, if they don't exist yet. Only `process.py` imports it.
+`jobkit compare` runs one job on this system, and crashes or freezes its worker. `process.py` imports this
+module in each process: a worker calls `run_worker`, and the producer calls `submit`, and then `look` with what
+that returned.
+
+`job.py` has the rest. `SETTINGS` are the experiment's, and `BROKER` is the address of moto, a local imitation
+of AWS. `work` does the job and returns the worker's name, and `note("ready")` tells the driver that it can go
+on. In a `Status`, `is_kept` means that the system still has the job.
+
+Importing this creates both queues, if they don't exist yet.
 """
 
 import json
