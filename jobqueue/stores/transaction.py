@@ -16,7 +16,7 @@ next. So the state here has three lifetimes: the connection's, the call's, and t
     sweep     makes the changes that are *due*, which time alone causes, such as a lease's expiry
     refusal   an error in `REFUSALS`: the call was valid, but isn't possible now. It's recorded as an event.
     schedule  decides which job is next. Under fair scheduling, each pick uses up a band's and a tenant's turn.
-    number    a job's integer key, 7 for "J7". PostgreSQL reserves ("draws") it before the job is inserted.
+    number    a job's integer key, 7 for "J7". An engine can reserve ("draw") it before the job is inserted.
 
 The *general path* reads jobs and lets Python decide. The shortcuts for common calls are in `fast_path.py`.
 """
@@ -219,7 +219,7 @@ class Session:
             self.database.begin_reading()
         self.is_open = True
         try:
-            # A dialect has no SQL for locking rows if its BEGIN locks everything, as SQLite's does.
+            # A dialect has no SQL for locking rows if its BEGIN locks the whole database.
             if writes and self.database.dialect.lock:
                 for name in locks_of(
                     self.call.access, limits_submits=self.limits_submits, counts_running=self._counts_running
