@@ -331,7 +331,7 @@ class StoreClock(SystemClock):
         if not session.is_open:
             with session(READING):
                 session.prefetch()
-        elif not session.has_prefetched:
+        elif not session.cache.has_prefetched:
             session.prefetch(connection.now)
         if session.clock.newest is None:
             raise StoreError("the database gave no time")

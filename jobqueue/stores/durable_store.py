@@ -4,7 +4,7 @@ It decides nothing: the same rules as in memory (`Lifecycle`) say what can happe
 `JobQueue` calls these methods inside a transaction, and `due` first of all.
 
     session   one connection and its transaction; `stored` returns a job that this transaction has read
-    prefetch  a transaction's first statement, which reads what the call will need into `session.found`
+    prefetch  a transaction's first statement, which reads what the call will need into `session.cache.found`
     sweep     brings each job up to date that time alone has changed: it has expired, become ready or aged
     position  the columns that say where a job waits, so that an index can find it
     picker    chooses the next job for a poll, and is told when a job starts and ends
@@ -112,7 +112,7 @@ class DurableStore:
     def next_due(self) -> int | None:
         """The next instant at which a job expires, becomes ready or ages; None if there is none."""
         session = self._session
-        due_at = session.found.next_due
+        due_at = session.cache.found.next_due
         if due_at is not None and due_at <= session.swept_until:  # the sweep skipped it: it's locked
             ((due_at,),) = session.read(statements.DUE_LATER, now=session.swept_until)
         return due_at
@@ -120,7 +120,7 @@ class DurableStore:
     @property
     def last_number(self) -> int:
         """The number of the newest job."""
-        known = self._session.found.last_number
+        known = self._session.cache.found.last_number
         return int(self._session.read(statements.LAST_NUMBER)[0][0]) if known is None else known
 
     @property
@@ -131,7 +131,7 @@ class DurableStore:
     @property
     def last_batch(self) -> int:
         """The number of the latest batch of redrives. Reading it locks it until the transaction ends."""
-        known = self._session.found.last_batch
+        known = self._session.cache.found.last_batch
         return int(self._session.read(statements.LAST_BATCH)[0][0]) if known is None else known
 
     # -- finding -----------------------------------------------------------------------------------------
@@ -153,13 +153,13 @@ class DurableStore:
         session = self._session
         numbers = sorted(numbers_of(job_ids))
         # A redrive's prefetch sets `last_batch` only if it has locked and read all of these jobs.
-        if session.found.last_batch is not None:
+        if session.cache.found.last_batch is not None:
             return [stored.job for stored in map(session.stored, numbers) if stored]
         return session.jobs(statements.LISTED, numbers=json.dumps(numbers))
 
     def find_key(self, tenant: str, request_key: str) -> str | None:
         """Return the id of the job that was submitted with this request key; None if there is none."""
-        return self._session.found.keys.get((tenant, request_key))
+        return self._session.cache.found.keys.get((tenant, request_key))
 
     def queued(self, tenant: str | None = None) -> int:
         """Return how many jobs are PENDING, in all or of one tenant."""
@@ -201,14 +201,14 @@ class DurableStore:
         position = position_of(self._lifecycle, job, now, self._session.aging_millis)
         values = values_of(job, position)
         write = _insert(self._session.database.dialect, tuple(values))
-        if job.number:  # it came from `next_number`, and is now used up
-            self._session.call.numbers.pop()
+        if job.number:  # it came from `next_number`
+            self._session.use_up_number()
             self._session.database.write_last(write, values)
         else:
             ((job.number,),) = self._session.read(write.one + " RETURNING number", **values)
         self._session.keep(StoredJob(job, position))
         if job.request_key is not None:
-            self._session.found.keys[job.tenant, job.request_key] = job.id
+            self._session.cache.found.keys[job.tenant, job.request_key] = job.id
         return job.id
 
     def put(self, job: Job, changes: Changes, now: int) -> None:
@@ -221,9 +221,9 @@ class DurableStore:
 
         # A job's row holds only its latest attempt. When the next one begins, or a dead job is redriven, that
         # attempt moves to the table `past_attempts`.
-        has_had_attempt = job.worker_id is not None
         replaces_attempt = "started_at" in changes or before is DEAD
-        past = latest_attempt(job) if has_had_attempt and replaces_attempt else None
+        # Ask in this order: a cancel, which replaces no attempt, doesn't read `worker_id`.
+        past = latest_attempt(job) if replaces_attempt and job.worker_id is not None else None
 
         changed: Values = {}
         for name, value in changes.items():
@@ -306,7 +306,7 @@ class DurableStore:
         """Yield the finished jobs to delete, then with `dead` the dead ones; commit after every 500."""
         while found := list(self.surplus(keep, now)):
             yield from found
-            self._session.renew()  # commits, lets others in, and begins another transaction
+            self._session.commit_and_continue()
         older = self._dead_surplus(keep, now) if dead else []
         for first in range(0, len(older), statements.SWEPT_AT_ONCE):
             batch = {job.number: job for job in older[first : first + statements.SWEPT_AT_ONCE]}
@@ -315,7 +315,7 @@ class DurableStore:
             unchanged = [job for job in locked if job.redrive_count == batch[job.number].redrive_count]
             self._add_to_totals(unchanged)
             yield from sorted(unchanged, key=_order_of_death)
-            self._session.renew()
+            self._session.commit_and_continue()
 
     def _dead_surplus(self, keep: int, now: int) -> list[Job]:
         """Return the DEAD jobs that can be deleted, oldest first.
@@ -337,7 +337,7 @@ class DurableStore:
     def drop(self, job: Job) -> None:
         """Delete a job that `surplus` or `prunable` has yielded, with its history and its request key."""
         self._session.write_one(statements.DELETE, number=job.number)
-        self._session.drop(job.number)
+        self._session.cache.drop(job.number)
 
     # -- who is next, and looking ------------------------------------------------------------------------
 

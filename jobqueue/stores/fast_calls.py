@@ -138,7 +138,7 @@ class FastCalls:
         """Lease up to `limit` jobs; the list is empty if none is ready. First complete `done`, if given."""
         if not self._can_poll or limit > ROWS_AT_ONCE or lease_millis >= _LARGEST_MILLIS:
             return None
-        must_skip_paused = access.types is None and self._session.is_paused
+        must_skip_paused = access.types is None and self._session.has_paused_type
         if access.tenants is not None or must_skip_paused:
             return None
         claim: Writer[_Wanted, list[Row]] = self._claim

@@ -100,9 +100,11 @@ class PlainPicker:
         session = self._session
         if tenants is None:
             # The prefetch has usually locked the next jobs already. Search only if it can have missed the best.
-            if not session.has_prefetched or (not session.found.candidates and session.found.may_be_more):
+            if not session.cache.has_prefetched or (
+                not session.cache.found.candidates and session.cache.found.may_be_more
+            ):
                 session.prefetch()
-            found = session.found
+            found = session.cache.found
             if found.candidates:
                 stored = session.stored(found.candidates.pop())
                 assert stored is not None, "it was read together with its place in line"  # noqa: S101
@@ -110,7 +112,7 @@ class PlainPicker:
                 if due_at is None or due_at > session.swept_until:
                     return stored.job
                 # The sweep had to skip it (see `IS_SETTLED`). The rest of this poll searches past it.
-                session.found = replace(found, candidates=[], may_be_more=False, must_search=True)
+                session.cache.found = replace(found, candidates=[], may_be_more=False, must_search=True)
             elif not found.must_search:
                 return None
         return self._best_of(types, tenants)

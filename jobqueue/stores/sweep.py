@@ -51,11 +51,11 @@ class Sweep:
     def is_anything_due(self, now: int) -> bool:
         """Prefetch if necessary, advance `Session.swept_until`, and return whether a job is due by then."""
         session = self._session
-        if not session.has_prefetched:
+        if not session.cache.has_prefetched:
             session.prefetch(now)
         newest = session.clock.newest
         session.swept_until = now if newest is None else max(now, newest)
-        return session.found.next_due is not None and session.found.next_due <= session.swept_until
+        return session.cache.found.next_due is not None and session.cache.found.next_due <= session.swept_until
 
     def run(self, now: int) -> Iterator[tuple[Job, int]]:
         """Process the due jobs in batches; yield each job that expires, with the instant of that."""
@@ -71,12 +71,11 @@ class Sweep:
 
             batch = self._lock_batch(now)
             if not batch:  # others have locked them all
-                if session.call.locks_jobs or not session.has_due_job(now):
+                if session.call.locks_jobs or not session.cache.has_due_job(now):
                     return
                 # This call only reads a job, but that job is due. Its holder may be renewing it, so nobody
                 # else can say what state it's in. Prefetch again, and this time wait for its lock.
-                session.call.locks_jobs = True
-                session.forget_rows()
+                session.lock_jobs_after_all()
                 continue
 
             is_full = len(batch) == statements.SWEPT_AT_ONCE
@@ -84,7 +83,7 @@ class Sweep:
             has_swept = True
             if not is_full:
                 catch_ups += 1
-            session.renew(pauses=is_full, reads_clock=catch_ups < _MOST_CATCH_UPS)
+            session.commit_and_continue(pauses=is_full, reads_clock=catch_ups < _MOST_CATCH_UPS)
 
     def job_left(self, tenant: str, position: Position) -> None:
         """Tell the picker that a ready job has left its band; during a batch, only after the present instant.
@@ -107,7 +106,7 @@ class Sweep:
         if session.dispatcher.listening or session.schedule.depends_on_order:
             return False
         if access.is_by_ids:
-            return not session.has_due_job(now)
+            return not session.cache.has_due_job(now)
         has_keys = any(request.request_key for request in access.requests)
         return access.submits and not session.limits_submits and not has_keys
 

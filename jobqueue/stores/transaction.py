@@ -9,8 +9,8 @@ On the general path, each call of the queue looks like this:
 
 An error rolls back instead. That also drops the events, and restores the schedule's turns.
 
-A long call, such as a sweep of many due jobs, takes several transactions: `renew` commits one and begins the
-next. So the state here has three lifetimes: the connection's, the call's, and the transaction's.
+A long call, such as a sweep of many due jobs, takes several transactions: see `commit_and_continue`. What lasts
+for the whole call is in `Session.call`, and what one transaction has read is in `Session.cache`.
 
     access    an `Access`, which declares what a call will touch: its jobs, and whether it reads, polls or adds
     sweep     makes the changes that are *due*, which time alone causes, such as a lease's expiry
@@ -31,13 +31,14 @@ from jobqueue.clock import TimeSource
 from jobqueue.errors import REFUSALS, UnknownJobError
 from jobqueue.lifecycle import Lifecycle
 from jobqueue.locks import FORKED, is_held, release_all
-from jobqueue.model import PENDING, Job
+from jobqueue.model import Job
 from jobqueue.options import QueueOptions
 from jobqueue.scheduling.schedule import LaneSchedule
 from jobqueue.scheduling.strict import PlainSchedule
 from jobqueue.store import READING, Access
 from jobqueue.stores import prefetch, statements
 from jobqueue.stores.database import Columns, Database, DeadlockError, Row, Values, Write
+from jobqueue.stores.job_cache import JobCache
 from jobqueue.stores.job_counts import COUNTING
 from jobqueue.stores.lock_order import locks_of
 from jobqueue.stores.notifications import DatabaseNotifier, WaitingDispatcher
@@ -61,7 +62,7 @@ class Call:
 
     Attributes:
         access: what the call touches.
-        locks_jobs: the prefetch locks the jobs. A call that only reads doesn't, even while it sweeps.
+        locks_jobs: the prefetch locks the jobs. A call that only reads doesn't, until `lock_jobs_after_all`.
         reads_clock: False while a sweep holds time still, so that it can end.
         numbers: the numbers reserved for the jobs that the call adds, last first.
     """
@@ -109,7 +110,7 @@ class Session:
         # What earlier transactions have found out.
         self.aging_millis = schedule.aging_millis  # to rank jobs with; see `DurableQueue._load_time_and_aging`
         self.swept_until = -LARGEST_INTEGER  # what was due by then is settled, unless others had locked it
-        self.is_paused = False  # some type was, at the last poll for any type
+        self.has_paused_type = False  # as of the last poll that asked for any type
 
         # The present call: `enter` replaces it. Until then it is a read of no particular job.
         self.call = Call(READING, locks_jobs=False)
@@ -119,14 +120,11 @@ class Session:
         self._can_write = False
         self._took_named_lock = False  # if so, it can have waited, and the clock must be read again
         self._schedule_at_begin: Any = None  # from `schedule.save`
-
-        # What it has read, and has yet to write: `forget_rows` resets these at its beginning and its end.
-        self.has_prefetched = False
-        self.found = prefetch.NOTHING
-        self._stored: dict[int, StoredJob] = {}  # by number
+        self.cache = JobCache()
         self._writes_at_commit: list[tuple[str, Values]] = []
 
-        self.begin_in_child()  # which creates `lock`
+        self.lock = threading.RLock()
+        self._is_forking = False
         FORKED.add(self)
 
     # -- beginning and ending ----------------------------------------------------------------------------
@@ -157,24 +155,28 @@ class Session:
         try:
             if error is None:
                 self._commit()
-                return
-            is_recorded = False
-            try:
-                # If the file was replaced, that can be the real cause of the refusal, so report that instead.
-                if isinstance(error, (UnknownJobError, *REFUSALS)):
-                    self.database.check_files()
-                if isinstance(error, REFUSALS):
-                    self.record_refusal(error)
-                    is_recorded = True
-            finally:
-                self._roll_back(keeps_events=is_recorded)
+            else:
+                self._roll_back_after(error)
         finally:
-            if self.is_open:
+            if self.is_open:  # Ctrl-C has interrupted the commit or the rollback
                 self._roll_back()
-            release_all(self.lock)
+            release_all(self.lock)  # also a hold that an earlier Ctrl-C has left
             self.dispatcher.deliver()
 
-    def renew(self, *, pauses: bool = True, reads_clock: bool = True) -> None:
+    def _roll_back_after(self, error: BaseException) -> None:
+        """Roll back a call that has raised. If the error is a refusal, record that as an event."""
+        is_recorded = False
+        try:
+            # If the file was replaced, that can be the real cause of the refusal, so report that instead.
+            if isinstance(error, (UnknownJobError, *REFUSALS)):
+                self.database.check_files()
+            if isinstance(error, REFUSALS):
+                self.record_refusal(error)
+                is_recorded = True
+        finally:
+            self._roll_back(keeps_events=is_recorded)
+
+    def commit_and_continue(self, *, pauses: bool = True, reads_clock: bool = True) -> None:
         """End a transaction, let other threads and processes in, and begin another one with the same access.
 
         Args:
@@ -209,7 +211,7 @@ class Session:
 
     def _begin(self, *, writes: bool = True) -> None:
         """Begin a transaction, save the schedule for a rollback, and take the named locks."""
-        self.forget_rows()
+        self._reset_transaction()
         self._schedule_at_begin = self.schedule.save()
         self._can_write = writes
         self._took_named_lock = False
@@ -235,14 +237,14 @@ class Session:
         try:
             for text, values in self._writes_at_commit:
                 self.write_one(text, **values)
-            if self._can_write and any(row.job.status is PENDING for row in self._stored.values()):
+            if self._can_write and self.cache.has_pending_job():
                 self.database.notify_at_commit()
             self.database.commit()
         except BaseException:
             self._roll_back()
             raise
         self.is_open = False
-        self.forget_rows()
+        self._reset_transaction()
         self.dispatcher.release(happened=True)
 
     def _roll_back(self, *, keeps_events: bool = False) -> None:
@@ -251,8 +253,13 @@ class Session:
             self.database.rollback()
             self.schedule.load(self._schedule_at_begin)
         self.is_open = False
-        self.forget_rows()
+        self._reset_transaction()
         self.dispatcher.release(happened=keeps_events)
+
+    def _reset_transaction(self) -> None:
+        """Forget the rows that were read, and the writes that wait for the commit."""
+        self.cache = JobCache()
+        self._writes_at_commit.clear()
 
     # -- statements --------------------------------------------------------------------------------------
 
@@ -262,7 +269,7 @@ class Session:
 
     def read_counts(self, text: str, /, **values: Any) -> list[Row]:
         """Run a query over `counts`; if the store keeps no counts yet, compute them from all jobs."""
-        has_counts = "figures" in self.indexes.has
+        has_counts = "figures" in self.indexes.has  # the index group for statistics also starts the counting
         return self.read(text if has_counts else f"{COUNTING} {text}", **values)
 
     def write(self, text: str, /, **values: Any) -> int:
@@ -270,11 +277,14 @@ class Session:
         return self.database.write(statements.sql_for(self.database.dialect, text), values)
 
     def write_one(self, text: str, /, **values: Any) -> None:
-        """Change one row; the write can be deferred until the commit."""
+        """Change one row without reading a result, so the engine can send it with the next statement."""
         self.database.write_last(Write(statements.sql_for(self.database.dialect, text)), values)
 
     def write_at_commit(self, text: str, /, **values: Any) -> None:
-        """Change a row that others need too, as late as possible: nobody can freeze while holding its lock."""
+        """Like `write_one`, but only at the commit. Use it for a row that all clients share, like the totals.
+
+        Written earlier, the row would stay locked if this client froze before its commit.
+        """
         self._writes_at_commit.append((text, values))
 
     # -- the cache of jobs -------------------------------------------------------------------------------
@@ -291,33 +301,17 @@ class Session:
 
     def keep(self, stored: StoredJob) -> Job:
         """Cache a job's current row for the rest of this transaction, and return the job."""
-        self._stored[stored.job.number] = stored
+        self.cache.keep(stored)
         return stored.job
 
     def stored(self, number: int) -> StoredJob | None:
         """Return a row that was read in this transaction."""
-        return self._stored.get(number)
-
-    def has_due_job(self, now: int) -> bool:
-        """Return whether a job that this transaction has read is due."""
-        instants = [stored.position.due_at for stored in self._stored.values()]
-        return any(due_at is not None and due_at <= now for due_at in instants)
+        return self.cache.by_number.get(number)
 
     def has_prefetched_job(self, job_id: str) -> bool:
         """Return whether this transaction's prefetch has read this job, if it exists."""
         access = self.call.access
-        return self.has_prefetched and (job_id == access.job_id or job_id in access.job_ids)
-
-    def drop(self, number: int) -> None:
-        """Forget a row that was deleted."""
-        self._stored.pop(number, None)
-
-    def forget_rows(self) -> None:
-        """Forget the rows that were read: they are true only inside their transaction."""
-        self._stored.clear()
-        self._writes_at_commit.clear()
-        self.found = prefetch.NOTHING
-        self.has_prefetched = False
+        return self.cache.has_prefetched and (job_id == access.job_id or job_id in access.job_ids)
 
     def _columns(self) -> Columns:
         """Return the job columns to read for the present operation; all of them if it has no name."""
@@ -338,31 +332,45 @@ class Session:
         # A fair poll prefetches no job: the schedule says who is next.
         is_fair_poll = call.access.polls and isinstance(self.schedule, LaneSchedule)
         access = READING if is_fair_poll else call.access
+        rows = self._read_prefetch(access, columns, now)
+        if call.reads_clock:
+            self._update_clock(rows)
+
+        found = prefetch.found_in(rows, columns, access)
+        self.cache.keep_prefetched(found)
+        if not call.numbers:
+            call.numbers = found.numbers
+        if access.polls and access.types is None:
+            self.has_paused_type = found.must_search
+            if self.has_paused_type:  # the search for a job of another type needs this index
+                self.indexes.ask_for("types")
+
+    def lock_jobs_after_all(self) -> None:
+        """Make a call that only reads prefetch again, and this time wait for its job's lock."""
+        self.call.locks_jobs = True
+        self._reset_transaction()
+
+    def _read_prefetch(self, access: Access, columns: Columns, now: int) -> list[Row]:
+        """Run the prefetch statement for this access, and return at least one row."""
+        call = self.call
         # Reserve job numbers once, and only if no limit can refuse the submit: a refusal must use up none.
         draws = not self.limits_submits and not call.numbers
         text, values = prefetch.statement_for(access, self.database.dialect, locks=call.locks_jobs, draws=draws)
-        values |= {"now": max(now, self.clock.newest or now), "asks_server": int(self.clock.is_servers)}
+        values["now"] = max(now, self.clock.newest or now)  # this connection can have seen a later instant
+        values["asks_server"] = int(self.clock.is_servers)
         rows = self._read_with_retries(text, columns, values)
-        if not rows:
-            rows = self.read(prefetch.AFTER_NO_NEXT if access.polls else prefetch.AFTER_NO_JOB)
+        if rows:
+            return rows
+        # The clock and what is due come in the jobs' rows. Without a job, they take a statement of their own.
+        return self.read(prefetch.AFTER_NO_NEXT if access.polls else prefetch.AFTER_NO_JOB)
 
-        if call.reads_clock and self.clock.is_servers:  # the queue goes by the database server's clock
-            _next_due, reading, *_ = rows[-1]  # the last row was read when all jobs were locked
+    def _update_clock(self, prefetched: list[Row]) -> None:
+        """Move the session's time past any wait for locks, so that no lease begins in the past."""
+        if self.clock.is_servers:
+            _next_due, reading, *_ = prefetched[-1]  # the last row was read when all jobs were locked
             self.clock.advance_to(reading)
-        elif call.reads_clock and self._took_named_lock:
+        elif self._took_named_lock:
             self.clock.read_own()
-
-        self.found = prefetch.found_in(rows, columns, access)
-        self.has_prefetched = True
-        for stored in self.found.jobs:
-            self.keep(stored)
-        call.numbers = call.numbers or self.found.numbers
-        # In a poll for any type, the prefetch sets `must_search` if a type is paused. The search for a job of
-        # another type needs the index of types.
-        if access.polls and access.types is None:
-            self.is_paused = self.found.must_search
-            if self.is_paused:
-                self.indexes.ask_for("types")
 
     def _read_with_retries(self, text: str, columns: Columns, values: Values) -> list[Row]:
         """Run a query that waits for locks, retrying after a deadlock. Call it before any write.
@@ -379,8 +387,10 @@ class Session:
                 self._begin()
         return self.database.read(sql, values)
 
+    # -- numbers for new jobs ----------------------------------------------------------------------------
+
     def next_number(self) -> int:
-        """Return the number for the next job; 0 if it gets one as it's written."""
+        """Return the number for the next job, without using it up; 0 if it gets one as it's written."""
         call = self.call
         draw_numbers = self.database.dialect.draw_numbers  # a statement; "" if the engine reserves no numbers
         should_have_numbers = draw_numbers and call.access.adds and not self.limits_submits
@@ -388,6 +398,10 @@ class Session:
             rows = self.read(draw_numbers, jobs=call.access.adds)
             call.numbers = sorted((number for (number,) in rows), reverse=True)
         return call.numbers[-1] if call.numbers else 0
+
+    def use_up_number(self) -> None:
+        """Note that a job has been given `next_number`."""
+        self.call.numbers.pop()
 
     # -- forks; `FORKED` in `jobqueue/locks.py` calls these ----------------------------------------------
 
@@ -404,7 +418,7 @@ class Session:
             self.lock.release()
 
     def begin_in_child(self) -> None:
-        """Create a new, free lock: at creation, and in a forked child, where its holder doesn't exist."""
+        """In a forked child, create a new, free lock: the old one's holder doesn't exist there."""
         self.lock = threading.RLock()
         self.is_open = False
         self._is_forking = False

@@ -1,0 +1,44 @@
+"""What one transaction has read, so that it reads no job twice."""
+
+from jobqueue.model import PENDING
+from jobqueue.stores.prefetch import NOTHING, Found
+from jobqueue.stores.rows import StoredJob
+
+
+class JobCache:
+    """The rows that a transaction has read or written. They are true only until it ends.
+
+    Attributes:
+        has_prefetched: whether the transaction has run its first statement, the prefetch.
+        found: the result of its latest prefetch.
+        by_number: each job's current row, by the job's number.
+    """
+
+    def __init__(self) -> None:
+        self.has_prefetched = False
+        self.found = NOTHING
+        self.by_number: dict[int, StoredJob] = {}
+
+    def keep(self, stored: StoredJob) -> None:
+        """Keep a job's current row, in place of any older one."""
+        self.by_number[stored.job.number] = stored
+
+    def keep_prefetched(self, found: Found) -> None:
+        """Keep the result of a prefetch, and the jobs in it."""
+        self.has_prefetched = True
+        self.found = found
+        for stored in found.jobs:
+            self.keep(stored)
+
+    def has_due_job(self, now: int) -> bool:
+        """Return whether one of the jobs expires, becomes ready or ages by `now`."""
+        instants = [stored.position.due_at for stored in self.by_number.values()]
+        return any(due_at is not None and due_at <= now for due_at in instants)
+
+    def has_pending_job(self) -> bool:
+        """Return whether one of the jobs is PENDING."""
+        return any(stored.job.status is PENDING for stored in self.by_number.values())
+
+    def drop(self, number: int) -> None:
+        """Forget a job that was deleted."""
+        self.by_number.pop(number, None)
