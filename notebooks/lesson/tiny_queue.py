@@ -145,7 +145,7 @@ class TinyQueue:
         return False
 
     def redrive(self, now: int, job_id: str) -> None:
-        """Make a DEAD job ready again."""
+        """Make a job ready again. Unlike `JobQueue`, it doesn't check that the job is DEAD."""
         self.sweep(now)
         job = self._job_of(job_id)
         job.status = "PENDING"
@@ -154,8 +154,8 @@ class TinyQueue:
         self._log_event(now, EventKind.REDRIVEN, job, run_at=now)
 
     def sweep(self, now: int) -> None:
-        """End the leases that have run out. Every call does this first."""
-        for job in self.jobs:
+        """End the leases that have run out, earliest first. Every call does this first."""
+        for job in sorted(self.jobs, key=lambda job: job.lease_until):
             if job.status == "RUNNING" and self.is_over(job, now):
                 at = max(self.failed_at(job, now), self.log.events[-1].at)
                 self._log_event(at, EventKind.LEASE_EXPIRED, job, token=job.token, error="lease expired")

@@ -99,6 +99,15 @@ def expected(name: str) -> Any:
     return [(at, kind, job, worker, generation) for _, at, kind, job, worker, _, generation in events]
 
 
+def test_leases_that_one_call_finds_expired_end_at_their_own_instants() -> None:
+    queue = lesson.TinyQueue()
+    for worker, lease_millis in (("A", 10_000), ("B", 2000)):
+        queue.submit(0)
+        queue.poll(0, worker, lease_millis)
+    assert queue.poll(10_000, "C", 5000) == "J2:2"
+    assert [job.run_at for job in queue.jobs] == [11_000, 3000]
+
+
 def test_unchanged_it_does_what_the_queue_does() -> None:
     """It tells the events of a late poll and of a zombie at the queue's instants, with the queue's tokens."""
     late = reported(
