@@ -9,7 +9,7 @@ queue, so nothing here assumes that they follow the rules.
 """
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
 from jobqueue.events import Event, EventKind
@@ -63,6 +63,7 @@ class Bar:
     outcome: str = "running"
     ghost_until: int | None = None
     renewed: tuple[int, ...] = ()
+    entry_index: int = field(default=0, compare=False, repr=False)  # where the chronicle has its hand-out
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,6 +77,7 @@ class Mark:
     at: int
     kind: str
     job_id: str | None
+    entry_index: int = field(default=0, compare=False, repr=False)  # where the chronicle has it
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,6 +88,7 @@ class Rest:
     start: int
     end: int
     kind: str
+    entry_index: int = field(default=0, compare=False, repr=False)  # where the chronicle has its start
 
 
 @dataclass(frozen=True, slots=True)
@@ -200,10 +203,10 @@ def _bars_and_marks(entries: Sequence[Entry]) -> tuple[list[Bar], list[Mark]]:
     """
     bars: dict[_AttemptKey, Bar] = {}
     marks: list[Mark] = []
-    for entry in entries:
+    for index, entry in enumerate(entries):
         if isinstance(entry, Note):
             if entry.kind in {"crashed", "restarted"}:
-                marks.append(Mark(entry.worker, entry.at, entry.kind, entry.job_id))
+                marks.append(Mark(entry.worker, entry.at, entry.kind, entry.job_id, index))
             continue
         if entry.worker_id is None:
             continue
@@ -212,15 +215,15 @@ def _bars_and_marks(entries: Sequence[Entry]) -> tuple[list[Bar], list[Mark]]:
         if entry.kind is EventKind.LEASED:
             if key in bars:  # keep the earlier bar, under a key that no later event has
                 bars[key._replace(reused_at=entry.at)] = bars.pop(key)
-            bars[key] = _new_bar(entry)
+            bars[key] = _new_bar(entry, index)
         elif key in bars:
-            if mark := _mark_for(entry, bars[key]):
+            if mark := _mark_for(entry, bars[key], index):
                 marks.append(mark)
             bars[key] = _bar_after(entry, bars[key])
     return list(bars.values()), marks
 
 
-def _new_bar(hand_out: Event) -> Bar:
+def _new_bar(hand_out: Event, entry_index: int) -> Bar:
     return Bar(
         worker=str(hand_out.worker_id),
         job_id=str(hand_out.job_id),
@@ -228,15 +231,16 @@ def _new_bar(hand_out: Event) -> Bar:
         token=str(hand_out.detail["token"]),
         start=hand_out.at,
         lease_until=hand_out.detail["lease_until"],
+        entry_index=entry_index,
     )
 
 
-def _mark_for(event: Event, bar: Bar) -> Mark | None:
+def _mark_for(event: Event, bar: Bar, entry_index: int) -> Mark | None:
     """Return a mark if an event is a refused report, or an accepted one about an attempt that had ended."""
     if event.kind is EventKind.REFUSED:
-        return Mark(bar.worker, event.at, "refused", event.job_id)
+        return Mark(bar.worker, event.at, "refused", event.job_id, entry_index)
     if event.kind in _OUTCOMES and bar.end is not None:
-        return Mark(bar.worker, event.at, "believed", event.job_id)
+        return Mark(bar.worker, event.at, "believed", event.job_id, entry_index)
     return None
 
 
@@ -262,14 +266,16 @@ def _rests(entries: Sequence[Entry], now: int) -> tuple[Rest, ...]:
     """Return the periods in which workers were frozen or dead. One that hasn't ended lasts until `now`."""
     ended = []
     ongoing: dict[str, Rest] = {}  # by worker
-    for entry in entries:
+    for index, entry in enumerate(entries):
         if not isinstance(entry, Note) or entry.kind not in {"crashed", "restarted", "froze", "thawed"}:
             continue
         # Each of these ends the rest before it: a frozen worker may still be killed.
         if rest := ongoing.pop(entry.worker, None):
             ended.append(replace(rest, end=entry.at))
         if entry.kind in _REST_KINDS:
-            ongoing[entry.worker] = Rest(entry.worker, start=entry.at, end=now, kind=_REST_KINDS[entry.kind])
+            ongoing[entry.worker] = Rest(
+                entry.worker, start=entry.at, end=now, kind=_REST_KINDS[entry.kind], entry_index=index
+            )
     return (*ended, *ongoing.values())
 
 

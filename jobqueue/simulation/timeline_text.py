@@ -9,7 +9,7 @@ frozen or dead. A *zombie* is a worker that goes on after its lease has expired;
 `ghost_until`.
 """
 
-from jobqueue.simulation.timeline import Bar, Mark, Timeline
+from jobqueue.simulation.timeline import Bar, Mark, Rest, Timeline
 from jobqueue.simulation.units import seconds
 
 _TIME_WIDTH = 11
@@ -33,15 +33,19 @@ def timeline_text(timeline: Timeline) -> str:
 
 def _worker_lines(timeline: Timeline, worker: str) -> list[str]:
     """Return a line for each attempt, incident and time of rest of a worker, oldest first."""
-    rows = [(bar.start, _bar_text(bar)) for bar in timeline.bars if bar.worker == worker]
-    rows += [(mark.at, _mark_text(mark)) for mark in timeline.marks if mark.worker == worker]
-    for rest in timeline.rests:
-        if rest.worker == worker:
-            rows.append((rest.start, f"is {rest.kind} until {seconds(rest.end)}"))
+    parts: list[Bar | Mark | Rest] = [*timeline.bars, *timeline.marks, *timeline.rests]
+    # A crash is both a mark and the start of a rest. The sort is stable, so the mark stays first.
+    parts.sort(key=lambda part: part.entry_index)
+    lines = [_line_of(part) for part in parts if part.worker == worker]
+    return lines or [_line("", "nothing yet")]
 
-    if not rows:
-        return [_line("", "nothing yet")]
-    return [_line(seconds(at), text) for at, text in sorted(rows)]
+
+def _line_of(part: Bar | Mark | Rest) -> str:
+    if isinstance(part, Bar):
+        return _line(seconds(part.start), _bar_text(part))
+    if isinstance(part, Mark):
+        return _line(seconds(part.at), _mark_text(part))
+    return _line(seconds(part.start), f"is {part.kind} until {seconds(part.end)}")
 
 
 def _line(time: str, text: str) -> str:

@@ -107,6 +107,22 @@ def test_the_text_tells_what_the_picture_shows() -> None:
     assert timeline_text(World(SCENARIOS["zombie"]).timeline()).count("nothing yet") == 2
 
 
+def test_the_text_keeps_the_order_of_events_within_an_instant() -> None:
+    w = world(Habits("A"), tasks=mails(2))
+    w.advance_to(0)
+    w.crash("A")
+    w.restart("A")
+    w.catch_up()
+    lines = timeline_text(w.timeline()).splitlines()[3:]
+    assert [line.strip().partition(",")[0] for line in lines] == [
+        "0.0 s  holds J1",
+        "0.0 s  crashes with J1",
+        "0.0 s  is dead until 0.0 s",
+        "0.0 s  restarts",
+        "0.0 s  holds J2",
+    ]
+
+
 def test_a_zombie_that_is_believed_is_drawn_so() -> None:
     """Its ghost ends at the report, with a mark; the bar of the holder that is refused ends there."""
     believed = run(SCENARIOS["flawed_by_status"]).timeline()
