@@ -15,6 +15,7 @@ from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.saved_runs import link as links
 from jobqueue.simulation.saved_runs.free_lab import FREE, FreeLab
 from jobqueue.simulation.saved_runs.link import LONGEST_CODE, BadLinkError, decode, encode, from_file, to_file
+from jobqueue.simulation.saved_runs.parameters import Parameter, Unit
 from jobqueue.simulation.saved_runs.playback import Playback
 from jobqueue.simulation.saved_runs.recipe import MOST_ENTRIES, MOST_INTERVENTIONS, VERBS, Intervention, Recipe
 from jobqueue.simulation.saved_runs.rule_settings import OPTION_FIELDS, RuleSettings
@@ -272,3 +273,13 @@ def test_every_parameter_is_explained_and_takes_its_own_default() -> None:
         assert parameter.check(parameter.default) == parameter.default
         assert parameter.help.endswith(".")
         assert getattr(RuleSettings(), parameter.name) == parameter.default
+
+
+def test_a_required_text_of_spaces_is_called_blank() -> None:
+    name = Parameter("name", "Name", "", Unit.TEXT, "A", low=1, high=10)
+    with pytest.raises(ValueError, match="name: is blank, expected 1 to 10 characters"):
+        name.check("   ")
+    with pytest.raises(ValueError, match="name: has 0 characters, expected 1 to 10"):
+        name.check("")
+    assert name.check(" 0123456789 ") == " 0123456789 "  # a saved link can have such a text
+    assert replace(name, low=0).check("   ") == "   "

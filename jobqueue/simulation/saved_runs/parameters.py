@@ -77,9 +77,12 @@ class Parameter:
     def _check_length(self, text: str) -> None:
         is_required = self.low > 0
         length = len(text.strip()) if is_required else len(text)  # spaces alone don't fill a required text
-        if not self.low <= length <= self.high:
-            expected = f"{self.low} to {self.high}" if is_required else f"at most {self.high}"
-            raise ValueError(f"{self.name}: has {len(text)} characters, expected {expected}")
+        if self.low <= length <= self.high:
+            return
+        expected = f"{self.low} to {self.high}" if is_required else f"at most {self.high}"
+        if is_required and text.isspace():
+            raise ValueError(f"{self.name}: is blank, expected {expected} characters")
+        raise ValueError(f"{self.name}: has {len(text)} characters, expected {expected}")
 
 
 def packed(record: Any, parameters: Iterable[Parameter]) -> dict[str, Any]:
