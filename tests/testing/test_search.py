@@ -1,9 +1,11 @@
 """How a crash test is called, what it covers, and what it says when it can't judge a job."""
 
+import io
 import itertools
 import sqlite3
 import threading
 import unittest
+from collections.abc import Iterator
 from contextlib import suppress
 from functools import partial
 
@@ -367,3 +369,20 @@ def test_an_async_session_is_watched():
         assert bank.total == 100
 
     assert "session.charge(17) -> 'ch_17' <-- again" in str(crash_test(body).report())
+
+
+def test_next_is_a_step_of_a_watched_iterator_and_of_nothing_else():
+    def body(trial):
+        open_file, rows = trial.watch(lambda: io.StringIO("header"), "open"), trial.watch(set(), "rows")
+
+        def job():
+            file = open_file()
+            rows.add((next(file), next(file, "end")))
+
+        trial.run(job)
+        assert rows == {("header", "end")}
+        assert not isinstance(rows, Iterator)
+
+    report = crash_test(body).report()
+    assert report.story is None
+    assert [step.name for step in report.plain.steps] == ["open", "next(open)", "next(open)", "rows.add"]

@@ -29,11 +29,13 @@ _MODULES_OF_DATA = {"builtins", "collections", "datetime", "decimal", "fractions
 
 
 def watched(thing: object, name: str, watcher: Watcher) -> Any:
-    """Wrap an object in a `WatchedLock` if it's a lock, or else in `Watched`; a proxy stays as it is."""
+    """Wrap an object in the kind of proxy that fits it; a proxy stays as it is."""
     if isinstance(thing, Proxy):
         return thing
     if isinstance(thing, LOCKS):
         return WatchedLock(thing, name, watcher)
+    if hasattr(type(thing), "__next__"):
+        return WatchedIterator(thing, name, watcher)
     return Watched(thing, name, watcher)
 
 
@@ -147,6 +149,15 @@ class Watched(_NamedProxy):
         if _is_data(value) or stepping_attempt.get() is None:
             return value
         return watched(value, self._proxy_name, self._proxy_watcher)
+
+
+class WatchedIterator(Watched):
+    """A watched iterator, such as a file. With `__next__` on `Watched`, every proxy would be an `Iterator`."""
+
+    __next__ = _as_step(next, "next({})")
+
+
+WatchedIterator.__name__ = "Watched"  # a report shows an argument of either class as <Watched>
 
 
 class WatchedLock(_NamedProxy):
