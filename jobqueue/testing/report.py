@@ -4,6 +4,7 @@ A pass says what was tried, and what the verdict assumes. A failure shows the sh
 (story_table.py), its error, advice (verdict/), and how to replay it. exploration.py creates the `Report`.
 """
 
+import json
 import sys
 import textwrap
 import traceback
@@ -39,19 +40,21 @@ _FAULT_DESCRIPTIONS = {
     OVERLAP: "two jobs overlap",
 }
 
+_REPLAY_LABEL = "Replay:"
 _TEXT_WIDTH = 110
 _MAX_UNWATCHED_CALLS = 5
 
 
 @dataclass(frozen=True, slots=True)
 class Bounds:
-    """How far a search goes; `crash_test` explains each bound."""
+    """How far a search goes, and what it compares. These are options of `crash_test`, which explains them."""
 
     faults: tuple[str, ...]
     max_faults: int
     max_switches: int
     max_stories: int
     auto: bool = False
+    ignore: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, repr=False)
@@ -245,7 +248,7 @@ class Report:
         if not self.replayed:
             notes.append(self._verdict_on_other_faults())
         notes.append(self.warning)
-        notes.append(f"Replay: {self._replay_decorator(story)}")
+        notes.append(f"{_REPLAY_LABEL} {self._replay_decorator(story)}")
         return _non_empty(*notes)
 
     def _advice(self, story: Story) -> list[str]:
@@ -284,9 +287,13 @@ class Report:
         if self.counts_unwatched:
             plan = f"{UNWATCHED} {plan}"
 
+        options = []
         if self.bounds.auto:
-            return f'@crash_test(auto=True, story="{plan}")'
-        return f'@crash_test(story="{plan}")'
+            options.append("auto=True")
+        if self.bounds.ignore:
+            options.append(f"ignore={json.dumps(self.bounds.ignore, ensure_ascii=False)}")
+        options.append(f'story="{plan}"')
+        return f"@crash_test({', '.join(options)})"
 
 
 class UnsafeJobError(AssertionError):
@@ -342,4 +349,6 @@ def _non_empty(*texts: str) -> list[str]:
 
 
 def _wrap(text: str) -> str:
+    if text.startswith(_REPLAY_LABEL):  # code to paste, which a line break inside a string would spoil
+        return text
     return textwrap.fill(text, _TEXT_WIDTH, break_on_hyphens=False, break_long_words=False)

@@ -70,6 +70,7 @@ def crash_test(
         check_integer("max_switches", max_switches, low=0),
         check_integer("max_stories", max_stories, low=2),
         auto,
+        ignored,
     )
     check_integer("hang_millis", hang_millis, low=1)
     plan_to_replay = None if story is None else read_plan(story)

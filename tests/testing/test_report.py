@@ -153,3 +153,13 @@ def test_no_librarys_traceback_stands_above_the_verdict(is_broken_from_the_start
     printed = "".join(traceback.format_exception(caught.value.__cause__))
     assert set(re.findall(r'File ".*?(\w+\.py)"', printed)) == {"test_report.py"}
     assert "JSONDecodeError" in printed
+
+
+def test_the_replay_ignores_what_the_search_ignored():
+    def body(trial):
+        log, charges = trial.watch([], "log"), trial.watch([], "charges")
+        trial.run(lambda: (log.append("began"), charges.append(17)))
+
+    report = crash_test(body, auto=True, ignore=["log", "POST a.test", "POST b.test"] * 5).report()
+    decorator = eval(str(report).partition("Replay: @")[2])  # noqa: S307 - as a user pastes it
+    assert decorator(body).report().story.differences == report.story.differences
